@@ -3,7 +3,7 @@
  * the blocks is what a forgotten one may cost.
  */
 import { assert } from './assert.ts';
-import { countLargeBytes } from './large-bytes.ts';
+import { countLargeBytes, largeBytes } from './large-bytes.ts';
 
 export class ByteArena {
 	readonly #blockBytes: number;
@@ -28,6 +28,17 @@ export class ByteArena {
 		}
 		const bytes = new Uint8Array(this.#block, this.#used, size);
 		this.#used += size;
+		return bytes;
+	}
+
+	/** As take, for a caller that writes all of them: they have any content. */
+	takeToFill(size: number): Uint8Array {
+		return size > this.#blockBytes / 2 ? largeBytes(size) : this.take(size);
+	}
+
+	copy(source: Uint8Array): Uint8Array {
+		const bytes = this.takeToFill(source.length);
+		bytes.set(source);
 		return bytes;
 	}
 }

@@ -47,7 +47,7 @@ export function updateCrc(tables: CrcTables, seed: number, bytes: Uint8Array, lo
 
 const TABLES = makeCrcTables(0xedb88320);
 /** From here on a call into zlib costs less than the loop. */
-const LONG_BYTES = 256;
+export const NATIVE_CRC_BYTES_MIN = 256;
 
 export type Crc32 = (bytes: Uint8Array, seed: number) => number;
 let crcOfLong: Crc32 | null = null;
@@ -59,7 +59,7 @@ export function useCrcOfLong(implementation: Crc32): void {
 
 /** seed: the sum of the bytes before these, or 0. */
 export function crc32(bytes: Uint8Array, seed = 0, lo = 0, hi = bytes.length): number {
-	if (crcOfLong !== null && hi - lo >= LONG_BYTES) {
+	if (crcOfLong !== null && hi - lo >= NATIVE_CRC_BYTES_MIN) {
 		return crcOfLong(bytes.subarray(lo, hi), seed);
 	}
 	return updateCrc(TABLES, seed, bytes, lo, hi);

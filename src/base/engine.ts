@@ -17,8 +17,10 @@ export type Visit = (key: Uint8Array, value: Uint8Array) => boolean;
 export type VisitPlace = (keys: Uint8Array, keyAt: number, values: Uint8Array, lo: number, hi: number) => boolean;
 
 export interface ReadView {
-	/** The value, as bytes that the caller may keep, or null. bytesWanted: of its beginning; there may be more. Default: all. */
-	get(tree: Tree, key: Uint8Array, bytesWanted?: number): Uint8Array | null;
+	/** The value, as bytes that the caller may keep, or null. */
+	get(tree: Tree, key: Uint8Array): Uint8Array | null;
+	/** As get, without a copy: the bytes are good until this thread reads again. Left out: get does it. */
+	peek?(tree: Tree, key: Uint8Array): Uint8Array | null;
 	/** Ascending over lo <= key < hi; hi null: to the end. */
 	scan(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void;
 	/** As scan, for visits that keep no view of the bytes even by chance: the next record is written over them. Left out: scan does it. */
@@ -66,4 +68,9 @@ export interface EngineReader {
 export interface Engine extends EngineReader {
 	/** One transaction: all of what work puts and removes, or nothing if it throws. Visible to readers when it returns. */
 	write<T>(work: (view: WriteView) => T): T;
+}
+
+/** For a record that is decoded at once. */
+export function peek(view: ReadView, tree: Tree, key: Uint8Array): Uint8Array | null {
+	return view.peek === undefined ? view.get(tree, key) : view.peek(tree, key);
 }

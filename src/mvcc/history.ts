@@ -8,7 +8,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { crc32 } from '../base/crc32.ts';
-import type { ReadView, WriteView } from '../base/engine.ts';
+import { peek, type ReadView, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
@@ -97,7 +97,7 @@ export function mustGetHistory(view: ReadView, main: number, sub: number, why: s
 
 /** The header of a record, or null: its value may be large, and is not copied. */
 export function getHeader(view: ReadView, main: number, sub: number): HistoryHeader | null {
-	const record = view.get(TREE.history, fillRevision(scratch, main, sub), HEADER_BYTES);
+	const record = peek(view, TREE.history, fillRevision(scratch, main, sub));
 	return record === null ? null : readHeader(main, sub, record);
 }
 

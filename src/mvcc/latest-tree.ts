@@ -8,7 +8,7 @@
  */
 import { concatBytes } from '../base/bytes.ts';
 import { crc32 } from '../base/crc32.ts';
-import { ENGINE_KEY_BYTES_MAX, type ReadView, type WriteView } from '../base/engine.ts';
+import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, writeUint32 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
@@ -39,7 +39,7 @@ export class LatestTree {
 			const place = placeInBucket(bucket, key.subarray(this.#limit));
 			return place.found ? (bucket[place.at]?.record ?? null) : null;
 		}
-		const bytes = view.get(TREE.latest, key);
+		const bytes = peek(view, TREE.latest, key);
 		return bytes === null ? null : decode(key, bytes);
 	}
 

@@ -116,7 +116,7 @@ export class Mutation {
 		const found: LiveKey[] = [];
 		this.#latest.scan(this.#view, range, (key, record) => {
 			if (!record.tombstone) {
-				found.push({ key: copyOfDoomed(key), record });
+				found.push({ key: doomedKeys.copy(key), record });
 			}
 			return found.length < DELETED_AT_ONCE;
 		});
@@ -144,13 +144,4 @@ export class Mutation {
 		const context = { view: this.#view, latest: this.#latest, compactRevision: this.#state.compactRevision };
 		appendRecord(context, before, { main: this.#main, sub: this.#changes++, tombstone, kv });
 	}
-}
-
-/** They are gone soon, and a memory for each would take as long as to find it. */
-function copyOfDoomed(key: Uint8Array): Uint8Array {
-	const copy = doomedKeys.take(key.length);
-	for (let i = 0; i < key.length; i++) {
-		copy[i] = key[i] as number;
-	}
-	return copy;
 }

@@ -4,14 +4,16 @@
  *
  *   crc u32 | format u8 | applied index u48 | applied term u48 | revision u48 | compact + 1 u48 | swept + 1 u48 | sweep main u48 | sweep sub u32
  */
+
 import { assert } from '../base/assert.ts';
 import type { Index, Term } from '../base/brand.ts';
 import { crc32 } from '../base/crc32.ts';
-import type { ReadView, WriteView } from '../base/engine.ts';
+import { peek, type ReadView, type WriteView } from '../base/engine.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
+import { scratchBytes } from './scratch.ts';
 
 /** Changed in place during a batch, and written once at its end. */
 export interface StoreState {
@@ -33,7 +35,7 @@ const STATE_BYTES = 45;
 const KEY = new Uint8Array([0x73, 0x74, 0x61, 0x74, 0x65]);
 
 export function readStoreState(view: ReadView): StoreState {
-	const bytes = view.get(TREE.meta, KEY);
+	const bytes = peek(view, TREE.meta, KEY);
 	if (bytes === null) {
 		return { appliedIndex: 0, appliedTerm: 0, revision: 1, compactRevision: -1, sweptRevision: -1, sweepMain: 0, sweepSub: 0 };
 	}
@@ -57,7 +59,7 @@ export function readStoreState(view: ReadView): StoreState {
 export function writeStoreState(view: WriteView, state: StoreState): void {
 	assert(state.revision >= 1 && state.compactRevision <= state.revision, () => `revision ${state.revision}, compacted at ${state.compactRevision}`);
 	assert(state.sweptRevision <= state.compactRevision, () => `swept ${state.sweptRevision} beyond compaction ${state.compactRevision}`);
-	const bytes = new Uint8Array(STATE_BYTES);
+	const bytes = scratchBytes(STATE_BYTES);
 	bytes[4] = FORMAT;
 	writeUint48(bytes, 5, state.appliedIndex);
 	writeUint48(bytes, 11, state.appliedTerm);

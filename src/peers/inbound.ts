@@ -3,8 +3,9 @@
  * a bad frame closes it.
  */
 import type { Duplex } from 'node:stream';
-import { crc32 } from 'node:zlib';
 import { EMPTY_BYTES } from '../base/bytes.ts';
+import { crc32 } from '../base/crc32.ts';
+import { readDirectly } from '../net/direct-io.ts';
 import { encodePeerFrame, PeerFrameReader } from '../protocol/peer-frame.ts';
 
 const PROBE_ANSWER = encodePeerFrame(EMPTY_BYTES, crc32);
@@ -31,7 +32,7 @@ export class PeerInbound {
 		if (head.length > 0) {
 			socket.unshift(head);
 		}
-		socket.on('data', (chunk: Uint8Array) => this.#read(chunk));
+		readDirectly(socket, (chunk) => this.#read(chunk));
 		socket.on('end', () => this.#close(null));
 		socket.on('close', () => this.#close(null));
 	}

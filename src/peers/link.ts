@@ -7,11 +7,12 @@
  * One write is in flight at a time: what comes meanwhile waits in the queue, where it can be replaced or dropped.
  */
 import type { Duplex } from 'node:stream';
-import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
-import { EMPTY_BYTES } from '../base/bytes.ts';
+import { copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { crc32 } from '../base/crc32.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../base/limits.ts';
 import type { Random } from '../base/random.ts';
+import { DirectWriter } from '../net/direct-io.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../protocol/peer-frame.ts';
 import { dialUpgrade, type PeerRequest, type UpgradeResult } from './http-client.ts';
 import { PeerQueue } from './queue.ts';
@@ -49,7 +50,15 @@ export interface PeerLinkEvents {
 type LinkState =
 	| { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
 	| { readonly kind: 'dialing'; readonly cancel: () => void }
-	| { readonly kind: 'up'; readonly socket: Duplex; isWriting: boolean; stuckChecks: number; silentChecks: number; probedAt: number | null }
+	| {
+			readonly kind: 'up';
+			readonly socket: Duplex;
+			readonly direct: DirectWriter;
+			isWriting: boolean;
+			stuckChecks: number;
+			silentChecks: number;
+			probedAt: number | null;
+	  }
 	| { readonly kind: 'closed' };
 
 export class PeerLink {
@@ -77,7 +86,9 @@ export class PeerLink {
 	}
 
 	send(body: Uint8Array, replaceable: boolean): void {
-		const dropped = this.#queue.push(frameParts(body), replaceable);
+		const parts = frameParts(body);
+		const leavesSoon = this.#state.kind === 'up' && !this.#state.isWriting;
+		const dropped = this.#queue.push(leavesSoon ? parts : parts.map(inOwnMemory), replaceable);
 		if (dropped > 0) {
 			this.#events.dropped(dropped);
 		}
@@ -179,7 +190,15 @@ export class PeerLink {
 			return;
 		}
 		const { socket } = result;
-		const state = { kind: 'up' as const, socket, isWriting: false, stuckChecks: 0, silentChecks: 0, probedAt: null as number | null };
+		const state = {
+			kind: 'up' as const,
+			socket,
+			direct: new DirectWriter(socket),
+			isWriting: false,
+			stuckChecks: 0,
+			silentChecks: 0,
+			probedAt: null as number | null,
+		};
 		this.#state = state;
 		this.#failures = 0;
 		// All that comes back on this connection are answers to probes.
@@ -220,6 +239,11 @@ export class PeerLink {
 	#write(state: LinkState & { kind: 'up' }, parts: readonly Uint8Array[]): void {
 		assert(!state.isWriting && parts.length > 0, 'one write at a time, and of something');
 		const { socket } = state;
+		const first = parts[0] as Uint8Array;
+		const taken = parts.length === 1 && this.#queue.length === 0 ? state.direct.tryWrite(first) : 0;
+		if (taken === first.length) {
+			return;
+		}
 		state.isWriting = true;
 		const written = (error: Error | null | undefined): void => {
 			state.isWriting = false;
@@ -232,15 +256,19 @@ export class PeerLink {
 		};
 		socket.cork();
 		for (const [at, part] of parts.entries()) {
-			socket.write(part, at === parts.length - 1 ? written : undefined);
+			socket.write(part.subarray(taken), at === parts.length - 1 ? written : undefined);
 		}
 		socket.uncork();
 	}
 }
 
-/** The parts own their memory or nearly all of it, so that a queued frame does not pin a turn's worth of messages. */
+/** The queue is bounded by the bytes of its frames, so one that waits must not keep a block of others. */
+function inOwnMemory(part: Uint8Array): Uint8Array {
+	return part.length * 2 < part.buffer.byteLength ? copyBytes(part) : part;
+}
+
 function frameParts(body: Uint8Array): readonly Uint8Array[] {
-	if (body.length <= COPIED_BYTES_MAX || body.length * 2 < body.buffer.byteLength) {
+	if (body.length <= COPIED_BYTES_MAX) {
 		return [encodePeerFrame(body, crc32)];
 	}
 	const header = new Uint8Array(PEER_FRAME_HEADER_BYTES);

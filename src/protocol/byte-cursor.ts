@@ -6,13 +6,13 @@ import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { readUint32, readUint48, UINT48_BYTES, writeUint32, writeUint48 } from '../base/uint48.ts';
 
-/** Fills an ArrayBuffer of exactly the size that was asked for. */
+/** Fills all of the bytes that it is given. */
 export class ByteWriter {
 	readonly #bytes: Uint8Array;
 	#at = 0;
 
-	constructor(size: number) {
-		this.#bytes = new Uint8Array(size);
+	constructor(bytes: Uint8Array) {
+		this.#bytes = bytes;
 	}
 
 	u8(value: number): void {

@@ -10,7 +10,7 @@
  */
 import { assert, must } from '../base/assert.ts';
 import type { Index, Slot, Term } from '../base/brand.ts';
-import { copyBytes } from '../base/bytes.ts';
+import { ByteArena } from '../base/byte-arena.ts';
 import type { AppendRequest, Envelope, ForwardPropose, PeerMessage } from '../raft/message.ts';
 import { ENTRY_KIND, type Entry, type EntryKind } from '../raft/state.ts';
 import { ByteReader, ByteWriter } from './byte-cursor.ts';
@@ -56,11 +56,15 @@ const ROWS = new Map(
 	}),
 );
 
-/** In an ArrayBuffer of its own. */
+const BLOCK_BYTES = 2 ** 14;
+const envelopes = new ByteArena(BLOCK_BYTES);
+/** Apart from envelopes, which are gone after a turn: entries are kept about as long as those before and behind them. */
+const lists = new ByteArena(BLOCK_BYTES);
+
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
 	const { message } = envelope;
 	const { tag, bytes, names, sizes } = must(ROWS.get(message.kind), 'a row of its kind');
-	const writer = new ByteWriter(bytes + listBytes(message));
+	const writer = new ByteWriter(envelopes.takeToFill(bytes + listBytes(message)));
 	writer.u8(VERSION);
 	writer.u8(tag);
 	writer.u32(envelope.from);
@@ -221,7 +225,7 @@ function readList(reader: ByteReader, itemBytesMin: number): { readonly count: n
 		reader.fail();
 	}
 	const rest = reader.view(reader.remaining);
-	return { count, reader: new ByteReader(rest.length === 0 ? rest : copyBytes(rest)) };
+	return { count, reader: new ByteReader(rest.length === 0 ? rest : lists.copy(rest)) };
 }
 
 function settle(reader: ByteReader, list: ByteReader): void {

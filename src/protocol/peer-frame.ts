@@ -6,9 +6,13 @@
  *
  * length counts the bytes after the header; the checksum covers the first 8 bytes of the header and the bytes. An empty frame is a probe.
  */
+
 import { assert } from '../base/assert.ts';
-import { copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { ByteArena } from '../base/byte-arena.ts';
+import { EMPTY_BYTES } from '../base/bytes.ts';
+import { crc32 } from '../base/crc32.ts';
 import { PEER_FRAME_BYTES_MAX } from '../base/limits.ts';
+import { readUint32, writeUint32 } from '../base/uint48.ts';
 
 export const PEER_FRAME_VERSION = 1;
 export const PEER_FRAME_HEADER_BYTES = 12;
@@ -18,23 +22,23 @@ const CHECKED_HEADER_BYTES = 8;
 /** Version 1 and "qrt": the second word of every header. */
 const MARK = ((PEER_FRAME_VERSION << 24) | 0x717274) >>> 0;
 
-/** CRC-32 of bytes, continued from seed (0 to begin): zlib.crc32 in production. */
+const frames = new ByteArena(2 ** 14);
+
+/** CRC-32 of bytes, continued from seed (0 to begin). */
 export type Checksum = (bytes: Uint8Array, seed: number) => number;
 
 /** Writes the header for body at the start of target, which need not hold the body. */
 export function writeFrameHeader(target: Uint8Array, body: Uint8Array, checksum: Checksum): void {
 	assert(target.length >= PEER_FRAME_HEADER_BYTES, 'no room for a peer frame header');
 	assert(body.length <= PEER_FRAME_BODY_BYTES_MAX, () => `peer frame of ${body.length} bytes exceeds ${PEER_FRAME_BODY_BYTES_MAX}`);
-	const view = new DataView(target.buffer, target.byteOffset, PEER_FRAME_HEADER_BYTES);
-	view.setUint32(0, body.length);
-	view.setUint32(4, MARK);
-	const seed = checksum(target.subarray(0, CHECKED_HEADER_BYTES), 0);
-	view.setUint32(8, checksum(body, seed));
+	writeUint32(target, 0, body.length);
+	writeUint32(target, 4, MARK);
+	writeUint32(target, 8, checksum(body, crc32(target, 0, 0, CHECKED_HEADER_BYTES)));
 }
 
-/** Header and body in one ArrayBuffer of their own. */
+/** Header and body in one piece. */
 export function encodePeerFrame(body: Uint8Array, checksum: Checksum): Uint8Array {
-	const frame = new Uint8Array(PEER_FRAME_HEADER_BYTES + body.length);
+	const frame = frames.takeToFill(PEER_FRAME_HEADER_BYTES + body.length);
 	writeFrameHeader(frame, body, checksum);
 	frame.set(body, PEER_FRAME_HEADER_BYTES);
 	return frame;
@@ -46,7 +50,7 @@ export type FrameResult = { readonly ok: true; readonly bodies: readonly Uint8Ar
 
 /**
  * Cuts a stream into frames. Holds at most twice the bytes that have really arrived, so a header that announces much costs nothing;
- * each body is copied out, so that a small one does not pin the chunk that it came in.
+ * a body is a view of the chunk that it came in, so whoever keeps a part of it makes a copy.
  */
 export class PeerFrameReader {
 	readonly #checksum: Checksum;
@@ -79,13 +83,15 @@ export class PeerFrameReader {
 			}
 		}
 		const source = this.#held > 0 ? this.#buffer.subarray(0, this.#held) : chunk;
-		const rest = source.subarray(this.#cut(source, bodies));
+		const restAt = this.#cut(source, bodies);
 		this.#buffer = EMPTY_BYTES;
 		this.#held = 0;
 		if (this.#fault !== null) {
 			return { ok: false, fault: this.#fault };
 		}
-		this.#append(rest);
+		if (restAt < source.length) {
+			this.#append(source.subarray(restAt));
+		}
 		assert(this.#held < this.#wanted, () => `a whole frame was left unread: ${this.#held} of ${this.#wanted} bytes`);
 		return { ok: true, bodies };
 	}
@@ -104,11 +110,10 @@ export class PeerFrameReader {
 
 	/** Moves every whole frame of bytes into bodies; where the first unfinished one starts. */
 	#cut(bytes: Uint8Array, bodies: Uint8Array[]): number {
-		const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 		let at = 0;
 		while (bytes.length - at >= PEER_FRAME_HEADER_BYTES) {
-			const length = view.getUint32(at);
-			this.#fault = headerFault(length, view.getUint32(at + 4));
+			const length = readUint32(bytes, at);
+			this.#fault = headerFault(length, readUint32(bytes, at + 4));
 			if (this.#fault !== null) {
 				return at;
 			}
@@ -117,9 +122,9 @@ export class PeerFrameReader {
 				this.#wanted = end - at;
 				return at;
 			}
-			const body = copyBytes(bytes.subarray(at + PEER_FRAME_HEADER_BYTES, end));
-			const seed = this.#checksum(bytes.subarray(at, at + CHECKED_HEADER_BYTES), 0);
-			if (this.#checksum(body, seed) !== view.getUint32(at + 8)) {
+			const body = bytes.subarray(at + PEER_FRAME_HEADER_BYTES, end);
+			const seed = crc32(bytes, 0, at, at + CHECKED_HEADER_BYTES);
+			if (this.#checksum(body, seed) !== readUint32(bytes, at + 8)) {
 				this.#fault = 'bad_checksum';
 				return at;
 			}

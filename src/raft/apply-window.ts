@@ -3,7 +3,7 @@ import type { Index } from '../base/brand.ts';
 import { Inflight } from './inflight.ts';
 import type { Entry } from './state.ts';
 
-export const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
+export const NO_ENTRIES: readonly Entry[] = [];
 
 export class ApplyWindow {
 	readonly inflight: Inflight;

@@ -7,7 +7,8 @@ import type { RaftOutput } from './output.ts';
 type Grant = RaftOutput['granted'][number];
 type Refusal = RaftOutput['refused'][number];
 
-const NOTHING: readonly never[] = Object.freeze([]);
+/** Not frozen: a loop that meets both frozen and other arrays takes V8's slow way for all. */
+const NOTHING: readonly never[] = [];
 
 export class OutputDraft {
 	readonly #self: Slot;

@@ -24,9 +24,10 @@ function majorityReached(voters: readonly Slot[], reached: (slot: Slot) => numbe
 		const value = reached(voter);
 		let at = ascending.length;
 		while (at > 0 && (ascending[at - 1] as number) > value) {
+			ascending[at] = ascending[at - 1] as number;
 			at--;
 		}
-		ascending.splice(at, 0, value);
+		ascending[at] = value;
 	}
 	// Of five, the third from the top has been reached by three; of four, the third from the top as well.
 	return ascending[ascending.length - majorityOf(voters.length)] as number;

@@ -10,7 +10,7 @@ import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 import type { Entry } from './state.ts';
 
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
+const NO_ENTRIES: readonly Entry[] = [];
 
 /** One heartbeat: the commit index as far as the member is known to have it, and the newest read round. */
 export function sendHeartbeat(replica: Replica, member: Slot, progress: Progress, read: number): void {

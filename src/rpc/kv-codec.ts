@@ -9,7 +9,7 @@ import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { CompactOperation, Compare, DeleteRangeOperation, Operation, PutOperation, RangeOperation, TxnOperation } from '../mvcc/operations.ts';
 import { etcdserverpb } from './generated/messages.js';
 import { bigintFromLong, longFromNumber } from './long-id.ts';
-import { decodeTxnOfPuts } from './txn-of-puts.ts';
+import { decodePlainPut, decodeTxnOfPuts } from './txn-of-puts.ts';
 
 const { PutRequest, DeleteRangeRequest, RangeRequest, TxnRequest, CompactionRequest } = etcdserverpb;
 
@@ -21,7 +21,7 @@ protobuf.Reader.recursionLimit = 2 * TXN_DEPTH_MAX + 2;
 const UNSET = { kind: 'unset' } as const;
 
 export function decodePut(bytes: Uint8Array): PutOperation | null {
-	return decoded(() => toPut(PutRequest.decode(bytes)));
+	return decodePlainPut(bytes) ?? decoded(() => toPut(PutRequest.decode(bytes)));
 }
 
 export function decodeDeleteRange(bytes: Uint8Array): DeleteRangeOperation | null {

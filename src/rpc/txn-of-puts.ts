@@ -1,5 +1,5 @@
 /**
- * Txns of nothing but puts of keys and values, decoded by hand: whoever fills a store sends them by the thousand. Not here: any other txn, and bytes
+ * Puts of a key and a value, and txns of nothing else, decoded by hand: whoever fills a store sends them by the thousand. Not here: any other txn, and bytes
  * that are none, of which protobufjs decides.
  *
  *   TxnRequest: success = 2 · RequestOp: request_put = 2 · PutRequest: key = 1, value = 2
@@ -32,6 +32,11 @@ export function decodeTxnOfPuts(bytes: Uint8Array): TxnOperation | null {
 	return { kind: 'txn', compares: [], success, failure: [] };
 }
 
+/** The same of a PutRequest by itself. */
+export function decodePlainPut(bytes: Uint8Array): PutOperation | null {
+	return readPut(new FieldReader(bytes), bytes.length);
+}
+
 function readPut(reader: FieldReader, end: number): PutOperation | null {
 	let key: Uint8Array = EMPTY_BYTES;
 	let value: Uint8Array = EMPTY_BYTES;
@@ -53,10 +58,15 @@ function readPut(reader: FieldReader, end: number): PutOperation | null {
 
 class FieldReader {
 	readonly #bytes: Uint8Array;
+	/** Of the bytes: a view is made of these in half the time of subarray. */
+	readonly #buffer: ArrayBufferLike;
+	readonly #offset: number;
 	at = 0;
 
 	constructor(bytes: Uint8Array) {
 		this.#bytes = bytes;
+		this.#buffer = bytes.buffer;
+		this.#offset = bytes.byteOffset;
 	}
 
 	isAt(tag: number): boolean {
@@ -81,7 +91,7 @@ class FieldReader {
 	}
 
 	takeTo(end: number): Uint8Array {
-		const field = end === this.at ? EMPTY_BYTES : this.#bytes.subarray(this.at, end);
+		const field = end === this.at ? EMPTY_BYTES : new Uint8Array(this.#buffer, this.#offset + this.at, end - this.at);
 		this.at = end;
 		return field;
 	}

@@ -62,7 +62,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 	readonly #leaderNews: LeaderNews | null;
 	/** Commands are kept about as long as those before and behind them: until they are applied. */
 	readonly #arena = new ByteArena(COMMAND_BLOCK_BYTES);
-	readonly #take = (size: number): Uint8Array => this.#arena.take(size);
+	readonly #take = (size: number): Uint8Array => this.#arena.takeToFill(size);
 	/** A turn that will flush is already on its way. */
 	#awake = false;
 

@@ -80,8 +80,8 @@ export class LaneProposals {
 	}
 
 	/** The caller has had it admitted. The body must stay as it is until done is called. */
-	add(proposal: NewProposal, rests: boolean): void {
-		const entry: Proposal = { ...proposal, arrival: NOT_ARRIVED, requestId: null };
+	add({ kind, body, deadline, done, plain, who }: NewProposal, rests: boolean): void {
+		const entry: Proposal = { kind, body, deadline, done, plain, who, arrival: NOT_ARRIVED, requestId: null };
 		this.#open.add(entry);
 		if (rests) {
 			this.#resting.push(entry);

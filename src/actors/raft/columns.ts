@@ -45,9 +45,13 @@ export function toEntries({ first, terms, kinds, payloads }: EntryColumns): read
 
 /** isSent: these entries, or others, leave for members in the same turn. */
 export function toAppend({ batch, truncateFrom, entries, hardState, mark, resetTo, after }: PersistBatch, isSent: boolean): Append {
+	const { first, terms, kinds, payloads } = toColumns(entries);
 	return {
 		kind: 'append',
-		...toColumns(entries),
+		first,
+		terms,
+		kinds,
+		payloads,
 		batch,
 		truncateFrom,
 		term: hardState.term,

@@ -132,7 +132,8 @@ export class RaftActor implements Actor<'raft'> {
 			outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax: member === NOBODY ? config.applyBytesMax : config.appendBytesMax });
 		}
 		if (output.apply.length > 0) {
-			outbox.post('store', { kind: 'apply', ...toColumns(output.apply) });
+			const { first, terms, kinds, payloads } = toColumns(output.apply);
+			outbox.post('store', { kind: 'apply', first, terms, kinds, payloads });
 			this.#stages.committed(output.apply.at(-1)?.index ?? 0);
 		}
 		for (const { requestId, index } of output.granted) {

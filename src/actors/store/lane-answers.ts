@@ -10,12 +10,15 @@ interface Columns {
 }
 
 export class LaneAnswers {
-	#columns: readonly Columns[];
+	readonly #columns: Columns[];
 	readonly #own: Columns = { requestIds: [], codes: [], responses: [] };
 
 	constructor(lanes: number) {
 		assert(lanes > 0, () => `a member with ${lanes} lanes`);
-		this.#columns = Array.from({ length: lanes }, noColumns);
+		this.#columns = [];
+		while (this.#columns.length < lanes) {
+			this.#columns.push(noColumns());
+		}
 	}
 
 	/** The plain ones, out of what `settled` will say; null: the lane has none. */
@@ -31,7 +34,7 @@ export class LaneAnswers {
 		requestIds.forEach((requestId, i) => {
 			push(isPlain(requestId) ? plain : rest, requestId, codes[i] as number, responses[i] as Uint8Array);
 		});
-		this.#columns = this.#columns.with(lane, rest);
+		this.#columns[lane] = rest;
 		return { kind: 'answered', upTo, ...plain };
 	}
 

@@ -110,7 +110,7 @@ export class StoreWords {
 		if (told.generation !== generation || told.revision !== revision || told.compactRevision !== compactRevision) {
 			this.#told = { generation, revision, compactRevision };
 			for (let lane = 0; lane < this.#options.watchLanes; lane++) {
-				this.#ports.outbox.post('watch', { kind: 'changed', ...this.#told }, lane);
+				this.#ports.outbox.post('watch', { kind: 'changed', generation, revision, compactRevision }, lane);
 			}
 		}
 	}

@@ -238,8 +238,8 @@ interface ReadBy {
 
 type Readable = Pick<KvContext, 'lane' | 'reads' | 'turns' | 'tenants'>;
 
-function whenReadable({ lane, reads, turns, tenants }: Readable, { serializable, ...by }: ReadBy, call: RpcCall, read: Read): void {
-	if (serializable) {
+function whenReadable({ lane, reads, turns, tenants }: Readable, by: ReadBy, call: RpcCall, read: Read): void {
+	if (by.serializable) {
 		turns.run(call, read);
 		return;
 	}

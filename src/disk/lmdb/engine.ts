@@ -4,7 +4,7 @@
  * It is not the store's durability: a 'checkpointed' engine never flushes, and checkpoints are store/directory.ts's work. The log opens
  * a 'synced' one, whose write() returns only after the flush.
  */
-import { open, type RootDatabase, type Transaction } from 'lmdb';
+import type { RootDatabase, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { useCrcOfLong } from '../../base/crc32.ts';
 import type { Engine, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
@@ -15,6 +15,7 @@ import { crc32 } from '../crc32.ts';
 import { flushDirectory } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
+import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';

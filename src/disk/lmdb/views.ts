@@ -2,12 +2,13 @@
  * Read and write views of one LMDB environment: the translation from the engine's vocabulary to lmdb-js, without any decision about
  * transactions. lmdb/engine.ts decides which transaction a view belongs to; nothing else uses this file.
  */
+
 import type { Database, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
-import { largeBytes } from '../../base/large-bytes.ts';
+import { DIRECT_VALUE_BYTES_MAX, DirectPuts } from './direct-puts.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
 
@@ -21,9 +22,6 @@ const RECORD_OVERHEAD_BYTES = 10;
 const REMOVED_A_LEAF = 8;
 /** Branches, free list and meta page, whatever a commit holds: of a lone put's twelve pages, with ten thousand keys, all but its own leaf (strace). */
 const COMMIT_BYTES = 11 * PAGE_BYTES;
-
-/** LMDB refuses it where the key is not the greatest. */
-const APPEND = { append: true } as const;
 
 interface RangeQuery {
 	start?: Uint8Array;
@@ -49,24 +47,31 @@ interface ScanReading {
 }
 
 const ARENA_BLOCK_BYTES = 2 ** 16;
-/** To fill it with zeros first would take as long as to fill it. */
-const LARGE_BYTES = ARENA_BLOCK_BYTES;
-/** Up to here a loop copies faster than a call. */
-const LOOP_BYTES_MAX = 64;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);
+const KEPT_VIEW_BYTES_MAX = 1_024;
 
-function copyOf(source: Uint8Array, lo: number, hi: number): Uint8Array {
-	const length = hi - lo;
-	const bytes = length < LARGE_BYTES ? arena.take(length) : largeBytes(length);
-	if (length > LOOP_BYTES_MAX) {
-		bytes.set(new Uint8Array(source.buffer, source.byteOffset + lo, length));
-	} else {
-		for (let i = 0; i < length; i++) {
-			bytes[i] = source[lo + i] as number;
+/** Views of a buffer that lmdb-js reads into, one for each length: to make one takes longer than to copy a small record. */
+class Views {
+	#source: Uint8Array = EMPTY_BYTES;
+	#lo = 0;
+	#byLength: (Uint8Array | undefined)[] = [];
+
+	of(source: Uint8Array, lo: number, length: number): Uint8Array {
+		if (length > KEPT_VIEW_BYTES_MAX) {
+			return new Uint8Array(source.buffer, source.byteOffset + lo, length);
 		}
+		if (source !== this.#source || lo !== this.#lo) {
+			this.#source = source;
+			this.#lo = lo;
+			this.#byLength = new Array(KEPT_VIEW_BYTES_MAX + 1);
+		}
+		this.#byLength[length] ??= new Uint8Array(source.buffer, source.byteOffset + lo, length);
+		return this.#byLength[length];
 	}
-	return bytes;
 }
+
+const keyViews = new Views();
+const valueViews = new Views();
 
 const ANY_KEY = Uint8Array.of(0);
 const KEY_BYTES_USUAL = 64;
@@ -76,32 +81,21 @@ const VALUE_BYTES_USUAL = 4_096;
 class Refilled {
 	#room: Uint8Array;
 	#last: Uint8Array;
-	#source: Uint8Array = EMPTY_BYTES;
 
 	constructor(bytesUsual: number) {
 		this.#room = new Uint8Array(bytesUsual);
 		this.#last = this.#room;
 	}
 
-	put(source: Uint8Array, lo: number, hi: number): Uint8Array {
-		const length = hi - lo;
+	copy(source: Uint8Array): Uint8Array {
+		const { length } = source;
 		if (length > this.#room.length) {
 			this.#room = new Uint8Array(2 * length);
 		}
-		if (this.#last.length !== length || this.#last.buffer !== this.#room.buffer) {
-			this.#last = new Uint8Array(this.#room.buffer, 0, length);
+		if (length !== this.#last.length) {
+			this.#last = this.#room.subarray(0, length);
 		}
-		if (length <= LOOP_BYTES_MAX) {
-			for (let i = 0; i < length; i++) {
-				this.#last[i] = source[lo + i] as number;
-			}
-			return this.#last;
-		}
-		const at = source.byteOffset + lo;
-		if (this.#source.length !== length || this.#source.byteOffset !== at || this.#source.buffer !== source.buffer) {
-			this.#source = new Uint8Array(source.buffer, at, length);
-		}
-		this.#last.set(this.#source);
+		this.#last.set(source);
 		return this.#last;
 	}
 }
@@ -115,8 +109,8 @@ class Skim {
 /** By itself lmdb-js allocates two buffers for each record of a scan, which takes longer than to find it. */
 export function scanLightly(tree: LmdbTree): LmdbTree {
 	const reading: ScanReading = {
-		readKey: (source, lo, hi) => (skimming === null ? copyOf(source, lo, hi) : skimming.key.put(source, lo, hi)),
-		decoder: { decode: (value, length) => (skimming === null ? copyOf(value, 0, length) : skimming.value.put(value, 0, length)) },
+		readKey: (source, lo, hi) => (skimming?.key ?? arena).copy(keyViews.of(source, lo, hi - lo)),
+		decoder: { decode: (value, length) => (skimming?.value ?? arena).copy(valueViews.of(value, 0, length)) },
 		decoderCopies: true,
 	};
 	return Object.assign(tree, reading);
@@ -149,11 +143,16 @@ export class LmdbReadView implements ReadView {
 		this.scans = trees.map(() => 0);
 	}
 
-	get(tree: Tree, key: Uint8Array, bytesWanted = Number.POSITIVE_INFINITY): Uint8Array | null {
+	get(tree: Tree, key: Uint8Array): Uint8Array | null {
+		const found = this.peek(tree, key);
+		return found === null ? null : arena.copy(found);
+	}
+
+	peek(tree: Tree, key: Uint8Array): Uint8Array | null {
 		assertKey(key);
 		const store = this.tree(tree) as FastReads;
 		const found = this.#options === null ? store.getBinaryFast(key) : store.getBinaryFast(key, this.#options);
-		return found === undefined ? null : copyOf(found, 0, Math.min(found.length, bytesWanted));
+		return found === undefined ? null : valueViews.of(found, 0, found.length);
 	}
 
 	/** skim: where the records are read into, instead of bytes of their own. */
@@ -234,18 +233,20 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	readonly #greatest: (Uint8Array | null)[];
 	/** The last key that was removed from each tree: a sweep takes them in order. */
 	readonly #removed: (Uint8Array | null)[];
+	readonly #direct: readonly DirectPuts[];
 	#dirtied = 0;
 
 	constructor(trees: readonly LmdbTree[]) {
 		super(trees, null);
+		this.#direct = trees.map((tree) => new DirectPuts(tree));
 		this.#removed = trees.map(() => null);
 		this.#greatest = trees.map(() => null);
 	}
 
 	/** A key behind all others is not there: who writes new keys in their order need not search for each. */
-	override get(tree: Tree, key: Uint8Array, bytesWanted?: number): Uint8Array | null {
+	override peek(tree: Tree, key: Uint8Array): Uint8Array | null {
 		const greatest = this.#greatest[tree] ?? null;
-		return greatest !== null && compareBytes(key, greatest) > 0 ? null : super.get(tree, key, bytesWanted);
+		return greatest !== null && compareBytes(key, greatest) > 0 ? null : super.peek(tree, key);
 	}
 
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void {
@@ -253,13 +254,10 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		const store = this.tree(tree);
 		this.#assertNoScan(tree);
 		const isLast = this.#isBehindAll(tree, key);
-		if (isLast) {
-			// lmdb-js does not throw here, it answers; its types leave that out.
-			const isAppended: unknown = store.putSync(key, value, APPEND);
-			assert(isAppended === true, () => `tree ${tree} has a greater key than one that was appended`);
-		} else {
-			store.putSync(key, value);
-		}
+		// lmdb-js does not throw here, it answers; its types leave that out.
+		const isPut: unknown =
+			value.length <= DIRECT_VALUE_BYTES_MAX ? this.#direct[tree]?.put(key, value, isLast) : store.putSync(key, value, { append: isLast });
+		assert(isPut === true, () => `tree ${tree} has a greater key than one that was appended`);
 		this.#count(key, value.length, isLast);
 	}
 
@@ -301,9 +299,7 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 			return false;
 		}
 		if (greatest.length === key.length) {
-			for (let i = 0; i < key.length; i++) {
-				greatest[i] = key[i] as number;
-			}
+			greatest.set(key);
 		} else {
 			// In bytes of its own, whatever the key is a view of: they are written over.
 			this.#greatest[tree] = copyBytes(key);

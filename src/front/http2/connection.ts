@@ -9,9 +9,11 @@
  *
  * What its frames mean is in http2/frame-rules.ts, streams are in http2/requests.ts, what goes out in http2/outbox.ts.
  */
+
 import type { Socket } from 'node:net';
 import { secureSocketOf } from '../../api/http/connection-caller.ts';
 import { H2_CONNECTION_WINDOW_BYTES, H2_HEADER_LIST_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../base/limits.ts';
+import { readDirectly } from '../../net/direct-io.ts';
 import type { RpcServices } from '../../ports/rpc-engine.ts';
 import type { ConnectionReads, SocketTurns, TurnReader } from '../../scheduling/socket-turns.ts';
 import type { ConnectionLoad } from '../limits/large-answers.ts';
@@ -154,7 +156,7 @@ export class H2Connection implements Reader, TurnReader {
 		if (ports.isReady()) {
 			this.#greet();
 		}
-		socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
+		readDirectly(socket, (chunk) => this.#receive(chunk));
 	}
 
 	/** Lets our settings go, and what stands behind them. */
@@ -172,6 +174,10 @@ export class H2Connection implements Reader, TurnReader {
 	/** Bytes of answers that the caller has not taken. */
 	get unsent(): number {
 		return this.#outbox.unsent;
+	}
+
+	get writtenDirectly(): number {
+		return this.#outbox.writtenDirectly;
 	}
 
 	get remoteAddress(): string {

@@ -81,6 +81,10 @@ export class GrpcMessageReader {
 		}
 		this.#lo = at + PREFIX_BYTES + length;
 		const message = bytes.subarray(at + PREFIX_BYTES, this.#lo);
+		if (!this.#owned && this.buffered === 0) {
+			// An idle stream would keep all that came with its last message.
+			this.#bytes = EMPTY_BYTES;
+		}
 		return bytes[at] === 1 ? this.#unfold(message) : message;
 	}
 

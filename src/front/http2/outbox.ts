@@ -2,9 +2,11 @@
  * What one connection sends: control frames at once, answers in turns of one DATA frame each, as far as the caller's windows and the
  * socket's queue let them. All that a turn of the thread has made goes out in one write. It decides no protocol question.
  */
+
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { DirectWriter } from '../../net/direct-io.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
 import type { FrameWriter } from './wire/frame-writer.ts';
@@ -31,6 +33,7 @@ export interface OutboxPorts {
 export class H2Outbox {
 	readonly #ports: OutboxPorts;
 	readonly #link: ResponseLink;
+	readonly #direct: DirectWriter;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#controls: ((writer: FrameWriter) => void)[] = [];
 	/** Calls with something to say, each once, in turns. */
@@ -44,6 +47,7 @@ export class H2Outbox {
 
 	constructor(ports: OutboxPorts) {
 		this.#ports = ports;
+		this.#direct = new DirectWriter(ports.socket);
 		this.#link = {
 			writer: ports.writer,
 			encoder: new ResponseEncoder(),
@@ -60,6 +64,10 @@ export class H2Outbox {
 	/** Bytes that the caller has not taken. */
 	get unsent(): number {
 		return this.#unsent + this.#ports.socket.writableLength;
+	}
+
+	get writtenDirectly(): number {
+		return this.#direct.bytesWritten;
 	}
 
 	/** The caller asks for more than it takes: new calls are to be refused. */
@@ -159,7 +167,10 @@ export class H2Outbox {
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
-			socket.write(bytes);
+			const taken = this.#direct.tryWrite(bytes);
+			if (taken < bytes.length) {
+				socket.write(bytes.subarray(taken));
+			}
 			if (socket.writableLength === 0) {
 				// The kernel has a copy: the usual case.
 				writer.giveBack(bytes);
@@ -203,7 +214,7 @@ export class H2Outbox {
 			this.#writeTurn(call);
 		}
 		if (done === this.#turns.length) {
-			this.#turns.length = 0;
+			this.#turns = [];
 		} else {
 			this.#turns = this.#turns.slice(done);
 		}
@@ -211,7 +222,7 @@ export class H2Outbox {
 
 	/** Only as many as the window feeds: to wake all for each of many small increments would cost us more than it costs the caller (CVE-2019-9511). */
 	#wakeOne(): void {
-		if (this.#link.window > 0) {
+		if (this.#starved.size > 0 && this.#link.window > 0) {
 			for (const call of this.#starved) {
 				this.#starved.delete(call);
 				this.#turns.push(call);

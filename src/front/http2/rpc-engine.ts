@@ -2,10 +2,12 @@
  * The rpc engine on HTTP/2: connections on sockets that the client listener hands over, their clocks, and one moment for all of them to
  * write. It knows gRPC's framing and no service.
  */
+
 import type { Socket } from 'node:net';
 import { addressOf, commonNameOf, secureSocketOf } from '../../api/http/connection-caller.ts';
 import { wayOf } from '../../api/http/origin-guard.ts';
 import type { OriginRules } from '../../api/http/origin-rules.ts';
+import { largeBytes } from '../../base/large-bytes.ts';
 import { H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../base/limits.ts';
 import type { RpcServices } from '../../ports/rpc-engine.ts';
 import { TURN_CLOCK } from '../../scheduling/heavy-turns.ts';
@@ -63,7 +65,7 @@ export class H2RpcEngine {
 	readonly #connections = new Set<H2Connection>();
 	readonly #ledger: CallLedger;
 	readonly #largeAnswers: LargeAnswers;
-	readonly #writer = new FrameWriter((bytes) => Buffer.allocUnsafeSlow(bytes));
+	readonly #writer = new FrameWriter(largeBytes);
 	readonly #timer: NodeJS.Timeout;
 	readonly #slow: SlowReaders;
 	readonly #turns = new SocketTurns(TURN_CLOCK);

@@ -19,6 +19,8 @@ import {
 
 export interface Reader {
 	readonly socket: Socket;
+	/** Bytes that went past the socket's stream. Default: none. */
+	readonly writtenDirectly?: number;
 	/** Bytes of answers that it has not taken. */
 	readonly unsent: number;
 	/** Others of its address are not served until it has taken what it asked for. */
@@ -60,13 +62,14 @@ export class SlowReaders {
 		this.#lookedAt = now;
 		const slow: { readonly socket: Socket; readonly unsent: number }[] = [];
 		let total = 0;
-		for (const { socket, unsent, isInTheWay } of readers) {
+		for (const reader of readers) {
+			const { socket, unsent, isInTheWay } = reader;
 			if (unsent === 0) {
 				this.#marks.delete(socket);
 				continue;
 			}
 			total += unsent;
-			const mark = this.#look(socket, unsent, now);
+			const mark = this.#look(reader, now);
 			if (isInTheWay && this.#isOutOfTime(socket, mark, now)) {
 				socket.destroy();
 				total -= unsent;
@@ -86,9 +89,9 @@ export class SlowReaders {
 		return true;
 	}
 
-	#look(socket: Socket, unsent: number, now: number): Mark {
+	#look({ socket, unsent, writtenDirectly = 0 }: Reader, now: number): Mark {
 		// What the kernel has taken: all that was written less what waits here.
-		const taken = socket.bytesWritten - socket.writableLength;
+		const taken = writtenDirectly + socket.bytesWritten - socket.writableLength;
 		const mark = this.#marks.get(socket);
 		if (mark === undefined) {
 			const fresh = { at: now, taken, crawlsSince: now, isSlow: false };

@@ -67,7 +67,8 @@ export class SegmentRing {
 	}
 
 	advance(span: number): void {
-		this.#active = { ...this.#active, end: this.#active.end + span };
+		const { id, bytes, generation, end } = this.#active;
+		this.#active = { id, bytes, generation, end: end + span };
 	}
 
 	/** The active segment is full, and a spare that has room takes its place. False if there is no such spare. */

@@ -211,7 +211,7 @@ test('peer server: a frame above the cap closes its connection and nothing of it
 	const pair = await openPair();
 	const { socket, closed } = dial(pair[0].url);
 	const frame = encodePeerFrame(Buffer.from('too long'), crc32);
-	new DataView(frame.buffer).setUint32(0, PEER_FRAME_BODY_BYTES_MAX + 1);
+	new DataView(frame.buffer, frame.byteOffset).setUint32(0, PEER_FRAME_BODY_BYTES_MAX + 1);
 	socket.write(upgradeRequest(SOUND));
 	socket.write(frame);
 	await closed;

@@ -79,11 +79,11 @@ test('protocol: peer codec: every envelope comes back as it was', () => {
 	);
 });
 
-test('protocol: peer codec: the bytes own their whole ArrayBuffer', () => {
+test('protocol: peer codec: the bytes keep no other memory than a block of 16 KiB', () => {
 	fc.assert(
 		fc.property(envelope, (given) => {
 			const bytes = encodeEnvelope(given);
-			equal(bytes.buffer.byteLength, bytes.length);
+			equal(bytes.buffer.byteLength, bytes.length > 2 ** 13 ? bytes.length : 2 ** 14);
 		}),
 		{ numRuns: 100 },
 	);

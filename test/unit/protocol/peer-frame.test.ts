@@ -61,12 +61,19 @@ test('protocol: peer frame: a changed bit anywhere is noticed or leaves the fram
 	);
 });
 
-test('protocol: peer frame: a body does not share memory with the chunk that it came in', () => {
-	const chunk = stream([Uint8Array.of(7)]);
-	const result = new PeerFrameReader(crc32).push(chunk);
-	assert.ok(result.ok);
-	assert.equal(result.bodies[0]?.buffer === chunk.buffer, false);
-	assert.equal(result.bodies[0]?.buffer.byteLength, 1);
+test('protocol: peer frame: a body stays as it is while later frames are put together', () => {
+	const bytes = stream([Uint8Array.of(7, 7), Uint8Array.of(8, 8), Uint8Array.of(9, 9)]);
+	const reader = new PeerFrameReader(crc32);
+	const bodies: Uint8Array[] = [];
+	for (let at = 0; at < bytes.length; at += 5) {
+		const result = reader.push(bytes.slice(at, at + 5));
+		assert.ok(result.ok);
+		bodies.push(...result.bodies);
+	}
+	assert.deepEqual(
+		bodies.map((body) => body.join()),
+		['7,7', '8,8', '9,9'],
+	);
 });
 
 test('protocol: peer frame: an announced length above the cap is refused by the header alone', () => {

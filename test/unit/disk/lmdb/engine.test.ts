@@ -275,3 +275,16 @@ it('lmdb: two stores with the largest quota fit into one process', () => {
 		engine.write((view) => view.put(0, key(1), key(2)));
 	}
 });
+
+it('lmdb: keys of every length come back with their values, on both sides of the size that is put directly', () => {
+	const engine = openEngine();
+	const records = Array.from({ length: 1_900 }, (_, i) => ({
+		key: new Uint8Array(i + 1).fill(i),
+		value: new Uint8Array([0, 1, 2_047, 2_048, 2_049][i % 5] ?? 0).fill(i + 1),
+	}));
+	engine.write((view) => records.map((each) => view.put(0, each.key, each.value)));
+	assert.deepEqual(
+		engine.read((view) => records.map((each) => ({ key: each.key, value: view.get(0, each.key) }))),
+		records,
+	);
+});

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { TLSSocket } from 'node:tls';
+import { DirectWriter, readDirectly } from '../../../src/net/direct-io.ts';
+
+const MUCH = Buffer.from(new Uint32Array(2 ** 22).map((_, i) => i).buffer);
+
+async function openPair(t: TestContext) {
+	const server = createServer().listen(0, '127.0.0.1');
+	await once(server, 'listening');
+	const far = connect((server.address() as AddressInfo).port, '127.0.0.1');
+	const [near] = (await once(server, 'connection')) as [Socket];
+	server.close();
+	t.after(() => {
+		near.destroy();
+		far.destroy();
+	});
+	return { near, far };
+}
+
+test('direct io: this Node lets a plain socket be read past its stream', async (t) => {
+	const { near, far } = await openPair(t);
+	const heard: string[] = [];
+	readDirectly(near, (chunk) => heard.push(Buffer.from(chunk).toString()));
+	near.on('data', () => heard.push('by the stream'));
+	far.end('a');
+	await once(near, 'end');
+	assert.deepEqual(heard, ['a']);
+});
+
+test('direct io: what was put back comes first, and all in order, though the reader pauses after each chunk', async (t) => {
+	const { near, far } = await openPair(t);
+	const chunks: Uint8Array[] = [];
+	near.unshift(MUCH.subarray(0, 10));
+	readDirectly(near, (chunk) => {
+		assert.ok(!near.isPaused());
+		chunks.push(chunk);
+		near.pause();
+		setImmediate(() => near.resume());
+	});
+	far.end(MUCH.subarray(10));
+	await once(near, 'end');
+	assert.ok(Buffer.concat(chunks).equals(MUCH));
+});
+
+test('direct io: what a full socket does not take follows by its stream, and nothing overtakes it', async (t) => {
+	const { near, far } = await openPair(t);
+	const writer = new DirectWriter(near);
+	for (let at = 0; at < MUCH.length; at += 100_000) {
+		const part = MUCH.subarray(at, at + 100_000);
+		near.write(part.subarray(writer.tryWrite(part)));
+	}
+	assert.ok(writer.bytesWritten > 0 && near.writableLength > 0, 'both ways were taken');
+	near.end();
+	assert.ok((await buffer(far)).equals(MUCH));
+});
+
+test('direct io: nothing is written to the descriptor of a closed socket, which is that of the next one', async (t) => {
+	const { near } = await openPair(t);
+	const writer = new DirectWriter(near);
+	near.destroy();
+	await openPair(t);
+	assert.equal(writer.tryWrite(Uint8Array.of(1)), 0);
+});
+
+test('direct io: nothing is written past the encryption', async (t) => {
+	const secure = new TLSSocket((await openPair(t)).near, { isServer: true });
+	const taken = new DirectWriter(secure).tryWrite(Uint8Array.of(1));
+	secure.destroy();
+	assert.equal(taken, 0);
+});
