@@ -23,7 +23,7 @@ export interface Actor<R extends Role> {
 	receive(message: Inbox<R>): void;
 	/** A tick has passed, which is the heartbeat interval but where a cluster tunes its times; behind all data that was already there. */
 	tick?(): void;
-	/** Once a turn, when the mailbox is empty or the turn's budget is spent. */
+	/** Once in each turn that had a message, work or tick for it, when the mailbox is empty or the turn's budget is spent. */
 	flush(): void;
 	/** Take on nothing new and finish what is begun (the leader hands over, a lane answers its requests). */
 	drain?(): void;

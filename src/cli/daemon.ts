@@ -1,4 +1,5 @@
 /** The daemon: reads the configuration and hands over to serve.ts. Nothing heavy is loaded before the configuration is known to be good. */
+
 import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
@@ -6,14 +7,16 @@ import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { turnFlushesOff } from '../disk/flushes.ts';
+import { lowerCompilerPriority } from '../runtime/compiler-priority.ts';
+import { keepCodeWarm } from '../runtime/warm-code.ts';
 import { compileAddressTest } from './address-test.ts';
 import { beginProcess } from './begin.ts';
 import { runCommand } from './commands.ts';
 import { endWithCode } from './end.ts';
 import { takeTestPipe } from './test-variable.ts';
 
-/** After the start: to write takes this thread some milliseconds. */
-const COMPILED_AFTER_MILLISECONDS = 5_000;
+/** Of the process: behind the start, since to write takes this thread some milliseconds, and in time for runtime/warm-code.ts. */
+const COMPILED_AT_MILLISECONDS = 4_000;
 
 /** By a token, now or at its first start. */
 function mayJoin({ config, settings }: Configured): boolean {
@@ -28,8 +31,10 @@ async function keepCompiledSoon(): Promise<void> {
 	const keep = (): void => {
 		module.flushCompileCache?.();
 		keepThisRun();
+		keepCodeWarm();
+		lowerCompilerPriority();
 	};
-	setTimeout(keep, COMPILED_AFTER_MILLISECONDS).unref();
+	setTimeout(keep, Math.max(0, COMPILED_AT_MILLISECONDS - performance.now())).unref();
 	process.once('exit', keepThisRun);
 }
 

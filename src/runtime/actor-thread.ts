@@ -2,6 +2,7 @@
  * The thread's side of an actor's life: seats actors in a Host when main says so, and reports what becomes of them.
  * workers/thread.worker.ts runs it as one long Piscina task; it returns when main says `end`.
  */
+
 import type { MessagePort } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
 import type { UrgentOutbox } from '../actors/actor.ts';
@@ -17,6 +18,7 @@ import type { Role } from '../protocol/routes.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, Numbered, Self, ThreadTask } from './control.ts';
 import { toFailure } from './failure.ts';
 import { type Address, type AnyActor, addressKey, Host } from './host.ts';
+import { watchHeap } from './warm-code.ts';
 import { makeYoungSearch } from './young-search.ts';
 
 /** What an actor's entry point gets. */
@@ -68,15 +70,17 @@ export type ActorOpeners = { readonly [R in Role]: () => Promise<OpenActor<R>> }
 
 /** What the next actor tells is left to a later turn after so long. */
 const METRICS_MILLISECONDS = 0.2;
+/** A write has several turns, and should meet no more than one of these. */
+const METRICS_PAUSE_MILLISECONDS = 5;
 /** A thread that cannot even report is killed after this long, with the whole process. */
 const KILL_AFTER_MILLISECONDS = 1_000;
 
 export function runActorThread(task: ThreadTask, openers: ActorOpeners, log: ThreadLog): Promise<void> {
 	useCrcOfLong(crc32);
 	useYoungSearch(makeYoungSearch(task.ports.length === 0));
-	return new Promise((resolve) => {
+	return new Promise<void>((resolve) => {
 		new ActorThread(task, { openers, log, end: resolve }).begin();
-	});
+	}).then(watchHeap());
 }
 
 class ActorThread {
@@ -165,7 +169,7 @@ class ActorThread {
 			lane: address.lane,
 			facts,
 			outbox: this.#host.outbox(this.#portsOf(address)),
-			turn: this.#host,
+			turn: this.#host.turnOf(address),
 			background: this.#host.background,
 			announceServing: () => {
 				isServing = true;
@@ -213,7 +217,7 @@ class ActorThread {
 		let until = 0;
 		for (const source of sources) {
 			if (performance.now() > until) {
-				await new Promise<void>((resolve) => this.#host.background.run(resolve));
+				await new Promise<void>((resolve) => setTimeout(resolve, METRICS_PAUSE_MILLISECONDS));
 				until = performance.now() + METRICS_MILLISECONDS;
 			}
 			const metrics = scope === 'all' ? source() : source().flatMap(shownOf);

@@ -53,6 +53,8 @@ interface Seat {
 	afterPostNow: (() => void) | null;
 	whenDrained: (() => void) | null;
 	isDraining: boolean;
+	/** Something has happened to it since its last flush. The others cost a turn nothing. */
+	isStirred: boolean;
 	/** Said before the actor was seated. */
 	readonly early: AnyMessage[];
 }
@@ -85,7 +87,7 @@ export class Host implements Turn {
 	};
 	readonly #options: HostOptions;
 	readonly #fail: (error: unknown) => void;
-	readonly #seats = new Map<string, Seat>();
+	readonly #seats: Seat[] = [];
 	readonly #inbound = new InboundPorts<Seat>();
 	readonly #dirty: Wire[] = [];
 	#local: { readonly seat: Seat; readonly message: AnyMessage }[] = [];
@@ -108,9 +110,12 @@ export class Host implements Turn {
 	/** Makes room for an actor that lives on this thread; its messages wait until it is seated. */
 	reserve(address: Address): void {
 		const key = addressKey(address);
-		assert(!this.#seats.has(key), () => `${key} is already on this thread`);
+		assert(
+			this.#seats.every((seat) => seat.key !== key),
+			() => `${key} is already on this thread`,
+		);
 		const tick = this.#options.tickMilliseconds;
-		this.#seats.set(key, {
+		this.#seats.push({
 			key,
 			address,
 			meter: new SeatMeter(),
@@ -120,6 +125,7 @@ export class Host implements Turn {
 			afterPostNow: null,
 			whenDrained: null,
 			isDraining: false,
+			isStirred: false,
 			early: [],
 		});
 	}
@@ -131,34 +137,36 @@ export class Host implements Turn {
 
 	/** What the local actor posts goes to the seat on this thread, or to the port that leads to the remote one. */
 	outbox(ports: ReadonlyMap<string, MessagePort>): UrgentOutbox<Role> {
-		const wires = new Map<string, Wire>();
-		for (const [key, port] of ports) {
-			wires.set(key, { port, pending: [] });
-		}
+		const ways = new Map<Role, (Wire | Seat)[]>();
+		const findWay = (role: Role, lane: number): Wire | Seat => {
+			const port = ports.get(addressKey({ role, lane }));
+			const way = port === undefined ? this.#seat({ role, lane }) : { port, pending: [] };
+			const lanes = ways.get(role) ?? [];
+			lanes[lane] = way;
+			ways.set(role, lanes);
+			return way;
+		};
 		const post = (to: Role, message: AnyMessage, lane = 0): void => {
-			const key = `${to}/${lane}`;
-			const wire = wires.get(key);
-			if (wire !== undefined) {
-				if (wire.pending.length === 0) {
-					this.#dirty.push(wire);
+			const way = ways.get(to)?.[lane] ?? findWay(to, lane);
+			if ('port' in way) {
+				if (way.pending.length === 0) {
+					this.#dirty.push(way);
 				}
-				wire.pending.push(message);
+				way.pending.push(message);
 			} else {
-				this.#local.push({ seat: this.#seatAt(key), message });
+				this.#local.push({ seat: way, message });
 			}
 			this.#schedule();
 		};
 		const postNow = (to: Role, message: AnyMessage, lane = 0): void => {
-			const key = `${to}/${lane}`;
-			const wire = wires.get(key);
-			if (wire !== undefined) {
-				wire.pending.push(message);
-				send(wire);
+			const way = ways.get(to)?.[lane] ?? findWay(to, lane);
+			if ('port' in way) {
+				way.pending.push(message);
+				send(way);
 			} else {
-				const seat = this.#seatAt(key);
-				const before = this.meter.charge(seat.meter);
-				this.#deliver(seat, message);
-				seat.afterPostNow?.();
+				const before = this.meter.charge(way.meter);
+				this.#deliver(way, message);
+				way.afterPostNow?.();
 				this.meter.charge(before);
 			}
 		};
@@ -209,14 +217,32 @@ export class Host implements Turn {
 		seat.afterPostNow = null;
 	}
 
+	/** Every actor is flushed behind it. */
 	run(work: Work): void {
-		this.#works.push(work);
+		this.#works.push(() => {
+			this.#stirAll();
+			work();
+		});
 		this.#schedule();
+	}
+
+	/** For works that concern one actor alone. */
+	turnOf(address: Address): Turn {
+		const seat = this.#seat(address);
+		return {
+			run: (work) => {
+				this.#works.push(() => {
+					seat.isStirred = true;
+					work();
+				});
+				this.#schedule();
+			},
+		};
 	}
 
 	/** How busy this thread and its actors are. */
 	metrics(): readonly Metric[] {
-		const seats = [...this.#seats.values()].map(({ address, meter }) => [address, meter] as const);
+		const seats = this.#seats.map(({ address, meter }) => [address, meter] as const);
 		return this.meter.metrics(seats, this.#local.length + this.#works.length);
 	}
 
@@ -229,11 +255,8 @@ export class Host implements Turn {
 	}
 
 	#seat(address: Address): Seat {
-		return this.#seatAt(addressKey(address));
-	}
-
-	#seatAt(key: string): Seat {
-		const seat = this.#seats.get(key);
+		const key = addressKey(address);
+		const seat = this.#seats.find((each) => each.key === key);
 		assert(seat !== undefined, () => `${key} is not on this thread`);
 		return seat;
 	}
@@ -308,6 +331,7 @@ export class Host implements Turn {
 			this.#lateWorks = [];
 			this.#turnsWaited = 0;
 			this.#runAll(works);
+			this.#stirAll();
 			this.#flush();
 			this.#endTurn();
 		}
@@ -332,6 +356,7 @@ export class Host implements Turn {
 		if (seat.actor === null) {
 			seat.early.push(message);
 		} else {
+			seat.isStirred = true;
 			seat.meter.messages += 1;
 			this.meter.charge(seat.meter);
 			seat.actor.receive(message as never);
@@ -349,25 +374,32 @@ export class Host implements Turn {
 		}
 	}
 
+	#stirAll(): void {
+		for (const seat of this.#seats) {
+			seat.isStirred = true;
+		}
+	}
+
 	#flush(): void {
-		for (const seat of this.#seats.values()) {
-			if (seat.actor !== null) {
+		for (const seat of this.#seats) {
+			if (seat.isStirred && seat.actor !== null) {
+				seat.isStirred = false;
 				this.meter.charge(seat.meter);
 				seat.actor.flush();
 			}
 		}
-		for (const wire of this.#dirty) {
+		for (let wire = this.#dirty.shift(); wire !== undefined; wire = this.#dirty.shift()) {
 			if (wire.pending.length > 0) {
 				send(wire);
 			}
 		}
-		this.#dirty.length = 0;
 	}
 
 	#tick(milliseconds: number): void {
-		for (const seat of this.#seats.values()) {
+		for (const seat of this.#seats) {
 			if (seat.actor !== null && seat.tick === milliseconds) {
 				this.meter.charge(seat.meter);
+				seat.isStirred = true;
 				seat.actor.tick?.();
 			}
 		}
@@ -375,7 +407,7 @@ export class Host implements Turn {
 	}
 
 	#endTurn(): void {
-		for (const seat of this.#seats.values()) {
+		for (const seat of this.#seats) {
 			seat.afterTurn?.();
 			if (seat.whenDrained !== null && seat.actor?.isDrained?.() !== false) {
 				const done = seat.whenDrained;

@@ -13,7 +13,7 @@ test('host: background: its works wait for a turn without messages, and what the
 	const done = new Promise((resolve) => host.background.run(() => resolve(events.push('background'))));
 	outbox.post('raft' as never, persisted(1) as never);
 	await done;
-	assert.deepEqual(events, ['receive 1', 'flush', 'end', 'flush', 'end', 'background', 'flush', 'end']);
+	assert.deepEqual(events, ['receive 1', 'flush', 'end', 'end', 'background', 'flush', 'end']);
 });
 
 test('host: background: its works wait a few turns at most', async (t) => {
@@ -34,4 +34,21 @@ test('host: background: its works wait a few turns at most', async (t) => {
 	const before = turns;
 	await new Promise<void>((resolve) => host.background.run(resolve));
 	assert.ok(turns - before <= 6, `${turns - before} turns`);
+});
+
+test("host: a work in an actor's own turn has that actor flushed, and no other", async (t) => {
+	const { host } = openHost(t);
+	const events = [RAFT, { role: 'log', lane: 0 } as const].map((address) => {
+		const own: string[] = [];
+		host.reserve(address);
+		host.seat(address, recorder(own), UNWATCHED);
+		return own;
+	});
+	await nextTurn(host);
+	const before = events.map(({ length }) => length);
+	await new Promise((resolve) => host.turnOf(RAFT).run(() => setImmediate(resolve)));
+	assert.deepEqual(
+		events.map((own, i) => own.slice(before[i])),
+		[['flush'], []],
+	);
 });
