@@ -33,14 +33,15 @@ const SHOWN = [
 	'quorate_tuning_',
 	'quorate_write_',
 ];
+const SHOWN_NAME = new RegExp(`^(?:${SHOWN.join('|')})`);
+const SHOWN_LINES = new RegExp(`${SHOWN_NAME.source}.*(?<! 0)$`, 'gm');
 const LINES_MAX = 1_000;
 
 export function isShown(name: string): boolean {
-	return SHOWN.some((shown) => name.startsWith(shown));
+	return SHOWN_NAME.test(name);
 }
 
 /** Without samples of zero: most methods have never been called. */
 export function shownMetrics(page: string): readonly string[] {
-	const lines = page.split('\n').filter((line) => !line.startsWith('#') && !line.endsWith(' 0') && isShown(line));
-	return lines.slice(0, LINES_MAX);
+	return page.match(SHOWN_LINES)?.slice(0, LINES_MAX) ?? [];
 }

@@ -2,12 +2,14 @@
  * The state of the whole cluster as this member sees it, once a second, for the pages that are open; without one nobody is asked anything. Each
  * member tells of itself; one that does not answer stays as it last was, with its age.
  */
+
 import type { MemberRecord } from '../../members/record.ts';
 import { clusterId, list } from '../../members/table.ts';
 import type { ClusterState, ElectionState, MemberRow, MemberState } from '../../ports/dashboard-state.ts';
 import type { Lane } from '../../ports/lane.ts';
 import { findAlerts } from './alerts.ts';
 import { Floods } from './floods.ts';
+import { type Pace, sleep } from './pace.ts';
 import { SlowCauses } from './slow-causes.ts';
 
 export interface AskedMember {
@@ -20,6 +22,7 @@ export interface ClusterStatePorts {
 	readonly own: { tell(): Promise<MemberState | null> };
 	/** Another member's own words, as JSON; null: no answer. */
 	readonly ask: (member: AskedMember) => Promise<string | null>;
+	readonly pace: Pace;
 	readonly memberId: string;
 	readonly writes: boolean;
 }
@@ -34,7 +37,7 @@ interface Told {
 
 const ROUND_MILLISECONDS = 1_000;
 /** So long after this member's own words the others are waited for: who answers later is shown as it was, and stops are to be seen soon. */
-const TELL_MILLISECONDS = 100;
+const TELL_MILLISECONDS = 150;
 const OWN_MILLISECONDS_MAX = 700;
 const STALE_MILLISECONDS = 2_000;
 
@@ -88,6 +91,7 @@ export class ClusterStates {
 		const own = answers.filter((_, i) => members[i]?.id === memberId);
 		await Promise.race([Promise.all(own), sleep(OWN_MILLISECONDS_MAX)]);
 		await Promise.race([Promise.all(answers), sleep(TELL_MILLISECONDS)]);
+		await this.#ports.pace();
 		if (this.#listeners.size > 0) {
 			const state = this.#compose(members);
 			this.#latest = state;
@@ -98,7 +102,7 @@ export class ClusterStates {
 	/** One page after the other, so that what clients have asked meanwhile is answered between them. */
 	async #tellAll(state: ClusterState): Promise<void> {
 		for (const listener of [...this.#listeners]) {
-			await new Promise((resolve) => setImmediate(resolve));
+			await this.#ports.pace();
 			if (this.#latest === state && this.#listeners.has(listener)) {
 				listener(state);
 			}
@@ -122,7 +126,7 @@ export class ClusterStates {
 			return;
 		}
 		this.#asked.add(member.id);
-		const state = isSelf ? await this.#ports.own.tell() : parse(await this.#ports.ask(member), member.id);
+		const state = isSelf ? await this.#ports.own.tell() : await this.#askOther(member);
 		this.#asked.delete(member.id);
 		if (state !== null) {
 			const at = performance.now();
@@ -130,6 +134,14 @@ export class ClusterStates {
 			this.#causes.note(state, at);
 			this.#floods.note(state, at);
 		}
+	}
+
+	async #askOther(member: AskedMember): Promise<MemberState | null> {
+		const { ask, pace } = this.#ports;
+		await pace();
+		const json = await ask(member);
+		await pace();
+		return parse(json, member.id);
 	}
 
 	#compose(records: readonly MemberRecord[]): ClusterState {
@@ -151,10 +163,6 @@ export class ClusterStates {
 		const alerts = findAlerts({ members, causes, floods: this.#floods.find(members), now: at });
 		return { clusterId: this.#clusterId ?? '', at, writes, members, alerts, causes };
 	}
-}
-
-function sleep(milliseconds: number): Promise<void> {
-	return new Promise((resolve) => setTimeout(resolve, milliseconds));
 }
 
 /** From a member, but by way of the network. */

@@ -2,6 +2,7 @@
  * What this member tells dashboards of itself (ports/dashboard-state.ts). Nothing is measured for nobody: all of it is asked for when somebody
  * asks. First fresh probes are sent to the other members, and a moment later it is seen which are back.
  */
+
 import { ALARM, listAlarms } from '../../alarms/table.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { type MetricsScope, shownMetrics } from '../../base/shown-metrics.ts';
@@ -14,6 +15,7 @@ import type { Lane, MemberProgress } from '../../ports/lane.ts';
 import type { LatencyFigures, PeerFigures, RaftStatus } from '../../protocol/messages.ts';
 import { isV2Exposed } from '../access/v2-exposure.ts';
 import { BusyCallers } from './busy-callers.ts';
+import { type Pace, sleep } from './pace.ts';
 import { timesInForce } from './times-in-force.ts';
 
 export interface SeenElection {
@@ -53,6 +55,8 @@ export interface OwnStatePorts {
 	readonly storeSizes: () => { readonly fileBytes: number; readonly usedBytes: number };
 	/** Of a member that leads and sees to them; null: of none. Default: that. */
 	readonly backups?: () => BackupState | null;
+	/** Default: no pauses. */
+	readonly pace?: Pace;
 	/** The metrics, as a page. */
 	readonly scrape: (scope: MetricsScope) => Promise<string>;
 }
@@ -61,6 +65,8 @@ export interface OwnStatePorts {
 const PROBE_MILLISECONDS = 350;
 /** Members on one machine take turns: each begins so much after the one before it in order of ids. Together less than cluster-states.ts waits. */
 const TURN_MILLISECONDS = 20;
+/** The same for their metrics, which are gathered while the probes are on their way. */
+const METRICS_TURN_MILLISECONDS = 60;
 const TURNS_MAX = 5;
 /** So old may be what another asker was told. */
 const SHARED_MILLISECONDS = 500;
@@ -111,19 +117,24 @@ export class OwnState {
 	}
 
 	async #make(): Promise<MemberState | null> {
-		const { lane, scrape } = this.#ports;
+		const { lane, scrape, pace } = this.#ports;
+		await pace?.();
 		await this.#figures();
-		await new Promise((resolve) => setTimeout(resolve, PROBE_MILLISECONDS + TURN_MILLISECONDS * this.#place));
-		const [figures, raft, progress, page] = await Promise.all([
+		const probed = sleep(PROBE_MILLISECONDS + TURN_MILLISECONDS * this.#place);
+		await sleep(METRICS_TURN_MILLISECONDS * (1 + this.#place));
+		const metrics = shownMetrics(await scrape('shown'));
+		await probed;
+		await pace?.();
+		const [figures, raft, progress] = await Promise.all([
 			this.#figures(),
 			new Promise<RaftStatus | null>((resolve) => lane.inquireStatus(resolve)),
 			new Promise<readonly MemberProgress[] | null>((resolve) => lane.inquireProgress(resolve)),
-			scrape('shown'),
 		]);
-		if (figures === null || raft === null) {
+		await pace?.();
+		if (figures === null || raft === null || lane.isStopping) {
 			return null;
 		}
-		return lane.reader.read((view) => this.#compose(view, { figures, raft, progress: progress ?? [], metrics: shownMetrics(page) }));
+		return lane.reader.read((view) => this.#compose(view, { figures, raft, progress: progress ?? [], metrics }));
 	}
 
 	#figures(): Promise<PeerFigures | null> {

@@ -1,9 +1,11 @@
 /** All that one lane serves of the dashboard on the client port: a row each for the table of routes. */
+
 import type { HttpRoute } from '../http/router.ts';
 import { type ClusterStatePorts, ClusterStates } from './cluster-states.ts';
 import { eventStreams } from './events-route.ts';
 import { keyRoutes } from './keys-route.ts';
 import { OwnState, type OwnStateOptions, type OwnStatePorts } from './member-state.ts';
+import { makePace } from './pace.ts';
 import { type PageFile, pageRoutes } from './page-route.ts';
 import { type PastPorts, pastRoute } from './past-route.ts';
 import { type SpaceLane, spaceRoute } from './space-route.ts';
@@ -27,15 +29,19 @@ export interface Dashboard {
 }
 
 export function openDashboard(options: DashboardOptions, ports: DashboardPorts): Dashboard {
-	const own = new OwnState(options, ports);
+	const pace = makePace();
+	const own = new OwnState(options, { ...ports, pace });
 	const { memberId, writes } = options;
-	const states = new ClusterStates({ lane: ports.lane, own, ask: ports.ask, memberId, writes });
+	const states = new ClusterStates({ lane: ports.lane, own, pace, ask: ports.ask, memberId, writes });
 	const streams = eventStreams(states, ports.lane);
 	const past = pastRoute({ lane: ports.lane, memberId, askPast: ports.askPast, elections: () => [...own.elections(), ...states.elections] });
 	return {
 		routes: [streams.route, past, ...keyRoutes(ports.lane, options), spaceRoute(ports.lane), ...pageRoutes(ports.files)],
 		describe: (done) => {
-			void own.tell().then((state) => done(state === null ? '' : JSON.stringify(state)));
+			void own.tell().then(async (state) => {
+				await pace();
+				done(state === null ? '' : JSON.stringify(state));
+			});
 		},
 		close: () => streams.close(),
 	};

@@ -70,6 +70,10 @@ function changedLines(before: readonly string[], now: readonly string[]): readon
 	if (before === now) {
 		return [];
 	}
+	// As usual, the same samples in the same order.
+	if (before.length === now.length && now.every((line, i) => line === before[i] || nameOf(line) === nameOf(before[i] as string))) {
+		return now.filter((line, i) => line !== before[i]);
+	}
 	const [known, living] = [new Set(before), new Set(now)];
 	const changed = now.filter((line) => !known.has(line));
 	const names = new Set(changed.map(nameOf));
