@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../src/base/limits.ts';
 import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../test/support/many-keys.ts';
-import { type Member, startMember } from '../test/support/member.ts';
+import { BY_DEFAULT, type Member, startMember } from '../test/support/member.ts';
 import { describeMachine, filesystemOf } from './load/machine.ts';
 import { usageOf } from './load/processes.ts';
 import { showSpread, spread } from './load/report.ts';
@@ -47,8 +47,8 @@ export async function benchMillionKeys(args: readonly string[]): Promise<void> {
 		execFileSync('npm', ['run', '--silent', 'build'], { stdio: 'inherit' });
 	}
 	process.env['QUORATE_DIST'] = '1';
-	const full = await startMember({ flags: FLAGS });
-	const empty = await startMember({ flags: FLAGS });
+	const full = await startMember({ flags: { ...BY_DEFAULT, ...FLAGS } });
+	const empty = await startMember({ flags: { ...BY_DEFAULT, ...FLAGS } });
 	const machine = { ...describeMachine(), filesystem: filesystemOf(full.dataDir) };
 	console.log(`machine ${JSON.stringify(machine)}`);
 	console.log(`config ${JSON.stringify(options)}`);

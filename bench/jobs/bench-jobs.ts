@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { fillManyKeys, manyKey } from '../../test/support/many-keys.ts';
-import { type Member, startMember, startNewEtcd } from '../../test/support/member.ts';
+import { BY_DEFAULT, type Member, startMember, startNewEtcd } from '../../test/support/member.ts';
 import { etcdProgram } from '../load/etcd.ts';
 import { usageOf } from '../load/processes.ts';
 import { spread } from '../load/report.ts';
@@ -43,7 +43,7 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 	const places: Place[] = [];
 	const findings: Finding[] = [];
 	try {
-		places.push(await stocked(await startMember({ flags: FLAGS }), keys));
+		places.push(await stocked(await startMember({ flags: { ...BY_DEFAULT, ...FLAGS } }), keys));
 		places.push(await stocked(await startNewEtcd(await etcdProgram('etcd'), { flags: FLAGS }), keys));
 		for (const job of jobs) {
 			const { finding, cpu } = await measure(job, places, runs);

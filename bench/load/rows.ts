@@ -1,4 +1,5 @@
 /** Rows of the closed loop: all systems are started and filled, and then measured run by run in turns. */
+import { KvClient } from '../../test/support/kv-client.ts';
 import { runClient } from './client.ts';
 import { writtenBytes } from './disk-writes.ts';
 import { type BenchOptions, type Row, rowName } from './options.ts';
@@ -40,9 +41,10 @@ export async function measureRows(options: BenchOptions, systems: readonly Syste
 
 async function measure(row: Row, system: System, options: BenchOptions): Promise<Measurement> {
 	const isOurs = system.pids.length > 0;
+	const endpoints = isOurs ? await leaderFirst(system.endpoints) : system.endpoints;
 	const writtenBefore = writtenBytes(options.dataRoot);
 	const before = usageOf(system.pids);
-	const result = await runClient({ ...row, endpoints: system.endpoints, options });
+	const result = await runClient({ ...row, endpoints, options });
 	const after = usageOf(system.pids);
 	const writtenAfter = writtenBytes(options.dataRoot);
 	const { ops, seconds, answered, errors, errorTexts, p50, p90, p99, max } = result;
@@ -62,4 +64,16 @@ async function measure(row: Row, system: System, options: BenchOptions): Promise
 		anonymousMiB: isOurs ? after.anonymousMiB : null,
 		fileMiB: isOurs ? after.fileMiB : null,
 	};
+}
+
+/** A lone client asks the first. Were that left to the election, one system might be measured at its leader and the other at a follower. */
+async function leaderFirst(endpoints: readonly string[]): Promise<readonly string[]> {
+	for (const endpoint of endpoints) {
+		const client = new KvClient(`http://${endpoint}`);
+		const { leader, memberId } = await client.status().finally(() => client.close());
+		if (leader === memberId) {
+			return [endpoint, ...endpoints.filter((other) => other !== endpoint)];
+		}
+	}
+	throw new Error(`none of ${endpoints.join(', ')} is the leader`);
 }

@@ -58,14 +58,21 @@ export async function judgeLoads(members: 1 | 3, options: Pick<BenchOptions, 'ru
 			await measureRows({ ...all, ...warmUp, rows: parseRows(warmUp.rows) }, systems);
 		}
 		const runs = await measureRows(all, systems);
-		return [...bounds].flatMap(([row, each]) =>
+		const ratios = [...bounds].flatMap(([row, each]) =>
 			Object.entries(each).map(([name, bound]) => {
 				const { unit, of } = FIGURES[name as keyof typeof FIGURES];
 				const median = (system: string): number => spread(runs.filter((run) => run.row === row && run.system === system).map(of)).median;
 				return { what: `${members} members, ${row}, ${name}`, ours: median('quorate'), theirs: median('etcd'), unit, bound };
 			}),
 		);
+		return members === 1 ? [...ratios, memoryAfterLoad(runs)] : ratios;
 	} finally {
 		await Promise.all(systems.map((system) => system.stop()));
 	}
+}
+
+function memoryAfterLoad(runs: readonly Measurement[]): Finding {
+	const loaded = runs.filter(({ row, system }) => row.endsWith('@1000') && system === 'quorate');
+	const ours = Math.max(...loaded.map(({ anonymousMiB }) => anonymousMiB ?? Number.NaN));
+	return { what: 'memory after 1,000 clients', ours, theirs: null, unit: 'MiB', bound: { most: 250 } };
 }

@@ -1,7 +1,7 @@
 /** From the start of a process to the line that says ready, and memory at rest. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { fillManyKeys } from '../../test/support/many-keys.ts';
-import { startMember } from '../../test/support/member.ts';
+import { BY_DEFAULT, startMember } from '../../test/support/member.ts';
 import { usageOf } from '../load/processes.ts';
 import { spread } from '../load/report.ts';
 import type { Finding } from './finding.ts';
@@ -12,7 +12,7 @@ const READY_MILLISECONDS_MAX = 500;
 const REST_MEBIBYTES_MAX = 110;
 
 export async function judgeStarts(runs: number): Promise<readonly Finding[]> {
-	const member = await startMember();
+	const member = await startMember({ flags: BY_DEFAULT });
 	try {
 		await pause(SETTLE_MILLISECONDS);
 		const rest = usageOf([member.pid]).anonymousMiB;
