@@ -23,6 +23,9 @@ export interface Portion {
 }
 
 const PORTION_SEEDS = 10;
+/** All of a seed dies with it, and each core has a process already. */
+const COLLECTOR = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--retain-maps-for-n-gc=1000', '--single-threaded-gc'];
+const PROGRESS_SEEDS = 500;
 const FAILURES_MAX = 20;
 
 /** null: all passed; else the first failure. */
@@ -30,6 +33,7 @@ export async function runRange(range: Range, say: (line: string) => void): Promi
 	const began = performance.now();
 	const totals = new RangeTotals();
 	const failures: SeedResult[] = [];
+	let done = 0;
 	let next = range.from;
 	const end = range.from + range.seeds;
 	const take = (): Portion | null => {
@@ -39,6 +43,10 @@ export async function runRange(range: Range, say: (line: string) => void): Promi
 	};
 	const hear = (result: SeedResult): void => {
 		totals.add(result);
+		done += 1;
+		if (done % PROGRESS_SEEDS === 0) {
+			say(`${done} of ${range.seeds} seeds after ${Math.round((performance.now() - began) / 1_000)} s, ${failures.length} failed`);
+		}
 		if (result.code !== EXIT.pass) {
 			failures.push(result);
 			say(`seed ${result.seed}: exit ${result.code}: ${result.reason}`);
@@ -59,7 +67,7 @@ function runChild(program: string, take: () => Portion | null, hear: (result: Se
 			resolve();
 			return;
 		}
-		const child = fork(program, { execArgv: ['--enable-source-maps'] });
+		const child = fork(program, { execArgv: ['--enable-source-maps', ...COLLECTOR] });
 		let left = first.seeds.length;
 		child.on('message', (result: SeedResult) => {
 			hear(result);
