@@ -19,6 +19,8 @@ export class CommittedIsDurable extends Blind {
 	readonly #places: () => readonly Place[];
 	/** The term that a member leads, as far as it has said. */
 	readonly #leads = new Map<Slot, number>();
+	/** Until its next append, which may be the first word of what it committed last as leader. */
+	readonly #hasLed = new Map<Slot, number | undefined>();
 	/** Entry 1, the founding members, is committed without a vote. */
 	#known = 1;
 	#checked = 1;
@@ -32,17 +34,20 @@ export class CommittedIsDurable extends Blind {
 
 	override opened(place: Place): void {
 		this.#leads.delete(place.slot);
+		this.#hasLed.delete(place.slot);
 	}
 
 	override told(place: Place, _from: Address, to: string, message: AnyMessage): void {
 		if (message.kind === 'role_changed' && to === 'peer/0') {
 			if (message.role === 'leader') {
 				this.#leads.set(place.slot, message.term);
-			} else {
+			} else if (this.#leads.has(place.slot)) {
+				this.#hasLed.set(place.slot, this.#leads.get(place.slot));
 				this.#leads.delete(place.slot);
 			}
 		} else if (message.kind === 'append') {
-			this.#commits(place, message.commit, this.#leads.get(place.slot));
+			this.#commits(place, message.commit, this.#leads.get(place.slot) ?? this.#hasLed.get(place.slot));
+			this.#hasLed.delete(place.slot);
 		} else if (message.kind === 'apply') {
 			this.#mentions(place, message.first + message.terms.length - 1);
 		}
