@@ -108,7 +108,7 @@ export class Losses {
 		}
 	}
 
-	/** Of what is read at every start: damage elsewhere shows when it is read, and travels in snapshots until then. */
+	/** Of what is read at every start: damage elsewhere shows when it is read. */
 	#damageStore(victim: Member): void {
 		const image = victim.store.durable?.image.fork();
 		if (victim.store.durable !== null && image !== undefined && damageEngine(image, [TREE.members, TREE.meta], this.#dice)) {

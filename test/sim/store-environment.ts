@@ -1,8 +1,11 @@
 /** The StoreEnvironment of a simulated process: the semantics of disk/store/directory.ts over a StoreDisk, on virtual time. */
+
 import { assert, must } from '../../src/base/assert.ts';
 import type { Index, Term } from '../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../src/base/engine.ts';
 import { FatalError } from '../../src/base/exit-codes.ts';
+import { STORE_TREE_NAMES } from '../../src/base/store-trees.ts';
+import { checkStoreRecord } from '../../src/mvcc/check-record.ts';
 import { appliedPoint } from '../../src/mvcc/store-state.ts';
 import type { ReaderProvider } from '../../src/ports/reader-provider.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../src/ports/store-environment.ts';
@@ -152,6 +155,7 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		const image = this.#current.fork();
 		this.#laterThanTurn(dice.skewed(plan.network.snapshotMicroseconds), () => {
 			seat.run(() => {
+				checkRecords(image);
 				this.#spooling = null;
 				for (const each of waiting) {
 					const failed = this.#fails(plan.disk.spoolFailPercent);
@@ -290,5 +294,17 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 				work();
 			}
 		});
+	}
+}
+
+/** As disk/store/snapshot-spool.ts does with what it writes. */
+function checkRecords(image: MemoryEngine): void {
+	for (const [tree, name] of STORE_TREE_NAMES.entries()) {
+		image.read((view) =>
+			view.scan(tree, new Uint8Array(0), null, (key, value) => {
+				checkStoreRecord(name, key, value);
+				return true;
+			}),
+		);
 	}
 }

@@ -179,7 +179,7 @@ export class StoreDirectory implements StoreEnvironment {
 		this.#spooled++;
 		const file = path.join(this.#spoolPath, `${point.index}-${point.term}-${this.#spooled}${SPOOL_SUFFIX}`);
 		const header = { point, trees: this.#options.trees };
-		const spool = new SnapshotSpool(file, this.#current.engine.pin(), header, this.#ports.turn);
+		const spool = new SnapshotSpool(file, this.#current.engine.pin(), header, this.#ports.turn, this.#options.checkRecord);
 		const spooling = { spool, point, waiting: [done] };
 		this.#spooling = spooling;
 		runJob(this.#ports.turn, async () => {

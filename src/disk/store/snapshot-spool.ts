@@ -2,12 +2,14 @@
  * Writes one snapshot: all records that one pinned view sees, to one file, a slice of about 1 MiB at a time. Reading is a step of a turn,
  * writing is off the thread, and at most one slice is in memory.
  */
+
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';
 import type { PinnedView, Tree } from '../../base/engine.ts';
 import type { Turn } from '../../ports/turn.ts';
 import { isSystemError } from '../durable-files.ts';
+import type { VisitRecord } from '../lmdb/walk.ts';
 import {
 	CHUNK_BYTES,
 	CHUNK_BYTES_MAX,
@@ -25,6 +27,7 @@ export class SnapshotSpool {
 	readonly #view: PinnedView;
 	readonly #header: SnapshotHeader;
 	readonly #turn: Turn;
+	readonly #check: VisitRecord;
 	/** Where the next slice goes on: the tree, and the least key that was not written yet. */
 	#tree: Tree = 0;
 	#from: Uint8Array = new Uint8Array(0);
@@ -33,8 +36,9 @@ export class SnapshotSpool {
 	#cancelled = false;
 	#isReleased = false;
 
-	/** Takes over the view: it is released when run ends. */
-	constructor(path: string, view: PinnedView, header: SnapshotHeader, turn: Turn) {
+	/** Takes over the view: it is released when run ends. check: throws for a damaged record, which must not reach a sound member. */
+	constructor(path: string, view: PinnedView, header: SnapshotHeader, turn: Turn, check: VisitRecord = () => {}) {
+		this.#check = check;
 		this.path = path;
 		this.#view = view;
 		this.#header = header;
@@ -108,6 +112,7 @@ export class SnapshotSpool {
 					assert(size <= CHUNK_BYTES_MAX, () => `a record of ${size} bytes does not fit a snapshot`);
 					chunk = Buffer.allocUnsafe(size);
 				}
+				this.#check(this.#header.trees[tree] as string, key, value);
 				filled = writeRecord(chunk, filled, tree, key, value);
 				this.#records++;
 				return true;

@@ -4,9 +4,11 @@ import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { openLmdbReader } from '../../../../src/disk/lmdb/engine.ts';
+import { openDaemonStore } from '../../../../src/disk/store/daemon-store.ts';
 import type { StoreDirectory } from '../../../../src/disk/store/directory.ts';
 import { decodeHeader } from '../../../../src/disk/store/snapshot-format.ts';
 import { SnapshotSpool } from '../../../../src/disk/store/snapshot-spool.ts';
+import { SILENT } from '../../../../src/ports/logger.ts';
 import type { AppliedPoint } from '../../../../src/ports/store-environment.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
 import { digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/store-fixture.ts';
@@ -302,4 +304,15 @@ it('snapshot: install: without room for the new store nothing is changed, and th
 	reads.mock.restore();
 	assert.equal(await install(to, file, point), true);
 	assert.deepEqual(digest(to.engine), digest(from.engine));
+});
+
+it('snapshot: spool: a damaged record ends the member that has it, and goes to no other', async () => {
+	const spooling = new Promise((resolve, reject) => {
+		const run = (work: () => void): void => void Promise.resolve().then(work).catch(reject);
+		const store = openDaemonStore(base, true, { turn: { run }, now: () => 0, logger: SILENT }, { mapBytes: 2 ** 26, defersCommits: false });
+		opened.push(store);
+		store.engine.write((view) => view.put(0, key('some'), number64(1)));
+		store.spool(pointAt(1), resolve);
+	});
+	await assert.rejects(spooling, { reason: 'store_damaged' });
 });
