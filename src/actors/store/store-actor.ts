@@ -10,7 +10,7 @@ import { type Index, laneOf, type Term } from '../../base/brand.ts';
 import { APPLY_INFLIGHT_BYTES_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import { ticksOf } from '../../base/ticks.ts';
-import { membershipOf } from '../../members/table.ts';
+import { membershipOf, removedIds } from '../../members/table.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import { type Clock, STANDING_CLOCK } from '../../ports/clock.ts';
 import type { Logger } from '../../ports/logger.ts';
@@ -335,6 +335,10 @@ export class StoreActor implements Actor<'store'> {
 		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership });
 		if (batch.changes.includes('times')) {
 			this.#words.tuned();
+		}
+		if (membership !== null && environment.engine.read(removedIds).length > 0) {
+			// Who hears from this member that it is removed ends for good. Were a crash to undo the removal here, this one would need that one's vote.
+			environment.checkpointNow(this.#applied);
 		}
 		if (membership !== null || batch.changes.includes('names')) {
 			this.#words.members();
