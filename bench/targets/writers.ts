@@ -5,7 +5,7 @@ import { fillManyKeys, manyKey } from '../../test/support/many-keys.ts';
 import type { Member } from '../../test/support/member.ts';
 import { OpenLoad } from '../size/open-load.ts';
 import type { Finding } from './finding.ts';
-import { withBoth } from './pair.ts';
+import { mediansOfBoth, withBoth } from './pair.ts';
 
 const KEYS = 10_000;
 const REVISIONS = 200_000;
@@ -15,8 +15,8 @@ const VALUE_BYTES = 256;
 const WARM_MILLISECONDS = 3_000;
 const WITHIN_MILLISECONDS = 10 * 60_000;
 
-export async function judgeWriters(): Promise<readonly Finding[]> {
-	const compaction = await withBoth(async (member) => {
+export async function judgeWriters({ runs }: { readonly runs: number }): Promise<readonly Finding[]> {
+	const compaction = await mediansOfBoth(runs, async (member) => {
 		await fillManyKeys(member.clientUrl, { keys: KEYS, versions: REVISIONS / KEYS, valueBytes: VALUE_BYTES });
 		const { revision } = await member.client.range(manyKey(0));
 		return p99Beside(member, () => member.client.compact(revision, WITHIN_MILLISECONDS));
