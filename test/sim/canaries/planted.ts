@@ -35,7 +35,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'reached > log.commit && log.termAt(reached) === replica.term',
 		replace: 'reached > log.commit',
 		seedsMax: 300,
-		caughtBy: 7,
+		caughtBy: 4,
 		focus: null,
 	},
 	{
@@ -145,7 +145,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'round.context <= context;',
 		replace: 'round.context <= context + 1;',
 		seedsMax: 600,
-		caughtBy: 2,
+		caughtBy: 5,
 		focus: 'reads',
 	},
 	{
@@ -217,7 +217,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'if (superseded > 0) {\n\t\tremoveHistory(view, record.previousMain, record.previousSub);\n\t}',
 		replace: 'removeHistory(view, record.main, record.sub);',
 		seedsMax: 200,
-		caughtBy: 1,
+		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -277,7 +277,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\t\tprogress.poked = true;\n\t\tif (progress.state.mode',
 		replace: '\t\tif (progress.state.mode',
 		seedsMax: 300,
-		caughtBy: 202,
+		caughtBy: 116,
 		focus: null,
 	},
 	{
@@ -347,7 +347,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\tadoptMembership(replica, input.membership);\n\tif (replica.leader',
 		replace: '\tif (replica.leader',
 		seedsMax: 600,
-		caughtBy: 233,
+		caughtBy: 167,
 		focus: 'snapshots',
 	},
 	{
