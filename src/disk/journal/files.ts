@@ -1,7 +1,7 @@
 /**
  * The journal's segments as files of one directory: `segment-<id>-<bytes>`, the size in the name so that a file that was cut short is noticed.
  * A new one is filled under a temporary name, flushed, renamed, and its directory flushed: one that has its name is complete.
- * Synchronous, on the log's thread, but for flushOff. After the first error nothing is tried again, here or by the caller.
+ * Synchronous, on the log's thread, but for flushOff and zeros that nobody waits for. After the first error nothing is tried again, here or by the caller.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -16,16 +16,18 @@ import { JournalMeter } from './metrics.ts';
 const NAME = /^segment-(\d+)-(\d+)$/;
 const TEMPORARY = /^segment-\d+-\d+\.tmp$/;
 const ZEROS_BYTES = 256 * 2 ** 10;
-/** What a flush has held up is written at once: a few milliseconds' worth. */
+/** What another thread's work has held up is written at once: a few milliseconds' worth. */
 const OWED_BYTES_MAX = 4 * 2 ** 20;
 
 /** The calls that a journal makes; tests put faulty ones in their place. */
 export type JournalSystem = Pick<typeof fs, 'writeSync' | 'fdatasyncSync' | 'readSync'> & {
 	fdatasync(descriptor: number, done: (error: NodeJS.ErrnoException | null) => void): void;
+	writev(descriptor: number, parts: Uint8Array[], at: number, done: (error: NodeJS.ErrnoException | null, bytes: number) => void): void;
 };
 
 const SYSTEM: JournalSystem = {
 	writeSync: fs.writeSync,
+	writev: fs.writev,
 	readSync: fs.readSync,
 	fdatasyncSync: fdatasyncNow,
 	fdatasync: fdatasyncCall,
@@ -40,11 +42,12 @@ export function segmentOf(name: string): Segment | null {
 interface Preparation {
 	readonly segment: Segment;
 	readonly descriptor: number;
+	/** So much is zeros on the disk. */
 	filled: number;
-	/** Of what is filled, so much is on the disk. */
-	flushed: number;
-	/** Asked for while a flush was under way, to be filled after it: a segment is to be ready when the one before is full. */
+	/** Asked for while another thread was at work, to be filled after it: a segment is to be ready when the one before is full. */
 	owed: number;
+	/** Another thread writes or flushes zeros. It closes the descriptor if the preparation is given up meanwhile. */
+	isBusy: boolean;
 }
 
 export class JournalFiles implements SegmentFiles {
@@ -58,9 +61,6 @@ export class JournalFiles implements SegmentFiles {
 	#idLast = 0;
 	#preparation: Preparation | null = null;
 	#isFlushingOff = false;
-	/** Of a segment in preparation; it is closed when its flush has ended, and not before. */
-	#zerosFlushing: number | null = null;
-	#isClosed = false;
 	#broken: unknown = null;
 
 	/**
@@ -96,67 +96,84 @@ export class JournalFiles implements SegmentFiles {
 		assert(bytes > 0, () => `a segment of ${bytes} bytes`);
 		this.#guard('making a segment', () => {
 			this.#idLast++;
-			const segment = { id: this.#idLast, bytes };
-			this.#preparation = { segment, descriptor: fs.openSync(this.#temporaryOf(segment), 'wx+', 0o600), filled: 0, flushed: 0, owed: 0 };
+			this.#begin({ id: this.#idLast, bytes });
 		});
 	}
 
 	fill(bytesMax: number, isAwaited: boolean): Segment | null {
-		const preparation = must(this.#preparation, 'a segment is in preparation');
-		const { segment, descriptor } = preparation;
+		const current = must(this.#preparation, 'a segment is in preparation');
+		const { segment } = current;
 		return this.#guard(`filling segment ${segment.id}`, () => {
-			if (this.#zerosFlushing !== null) {
-				if (!isAwaited) {
-					preparation.owed = Math.min(preparation.owed + bytesMax, OWED_BYTES_MAX);
-					return null;
-				}
-				// Written again, since an error of the flush under way would be told to that one alone.
-				preparation.filled = preparation.flushed;
+			if (current.isBusy && !isAwaited) {
+				current.owed = Math.min(current.owed + bytesMax, OWED_BYTES_MAX);
+				return null;
 			}
+			const preparation = current.isBusy ? this.#beginAnew(segment) : current;
 			const end = Math.min(segment.bytes, preparation.filled + preparation.owed + bytesMax);
 			preparation.owed = 0;
-			while (preparation.filled < end) {
-				const bytes = Math.min(end - preparation.filled, ZEROS_BYTES);
-				preparation.filled += this.#system.writeSync(descriptor, this.#zeros, 0, bytes, preparation.filled);
+			if (preparation.filled < end) {
+				if (this.#turn === null || isAwaited) {
+					this.#fillNow(preparation, end);
+				} else {
+					this.#fillOff(preparation, end, this.#turn);
+				}
 			}
-			if (this.#turn !== null && !isAwaited && preparation.flushed < preparation.filled) {
-				this.#flushZeros(preparation, this.#turn);
-				return null;
-			}
-			if (preparation.flushed < preparation.filled) {
-				this.#system.fdatasyncSync(descriptor);
-				preparation.flushed = preparation.filled;
-			}
-			if (preparation.filled < segment.bytes) {
-				return null;
-			}
-			fs.renameSync(this.#temporaryOf(segment), this.#pathOf(segment));
-			flushDirectory(this.#directory);
-			this.#segments.set(segment.id, segment);
-			this.#descriptors.set(segment.id, descriptor);
-			this.#preparation = null;
-			return segment;
+			return preparation.filled < segment.bytes ? null : this.#complete(preparation);
 		});
 	}
 
-	/** Off the thread: these are megabytes that nobody waits for. */
-	#flushZeros(preparation: Preparation, turn: Turn): void {
+	#begin(segment: Segment): Preparation {
+		this.#preparation = { segment, descriptor: fs.openSync(this.#temporaryOf(segment), 'wx+', 0o600), filled: 0, owed: 0, isBusy: false };
+		return this.#preparation;
+	}
+
+	/** In another file. Zeros that are on their way could land on records, and an error of their flush would be told to that one alone. */
+	#beginAnew(segment: Segment): Preparation {
+		fs.rmSync(this.#temporaryOf(segment));
+		return this.#begin(segment);
+	}
+
+	#fillNow(preparation: Preparation, end: number): void {
+		for (let at = preparation.filled; at < end; ) {
+			at += this.#system.writeSync(preparation.descriptor, this.#zeros, 0, Math.min(end - at, ZEROS_BYTES), at);
+		}
+		this.#system.fdatasyncSync(preparation.descriptor);
+		preparation.filled = end;
+	}
+
+	/** Off the thread: these are megabytes that nobody waits for. What a short write leaves is filled next. */
+	#fillOff(preparation: Preparation, end: number, turn: Turn): void {
 		const { segment, descriptor, filled } = preparation;
-		this.#zerosFlushing = descriptor;
-		this.#system.fdatasync(descriptor, (error) => {
-			this.#zerosFlushing = null;
-			if (this.#isClosed) {
+		const parts: Uint8Array[] = [];
+		for (let at = filled; at < end; at += ZEROS_BYTES) {
+			parts.push(this.#zeros.subarray(0, end - at));
+		}
+		const done = (error: NodeJS.ErrnoException | null, bytes: number): void => {
+			preparation.isBusy = false;
+			if (this.#preparation !== preparation) {
 				fs.closeSync(descriptor);
-				return;
-			}
-			preparation.flushed = Math.max(preparation.flushed, filled);
-			if (error !== null) {
+			} else if (error === null) {
+				preparation.filled += bytes;
+			} else {
 				this.#broken ??= this.#fatal(error, `filling segment ${segment.id}`);
 				turn.run(() => {
 					throw this.#broken;
 				});
 			}
-		});
+		};
+		preparation.isBusy = true;
+		this.#system.writev(descriptor, parts, filled, (error, bytes) =>
+			error === null ? this.#system.fdatasync(descriptor, (failure) => done(failure, bytes)) : done(error, 0),
+		);
+	}
+
+	#complete({ segment, descriptor }: Preparation): Segment {
+		fs.renameSync(this.#temporaryOf(segment), this.#pathOf(segment));
+		flushDirectory(this.#directory);
+		this.#segments.set(segment.id, segment);
+		this.#descriptors.set(segment.id, descriptor);
+		this.#preparation = null;
+		return segment;
 	}
 
 	write(id: number, at: number, bytes: Uint8Array): void {
@@ -219,9 +236,8 @@ export class JournalFiles implements SegmentFiles {
 
 	close(): void {
 		assert(!this.#isFlushingOff, 'a descriptor is not closed under a flush, which could meet the next file of its number');
-		this.#isClosed = true;
-		const descriptors = [...this.#descriptors.values(), ...(this.#preparation === null ? [] : [this.#preparation.descriptor])];
-		for (const descriptor of descriptors.filter((each) => each !== this.#zerosFlushing)) {
+		const descriptors = [...this.#descriptors.values(), ...(this.#preparation?.isBusy === false ? [this.#preparation.descriptor] : [])];
+		for (const descriptor of descriptors) {
 			fs.closeSync(descriptor);
 		}
 		this.#descriptors.clear();

@@ -50,6 +50,7 @@ class Faulty implements JournalSystem {
 		const isRefused = this.isOn && this.#call === 'fdatasync';
 		fs.fdatasync(descriptor, (error) => done(isRefused ? Object.assign(new Error(`${code}: the disk says so`), { code }) : error));
 	}) as typeof fs.fdatasync;
+	readonly writev = fs.writev;
 	readonly readSync = ((...args: Parameters<typeof fs.readSync>) => this.#or('readSync', () => fs.readSync(...args))) as typeof fs.readSync;
 
 	#or<T>(call: keyof JournalSystem, work: () => T): T {
@@ -243,6 +244,7 @@ class HeldFlushes implements JournalSystem {
 	readonly fdatasyncSync = fs.fdatasyncSync;
 	readonly held: ((error: NodeJS.ErrnoException | null) => void)[] = [];
 	readonly fdatasync = (_descriptor: number, done: (error: NodeJS.ErrnoException | null) => void): void => void this.held.push(done);
+	writev: JournalSystem['writev'] = (descriptor, parts, at, done) => done(null, fs.writevSync(descriptor, parts, at));
 }
 
 test('journal files: zeros that nobody waits for are flushed off the thread, and the segment is there only when all of them are', () => {
@@ -288,4 +290,46 @@ test('journal files: zeros that the disk does not take end the log in a turn, an
 	system.held.pop()?.(Object.assign(new Error('the disk says so'), { code: 'EIO' }));
 	assert.throws(await next(), { reason: 'disk_failed' });
 	assert.throws(() => files.fill(1_000, false), { reason: 'disk_failed' });
+});
+
+test('journal files: zeros that another thread writes late do not land on a record', () => {
+	const system = new HeldFlushes();
+	const { writev } = system;
+	const late: (() => void)[] = [];
+	system.writev = (...args) => late.push(() => writev(...args));
+	const files = new JournalFiles(newDirectory(), stepsOf().turn, system);
+	files.prepare(1_000);
+	files.fill(1_000, false);
+	assert.deepEqual(files.fill(1_000, true), { id: 1, bytes: 1_000 });
+	files.write(1, 500, Uint8Array.of(7));
+	late.pop()?.();
+	system.held.pop()?.(null);
+	const bytes = new Uint8Array(1);
+	files.read(1, 500, bytes);
+	files.close();
+	assert.deepEqual([...bytes], [7]);
+});
+
+test('journal files: what a short write of zeros leaves is filled next', () => {
+	const directory = newDirectory();
+	const system = new HeldFlushes();
+	const { writev } = system;
+	system.writev = (descriptor, [first = new Uint8Array(0)], at, done) => writev(descriptor, [first.subarray(0, 600)], at, done);
+	const files = new JournalFiles(directory, stepsOf().turn, system);
+	files.prepare(1_000);
+	for (let i = 0; i < 10 && files.fill(1_000, false) === null; i++) {
+		system.held.pop()?.(null);
+	}
+	files.close();
+	assert.deepEqual(new JournalFiles(directory).list(), [{ id: 1, bytes: 1_000 }]);
+});
+
+test('journal files: zeros for which the disk has no room end the log in a turn', async () => {
+	const system = new HeldFlushes();
+	system.writev = (_descriptor, _parts, _at, done) => done(Object.assign(new Error('the disk says so'), { code: 'ENOSPC' }), 0);
+	const { turn, next } = stepsOf();
+	const files = new JournalFiles(newDirectory(), turn, system);
+	files.prepare(2_000);
+	files.fill(1_000, false);
+	assert.throws(await next(), { reason: 'disk_full' });
 });
