@@ -4,6 +4,7 @@
  * It is not the store's durability: a 'checkpointed' engine never flushes, and checkpoints are store/directory.ts's work. The log opens
  * a 'synced' one, whose write() returns only after the flush.
  */
+import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { useCrcOfLong } from '../../base/crc32.ts';
@@ -15,6 +16,7 @@ import { crc32 } from '../crc32.ts';
 import { flushDirectory } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
+import { FileGrowth } from './file-growth.ts';
 import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
@@ -234,6 +236,8 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	/** null: each write is a transaction of its own. */
 	readonly #open: OpenTransaction | null;
 	readonly #sharing: Sharing | null;
+	/** Only of the store, and where holes are known to cost nothing. */
+	readonly #growth: FileGrowth | null;
 	/** Of its own handle: one that writes reads in its open transaction, whatever other it is told. */
 	#pinner: LmdbReader | null = null;
 	/** Seconds of commits: from the end of the work to when it is visible, and flushed where it is. */
@@ -246,6 +250,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		this.#sharing = this.#open === null ? null : new Sharing(this, () => openLmdbReader(options));
 		this.#writer = new LmdbWriteView(trees);
 		this.#openingPin = openingPin;
+		this.#growth = options.mode === 'checkpointed' && process.platform === 'linux' ? new FileGrowth(join(options.path, 'data.mdb')) : null;
 	}
 
 	write<T>(work: (view: WriteView) => T): T {
@@ -265,8 +270,8 @@ export class LmdbEngine extends LmdbReader implements Engine {
 				outcome.value = work(this.#writer);
 				done = performance.now();
 			});
-			this.commits.observe((performance.now() - done) / MILLISECONDS_A_SECOND);
-			this.#dirtied += this.#writer.takeDirtied();
+			this.#committed(done);
+			this.#growth?.written(this.#writer.largeBytes);
 			return outcome.value as T;
 		} catch (error) {
 			const thrown = asFatal(error, 'a commit', this.#options);
@@ -286,6 +291,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		if (this.#writer.dirtied > DEFERRED_BYTES_MAX) {
 			this.#commitOpen(open);
 		}
+		this.#growth?.written(this.#writer.largeBytes);
 		return value;
 	}
 
@@ -305,8 +311,13 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#commitOpen(open: OpenTransaction): void {
 		const began = performance.now();
 		open.commit();
+		this.#committed(began);
+	}
+
+	#committed(began: number): void {
 		this.commits.observe((performance.now() - began) / MILLISECONDS_A_SECOND);
 		this.#dirtied += this.#writer.takeDirtied();
+		this.#growth?.committed(this.#writer.largeBytes);
 	}
 
 	protected override renew(): void {
@@ -367,6 +378,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	override close(): void {
 		if (this.state !== 'closed') {
 			this.commit();
+			this.#growth?.close();
 			this.#sharing?.end();
 			this.#pinner?.close();
 			this.releaseOpeningPin();

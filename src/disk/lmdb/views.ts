@@ -20,6 +20,9 @@ const LEAF_RECORD_BYTES_MAX = PAGE_BYTES / 2 - 64;
 const RECORD_OVERHEAD_BYTES = 10;
 /** Usually. */
 const REMOVED_A_LEAF = 8;
+/** Of keys that are put in their order, once so many have been: by chance that is rare. A leaf has some fifty, but others may lie between them. */
+const PUT_A_LEAF = 4;
+const IN_ORDER_MIN = 8;
 /** Branches, free list and meta page, whatever a commit holds: of a lone put's twelve pages, with ten thousand keys, all but its own leaf (strace). */
 const COMMIT_BYTES = 11 * PAGE_BYTES;
 
@@ -87,6 +90,10 @@ class Refilled {
 		this.#last = this.#room;
 	}
 
+	get last(): Uint8Array {
+		return this.#last;
+	}
+
 	copy(source: Uint8Array): Uint8Array {
 		const { length } = source;
 		if (length > this.#room.length) {
@@ -104,6 +111,18 @@ class Refilled {
 class Skim {
 	readonly key = new Refilled(KEY_BYTES_USUAL);
 	readonly value = new Refilled(VALUE_BYTES_USUAL);
+}
+
+/** How many keys have come in ascending order. */
+class Run {
+	readonly #key = new Refilled(KEY_BYTES_USUAL);
+	#keys = 0;
+
+	add(key: Uint8Array): number {
+		this.#keys = compareBytes(key, this.#key.last) > 0 ? this.#keys + 1 : 1;
+		this.#key.copy(key);
+		return this.#keys;
+	}
 }
 
 /** By itself lmdb-js allocates two buffers for each record of a scan, which takes longer than to find it. */
@@ -231,15 +250,19 @@ export class LmdbReadView implements ReadView {
 export class LmdbWriteView extends LmdbReadView implements WriteView {
 	/** No key of a tree is greater than this one; null: not looked up yet. */
 	readonly #greatest: (Uint8Array | null)[];
-	/** The last key that was removed from each tree: a sweep takes them in order. */
-	readonly #removed: (Uint8Array | null)[];
+	/** Of each tree. Sweeps remove keys in their order; deletions of ranges and bulk loads put them so. */
+	readonly #removed: readonly Run[];
+	readonly #put: readonly Run[];
 	readonly #direct: readonly DirectPuts[];
 	#dirtied = 0;
+	/** Of all values that were given pages of their own. */
+	largeBytes = 0;
 
 	constructor(trees: readonly LmdbTree[]) {
 		super(trees, null);
 		this.#direct = trees.map((tree) => new DirectPuts(tree));
-		this.#removed = trees.map(() => null);
+		this.#removed = trees.map(() => new Run());
+		this.#put = trees.map(() => new Run());
 		this.#greatest = trees.map(() => null);
 	}
 
@@ -258,7 +281,7 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		const isPut: unknown =
 			value.length <= DIRECT_VALUE_BYTES_MAX ? this.#direct[tree]?.put(key, value, isLast) : store.putSync(key, value, { append: isLast });
 		assert(isPut === true, () => `tree ${tree} has a greater key than one that was appended`);
-		this.#count(key, value.length, isLast);
+		this.#count(tree, key, value.length, isLast);
 	}
 
 	remove(tree: Tree, key: Uint8Array): boolean {
@@ -287,9 +310,7 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 
 	/** Records that go in order share their leaves too. */
 	#countRemoved(tree: Tree, key: Uint8Array): void {
-		const last = this.#removed[tree] ?? null;
-		this.#dirtied += last !== null && compareBytes(key, last) > 0 ? PAGE_BYTES / REMOVED_A_LEAF : PAGE_BYTES;
-		this.#removed[tree] = key.slice();
+		this.#dirtied += (this.#removed[tree] as Run).add(key) > 1 ? PAGE_BYTES / REMOVED_A_LEAF : PAGE_BYTES;
 	}
 
 	/** Records behind all others are put without a search for their place, and fill their leaves. */
@@ -317,13 +338,17 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		return last;
 	}
 
-	/** Appended records share their leaves, so they count by size (history); any other put dirties a leaf of its own (latest). */
-	#count(key: Uint8Array, valueBytes: number, isLast: boolean): void {
+	/** Appended records share their leaves, so they count by size (history); any other put dirties a leaf of its own (latest), unless many come in order. */
+	#count(tree: Tree, key: Uint8Array, valueBytes: number, isLast: boolean): void {
 		const bytes = key.length + valueBytes + RECORD_OVERHEAD_BYTES;
 		if (bytes > LEAF_RECORD_BYTES_MAX) {
-			this.#dirtied += PAGE_BYTES + Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+			const own = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+			this.#dirtied += PAGE_BYTES + own;
+			this.largeBytes += own;
+		} else if (isLast) {
+			this.#dirtied += bytes;
 		} else {
-			this.#dirtied += isLast ? bytes : PAGE_BYTES;
+			this.#dirtied += (this.#put[tree] as Run).add(key) > IN_ORDER_MIN ? Math.max(bytes, PAGE_BYTES / PUT_A_LEAF) : PAGE_BYTES;
 		}
 	}
 }

@@ -190,6 +190,21 @@ it('lmdb: dirtied: appends count by size, other puts by page', () => {
 	assert.equal(engine.takeDirtied(), 0);
 });
 
+it('lmdb: dirtied: what is put over others in order shares its leaves', () => {
+	const engine = openEngine();
+	const dirtiedBy = (keyOf: (n: number) => number): number => {
+		engine.write((view) => {
+			for (let n = 0; n < 200; n++) {
+				view.put(0, key(keyOf(n)), new Uint8Array(90));
+			}
+		});
+		return engine.takeDirtied();
+	};
+	dirtiedBy((n) => n);
+	const [inOrder, scattered] = [dirtiedBy((n) => n), dirtiedBy((n) => (n * 37) % 200)];
+	assert.ok(2 * inOrder < scattered && scattered >= 200 * 4_096, `${inOrder} ${scattered}`);
+});
+
 it('lmdb: dirtied: what is removed in order shares its leaves', () => {
 	const engine = openEngine();
 	engine.write((view) => {
