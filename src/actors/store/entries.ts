@@ -56,6 +56,9 @@ interface Place {
 	readonly ids: HeaderIds;
 }
 
+/** Its execution takes several times as long as to send an answer. */
+const LARGE_ENTRY_BYTES = 8 * 2 ** 10;
+
 export class StoreEntries {
 	readonly #self: Self;
 	readonly #logger: Logger;
@@ -107,7 +110,8 @@ export class StoreEntries {
 		return this.#place?.slot ?? NOBODY;
 	}
 
-	execute(view: WriteView, batches: readonly EntryColumns[], answers: LaneAnswers): ExecutedBatch {
+	/** behindLarge: called behind each large entry, with its index. */
+	execute(view: WriteView, batches: readonly EntryColumns[], answers: LaneAnswers, behindLarge?: (index: Index) => void): ExecutedBatch {
 		const state = readStoreState(view);
 		const owed: OwedAnswer[] = [];
 		const leaseChanges: LeaseChange[] = [];
@@ -129,6 +133,9 @@ export class StoreEntries {
 				}
 				state.appliedIndex = index;
 				state.appliedTerm = term;
+				if (payload.length >= LARGE_ENTRY_BYTES) {
+					behindLarge?.(index);
+				}
 			}
 		}
 		this.#meter.space.watched.save(view, state.revision);

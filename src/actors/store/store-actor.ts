@@ -311,11 +311,11 @@ export class StoreActor implements Actor<'store'> {
 		this.#queuedBytes = 0;
 		const before = this.#applied.index;
 		const began = this.#meter.now();
+		const isEarly = this.#options.answersEarly !== false && this.#queuedUpTo - before <= ENTRIES_ANSWERED_EARLY_MAX;
+		const answerEarly = isEarly ? (upTo: Index): void => this.#words.answerPlain(answers, upTo) : undefined;
 		const batch: ExecutedBatch = environment.engine.write((view) => {
-			const executed = this.#entries.execute(view, queue, answers);
-			if (this.#options.answersEarly !== false && executed.state.appliedIndex - this.#applied.index <= ENTRIES_ANSWERED_EARLY_MAX) {
-				this.#words.answerPlain(answers, executed.state.appliedIndex as Index);
-			}
+			const executed = this.#entries.execute(view, queue, answers, answerEarly);
+			answerEarly?.(executed.state.appliedIndex as Index);
 			return executed;
 		});
 		const seconds = this.#meter.executed(began, batch.state.appliedIndex - before, batch.leaseChanges);

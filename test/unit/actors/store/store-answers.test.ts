@@ -19,6 +19,20 @@ test('store: answers: plain ones of a small batch leave inside the transaction, 
 	assert.deepEqual(harness.settledOf(0)[0]?.requestIds, [requestId(0, 2)]);
 });
 
+test('store: answers: that of a large entry does not wait for the entries behind it', () => {
+	const harness = StoreHarness.founded(1);
+	const [large, small] = [toPlainRequestId(0, 1), toPlainRequestId(0, 2)];
+	harness.apply([putCommand('k'.repeat(10_000), large), putCommand('a', small)]);
+	harness.actor.flush();
+	assert.deepEqual(
+		harness.all('answered').map(({ upTo, requestIds }) => [upTo, requestIds]),
+		[
+			[2, [large]],
+			[3, [small]],
+		],
+	);
+});
+
 test('store: answers: those of a large batch wait for its commit', () => {
 	const harness = StoreHarness.founded(1);
 	const ids = Array.from({ length: 9 }, (_, i) => toPlainRequestId(0, i + 1));
