@@ -3,7 +3,7 @@
  * first time, and kept right by what history says was created and deleted since; the newest of these changes are remembered, for counts at older
  * revisions. Nothing of it is stored: each lane has its own.
  */
-import { compareBytes, concatBytes, copyBytes } from '../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, equalBytes } from '../base/bytes.ts';
 import type { ReadView } from '../base/engine.ts';
 import { partitionPoint } from '../base/partition-point.ts';
 import { TREE } from '../base/store-trees.ts';
@@ -65,6 +65,9 @@ const USUAL: KeyCountsOptions = { stretchKeys: 512, stretchesMax: 32_768, change
 const CHANGE_BYTES = 128;
 const COST_CHANGE = 2;
 const COST_OLD = 4;
+const COST_STRETCHES_SHIFT = 8;
+/** Of a whole stretch: what is left at the end of a range is learned from so much on, since the same ranges are counted again and again. */
+const REST_SHARE = 1 / 16;
 const ZERO = new Uint8Array(1);
 
 export class KeyCounts {
@@ -72,7 +75,7 @@ export class KeyCounts {
 	#stretchKeys: number;
 	/** The stretches say what lives at this revision. */
 	#revision = 0;
-	/** In order, none over another; between them is what was never counted. */
+	/** In order, none over another; between them is what was never counted. Invariant: where two meet, their edge is one array. */
 	#stretches: Stretch[] = [];
 	/** All since this revision, in order. */
 	#changes: Change[] = [];
@@ -197,19 +200,18 @@ export class KeyCounts {
 
 	/** All known stretches that follow on one another from here; null: none begins here, or the range ends within it. */
 	#skip(lo: Uint8Array, { hi, revision }: CountTask): CountedPart | null {
-		let keys = 0;
-		let end = lo;
-		let at = this.#firstBehind(lo);
-		const first = at;
-		for (let stretch = this.#stretches[at]; stretch !== undefined; stretch = this.#stretches[++at]) {
-			if (compareBytes(stretch.lo, end) !== 0 || (hi !== null && compareBytes(stretch.hi, hi) > 0)) {
-				break;
-			}
-			keys += stretch.keys;
-			end = stretch.hi;
-		}
-		if (at === first) {
+		const stretches = this.#stretches;
+		const first = this.#firstBehind(lo);
+		const beyond = hi === null ? stretches.length : this.#firstBehind(hi);
+		if (first >= beyond || !equalBytes((stretches[first] as Stretch).lo, lo)) {
 			return null;
+		}
+		let keys = 0;
+		let end = (stretches[first] as Stretch).lo;
+		let at = first;
+		for (; at < beyond && (stretches[at] as Stretch).lo === end; at++) {
+			keys += (stretches[at] as Stretch).keys;
+			end = (stretches[at] as Stretch).hi;
 		}
 		for (let i = this.#changes.length - 1; i >= 0; i--) {
 			const { revision: changed, key, by } = this.#changes[i] as Change;
@@ -219,7 +221,7 @@ export class KeyCounts {
 			keys -= compareBytes(lo, key) <= 0 && compareBytes(key, end) < 0 ? by : 0;
 		}
 		const isAll = hi !== null && compareBytes(end, hi) >= 0;
-		return { keys, cost: 1 + ((at - first) >>> 4), next: isAll ? null : end };
+		return { keys, cost: 1 + ((at - first) >>> COST_STRETCHES_SHIFT), next: isAll ? null : end };
 	}
 
 	/** Looks at each key, up to the next known stretch at most, and learns what it saw if that was a whole one. */
@@ -246,24 +248,31 @@ export class KeyCounts {
 			return last === null;
 		});
 		const next = last === null ? (isEdgeFirst ? edge : null) : concatBytes([last, ZERO]);
-		if (next !== null && !isInside && Math.max(lo.length, next.length) <= this.#options.edgeBytesMax) {
-			this.#learn({ lo: copyBytes(lo), hi: next, keys: living });
+		const end = next ?? (seen >= REST_SHARE * this.#stretchKeys ? hi : null);
+		if (end !== null && !isInside && Math.max(lo.length, end.length) <= this.#options.edgeBytesMax) {
+			this.#learn({ lo, hi: end, keys: living });
 		}
 		return { keys, cost, next: next !== null && hi !== null && compareBytes(next, hi) >= 0 ? null : next };
 	}
 
-	#learn(stretch: Stretch): void {
+	/** Its edges are only lent. */
+	#learn({ lo, hi, keys }: Stretch): void {
 		if (this.#stretches.length >= this.#options.stretchesMax) {
 			this.#stretchKeys *= 2;
 			this.#forget(this.#revision);
 		}
-		this.#stretches.splice(this.#firstBehind(stretch.lo), 0, stretch);
+		const at = this.#firstBehind(lo);
+		this.#stretches.splice(at, 0, { lo: edgeOf(lo, this.#stretches[at - 1]?.hi), hi: edgeOf(hi, this.#stretches[at]?.lo), keys });
 	}
 
 	/** Where the first stretch is that ends behind the key. */
 	#firstBehind(key: Uint8Array): number {
 		return partitionPoint(0, this.#stretches.length, (at) => compareBytes((this.#stretches[at] as Stretch).hi, key) <= 0);
 	}
+}
+
+function edgeOf(key: Uint8Array, neighbours: Uint8Array | undefined): Uint8Array {
+	return neighbours !== undefined && equalBytes(key, neighbours) ? neighbours : copyBytes(key);
 }
 
 /** null: the key was there before, and still is. */

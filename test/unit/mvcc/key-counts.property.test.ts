@@ -107,6 +107,19 @@ test('mvcc: key counts: the second count looks at few of the keys, also after so
 	assert.ok(looks < 2_500, `${looks} looks`);
 });
 
+test('mvcc: key counts: a range that is counted again is not looked at, up to its very end', () => {
+	const subject = new Subject();
+	for (let i = 0; i < 3_000; i++) {
+		subject.raw({ ...BLANK_PUT, key: bytes(`k${10_000 + i}`), value: bytes('v') });
+	}
+	const counts = new KeyCounts();
+	const prefix = { key: bytes('k'), rangeEnd: bytes('l') };
+	countAll(subject, counts, prefix);
+	countAll(subject, counts, prefix);
+	// The first key is looked at before the counts are asked.
+	assert.deepEqual(countAll(subject, counts, prefix), { count: 3_000, looks: 1 });
+});
+
 test('mvcc: key counts: at a revision before the first count they look at few of the keys too', () => {
 	const subject = new Subject();
 	for (let i = 0; i < 20_000; i++) {
@@ -116,7 +129,7 @@ test('mvcc: key counts: at a revision before the first count they look at few of
 	subject.raw({ kind: 'delete_range', key: bytes('k10005000'), rangeEnd: bytes('k10005100'), prevKv: false });
 	const counts = new KeyCounts();
 	assert.equal(countAll(subject, counts).count, 19_900);
-	const { count, looks } = countAll(subject, counts, revision);
+	const { count, looks } = countAll(subject, counts, { revision });
 	assert.equal(count, 20_000);
 	assert.ok(looks < 2_500, `${looks} looks`);
 });
@@ -135,8 +148,8 @@ test('mvcc: key counts: what a compaction has taken from history is counted anew
 	assert.equal(countAll(subject, counts).count, 2_901);
 });
 
-function countAll(subject: Subject, counts: KeyCounts, revision = 0): { readonly count: number; readonly looks: number } {
-	const reading = beginRange({ ...ALL, revision }, subject.state(), subject.latest, counts);
+function countAll(subject: Subject, counts: KeyCounts, changes: Partial<RangeOperation> = {}): { readonly count: number; readonly looks: number } {
+	const reading = beginRange({ ...ALL, ...changes }, subject.state(), subject.latest, counts);
 	assert.ok(reading instanceof RangeReading);
 	let looks = 0;
 	const counting = (view: ReadView): ReadView => ({
