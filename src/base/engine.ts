@@ -70,6 +70,15 @@ export interface Engine extends EngineReader {
 	write<T>(work: (view: WriteView) => T): T;
 }
 
+/** For visits that keep nothing of a record. */
+export function skim(view: ReadView, tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void {
+	if (view.skim === undefined) {
+		view.scan(tree, lo, hi, visit);
+	} else {
+		view.skim(tree, lo, hi, visit);
+	}
+}
+
 /** For a record that is decoded at once. */
 export function peek(view: ReadView, tree: Tree, key: Uint8Array): Uint8Array | null {
 	return view.peek === undefined ? view.get(tree, key) : view.peek(tree, key);

@@ -1,5 +1,5 @@
 /** What history says was written after a revision: how key-counts.ts and list-cache.ts keep right what they know of the keyspace. */
-import type { ReadView } from '../base/engine.ts';
+import { type ReadView, skim } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readRevisionKey, revisionKey } from './history.ts';
 
@@ -12,7 +12,7 @@ export interface ChangesTask {
 	readonly costMax: number;
 }
 
-/** The revision that it has come to, all of it, and what it cost. */
+/** The revision that it has come to, all of it, and what it cost. Records are only lent. */
 export function takeChanges(
 	view: ReadView,
 	{ since, upTo, costEach, costMax }: ChangesTask,
@@ -21,7 +21,7 @@ export function takeChanges(
 	let cost = 0;
 	let last = since;
 	let isThrough = true;
-	view.scan(TREE.history, revisionKey(since + 1, 0), revisionKey(upTo + 1, 0), (key, record) => {
+	skim(view, TREE.history, revisionKey(since + 1, 0), revisionKey(upTo + 1, 0), (key, record) => {
 		const { main, sub } = readRevisionKey(key);
 		if (main !== last && cost >= costMax) {
 			isThrough = false;

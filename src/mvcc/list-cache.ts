@@ -7,7 +7,7 @@ import type { ReadView } from '../base/engine.ts';
 import { partitionPoint } from '../base/partition-point.ts';
 import { takeChanges } from './changes-since.ts';
 import { isUntouched } from './compaction.ts';
-import { isTombstoneAt, readBody } from './history.ts';
+import { isTombstoneAt, verifyRecord } from './history.ts';
 import { changeList, type KeyChange, type KeyValueList } from './key-value-list.ts';
 import type { StoreState } from './store-state.ts';
 import { keyPlace } from './stored-key-value.ts';
@@ -151,15 +151,17 @@ export class ListCache {
 	}
 
 	#change(main: number, sub: number, record: Uint8Array): void {
-		const { bytes: body, lo, hi } = keyPlace(copyBytes(readBody(main, sub, record)));
-		const key = body.subarray(lo, hi);
+		const kvAt = verifyRecord(main, sub, record, 0, record.length);
+		const { lo, hi } = keyPlace(record, kvAt);
+		const key = record.subarray(lo, hi);
 		const at = this.#firstBehind(key);
 		const stretch = this.#stretches[at];
 		if (stretch === undefined || compareBytes(key, stretch.lo) < 0) {
 			return;
 		}
+		const body = copyBytes(record.subarray(kvAt));
 		const bytes = CHANGE_BYTES + body.length;
-		stretch.changes.push({ key, kv: isTombstoneAt(record, 0) ? null : body });
+		stretch.changes.push({ key: body.subarray(lo - kvAt, hi - kvAt), kv: isTombstoneAt(record, 0) ? null : body });
 		stretch.since = main;
 		stretch.bytes += bytes;
 		this.#bytes += bytes;

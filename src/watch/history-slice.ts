@@ -3,7 +3,7 @@
  * within one, and after about so many records or bytes: only a single revision larger than that makes it longer.
  */
 import { assert } from '../base/assert.ts';
-import type { CommitView, ReadView, Visit, VisitPlace } from '../base/engine.ts';
+import { type CommitView, type ReadView, skim, type Visit, type VisitPlace } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import {
 	getHistory,
@@ -72,10 +72,8 @@ export function readSlice(view: ReadView, index: WatchIndex, request: SliceReque
 	const visitWhole: Visit = (key, record) => visit(key, 0, record, 0, record.length);
 	if (request.commit !== null) {
 		request.commit.each(TREE.history, lo, hi, visit);
-	} else if (view.skim === undefined) {
-		view.scan(TREE.history, lo, hi, visitWhole);
 	} else {
-		view.skim(TREE.history, lo, hi, visitWhole);
+		skim(view, TREE.history, lo, hi, visitWhole);
 	}
 	return { upTo: isCut ? last : request.upTo, touched: gatherer.touched };
 }
@@ -140,10 +138,10 @@ class Gatherer {
 			wantsPrevious ||= prevKvs > 0;
 		}
 		const isDelete = isTombstoneAt(bytes, lo);
-		const content = { revision: main, isDelete, kv: bytes.subarray(kvAt, hi) };
-		const plain = wantsPlain ? encodeEvent({ ...content, previous: null }) : null;
+		const kv = bytes.subarray(kvAt, hi);
+		const plain = wantsPlain ? encodeEvent({ revision: main, isDelete, kv, previous: null }) : null;
 		const previous = wantsPrevious ? readPrevious(this.#view, main, headerOf(bytes.subarray(lo, kvAt))) : null;
-		const withPrevious = wantsPrevious ? encodeEvent({ ...content, previous }) : null;
+		const withPrevious = wantsPrevious ? encodeEvent({ revision: main, isDelete, kv, previous }) : null;
 		this.bytes += lengthOf(plain) + lengthOf(withPrevious);
 		return { revision: main, isDelete, plain, withPrevious };
 	}
