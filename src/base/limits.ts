@@ -130,6 +130,8 @@ export const REFUSALS_FORGIVEN_PER_SECOND = 4;
 /** Who sends fewer bytes in a second, and no request, is read in one of so many parts of a second. */
 export const CRUMBLY_BYTES_MAX = 1_024;
 export const CRUMBS_PORTIONS = 10;
+/** Connections that wait to be accepted, unless the system allows fewer. Beyond, callers try again after a second: with Node's 511, many who come back at once do. */
+export const LISTEN_BACKLOG = 65_535;
 /** Bytes in a socket's own queue: beyond the first, answers wait in their calls; beyond the second, the connection is not read. */
 export const H2_SOCKET_BYTES_MAX = 256 * 2 ** 10;
 export const H2_SOCKET_BYTES_DEAF = 2 * 2 ** 20;

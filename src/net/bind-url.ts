@@ -5,6 +5,7 @@
 import { lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { FatalError } from '../base/exit-codes.ts';
+import { LISTEN_BACKLOG } from '../base/limits.ts';
 
 export interface BindOptions {
 	/** For the message: --listen-client-urls. */
@@ -165,7 +166,7 @@ function bind<S extends Server>(options: BindOptions, address: Address, server: 
 			reject(new FatalError('listen_failed', `${option}: "${url}" cannot be bound (${cause.code ?? cause.message} at ${where}): ${rule}`, { cause }));
 		};
 		server.once('error', onError);
-		server.listen({ ...address, exclusive: true, reusePort }, () => {
+		server.listen({ ...address, exclusive: true, reusePort, backlog: LISTEN_BACKLOG }, () => {
 			server.off('error', onError);
 			resolve(server);
 		});

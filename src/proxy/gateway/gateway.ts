@@ -1,6 +1,7 @@
 /** `quorate gateway`: each connection of a client goes on, byte by byte, to a member that can be reached. What is spoken, TLS too, is between the two. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { FatalError } from '../../base/exit-codes.ts';
+import { LISTEN_BACKLOG } from '../../base/limits.ts';
 import { affordableConnections } from '../../net/descriptor-limit.ts';
 import type { Logger } from '../../ports/logger.ts';
 import { nameOf, type Place, refuseItself } from '../place.ts';
@@ -123,7 +124,7 @@ function listen(server: Server, { host, port }: Place): Promise<void> {
 			const message = `--listen-addr=${nameOf({ host, port })}: cannot be bound (${cause.code}): the address must be this machine's, and free`;
 			reject(new FatalError('listen_failed', message, { cause }));
 		});
-		server.listen({ host, port, exclusive: true }, resolve);
+		server.listen({ host, port, exclusive: true, backlog: LISTEN_BACKLOG }, resolve);
 	});
 }
 

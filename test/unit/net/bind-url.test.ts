@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FatalError } from '../../../src/base/exit-codes.ts';
@@ -11,6 +11,7 @@ import { bindUrl, bindUrls, boundUrl } from '../../../src/net/bind-url.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 const OPTION = { option: '--listen-client-urls', reusePort: true };
+const WAITING_MAX = '/proc/sys/net/core/somaxconn';
 
 function isRefused(error: unknown): true {
 	assert.ok(error instanceof FatalError && error.reason === 'listen_failed');
@@ -57,4 +58,18 @@ test('bind: a socket that is in use is refused, and so is a file that is none, a
 	);
 	assert.deepEqual([existsSync(file), made[0]?.listening, holder?.listening], [true, false, true]);
 	holder?.close();
+});
+
+test('bind: more callers than the 511 of Node may wait to be accepted, as far as the system lets them', async () => {
+	const path = join(makeTempDirectory('bind'), 'a.sock');
+	const [server] = await bindUrl({ ...OPTION, url: `unix://${path}` }, () => createServer((socket) => socket.destroy()));
+	const allowed = existsSync(WAITING_MAX) ? Number(readFileSync(WAITING_MAX, 'latin1')) : 100;
+	// All in one turn: none is accepted meanwhile, and one too many is refused at once.
+	const callers = Array.from({ length: Math.min(600, allowed) }, () => connect(path));
+	const outcomes = await Promise.allSettled(callers.map((caller) => once(caller, 'connect')));
+	for (const caller of callers) {
+		caller.destroy();
+	}
+	server?.close();
+	assert.equal(outcomes.filter(({ status }) => status === 'rejected').length, 0);
 });
