@@ -87,7 +87,7 @@ export interface FrontEndOptions {
 	readonly optionsOfAll?: Readonly<Record<string, string>>;
 }
 
-export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId' | 'clock'> {
+export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'joined' | 'randomId' | 'clock'> {
 	/** Who calls, and what he may. Null: nobody is asked. */
 	readonly account: LaneAccess | null;
 	/** Shared by all that is heavy on the thread. Default: with nothing outside of this. */
@@ -137,7 +137,7 @@ const HTTP1_LIMITS = { headersMilliseconds: 10_000, requestMilliseconds: REQUEST
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
 	const { lane, changes, snapshots, account, heavy = new HeavyTurns(), loads: largeAnswers = new LargeAnswers() } = ports;
 	account?.begin();
-	const context = makeContext(options, ports, heavy.later);
+	const context = makeContext(options, ports, heavy);
 	const services = createServices(context, { changes, access: account, snapshots });
 	ports.watchCalls?.(services.metered);
 	const origins = new OriginRules(options.access, hostname());
@@ -220,6 +220,7 @@ function openHttp2(options: FrontEndOptions, opener: HttpOpener, { services, aud
 			largeAnswers,
 			blame,
 			opened: heavy.heard,
+			heavy: (work) => heavy.add(work),
 			callers,
 			keepAlive: options.keepAlive,
 			isReady,
@@ -263,7 +264,7 @@ function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['se
 	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: FrontEndPorts, later: ServicePorts['later']): ServiceContext {
+function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: FrontEndPorts, { later, joined }: HeavyTurns): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -272,6 +273,7 @@ function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: Fr
 		storeSizes,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later,
+		joined,
 		clock: () => performance.now() / MILLISECONDS_A_SECOND,
 		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
 	};

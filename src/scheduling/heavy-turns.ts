@@ -1,5 +1,5 @@
 /**
- * Turns of an api lane's thread for work that takes milliseconds: pages of large ranges, hashes, whole answers by HTTP/1.1. While nobody else asks anything
+ * Turns of an api lane's thread for work that takes milliseconds: pages of large ranges and their way out, hashes, whole answers by HTTP/1.1. While nobody else asks anything
  * of the thread they follow on one another; else there is a rest after each, of a multiple of what it took, so that however much of such work is asked for, most of
  * the time is left to small requests, which come by several times each. It does not cut work into pieces. A member's own messages, such as heartbeats, are no
  * requests, but may be steps of one that another thread or member was asked: the rest then ends when no other step follows.
@@ -16,6 +16,9 @@ export interface TurnClock {
 
 /** Of what the work took. */
 const REST_FACTOR = 2;
+/** The same for as long as requests follow on one another: each of their steps may meet a piece, and they have use for all of the thread. */
+const BUSY_REST_FACTOR = 6;
+const BUSY_MILLISECONDS = 1;
 /** The loop's own turn takes less when there is nothing to do in it. */
 const QUIET_MILLISECONDS = 0.2;
 /** Rests are for the last of a long row. */
@@ -36,11 +39,14 @@ export class HeavyTurns {
 	#endedAt = Number.NEGATIVE_INFINITY;
 	/** What was done since others last had their turn. */
 	#took = 0;
-	/** Others have asked something since. A pause alone says little: it may be the collector's. */
-	#isHeard = false;
+	/** Requests of others since. A pause alone says little: it may be the collector's. */
+	#heard = 0;
+	/** The messages under way are those of heavy work. */
+	#isOwnStep = false;
 	/** Milliseconds of rest in advance. */
 	#rested = 0;
-	#isResting = false;
+	/** How long after the last work the rest under way was meant to end; null: there is none. */
+	#restMeant: number | null = null;
 	/** When the thread last dealt with messages. */
 	#steppedAt = Number.NEGATIVE_INFINITY;
 
@@ -50,13 +56,26 @@ export class HeavyTurns {
 
 	/** A request has come. */
 	readonly heard = (): void => {
-		this.#isHeard = true;
+		this.#heard += 1;
+	};
+
+	/** The request at hand is heavy work, or waits for some: a rest would do nothing for it. */
+	readonly joined = (): void => {
+		this.#heard = Math.max(0, this.#heard - 1);
+		this.#isOwnStep = true;
 	};
 
 	/** The thread has dealt with messages of its actors. */
 	readonly stepped = (): void => {
-		this.#steppedAt = this.#clock.now();
+		if (!this.#isOwnStep || this.#isHeard) {
+			this.#steppedAt = this.#clock.now();
+		}
+		this.#isOwnStep = false;
 	};
+
+	get #isHeard(): boolean {
+		return this.#heard > 0;
+	}
 
 	/** Since the last work ended. */
 	get #hadOthers(): boolean {
@@ -92,21 +111,27 @@ export class HeavyTurns {
 		const wereOthers = this.#hadOthers && gap > QUIET_MILLISECONDS;
 		const untilNextStep = this.#isHeard ? Number.POSITIVE_INFINITY : this.#steppedAt + STEP_MILLISECONDS - began;
 		const rest = REST_FACTOR * this.#took - this.#rested;
-		const left = Math.min(rest - gap, untilNextStep);
+		const left = gap < rest ? Math.min(rest - gap, untilNextStep) : this.#busyRest(began);
 		if (wereOthers && left > 0) {
-			this.#isResting = true;
+			this.#restMeant = Math.max(rest, gap + left);
 			this.#clock.after(Math.ceil(left), () => this.add(work));
 			return;
 		}
 		if (wereOthers) {
-			const late = this.#isResting ? gap - Math.max(0, rest) - LATE_MILLISECONDS : 0;
+			const late = this.#restMeant === null ? 0 : gap - this.#restMeant - LATE_MILLISECONDS;
 			this.#rested = Math.min(Math.max(0, -rest) + Math.max(0, late), REST_FACTOR * TOOK_MILLISECONDS_MAX);
 		}
-		this.#isResting = false;
-		this.#isHeard = false;
+		this.#restMeant = null;
+		this.#heard = 0;
 		work();
 		this.#endedAt = this.#clock.now();
 		const took = this.#endedAt - began;
 		this.#took = Math.min(wereOthers ? took : this.#took + took, TOOK_MILLISECONDS_MAX);
+	}
+
+	/** How much longer than usual it rests before it looks again. */
+	#busyRest(now: number): number {
+		const isBusy = this.#isHeard && now - this.#steppedAt < BUSY_MILLISECONDS;
+		return isBusy ? Math.min(BUSY_MILLISECONDS, BUSY_REST_FACTOR * this.#took - this.#rested - (now - this.#endedAt)) : 0;
 	}
 }

@@ -53,8 +53,8 @@ export function kvMethods(ports: LimitedContext): Served<'etcdserverpb.KV'> {
 	const longReads = new LongReads(later, { all: LONG_READS_MAX, ofConnection: 1, ofAddress: LONG_READS_ADDRESS_MAX });
 	const context: KvContext = {
 		...ports,
-		turns: new AnswerTurns(later, ({ connection }) => longReads.waitingOf(connection) >= LONG_READS_WAITING_MAX),
-		keyTurns: new AnswerTurns(later),
+		turns: new AnswerTurns(ports, ({ connection }) => longReads.waitingOf(connection) >= LONG_READS_WAITING_MAX),
+		keyTurns: new AnswerTurns(ports),
 		longReads,
 		reads: new FairTurns(clock, later),
 		writes: new FairTurns(clock, later),

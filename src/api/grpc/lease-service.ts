@@ -32,7 +32,7 @@ interface LeaseContext extends LimitedContext {
 }
 
 export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'> {
-	const context: LeaseContext = { ...ports, turns: new AnswerTurns(ports.later), quota: new QuotaGate(ports) };
+	const context: LeaseContext = { ...ports, turns: new AnswerTurns(ports), quota: new QuotaGate(ports) };
 	return {
 		'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', handle: (request, call, who) => grant(context, request, call, who) },
 		'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', handle: (request, call, who) => revoke(context, request, call, who) },

@@ -155,7 +155,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return true;
 		}
 		this.#push(message);
-		this.#ports.outbox.enqueue(this);
+		this.#ports.outbox.enqueueInLine(this);
 		this.#isHeldUp = this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX;
 		return !this.#isHeldUp;
 	}

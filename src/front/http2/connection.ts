@@ -20,6 +20,7 @@ import type { ConnectionLoad } from '../limits/large-answers.ts';
 import type { Reader } from '../limits/slow-readers.ts';
 import type { CallLedger } from './call-ledger.ts';
 import type { HttpStreams } from './exchange.ts';
+import type { FlushLine } from './flush-line.ts';
 import { H2Frames } from './frame-rules.ts';
 import type { OriginCheck } from './origins.ts';
 import { H2Outbox } from './outbox.ts';
@@ -55,8 +56,7 @@ export interface ConnectionPorts {
 	readonly turns: SocketTurns;
 	/** Callers may take this member for one that serves. */
 	isReady(): boolean;
-	requestFlush(outbox: H2Outbox): void;
-	requestLater(outbox: H2Outbox): void;
+	readonly flushes: FlushLine;
 	now(): number;
 	/** The socket is closed. */
 	gone(): void;
@@ -120,8 +120,8 @@ export class H2Connection implements Reader, TurnReader {
 		this.#outbox = new H2Outbox({
 			socket,
 			writer,
-			requestFlush: ports.requestFlush,
-			requestLater: ports.requestLater,
+			flushes: ports.flushes,
+			isLoaded: () => load.bytes > 0,
 			// As grpc-go counts: each part of a large answer is one more reason for its caller to measure the way.
 			wrote: () => this.#floods.answered(),
 			sent: (call) => this.#requests.sent(call),

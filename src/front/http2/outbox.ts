@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import { DirectWriter } from '../../net/direct-io.ts';
+import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
 import type { FrameWriter } from './wire/frame-writer.ts';
@@ -18,10 +19,9 @@ export interface OutboxPorts {
 	readonly socket: Socket;
 	/** Shared by all connections of the engine: nothing of ours may be left in it when another's turn comes. */
 	readonly writer: FrameWriter;
-	/** Has flush called at the end of this turn. */
-	requestFlush(outbox: H2Outbox): void;
-	/** Has flush called in the next turn, when others have been read. */
-	requestLater(outbox: H2Outbox): void;
+	readonly flushes: Pick<FlushLine, 'add' | 'addMore' | 'addInLine'>;
+	/** An answer in pieces is under way. */
+	isLoaded(): boolean;
 	/** A part of an answer has gone out. */
 	wrote(): void;
 	/** The call's answer is framed to its end. */
@@ -30,7 +30,7 @@ export interface OutboxPorts {
 	emptied(): void;
 }
 
-export class H2Outbox {
+export class H2Outbox implements Flushed {
 	readonly #ports: OutboxPorts;
 	readonly #link: ResponseLink;
 	readonly #direct: DirectWriter;
@@ -43,6 +43,8 @@ export class H2Outbox {
 	#unsent = 0;
 	#isFlushing = false;
 	#isRequested = false;
+	#isInLine = false;
+	#isMoreAwaited = false;
 	#isHeld = false;
 
 	constructor(ports: OutboxPorts) {
@@ -97,10 +99,23 @@ export class H2Outbox {
 
 	/** The call has something to say. */
 	enqueue(call: H2Stream): void {
+		this.#queue(call);
+		this.#request();
+	}
+
+	/** The same of a message that nobody has just asked for: it may wait while many connections have such. */
+	enqueueInLine(call: H2Stream): void {
+		this.#queue(call);
+		if (!this.#isInLine && !this.#isRequested && !this.#isFlushing) {
+			this.#isInLine = true;
+			this.#ports.flushes.addInLine(this);
+		}
+	}
+
+	#queue(call: H2Stream): void {
 		if (!call.response.isQueued) {
 			call.response.isQueued = true;
 			this.#turns.push(call);
-			this.#request();
 		}
 	}
 
@@ -150,6 +165,20 @@ export class H2Outbox {
 		}
 	}
 
+	flushInLine(): void {
+		this.#isInLine = false;
+		if (!this.#isRequested) {
+			this.flush();
+		}
+	}
+
+	flushMore(): void {
+		this.#isMoreAwaited = false;
+		if (!this.#isRequested) {
+			this.flush();
+		}
+	}
+
 	flush(): void {
 		this.#isRequested = false;
 		if (this.#isHeld) {
@@ -185,8 +214,7 @@ export class H2Outbox {
 			this.#request();
 		} else if (isMoreToSay && !socket.writableNeedDrain) {
 			// The kernel takes megabytes of a large answer one after the other.
-			this.#isRequested = true;
-			this.#ports.requestLater(this);
+			this.#awaitMore();
 		} else if (this.#turns.length === 0 && this.#unsent === 0) {
 			this.#ports.emptied();
 		}
@@ -280,10 +308,18 @@ export class H2Outbox {
 		this.#request();
 	}
 
+	/** Other answers on the connection do not wait for that. */
+	#awaitMore(): void {
+		if (!this.#isMoreAwaited) {
+			this.#isMoreAwaited = true;
+			this.#ports.flushes.addMore(this, this.#ports.isLoaded());
+		}
+	}
+
 	#request(): void {
 		if (!this.#isRequested && !this.#isFlushing) {
 			this.#isRequested = true;
-			this.#ports.requestFlush(this);
+			this.#ports.flushes.add(this);
 		}
 	}
 }

@@ -18,8 +18,8 @@ import { SlowReaders } from '../limits/slow-readers.ts';
 import { CallLedger } from './call-ledger.ts';
 import { H2Connection, type KeepAlive } from './connection.ts';
 import type { HttpStreams } from './exchange.ts';
+import { FlushLine } from './flush-line.ts';
 import { makeOriginCheck, NO_ORIGIN_CHECK } from './origins.ts';
-import type { H2Outbox } from './outbox.ts';
 import { FrameWriter } from './wire/frame-writer.ts';
 
 export interface RpcEngineOptions {
@@ -47,6 +47,8 @@ export interface RpcEngineOptions {
 	readonly blame?: (socket: Socket) => void;
 	/** Told of each call that begins. */
 	readonly opened?: () => void;
+	/** Turns for the pieces of large lists. Default: the next ones. */
+	readonly heavy?: (work: () => void) => void;
 	/** Whether callers may take this member for one that serves. Default: they may. */
 	readonly isReady?: () => boolean;
 	/** Counts who calls. Default: nobody does. */
@@ -71,24 +73,12 @@ export class H2RpcEngine {
 	readonly #turns = new SocketTurns(TURN_CLOCK);
 	/** The extra look at deadlines between two others, if there is to be one. */
 	#hurried: NodeJS.Timeout | null = null;
-	/** With something to write, each once. */
-	#waiting: H2Outbox[] = [];
-	readonly #requestFlush = (outbox: H2Outbox): void => {
-		if (this.#waiting.push(outbox) === 1) {
-			queueMicrotask(this.#flush);
-		}
-	};
-	readonly #flush = (): void => {
-		const waiting = this.#waiting;
-		this.#waiting = [];
-		for (const outbox of waiting) {
-			outbox.flush();
-		}
-	};
+	readonly #flushes: FlushLine;
 
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
+		this.#flushes = new FlushLine({ atEnd: queueMicrotask, soon: TURN_CLOCK.soon, heavy: options.heavy ?? TURN_CLOCK.soon });
 		this.#ledger = new CallLedger({ bufferedBytesMax: RPC_BUFFERED_BYTES_MAX, timed: (deadline) => this.#hurry(deadline), opened: options.opened });
 		this.#largeAnswers = options.largeAnswers ?? new LargeAnswers();
 		this.#slow = new SlowReaders(options.unsentMax === undefined ? {} : { unsentMax: options.unsentMax });
@@ -116,8 +106,7 @@ export class H2RpcEngine {
 				http,
 				turns: this.#turns,
 				isReady: this.#options.isReady ?? (() => true),
-				requestFlush: this.#requestFlush,
-				requestLater: (outbox) => void setImmediate(() => this.#requestFlush(outbox)),
+				flushes: this.#flushes,
 				now: () => performance.now(),
 				gone: () => {
 					this.#connections.delete(connection);
@@ -132,7 +121,7 @@ export class H2RpcEngine {
 
 	/** Not at the end of the turn, as it does by itself: now. */
 	flush(): void {
-		this.#flush();
+		this.#flushes.flush();
 	}
 
 	/** Connections take no new calls (GOAWAY) and end when theirs are answered. */

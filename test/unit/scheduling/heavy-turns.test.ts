@@ -153,3 +153,39 @@ test('heavy turns: a rest that a busy machine made much longer counts for the ne
 	// 20 ms in advance are three pieces and a third.
 	assert.deepEqual(thread.rests, [9, 3]);
 });
+
+test('heavy turns: while request follows request the rest is six times what the work took', () => {
+	const thread = new Thread();
+	let begun = 0;
+	thread.work(2);
+	thread.others(1);
+	thread.turns.add(() => {
+		begun = thread.now;
+	});
+	for (let i = 0; i < 100 && begun === 0; i++) {
+		thread.others(1);
+		thread.step(0);
+		thread.wake();
+	}
+	assert.equal(begun, 2 + 6 * 2);
+});
+
+test('heavy turns: there is no rest for a request that is heavy work itself, nor for its step', () => {
+	const thread = new Thread();
+	thread.work(5);
+	thread.others(1);
+	thread.turns.joined();
+	thread.step(0);
+	thread.work(3);
+	assert.deepEqual(thread.rests, []);
+});
+
+test('heavy turns: there is a rest for a small request that came with a heavy one', () => {
+	const thread = new Thread();
+	thread.work(5);
+	thread.others(0);
+	thread.others(1);
+	thread.turns.joined();
+	thread.work(3);
+	assert.deepEqual(thread.rests, [9]);
+});

@@ -6,7 +6,7 @@ import { H2Outbox } from '../../../../src/front/http2/outbox.ts';
 import { H2Response } from '../../../../src/front/http2/response.ts';
 import { FrameWriter } from '../../../../src/front/http2/wire/frame-writer.ts';
 
-test('h2 outbox: of a large answer, others are read between what fits a socket at a time, even if its socket takes more', () => {
+function makeOutbox() {
 	const writes: number[] = [];
 	const socket = {
 		destroyed: false,
@@ -17,32 +17,55 @@ test('h2 outbox: of a large answer, others are read between what fits a socket a
 		isPaused: () => false,
 		write: (bytes: Uint8Array) => writes.push(bytes.length),
 	};
-	const asked = { now: 0, later: 0 };
+	const asked = { now: 0, later: 0, inLine: 0 };
 	const outbox = new H2Outbox({
 		socket: socket as never,
 		writer: new FrameWriter(),
-		requestFlush: () => {
-			asked.now += 1;
-		},
-		requestLater: () => {
-			asked.later += 1;
-		},
+		flushes: { add: () => asked.now++, addMore: () => asked.later++, addInLine: () => asked.inLine++ },
+		isLoaded: () => true,
 		wrote: () => {},
 		sent: () => {},
 		emptied: () => {},
 	});
-	const response = new H2Response(1, 2 ** 30);
-	response.push(new Uint8Array(4 * H2_SOCKET_BYTES_MAX));
-	response.finish(null);
-	outbox.unsentChanged(response.bytes);
+	/** A call with a message of so many bytes. */
+	const callOf = (streamId: number, bytes: number) => {
+		const response = new H2Response(streamId, 2 ** 30);
+		response.push(new Uint8Array(bytes));
+		response.finish(null);
+		outbox.unsentChanged(response.bytes);
+		return { response, written: () => {}, isRequestRead: true } as never;
+	};
+	return { outbox, writes, asked, callOf };
+}
+
+test('h2 outbox: of a large answer, others are read between what fits a socket at a time, even if its socket takes more', () => {
+	const { outbox, writes, asked, callOf } = makeOutbox();
 	outbox.grow(2 ** 30);
-	outbox.enqueue({ response, written: () => {}, isRequestRead: true } as never);
-	assert.deepEqual(asked, { now: 1, later: 0 });
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
+	assert.deepEqual(asked, { now: 1, later: 0, inLine: 0 });
 	outbox.flush();
-	assert.deepEqual(asked, { now: 1, later: 1 });
+	assert.deepEqual(asked, { now: 1, later: 1, inLine: 0 });
 	assert.ok((writes[0] ?? 0) < 2 * H2_SOCKET_BYTES_MAX, `${writes[0]} bytes at once`);
 	while (outbox.unsent > 0) {
-		outbox.flush();
+		outbox.flushMore();
 	}
 	assert.equal(asked.now, 1);
+});
+
+test('h2 outbox: a small answer does not wait for the next turn of a large one', () => {
+	const { outbox, asked, callOf } = makeOutbox();
+	outbox.grow(2 ** 30);
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
+	outbox.flush();
+	outbox.enqueue(callOf(3, 10));
+	outbox.flush();
+	assert.deepEqual(asked, { now: 2, later: 1, inLine: 0 });
+});
+
+test('h2 outbox: messages that come while it stands in line leave in one write', () => {
+	const { outbox, writes, asked, callOf } = makeOutbox();
+	outbox.enqueueInLine(callOf(1, 10));
+	outbox.enqueueInLine(callOf(3, 10));
+	outbox.flushInLine();
+	assert.deepEqual([asked, writes.length, outbox.unsent], [{ now: 0, later: 0, inLine: 1 }, 1, 0]);
 });

@@ -1,0 +1,95 @@
+/**
+ * When the connections of an engine write. Answers go out at the end of the turn that made them. Messages of open streams do too, unless more connections
+ * have some than a turn should write to: an event for a thousand of them would hold up the next request. They then take turns, and what comes for one
+ * meanwhile leaves in the same write. The pieces of large lists are heavy work.
+ */
+import { H2_STREAM_WRITES_A_TURN } from '../../base/limits.ts';
+
+export interface Flushed {
+	flush(): void;
+	/** Its turn in the line has come. */
+	flushInLine(): void;
+	/** The next piece of what one write did not take may go. */
+	flushMore(): void;
+}
+
+export interface FlushTimes {
+	/** When the work under way is done, before anything is read. */
+	atEnd(work: () => void): void;
+	/** After what is ready to be read has been read. */
+	soon(work: () => void): void;
+	/** As soon, but with rests while others ask: scheduling/heavy-turns.ts. */
+	heavy(work: () => void): void;
+}
+
+export class FlushLine {
+	readonly #times: FlushTimes;
+	#urgent: Flushed[] = [];
+	/** Each connection once at most, in order. */
+	#line: Flushed[] = [];
+	#isEndAwaited = false;
+	#isTurnAwaited = false;
+
+	constructor(times: FlushTimes) {
+		this.#times = times;
+	}
+
+	/** It is flushed at the end of this turn. */
+	add(connection: Flushed): void {
+		this.#urgent.push(connection);
+		this.#awaitEnd();
+	}
+
+	/** It has more to say than one write takes. isHeavy: of an answer that was read in pages. */
+	addMore(connection: Flushed, isHeavy: boolean): void {
+		(isHeavy ? this.#times.heavy : this.#times.soon)(() => connection.flushMore());
+	}
+
+	/** It is flushed in its turn. */
+	addInLine(connection: Flushed): void {
+		this.#line.push(connection);
+		if (!this.#isTurnAwaited) {
+			this.#awaitEnd();
+		}
+	}
+
+	/** What is due at the end of this turn: now. */
+	flush(): void {
+		const urgent = this.#urgent;
+		this.#urgent = [];
+		for (const connection of urgent) {
+			connection.flush();
+		}
+		if (this.#line.length > 0 && !this.#isTurnAwaited) {
+			this.#flushFirst();
+		}
+	}
+
+	#flushFirst(): void {
+		const first = this.#line.splice(0, H2_STREAM_WRITES_A_TURN);
+		if (this.#line.length > 0) {
+			this.#isTurnAwaited = true;
+			this.#times.soon(this.#nextTurn);
+		}
+		for (const connection of first) {
+			connection.flushInLine();
+		}
+	}
+
+	readonly #nextTurn = (): void => {
+		this.#isTurnAwaited = false;
+		this.flush();
+	};
+
+	readonly #atEnd = (): void => {
+		this.#isEndAwaited = false;
+		this.flush();
+	};
+
+	#awaitEnd(): void {
+		if (!this.#isEndAwaited) {
+			this.#isEndAwaited = true;
+			this.#times.atEnd(this.#atEnd);
+		}
+	}
+}

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { H2_STREAM_WRITES_A_TURN } from '../../../../src/base/limits.ts';
+import { type Flushed, FlushLine } from '../../../../src/front/http2/flush-line.ts';
+
+/** A thread whose turns come as the test says, and connections that say when they write. */
+class Thread {
+	readonly written: string[] = [];
+	readonly heavy: (() => void)[] = [];
+	readonly #atEnd: (() => void)[] = [];
+	readonly #soon: (() => void)[] = [];
+	readonly line = new FlushLine({
+		atEnd: (work) => this.#atEnd.push(work),
+		soon: (work) => this.#soon.push(work),
+		heavy: (work) => this.heavy.push(work),
+	});
+
+	connection(name: string): Flushed {
+		const write = (): void => void this.written.push(name);
+		return { flush: write, flushInLine: write, flushMore: write };
+	}
+
+	watchers(count: number): readonly string[] {
+		const names = Array.from({ length: count }, (_, i) => `watcher ${i}`);
+		for (const name of names) {
+			this.line.addInLine(this.connection(name));
+		}
+		return names;
+	}
+
+	/** Who has written. */
+	endTurn(): readonly string[] {
+		this.#atEnd.shift()?.();
+		return this.written.splice(0);
+	}
+
+	nextTurn(): readonly string[] {
+		this.#soon.shift()?.();
+		return this.written.splice(0);
+	}
+}
+
+test('h2 flush line: few connections with events write at the end of the turn, behind the answers', () => {
+	const thread = new Thread();
+	const names = thread.watchers(H2_STREAM_WRITES_A_TURN);
+	thread.line.add(thread.connection('writer'));
+	assert.deepEqual(thread.endTurn(), ['writer', ...names]);
+});
+
+test('h2 flush line: many take turns, in order and each once', () => {
+	const thread = new Thread();
+	const names = thread.watchers(2 * H2_STREAM_WRITES_A_TURN + 1);
+	const turns = [thread.endTurn(), thread.nextTurn(), thread.nextTurn(), thread.nextTurn()];
+	assert.deepEqual(
+		turns.map(({ length }) => length),
+		[H2_STREAM_WRITES_A_TURN, H2_STREAM_WRITES_A_TURN, 1, 0],
+	);
+	assert.deepEqual(turns.flat(), names);
+});
+
+test('h2 flush line: an answer does not wait for those in line, and a newcomer to the line does', () => {
+	const thread = new Thread();
+	thread.watchers(H2_STREAM_WRITES_A_TURN + 1);
+	thread.endTurn();
+	thread.line.addInLine(thread.connection('newcomer'));
+	thread.line.add(thread.connection('writer'));
+	assert.deepEqual([thread.endTurn(), thread.nextTurn()], [['writer'], [`watcher ${H2_STREAM_WRITES_A_TURN}`, 'newcomer']]);
+});
+
+test('h2 flush line: more of a list waits for a heavy turn, and more of another answer for the next one', () => {
+	const thread = new Thread();
+	thread.line.addMore(thread.connection('list'), true);
+	thread.line.addMore(thread.connection('value'), false);
+	assert.deepEqual([thread.nextTurn(), thread.nextTurn()], [['value'], []]);
+	thread.heavy.shift()?.();
+	assert.deepEqual(thread.written, ['list']);
+});
