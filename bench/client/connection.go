@@ -24,6 +24,7 @@ const (
 	receiveWindow     = 1 << 30
 	defaultSendWindow = 65_535
 	answerTime        = 10 * time.Second
+	endBytes          = 16
 )
 
 // stream is one request on its way and what has come of its answer.
@@ -283,6 +284,10 @@ func (c *connection) data(flags byte, id uint32, body []byte, counted window) er
 	s, ok := c.streams[id]
 	if !ok {
 		return fmt.Errorf("data of stream %d, which is not open", id)
+	}
+	if drop := len(s.answer) - endBytes; c.work.answerKeys > 0 && drop > 0 {
+		s.dropped += drop
+		s.answer = append(s.answer[:0], s.answer[drop:]...)
 	}
 	s.answer = append(s.answer, unpad(flags, body)...)
 	if flags&flagEndStream != 0 {

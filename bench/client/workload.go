@@ -32,6 +32,10 @@ type workload struct {
 	token        string
 	// Not keys but leases are asked for, by this path; their ids begin at 1.
 	leasePath string
+	// Each request asks for all keys with the prefix.
+	lists bool
+	// Above 0: answers are large, and have so many keys. Only their ends are kept.
+	answerKeys int
 	// A put's value begins with the time.
 	stamp bool
 	// Preload: the next key, and the step to the one after; step 0 is a random choice without end.
@@ -48,6 +52,12 @@ func newWorkload(o options, connection int) (*workload, error) {
 	case "renew":
 		w.leasePath = pathRenew
 	case "get":
+	case "list":
+		w.lists, w.answerKeys = true, o.keys
+		return w, nil
+	case "fetch":
+		w.answerKeys = 1
+		return w, nil
 	case "get-serializable":
 		w.serializable = true
 	case "mixed":
@@ -72,6 +82,8 @@ type pending struct {
 	isPut bool
 	// At a constant rate: its place in the book.
 	number int
+	// Of a large one: bytes of its answer that were not kept.
+	dropped int
 }
 
 // choose says what to ask next; false when there is nothing left.
@@ -82,7 +94,7 @@ func (w *workload) choose() (pending, bool) {
 	}
 	key := w.next
 	w.next += w.step
-	return pending{key: key, isPut: true}, key < w.keys
+	return pending{key: key, isPut: w.answerKeys == 0}, key < w.keys
 }
 
 func appendKey(to []byte, key int) []byte {
@@ -111,6 +123,9 @@ func (w *workload) appendMessage(to []byte, p pending) []byte {
 	if w.leasePath != "" {
 		return finishMessage(w.appendLease(to, uint64(p.key+1)), start)
 	}
+	if w.lists {
+		return finishMessage(appendPrefixRange(to), start)
+	}
 	to = append(to, 1<<3|2, keyBytes) // key
 	to = appendKey(to, p.key)
 	if p.isPut {
@@ -125,6 +140,14 @@ func (w *workload) appendMessage(to []byte, p pending) []byte {
 		to = append(to, 7<<3|0, 1) // RangeRequest.serializable
 	}
 	return finishMessage(to, start)
+}
+
+// appendPrefixRange appends key and range_end of a RangeRequest.
+func appendPrefixRange(to []byte) []byte {
+	to = append(append(to, 1<<3|2, byte(len(keyPrefix))), keyPrefix...)
+	to = append(append(to, 2<<3|2, byte(len(keyPrefix))), keyPrefix...)
+	to[len(to)-1]++
+	return to
 }
 
 // finishMessage writes the message's length into its five bytes.
@@ -145,6 +168,9 @@ var errWrongAnswer = errors.New("wrong answer")
 
 // check looks whether an answer has a header, and for a read whether it holds just the key that was asked for.
 func (w *workload) check(p pending, message []byte) error {
+	if w.answerKeys > 0 {
+		return w.checkEnd(p, message)
+	}
 	if len(message) < 5 || message[0] != 0 || int(binary.BigEndian.Uint32(message[1:])) != len(message)-5 {
 		return fmt.Errorf("%w: not one uncompressed message", errWrongAnswer)
 	}
@@ -160,6 +186,14 @@ func (w *workload) check(p pending, message []byte) error {
 	var wanted [keyBytes]byte
 	if !bytes.Equal(key, appendKey(wanted[:0], p.key)) {
 		return fmt.Errorf("%w: the key is missing", errWrongAnswer)
+	}
+	return nil
+}
+
+// checkEnd has only the end of an answer, where its count stands.
+func (w *workload) checkEnd(p pending, end []byte) error {
+	if p.dropped+len(end) < w.answerKeys*w.valueSize || !bytes.HasSuffix(end, binary.AppendUvarint([]byte{4<<3 | 0}, uint64(w.answerKeys))) {
+		return fmt.Errorf("%w: not all keys", errWrongAnswer)
 	}
 	return nil
 }

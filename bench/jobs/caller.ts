@@ -1,51 +1,80 @@
 /** Calls one member as a client does that reads an answer's bytes and does nothing with them: a client's CPU must not be what is measured. */
+import { type ClientHttp2Session, connect } from 'node:http2';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { etcdserverpb as pb } from '../../src/rpc/generated/messages.js';
-import { GrpcClient, type Method } from '../../test/support/grpc-client.ts';
+import { frame } from '../../test/support/grpc-client.ts';
 import { LeaseClient } from '../../test/support/lease-client.ts';
 import { WatchStreamClient } from '../../test/support/watch-stream.ts';
 
 const DEADLINE_MILLISECONDS = 120_000;
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
-interface Encoder<Message> {
-	encode(message: Message): { finish(): Uint8Array };
-}
+const PREFIX_BYTES = 5;
+/** What the windows of etcd's own client grow to. With the 64 KiB of Node, a large answer of any server takes as long as their updates do. */
+const WINDOW_BYTES = 16 * 2 ** 20;
+const HEAD = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers', 'grpc-timeout': `${DEADLINE_MILLISECONDS}m` };
 
-function method<Message>(path: string, { encode }: Encoder<Message>): Method<Message, Uint8Array> {
-	return { path: `/etcdserverpb.${path}`, encode: (message) => encode(message).finish(), decode: (bytes) => bytes };
+/** As it goes over the wire, so that it can be made before the clock runs. */
+export function encodePut(key: string, value: Uint8Array): Uint8Array {
+	return frame(pb.PutRequest.encode({ key: Buffer.from(key), value }).finish());
 }
-
-const RANGE = method('KV/Range', pb.RangeRequest);
-const PUT = method('KV/Put', pb.PutRequest);
-const DELETE = method('KV/DeleteRange', pb.DeleteRangeRequest);
 
 export type RangeWords = Parameters<typeof pb.RangeRequest.encode>[0];
 
 export class Caller {
 	readonly clientUrl: string;
 	readonly leases: LeaseClient;
-	readonly #unary: GrpcClient;
+	readonly #unary: ClientHttp2Session;
 	readonly #streams: Client;
 
 	constructor(clientUrl: string) {
 		this.clientUrl = clientUrl;
 		this.leases = new LeaseClient(clientUrl);
-		this.#unary = new GrpcClient(clientUrl);
+		this.#unary = connect(clientUrl, { settings: { initialWindowSize: WINDOW_BYTES } });
+		this.#unary.once('connect', (session) => session.setLocalWindowSize(WINDOW_BYTES));
+		// Its streams fail with it, and tell their callers.
+		this.#unary.on('error', () => {});
 		const limits = { 'grpc.max_receive_message_length': MESSAGE_BYTES_MAX };
 		this.#streams = new Client(new URL(clientUrl).host, credentials.createInsecure(), limits);
 	}
 
-	range(words: RangeWords): Promise<Uint8Array> {
-		return this.#unary.call(RANGE, words, DEADLINE_MILLISECONDS);
+	range(words: RangeWords): Promise<void> {
+		return this.#call('KV/Range', frame(pb.RangeRequest.encode(words).finish()));
 	}
 
-	async put(key: string, value: Uint8Array): Promise<void> {
-		await this.#unary.call(PUT, { key: Buffer.from(key), value }, DEADLINE_MILLISECONDS);
+	/** request: of encodePut. */
+	put(request: Uint8Array): Promise<void> {
+		return this.#call('KV/Put', request);
 	}
 
-	async deleteRange(from: string, end: string): Promise<void> {
-		await this.#unary.call(DELETE, { key: Buffer.from(from), range_end: Buffer.from(end) }, DEADLINE_MILLISECONDS);
+	deleteRange(from: string, end: string): Promise<void> {
+		return this.#call('KV/DeleteRange', frame(pb.DeleteRangeRequest.encode({ key: Buffer.from(from), range_end: Buffer.from(end) }).finish()));
+	}
+
+	/** The answer is counted, and not put together: that takes this process longer than a server takes to send it. */
+	#call(path: string, request: Uint8Array): Promise<void> {
+		return new Promise((resolve, reject) => {
+			const stream = this.#unary.request({ ...HEAD, ':path': `/etcdserverpb.${path}` });
+			let prefix = Buffer.alloc(0);
+			let bytes = 0;
+			let last: Readonly<Record<string, unknown>> = {};
+			const hear = (headers: typeof last): void => {
+				last = headers;
+			};
+			stream.on('response', hear).on('trailers', hear).on('error', reject);
+			stream.on('data', (part: Buffer) => {
+				prefix = bytes < PREFIX_BYTES ? Buffer.concat([prefix, part.subarray(0, PREFIX_BYTES)]) : prefix;
+				bytes += part.length;
+			});
+			stream.once('close', () => {
+				if (last['grpc-status'] === '0' && bytes >= PREFIX_BYTES && prefix.readUInt32BE(1) === bytes - PREFIX_BYTES) {
+					resolve();
+				} else {
+					reject(new Error(`${path}: ${bytes} bytes, status ${last['grpc-status']}: ${last['grpc-message']}`));
+				}
+			});
+			stream.end(request);
+		});
 	}
 
 	/** How many bytes came. */
@@ -75,7 +104,7 @@ export class Caller {
 
 	close(): void {
 		this.leases.close();
-		this.#unary.close();
+		this.#unary.destroy();
 		this.#streams.close();
 	}
 }

@@ -2,7 +2,7 @@
 import { etcdserverpb as pb } from '../../src/rpc/generated/messages.js';
 import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../../test/support/many-keys.ts';
 import { runClient } from '../load/client.ts';
-import type { Caller, RangeWords } from './caller.ts';
+import { type Caller, encodePut, type RangeWords } from './caller.ts';
 
 export interface Stock {
 	readonly keys: number;
@@ -53,18 +53,30 @@ async function pages(caller: Caller, words: RangeWords): Promise<void> {
 const leaseId = (at: number): bigint => BigInt(at + 1);
 const revokeAll = (caller: Caller): Promise<void> => eachOf(LEASES, LEASES_AT_ONCE, (at) => caller.leases.revoke(leaseId(at)));
 
+const LARGE_PREFIX = 'large/';
+const ALL_LEASES = { count: LEASES, clients: LEASES_AT_ONCE, valueBytes: VALUE_BYTES };
+const ASKED = { grant: ALL_LEASES, renew: ALL_LEASES, fetch: { count: LARGE_VALUES, clients: LARGE_AT_ONCE, valueBytes: LARGE_BYTES } };
+
 /** By the load generator, which takes a tenth of what Node takes for such a call: else the client's time would be most of it. */
-async function askAll(caller: Caller, mode: 'grant' | 'renew'): Promise<number> {
-	const options = { connections: 1, keys: LEASES, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: 0, seconds: 0 };
-	const result = await runClient({ endpoints: [new URL(caller.clientUrl).host], mode, clients: LEASES_AT_ONCE, options });
-	if (result.ops !== LEASES) {
-		throw new Error(`${mode}: ${result.ops} of ${LEASES} leases: ${JSON.stringify(result.errorTexts)}`);
+async function askAll(caller: Caller, mode: keyof typeof ASKED): Promise<number> {
+	const { count, clients, valueBytes } = ASKED[mode];
+	const options = { connections: 1, keys: count, valueBytes, seed: 1, warmupSeconds: 0, seconds: 0 };
+	const result = await runClient({ endpoints: [new URL(caller.clientUrl).host], mode, prefix: LARGE_PREFIX, clients, options });
+	if (result.ops !== count || result.errors > 0) {
+		throw new Error(`${mode}: ${result.ops} of ${count} answers: ${JSON.stringify(result.errorTexts)}`);
 	}
 	return 1_000 * result.seconds;
 }
-const largeKey = (at: number): string => `large/${at}`;
+
+/** As the load generator spells it. */
+const largeKey = (at: number): string => `${LARGE_PREFIX}${String(at).padStart(10, '0')}`;
+const largePuts: Uint8Array[] = [];
+/** The requests are made once, in the run that does not count. */
 const putLarge = (caller: Caller): Promise<void> =>
-	eachOf(LARGE_VALUES, LARGE_AT_ONCE, (at) => caller.put(largeKey(at), Buffer.alloc(LARGE_BYTES, at)));
+	eachOf(LARGE_VALUES, LARGE_AT_ONCE, (at) => {
+		largePuts[at] ??= encodePut(largeKey(at), Buffer.alloc(LARGE_BYTES, at));
+		return caller.put(largePuts[at]);
+	});
 const fill = (caller: Caller, keys: number): Promise<void> => fillManyKeys(caller.clientUrl, { keys, versions: 1, valueBytes: VALUE_BYTES });
 
 /** In an order in which none takes from the next what it needs. */
@@ -93,12 +105,7 @@ export const JOBS: readonly Job[] = [
 		work: async (caller) => void (await caller.download('KV/RangeStream', pb.RangeRequest.encode(ALL).finish())),
 	},
 	{ name: 'put-large', most: 0.8, work: putLarge },
-	{
-		name: 'get-large',
-		most: 0.8,
-		prepare: putLarge,
-		work: (caller) => eachOf(LARGE_VALUES, LARGE_AT_ONCE, (at) => caller.range({ key: Buffer.from(largeKey(at)) })),
-	},
+	{ name: 'get-large', most: 0.8, prepare: putLarge, work: (caller) => askAll(caller, 'fetch') },
 	{ name: 'snapshot', most: 0.8, work: async (caller) => void (await caller.download('Maintenance/Snapshot', new Uint8Array(0))) },
 	{
 		name: 'history',

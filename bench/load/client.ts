@@ -37,8 +37,10 @@ export function buildClient(): void {
 
 export interface Load {
 	readonly endpoints: readonly string[];
-	/** preload, grant, renew: each key or lease once. */
-	readonly mode: Mode | 'preload' | 'grant' | 'renew';
+	/** preload, fetch, grant, renew: each key or lease once. list: all keys, again and again. */
+	readonly mode: Mode | 'preload' | 'fetch' | 'grant' | 'renew' | 'list';
+	/** What all keys begin with, in six bytes. Default: the generator's own. */
+	readonly prefix?: string;
 	readonly clients: number;
 	/** A watcher of all keys listens meanwhile. */
 	readonly isWatched?: boolean;
@@ -47,7 +49,7 @@ export interface Load {
 	readonly options: Pick<BenchOptions, 'connections' | 'keys' | 'valueBytes' | 'seed' | 'warmupSeconds' | 'seconds'>;
 }
 
-export async function runClient({ endpoints, mode, clients, isWatched = false, token, options }: Load): Promise<ClientResult> {
+export async function runClient({ endpoints, mode, clients, isWatched = false, token, prefix, options }: Load): Promise<ClientResult> {
 	const flags: Readonly<Record<string, string | number>> = {
 		endpoints: endpoints.join(','),
 		mode,
@@ -60,6 +62,7 @@ export async function runClient({ endpoints, mode, clients, isWatched = false, t
 		duration: `${options.seconds}s`,
 		watched: String(isWatched),
 		...(token === undefined ? {} : { token }),
+		...(prefix === undefined ? {} : { prefix }),
 	};
 	const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
 	const { stdout } = await run(BINARY, args, { maxBuffer: 2 ** 20 });

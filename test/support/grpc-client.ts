@@ -153,7 +153,8 @@ class Answer {
 	}
 }
 
-function frame(message: Uint8Array): Buffer {
+/** With gRPC's five bytes before it. */
+export function frame(message: Uint8Array): Buffer {
 	const bytes = Buffer.alloc(5 + message.length);
 	bytes.writeUInt32BE(message.length, 1);
 	bytes.set(message, 5);
