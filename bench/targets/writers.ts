@@ -13,12 +13,15 @@ const LEASES = 20_000;
 const LEASE_SECONDS = 30;
 const VALUE_BYTES = 256;
 const WARM_MILLISECONDS = 3_000;
+/** Until then the threads of V8's compiler make the p99 of a lone writer, whatever goes on beside him. */
+const WARM_PUTS = 20_000;
 const WITHIN_MILLISECONDS = 10 * 60_000;
 
 export async function judgeWriters({ runs }: { readonly runs: number }): Promise<readonly Finding[]> {
 	const compaction = await mediansOfBoth(runs, async (member) => {
 		await fillManyKeys(member.clientUrl, { keys: KEYS, versions: REVISIONS / KEYS, valueBytes: VALUE_BYTES });
 		const { revision } = await member.client.range(manyKey(0));
+		await warmUp(member);
 		return p99Beside(member, () => member.client.compact(revision, WITHIN_MILLISECONDS));
 	});
 	const leases = await withBoth(async (member) => {
@@ -36,6 +39,13 @@ export async function judgeWriters({ runs }: { readonly runs: number }): Promise
 		{ what: `a writer beside a compaction of ${REVISIONS} revisions, p99`, ...compaction, unit: 'ms', bound: { most: 1 } },
 		{ what: `a writer beside ${LEASES} leases that end together, p99`, ...leases, unit: 'ms', bound: { most: 0.2 } },
 	];
+}
+
+async function warmUp(member: Member): Promise<void> {
+	const load = new OpenLoad(member.clientUrl, KEYS, VALUE_BYTES);
+	let puts = 0;
+	await load.closedPuts(() => puts++ >= WARM_PUTS);
+	load.close();
 }
 
 /** Milliseconds, of puts while the work goes on. */
