@@ -388,9 +388,9 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { RED_MS: '2000' },
 	},
 	'dashboard-20': {
-		shows: 'twenty open dashboards: p99 of writes at a constant rate stays within 5 % of what it is without (medians of 31 short runs each, in turns)',
+		shows: 'twenty open dashboards: p99 of writes at a constant rate stays within 5 % of what it is without (medians of five runs each, in turns)',
 		files: ['test/cluster/dashboard-pages.test.ts'],
-		environment: { RUNS: '31', SECONDS: '4', RATIO_MAX: '1.05' },
+		environment: { RUNS: '5', SECONDS: '20', RATIO_MAX: '1.05' },
 	},
 	'raft-coverage': {
 		shows: 'transcripts, paper tests and the simulator together run at least 95 % of the lines of src/raft; the others are listed',

@@ -112,6 +112,8 @@ const MILLISECONDS_A_SECOND = 1_000;
 const META_PAGES = 2;
 /** LMDB keeps the pages of an open transaction in memory; so many bytes are estimated from above, by each write to a page. */
 const DEFERRED_BYTES_MAX = 16 * 2 ** 20;
+/** Large values share no pages, so waiting saves no write. It would only make one long commit, out of memory that is new. */
+const DEFERRED_LARGE_BYTES_MAX = 2 ** 19;
 
 class LmdbPinnedView extends LmdbReadView implements PinnedView {
 	readonly #transaction: Transaction;
@@ -233,6 +235,8 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#openingPin: Transaction | null;
 	#broken: unknown = null;
 	#dirtied = 0;
+	/** Of the writer's large values, those that are committed. */
+	#largeCommitted = 0;
 	/** null: each write is a transaction of its own. */
 	readonly #open: OpenTransaction | null;
 	readonly #sharing: Sharing | null;
@@ -288,7 +292,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#writeOpen<T>(open: OpenTransaction, work: (view: WriteView) => T): T {
 		open.begin();
 		const value = work(this.#writer);
-		if (this.#writer.dirtied > DEFERRED_BYTES_MAX) {
+		if (this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX) {
 			this.#commitOpen(open);
 		}
 		this.#growth?.written(this.#writer.largeBytes);
@@ -317,7 +321,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#committed(began: number): void {
 		this.commits.observe((performance.now() - began) / MILLISECONDS_A_SECOND);
 		this.#dirtied += this.#writer.takeDirtied();
-		this.#growth?.committed(this.#writer.largeBytes);
+		this.#largeCommitted = this.#writer.largeBytes;
 	}
 
 	protected override renew(): void {

@@ -14,8 +14,8 @@ export type GrowthSystem = Pick<typeof fs, 'ftruncateSync'> & {
 
 /** Large values of less than this together are not worth a look. */
 const STEP_BYTES = 2 ** 19;
-/** Beyond what has been written: the next values come before a thread could begin. */
-const AHEAD_BYTES = 4 * 2 ** 20;
+/** Beyond what is committed: the next values come before a thread could begin. */
+const AHEAD_BYTES = 8 * 2 ** 20;
 const READ_BYTES = 2 ** 20;
 
 export class FileGrowth {
@@ -23,9 +23,8 @@ export class FileGrowth {
 	readonly #system: GrowthSystem;
 	#descriptor: number | null = null;
 	#scratch: Uint8Array | null = null;
-	/** Of large values in all: when it looked last, and at the last commit. */
+	/** Bytes of large values in all, when it looked last. */
 	#lookedAt = 0;
-	#committedAt = 0;
 	/** The file is read up to the first, and is to be up to the second. */
 	#readTo = 0;
 	#wantedTo = 0;
@@ -42,17 +41,12 @@ export class FileGrowth {
 		if (largeBytes - this.#lookedAt >= STEP_BYTES && !this.#isOver) {
 			this.#lookedAt = largeBytes;
 			try {
-				this.#extend(largeBytes - this.#committedAt + AHEAD_BYTES);
+				this.#extend();
 			} catch {
 				// A limit of the file's size, say. The commit meets it too, and says so.
 				this.close();
 			}
 		}
-	}
-
-	/** All that was put is in the file. */
-	committed(largeBytes: number): void {
-		this.#committedAt = largeBytes;
 	}
 
 	close(): void {
@@ -63,12 +57,12 @@ export class FileGrowth {
 		}
 	}
 
-	#extend(bytes: number): void {
+	#extend(): void {
 		this.#descriptor ??= fs.openSync(this.#file, 'r+');
 		const descriptor = this.#descriptor;
 		const end = (treeRecordsOf(readNewerMetaPage(descriptor, this.#file)).lastPage + 1) * PAGE_BYTES;
 		this.#readTo = Math.max(this.#readTo, end);
-		this.#wantedTo = Math.max(this.#wantedTo, end + Math.ceil(bytes / READ_BYTES) * READ_BYTES);
+		this.#wantedTo = end + AHEAD_BYTES;
 		// Invariant: the file never becomes shorter.
 		if (fs.fstatSync(descriptor).size < this.#wantedTo) {
 			this.#system.ftruncateSync(descriptor, this.#wantedTo);
@@ -77,7 +71,7 @@ export class FileGrowth {
 	}
 
 	#readOn(descriptor: number): void {
-		if (this.#isReading || this.#readTo >= this.#wantedTo) {
+		if (this.#isReading || this.#readTo + READ_BYTES > this.#wantedTo) {
 			return;
 		}
 		const at = this.#readTo;

@@ -18,6 +18,8 @@ export const PAGE_BYTES = 4096;
 /** A leaf holds at least two records; a larger one gets overflow pages of its own. */
 const LEAF_RECORD_BYTES_MAX = PAGE_BYTES / 2 - 64;
 const RECORD_OVERHEAD_BYTES = 10;
+/** A record whose own pages are more than all else that a commit writes for it. */
+const LARGE_BYTES_MIN = 64 * 2 ** 10;
 /** Usually. */
 const REMOVED_A_LEAF = 8;
 /** Of keys that are put in their order, once so many have been: by chance that is rare. A leaf has some fifty, but others may lie between them. */
@@ -255,7 +257,7 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	readonly #put: readonly Run[];
 	readonly #direct: readonly DirectPuts[];
 	#dirtied = 0;
-	/** Of all values that were given pages of their own. */
+	/** Of all large records that were put. */
 	largeBytes = 0;
 
 	constructor(trees: readonly LmdbTree[]) {
@@ -342,9 +344,8 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	#count(tree: Tree, key: Uint8Array, valueBytes: number, isLast: boolean): void {
 		const bytes = key.length + valueBytes + RECORD_OVERHEAD_BYTES;
 		if (bytes > LEAF_RECORD_BYTES_MAX) {
-			const own = Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
-			this.#dirtied += PAGE_BYTES + own;
-			this.largeBytes += own;
+			this.#dirtied += PAGE_BYTES + Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+			this.largeBytes += bytes < LARGE_BYTES_MIN ? 0 : bytes;
 		} else if (isLast) {
 			this.#dirtied += bytes;
 		} else {

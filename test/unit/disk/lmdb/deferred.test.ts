@@ -43,6 +43,20 @@ function openOutside({ path: directory }: LmdbEngine): EngineReader {
 	return openLmdbReader({ path: directory, trees: ['one', 'two'], mapBytes: 2 ** 28 });
 }
 
+it('lmdb: deferred: a megabyte in one value is committed at once, and in small ones it is not', () => {
+	const engine = openEngine();
+	const outside = openOutside(engine);
+	engine.write((view) => {
+		for (let n = 0; n < 256; n++) {
+			view.put(0, key(n), new Uint8Array(4_096));
+		}
+	});
+	const before = has(outside, 0);
+	engine.write((view) => view.put(0, key(256), new Uint8Array(2 ** 20)));
+	assert.deepEqual([before, has(outside, 256)], [false, true]);
+	outside.close();
+});
+
 engineConformance(
 	'lmdb, commits deferred',
 	() => {

@@ -32,7 +32,7 @@ test('lmdb: file growth: what large values will need is read behind the last pag
 		read.done(null);
 	}
 	growth.close();
-	assert.deepEqual([places, fs.statSync(file).size], [[0, 1, 2, 3, 4, 5], end + 6 * MEBIBYTE]);
+	assert.deepEqual([places, fs.statSync(file).size], [[0, 1, 2, 3, 4, 5, 6, 7], end + 8 * MEBIBYTE]);
 });
 
 test('lmdb: file growth: a file that is longer already keeps its length', () => {
