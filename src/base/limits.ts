@@ -135,6 +135,8 @@ export const LISTEN_BACKLOG = 65_535;
 /** Bytes in a socket's own queue: beyond the first, answers wait in their calls; beyond the second, the connection is not read. */
 export const H2_SOCKET_BYTES_MAX = 256 * 2 ** 10;
 export const H2_SOCKET_BYTES_DEAF = 2 * 2 ** 20;
+/** Of a large list in one write, while others ask: a tenth of a millisecond. */
+export const H2_SOCKET_BYTES_SHARED = 80 * 2 ** 10;
 /** Connections that are sent messages of streams in one turn: half a millisecond of writes. */
 export const H2_STREAM_WRITES_A_TURN = 48;
 /** Messages of one stream that wait: beyond, its service is told to. */

@@ -41,7 +41,9 @@ export function keyAt(list: KeyValueList, at: number): Uint8Array {
 
 /** Of the first whose key is not less. */
 export function placeOf(list: KeyValueList, key: Uint8Array): number {
-	return partitionPoint(0, list.ends.length, (at) => compareBytes(keyAt(list, at), key) < 0);
+	const isBelow = (at: number): boolean => compareBytes(keyAt(list, at), key) < 0;
+	// A long list enters each stretch at its beginning.
+	return list.ends.length > 0 && isBelow(0) ? partitionPoint(1, list.ends.length, isBelow) : 0;
 }
 
 /** Those from one place up to another, framed. */

@@ -44,7 +44,7 @@ export interface ApproachOptions {
 	readonly revision: number;
 	/** In the measure of range-reading.ts. */
 	readonly costMax: number;
-	/** So much has the caller read already: to catch up with the store may cost as much. */
+	/** So much has the caller read already, or would be spared: to catch up with the store may cost as much. */
 	readonly patience: number;
 }
 
@@ -80,6 +80,12 @@ export class ListCache {
 	/** Whether it can say what it knows of a revision. */
 	isReadyFor(revision: number): boolean {
 		return this.#stretches.length > 0 && revision <= this.#revision;
+	}
+
+	/** About so many keys it has of lo <= key < hi, in stretches that end there. */
+	keysIn(lo: Uint8Array, hi: Uint8Array | null): number {
+		const stretches = (hi === null ? this.#stretches.length : this.#firstBehind(hi)) - this.#firstBehind(lo);
+		return stretches > 0 ? Math.floor((this.#keys * stretches) / this.#stretches.length) : 0;
 	}
 
 	/** Comes to the revision of a read, or nearer. What it cost; 0: it is there, or it is not worth it yet. */

@@ -36,8 +36,12 @@ export interface ListPlaces extends RangeMemory {
 /** What is in memory already costs little but the answer's way to the socket. */
 const COST_KNOWN_KEYS_SHIFT = 4;
 const COST_KNOWN_BYTES_SHIFT = 9;
+/** Of a small key that is not. */
+const COST_READ = 3;
 /** Some changes are worth catching up with even for a short list. */
 const PATIENCE_MIN = 150;
+/** Of catching up in one page. Whoever makes the changes waits for that page. */
+const CATCH_UP_COST_MAX = 240;
 
 export interface StretchSizes {
 	/** A stretch ends with so much. */
@@ -106,6 +110,9 @@ export class ListReading {
 	step(view: ReadView, costMax: number, taker: ListTaker): boolean {
 		const end = this.cost + costMax;
 		while (this.#next !== null && this.#found < this.#limit && this.#cost < end) {
+			if (!this.#catchUp(view, this.#next, end)) {
+				return false;
+			}
 			this.#list(view, this.#next, end, taker);
 		}
 		if (this.#next === null) {
@@ -118,16 +125,22 @@ export class ListReading {
 		return this.#behind.step(view, end - this.cost, () => {});
 	}
 
+	/** Brings the cache nearer, if that is worth it. False: the page ends with that. */
+	#catchUp(view: ReadView, next: Uint8Array, end: number): boolean {
+		const { cache } = this.#places;
+		if (cache.isReadyFor(this.revision)) {
+			return true;
+		}
+		const spared = COST_READ * Math.min(this.#limit - this.#found, cache.keysIn(next, this.#hi));
+		const patience = PATIENCE_MIN + Math.max(spared, this.#cost);
+		const options = { revision: this.revision, costMax: Math.min(CATCH_UP_COST_MAX, end - this.#cost), patience };
+		const cost = cache.approach(view, readStoreState(view), options);
+		this.#cost += cost;
+		return cost === 0 || (this.#cost < end && cache.isReadyFor(this.revision));
+	}
+
 	#list(view: ReadView, next: Uint8Array, end: number, taker: ListTaker): void {
 		const { cache } = this.#places;
-		if (!cache.isReadyFor(this.revision)) {
-			const options = { revision: this.revision, costMax: end - this.#cost, patience: PATIENCE_MIN + this.#cost };
-			const cost = cache.approach(view, readStoreState(view), options);
-			if (cost > 0) {
-				this.#cost += cost;
-				return;
-			}
-		}
 		const known = cache.isReadyFor(this.revision) ? cache.look(next, this.revision) : NOTHING_KNOWN;
 		if (known.list === null) {
 			this.#read(view, next, { hi: this.#nearest(known.hi), end, taker });

@@ -14,6 +14,9 @@ export interface TurnClock {
 	after(milliseconds: number, work: () => void): void;
 }
 
+/** isShared: others have asked something since the last piece, and may have to wait for this one. */
+export type HeavyWork = (isShared: boolean) => void;
+
 /** Of what the work took. */
 const REST_FACTOR = 2;
 /** The same for as long as requests follow on one another: each of their steps may meet a piece, and they have use for all of the thread. */
@@ -47,6 +50,8 @@ export class HeavyTurns {
 	#rested = 0;
 	/** How long after the last work the rest under way was meant to end; null: there is none. */
 	#restMeant: number | null = null;
+	/** Each ends the rest of one work. */
+	readonly #resting = new Set<() => void>();
 	/** When the thread last dealt with messages. */
 	#steppedAt = Number.NEGATIVE_INFINITY;
 
@@ -63,6 +68,11 @@ export class HeavyTurns {
 	readonly joined = (): void => {
 		this.#heard = Math.max(0, this.#heard - 1);
 		this.#isOwnStep = true;
+		if (!this.#isHeard) {
+			for (const wake of this.#resting) {
+				wake();
+			}
+		}
 	};
 
 	/** The thread has dealt with messages of its actors. */
@@ -83,7 +93,7 @@ export class HeavyTurns {
 	}
 
 	/** The work is done in a later turn, once. */
-	add(work: () => void): void {
+	add(work: HeavyWork): void {
 		this.#clock.soon(() => this.#letPass(work));
 	}
 
@@ -97,7 +107,7 @@ export class HeavyTurns {
 	};
 
 	/** What was asked meanwhile is read, but stands behind this work in the thread's line: it goes first. */
-	#letPass(work: () => void): void {
+	#letPass(work: HeavyWork): void {
 		if (this.#hadOthers) {
 			this.#clock.soon(() => this.#maybeRun(work));
 		} else {
@@ -105,7 +115,7 @@ export class HeavyTurns {
 		}
 	}
 
-	#maybeRun(work: () => void): void {
+	#maybeRun(work: HeavyWork): void {
 		const began = this.#clock.now();
 		const gap = began - this.#endedAt;
 		const wereOthers = this.#hadOthers && gap > QUIET_MILLISECONDS;
@@ -114,7 +124,7 @@ export class HeavyTurns {
 		const left = gap < rest ? Math.min(rest - gap, untilNextStep) : this.#busyRest(began);
 		if (wereOthers && left > 0) {
 			this.#restMeant = Math.max(rest, gap + left);
-			this.#clock.after(Math.ceil(left), () => this.add(work));
+			this.#rest(Math.ceil(left), work);
 			return;
 		}
 		if (wereOthers) {
@@ -123,10 +133,20 @@ export class HeavyTurns {
 		}
 		this.#restMeant = null;
 		this.#heard = 0;
-		work();
+		work(wereOthers);
 		this.#endedAt = this.#clock.now();
 		const took = this.#endedAt - began;
 		this.#took = Math.min(wereOthers ? took : this.#took + took, TOOK_MILLISECONDS_MAX);
+	}
+
+	#rest(milliseconds: number, work: HeavyWork): void {
+		const wake = (): void => {
+			if (this.#resting.delete(wake)) {
+				this.add(work);
+			}
+		};
+		this.#resting.add(wake);
+		this.#clock.after(milliseconds, wake);
 	}
 
 	/** How much longer than usual it rests before it looks again. */

@@ -4,13 +4,14 @@
  * meanwhile leaves in the same write. The pieces of large lists are heavy work.
  */
 import { H2_STREAM_WRITES_A_TURN } from '../../base/limits.ts';
+import type { HeavyWork } from '../../scheduling/heavy-turns.ts';
 
 export interface Flushed {
 	flush(): void;
 	/** Its turn in the line has come. */
 	flushInLine(): void;
-	/** The next piece of what one write did not take may go. */
-	flushMore(): void;
+	/** The next piece of what one write did not take may go. isShared: others may have to wait for it. */
+	flushMore(isShared: boolean): void;
 }
 
 export interface FlushTimes {
@@ -19,7 +20,7 @@ export interface FlushTimes {
 	/** After what is ready to be read has been read. */
 	soon(work: () => void): void;
 	/** As soon, but with rests while others ask: scheduling/heavy-turns.ts. */
-	heavy(work: () => void): void;
+	heavy(work: HeavyWork): void;
 }
 
 export class FlushLine {
@@ -42,7 +43,11 @@ export class FlushLine {
 
 	/** It has more to say than one write takes. isHeavy: of an answer that was read in pages. */
 	addMore(connection: Flushed, isHeavy: boolean): void {
-		(isHeavy ? this.#times.heavy : this.#times.soon)(() => connection.flushMore());
+		if (isHeavy) {
+			this.#times.heavy((isShared) => connection.flushMore(isShared));
+		} else {
+			this.#times.soon(() => connection.flushMore(false));
+		}
 	}
 
 	/** It is flushed in its turn. */

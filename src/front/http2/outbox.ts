@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
-import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_SHARED, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import { DirectWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
@@ -172,14 +172,14 @@ export class H2Outbox implements Flushed {
 		}
 	}
 
-	flushMore(): void {
+	flushMore(isShared: boolean): void {
 		this.#isMoreAwaited = false;
 		if (!this.#isRequested) {
-			this.flush();
+			this.flush(isShared ? H2_SOCKET_BYTES_SHARED : H2_SOCKET_BYTES_MAX);
 		}
 	}
 
-	flush(): void {
+	flush(bytesMax = H2_SOCKET_BYTES_MAX): void {
 		this.#isRequested = false;
 		if (this.#isHeld) {
 			return;
@@ -192,7 +192,7 @@ export class H2Outbox implements Flushed {
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer);
+		this.#writeTurns(writer, bytesMax - socket.writableLength);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
@@ -229,8 +229,7 @@ export class H2Outbox implements Flushed {
 	}
 
 	/** Until nobody has anything more to say that fits. What a service says meanwhile joins the end. */
-	#writeTurns(writer: FrameWriter): void {
-		const room = H2_SOCKET_BYTES_MAX - this.#ports.socket.writableLength;
+	#writeTurns(writer: FrameWriter, room: number): void {
 		let done = 0;
 		while (writer.length < room) {
 			this.#wakeOne();

@@ -10,7 +10,7 @@ import type { OriginRules } from '../../api/http/origin-rules.ts';
 import { largeBytes } from '../../base/large-bytes.ts';
 import { H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../base/limits.ts';
 import type { RpcServices } from '../../ports/rpc-engine.ts';
-import { TURN_CLOCK } from '../../scheduling/heavy-turns.ts';
+import { type HeavyWork, TURN_CLOCK } from '../../scheduling/heavy-turns.ts';
 import { SocketTurns } from '../../scheduling/socket-turns.ts';
 import type { Callers } from '../callers.ts';
 import { LargeAnswers } from '../limits/large-answers.ts';
@@ -48,7 +48,7 @@ export interface RpcEngineOptions {
 	/** Told of each call that begins. */
 	readonly opened?: () => void;
 	/** Turns for the pieces of large lists. Default: the next ones. */
-	readonly heavy?: (work: () => void) => void;
+	readonly heavy?: (work: HeavyWork) => void;
 	/** Whether callers may take this member for one that serves. Default: they may. */
 	readonly isReady?: () => boolean;
 	/** Counts who calls. Default: nobody does. */
@@ -78,7 +78,11 @@ export class H2RpcEngine {
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
-		this.#flushes = new FlushLine({ atEnd: queueMicrotask, soon: TURN_CLOCK.soon, heavy: options.heavy ?? TURN_CLOCK.soon });
+		this.#flushes = new FlushLine({
+			atEnd: queueMicrotask,
+			soon: TURN_CLOCK.soon,
+			heavy: options.heavy ?? ((work) => TURN_CLOCK.soon(() => work(false))),
+		});
 		this.#ledger = new CallLedger({ bufferedBytesMax: RPC_BUFFERED_BYTES_MAX, timed: (deadline) => this.#hurry(deadline), opened: options.opened });
 		this.#largeAnswers = options.largeAnswers ?? new LargeAnswers();
 		this.#slow = new SlowReaders(options.unsentMax === undefined ? {} : { unsentMax: options.unsentMax });

@@ -26,7 +26,7 @@ function filled(valueBytes = 10): Subject {
 }
 
 /** How many keys there are, and how many records were looked up for it. */
-function list(subject: Subject, cache: ListCache): { readonly count: number; readonly reads: number; readonly text: string } {
+function list(subject: Subject, cache: ListCache): { readonly count: number; readonly reads: number; readonly pages: number; readonly text: string } {
 	const places = { latest: subject.latest, counts: new KeyCounts(), cache };
 	const reading = new ListReading(ALL, subject.state().revision, places);
 	let reads = 0;
@@ -40,8 +40,11 @@ function list(subject: Subject, cache: ListCache): { readonly count: number; rea
 	});
 	const parts: Uint8Array[] = [];
 	const taker = { take: (kv: Uint8Array) => void parts.push(kv), takeFramed: (framed: Uint8Array) => void parts.push(framed) };
-	while (!subject.engine.read((view) => reading.step(counting(view), 2_000, taker))) {}
-	return { count: reading.count, reads, text: Buffer.concat(parts).toString('latin1') };
+	let pages = 1;
+	while (!subject.engine.read((view) => reading.step(counting(view), 2_000, taker))) {
+		pages++;
+	}
+	return { count: reading.count, reads, pages, text: Buffer.concat(parts).toString('latin1') };
 }
 
 test('mvcc: list cache: a second list looks nothing up, and has what was written meanwhile', () => {
@@ -53,6 +56,18 @@ test('mvcc: list cache: a second list looks nothing up, and has what was written
 	const { count, reads, text } = list(subject, cache);
 	assert.deepEqual([count, reads], [KEYS + 1, 0]);
 	assert.ok(text.includes('changed') && text.includes('new'));
+});
+
+test('mvcc: list cache: a long list catches up with many changes of other keys, in pages, before it looks anything up', () => {
+	const subject = filled();
+	const cache = new ListCache(2 ** 20);
+	list(subject, cache);
+	for (let i = 0; i < 500; i++) {
+		put(subject, `other${i}`, 'v');
+	}
+	const { count, reads, pages } = list(subject, cache);
+	assert.deepEqual([count, reads], [KEYS, 0]);
+	assert.ok(pages >= 5, `${pages} pages`);
 });
 
 test('mvcc: list cache: what a compaction has taken from history is read anew', () => {

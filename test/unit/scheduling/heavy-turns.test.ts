@@ -189,3 +189,15 @@ test('heavy turns: there is a rest for a small request that came with a heavy on
 	thread.work(3);
 	assert.deepEqual(thread.rests, [9]);
 });
+
+test('heavy turns: a rest ends when the request that it was for turns out to be heavy, and the work is done once', () => {
+	const thread = new Thread();
+	thread.work(5);
+	thread.others(1);
+	thread.work(3);
+	thread.turns.joined();
+	thread.work(0);
+	assert.equal(thread.now, 9);
+	thread.wake();
+	assert.equal(thread.now, 9);
+});

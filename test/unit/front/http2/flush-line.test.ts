@@ -6,7 +6,7 @@ import { type Flushed, FlushLine } from '../../../../src/front/http2/flush-line.
 /** A thread whose turns come as the test says, and connections that say when they write. */
 class Thread {
 	readonly written: string[] = [];
-	readonly heavy: (() => void)[] = [];
+	readonly heavy: ((isShared: boolean) => void)[] = [];
 	readonly #atEnd: (() => void)[] = [];
 	readonly #soon: (() => void)[] = [];
 	readonly line = new FlushLine({
@@ -72,6 +72,6 @@ test('h2 flush line: more of a list waits for a heavy turn, and more of another 
 	thread.line.addMore(thread.connection('list'), true);
 	thread.line.addMore(thread.connection('value'), false);
 	assert.deepEqual([thread.nextTurn(), thread.nextTurn()], [['value'], []]);
-	thread.heavy.shift()?.();
+	thread.heavy.shift()?.(true);
 	assert.deepEqual(thread.written, ['list']);
 });

@@ -47,9 +47,21 @@ test('h2 outbox: of a large answer, others are read between what fits a socket a
 	assert.deepEqual(asked, { now: 1, later: 1, inLine: 0 });
 	assert.ok((writes[0] ?? 0) < 2 * H2_SOCKET_BYTES_MAX, `${writes[0]} bytes at once`);
 	while (outbox.unsent > 0) {
-		outbox.flushMore();
+		outbox.flushMore(false);
 	}
 	assert.equal(asked.now, 1);
+});
+
+test('h2 outbox: while others ask, a large answer goes out in smaller pieces', () => {
+	const { outbox, writes, callOf } = makeOutbox();
+	outbox.grow(2 ** 30);
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
+	outbox.flush();
+	outbox.flushMore(true);
+	assert.deepEqual(
+		writes.map((bytes) => bytes < H2_SOCKET_BYTES_MAX / 2),
+		[false, true],
+	);
 });
 
 test('h2 outbox: a small answer does not wait for the next turn of a large one', () => {
