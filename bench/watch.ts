@@ -14,8 +14,10 @@ import { parseWatchOptions, WATCH_HELP, type WatchBenchOptions, type WatchRow } 
 /** For what was made while the watchers were created to be done, collected and counted. */
 const SETTLE_MILLISECONDS = 2_000;
 
+type RunOptions = Omit<WatchBenchOptions, 'rows' | 'isBuilt'>;
+
 /** One run of one row on one system. */
-interface WatchMeasurement {
+export interface WatchMeasurement {
 	readonly row: string;
 	readonly system: string;
 	readonly createSeconds: number;
@@ -58,7 +60,7 @@ export async function benchWatches(args: readonly string[]): Promise<void> {
 	console.log(`written to ${path}`);
 }
 
-async function measureRow(row: WatchRow, options: WatchBenchOptions): Promise<readonly WatchMeasurement[]> {
+export async function measureRow(row: WatchRow, options: RunOptions): Promise<readonly WatchMeasurement[]> {
 	const starts = options.against === 'etcd' ? [startQuorate, startEtcd] : [startQuorate];
 	const runs: WatchMeasurement[] = [];
 	for (let run = 0; run < options.runs; run++) {
@@ -74,7 +76,7 @@ async function measureRow(row: WatchRow, options: WatchBenchOptions): Promise<re
 	return runs;
 }
 
-async function measure({ name, load }: WatchRow, { name: system, endpoints, pids }: System, options: WatchBenchOptions): Promise<WatchMeasurement> {
+async function measure({ name, load }: WatchRow, { name: system, endpoints, pids }: System, options: RunOptions): Promise<WatchMeasurement> {
 	const { seconds, warmupSeconds, seed, valueBytes } = options;
 	await pause(SETTLE_MILLISECONDS);
 	const empty = usageOf(pids);

@@ -67,7 +67,7 @@ async function measure(row: Row, system: System, options: BenchOptions): Promise
 }
 
 /** A lone client asks the first. Were that left to the election, one system might be measured at its leader and the other at a follower. */
-async function leaderFirst(endpoints: readonly string[]): Promise<readonly string[]> {
+export async function leaderFirst(endpoints: readonly string[]): Promise<readonly string[]> {
 	for (const endpoint of endpoints) {
 		const client = new KvClient(`http://${endpoint}`);
 		const { leader, memberId } = await client.status().finally(() => client.close());

@@ -103,7 +103,7 @@ export function parseWatchOptions(args: readonly string[]): WatchBenchOptions | 
 	};
 }
 
-function rowNamed(name: string): WatchRow {
+export function rowNamed(name: string): WatchRow {
 	const row = WATCH_ROWS.find((known) => known.name === name);
 	if (row === undefined) {
 		throw new Error(`--rows ${name}: one of ${WATCH_ROWS.map((known) => known.name).join(', ')}`);

@@ -1,10 +1,11 @@
 /** Clients that list much: what small requests wait beside them, and what memory it takes to answer several at a time. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { fillManyKeys, MANY_KEYS_RANGE } from '../../test/support/many-keys.ts';
+import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../../test/support/many-keys.ts';
 import type { Member } from '../../test/support/member.ts';
 import { Caller } from '../jobs/caller.ts';
 import { runClient } from '../load/client.ts';
 import { usageOf } from '../load/processes.ts';
+import { spread } from '../load/report.ts';
 import type { Finding } from './finding.ts';
 import { withBoth } from './pair.ts';
 
@@ -13,31 +14,31 @@ const VALUE_BYTES = 100;
 const LISTERS = 4;
 const SMALL_CLIENTS = 10;
 const SMALL_KEYS = 10_000;
-const SECONDS = 10;
+const WARMUP_SECONDS = 1;
+const SECONDS = 5;
+const PREFIX_BYTES = 6;
 const LARGE_KEYS = 250_000;
 const LARGE_VALUE_BYTES = 1_000;
 const LARGE_LISTERS = 10;
 const LOOK_MILLISECONDS = 50;
 const ALL = { key: Buffer.from(MANY_KEYS_RANGE.from), range_end: Buffer.from(MANY_KEYS_RANGE.end) };
 
-export async function judgeListers(): Promise<readonly Finding[]> {
+export async function judgeListers({ runs }: { readonly runs: number }): Promise<readonly Finding[]> {
 	const small = await withBoth(async (member) => {
 		await fillManyKeys(member.clientUrl, { keys: KEYS, versions: 1, valueBytes: VALUE_BYTES });
 		await putAndGet(member, 'preload');
-		const calm = await putAndGet(member, 'mixed');
-		let isOver = false;
-		const listers = listAll(member, LISTERS, () => isOver);
-		const beside = await putAndGet(member, 'mixed');
-		isOver = true;
-		await listers;
-		return { calm, beside };
+		const all = [];
+		for (let run = 1; run <= runs; run++) {
+			const calm = await putAndGet(member, 'mixed');
+			const [beside, lists] = await Promise.all([putAndGet(member, 'mixed'), listsASecond(member)]);
+			console.log(`run ${run} of ${runs}: p99 ${calm.toFixed(2)} ms, ${beside.toFixed(2)} ms beside ${lists.toFixed(1)} lists a second`);
+			all.push({ calm, beside });
+		}
+		return { calm: spread(all.map(({ calm }) => calm)).median, beside: spread(all.map(({ beside }) => beside)).median };
 	});
 	const memory = await withBoth(async (member) => {
 		await fillManyKeys(member.clientUrl, { keys: LARGE_KEYS, versions: 1, valueBytes: LARGE_VALUE_BYTES });
-		return peakBeside(
-			member,
-			listAll(member, LARGE_LISTERS, () => true),
-		);
+		return peakBeside(member, listOnce(member));
 	});
 	const what = `small requests beside ${LISTERS} clients that list ${KEYS} keys, p99`;
 	const { ours, theirs } = small;
@@ -50,7 +51,7 @@ export async function judgeListers(): Promise<readonly Finding[]> {
 
 /** The p99 in milliseconds. mixed: puts and linearizable gets in equal parts. */
 async function putAndGet(member: Member, mode: 'preload' | 'mixed'): Promise<number> {
-	const options = { connections: SMALL_CLIENTS, keys: SMALL_KEYS, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: 2, seconds: SECONDS };
+	const options = { connections: SMALL_CLIENTS, keys: SMALL_KEYS, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: WARMUP_SECONDS, seconds: SECONDS };
 	const { p99, errors, errorTexts } = await runClient({ endpoints: [new URL(member.clientUrl).host], mode, clients: SMALL_CLIENTS, options });
 	if (errors > 0) {
 		throw new Error(`small requests: ${errors} errors: ${JSON.stringify(errorTexts)}`);
@@ -58,16 +59,25 @@ async function putAndGet(member: Member, mode: 'preload' | 'mixed'): Promise<num
 	return p99 / 1_000;
 }
 
-/** Each client lists everything, once at least, one list after the other. */
-async function listAll(member: Member, clients: number, isOver: () => boolean): Promise<void> {
+/** By the load generator: the collector of a client in Node takes both cores from the small requests, whatever the server does. */
+async function listsASecond(member: Member): Promise<number> {
+	const seconds = WARMUP_SECONDS + SECONDS;
+	const options = { connections: LISTERS, keys: KEYS, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: 0, seconds };
+	const load = { endpoints: [new URL(member.clientUrl).host], mode: 'list', prefix: manyKey(0).slice(0, PREFIX_BYTES), clients: LISTERS } as const;
+	const { ops, errors, errorTexts } = await runClient({ ...load, options });
+	if (errors > 0 || ops === 0) {
+		throw new Error(`${ops} lists, ${errors} errors: ${JSON.stringify(errorTexts)}`);
+	}
+	return ops / seconds;
+}
+
+async function listOnce(member: Member): Promise<void> {
 	const list = async (): Promise<void> => {
 		const caller = new Caller(member.clientUrl);
-		do {
-			await caller.range(ALL as never);
-		} while (!isOver());
+		await caller.range(ALL as never);
 		caller.close();
 	};
-	await Promise.all(Array.from({ length: clients }, list));
+	await Promise.all(Array.from({ length: LARGE_LISTERS }, list));
 }
 
 async function peakBeside(member: Member, work: Promise<void>): Promise<number> {

@@ -6,6 +6,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { setUp } from '../load/set-up.ts';
 import { toCount } from '../size/size-options.ts';
+import { judgeCounts } from './counts.ts';
+import { judgeDashboards } from './dashboards.ts';
+import { judgeEvents } from './events.ts';
 import { describeFinding, type Finding, isKept } from './finding.ts';
 import { judgeListers } from './listers.ts';
 import { judgeLoads } from './loads.ts';
@@ -26,7 +29,10 @@ const CASES: Readonly<Record<string, (options: TargetOptions) => Promise<readonl
 	three: (options) => judgeLoads(3, { ...options, dataRoot: DATA_ROOT }),
 	starts: ({ runs }) => judgeStarts(2 * runs),
 	writers: judgeWriters,
+	dashboards: (options) => judgeDashboards({ ...options, dataRoot: DATA_ROOT }),
 	listers: judgeListers,
+	events: (options) => judgeEvents({ ...options, dataRoot: DATA_ROOT }),
+	counts: judgeCounts,
 	sizes: ({ keys }) => judgeSizes(keys),
 };
 

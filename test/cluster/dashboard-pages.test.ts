@@ -6,11 +6,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withCluster } from '../support/cluster.ts';
-import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import { median } from '../support/median.ts';
 import type { Member } from '../support/member.ts';
-import { PageReaders } from '../support/page-readers.ts';
+import { withPages } from '../support/page-readers.ts';
 
 const PAGES = 20;
 const RUNS = Number(process.env['RUNS'] ?? 1);
@@ -34,24 +33,12 @@ async function p99OfWrites(member: Member): Promise<number> {
 	return took[Math.ceil(took.length * 0.99) - 1] ?? 0;
 }
 
-async function withPages(members: readonly Member[], work: () => Promise<number>): Promise<number> {
-	const pages = new PageReaders(Array.from({ length: PAGES }, (_, i) => `${members[i % members.length]?.clientUrl}/dashboard/events`));
-	try {
-		await eventually(async () => (await pages.bytes()).every((bytes) => bytes > 0), { what: 'every page to show something' });
-		const before = await pages.bytes();
-		const result = await work();
-		await eventually(async () => (await pages.bytes()).every((bytes, i) => bytes > (before[i] ?? 0)), { what: 'every page to hear more' });
-		return result;
-	} finally {
-		pages.end();
-	}
-}
-
 test('dashboard: pages: twenty that are open all hear the states, while writes go on', async () => {
 	await withCluster(isFullForm ? 3 : 1, {}, async (cluster) => {
 		const leader = await cluster.leader();
+		const urls = cluster.members.map(({ clientUrl }) => clientUrl);
 		if (RATIO_MAX === undefined) {
-			await withPages(cluster.members, () => p99OfWrites(leader));
+			await withPages(PAGES, urls, () => p99OfWrites(leader));
 			return;
 		}
 		await p99OfWrites(leader);
@@ -59,7 +46,7 @@ test('dashboard: pages: twenty that are open all hear the states, while writes g
 		const watched: number[] = [];
 		for (let run = 0; run < RUNS; run++) {
 			alone.push(await p99OfWrites(leader));
-			watched.push(await withPages(cluster.members, () => p99OfWrites(leader)));
+			watched.push(await withPages(PAGES, urls, () => p99OfWrites(leader)));
 			await sleep(QUIET_MS);
 		}
 		const ratio = median(watched) / median(alone);

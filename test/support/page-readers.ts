@@ -5,6 +5,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { eventually } from './eventually.ts';
 import { startIdle } from './idle-process.ts';
 
 const PROGRAM = fileURLToPath(new URL('./page-reader.ts', import.meta.url));
@@ -26,5 +27,19 @@ export class PageReaders {
 
 	end(): void {
 		this.#child.kill('SIGKILL');
+	}
+}
+
+/** The work is done while so many pages are open, spread over the members, and each of them hears something. */
+export async function withPages<T>(count: number, clientUrls: readonly string[], work: () => Promise<T>): Promise<T> {
+	const pages = new PageReaders(Array.from({ length: count }, (_, i) => `${clientUrls[i % clientUrls.length]}/dashboard/events`));
+	try {
+		await eventually(async () => (await pages.bytes()).every((bytes) => bytes > 0), { what: 'every page to show something' });
+		const before = await pages.bytes();
+		const result = await work();
+		await eventually(async () => (await pages.bytes()).every((bytes, i) => bytes > (before[i] ?? 0)), { what: 'every page to hear more' });
+		return result;
+	} finally {
+		pages.end();
 	}
 }

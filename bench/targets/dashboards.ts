@@ -1,0 +1,51 @@
+/** A lone writer at the leader of three members, with twenty dashboards open and with none, in many short turns: the machine changes more than they do. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { withPages } from '../../test/support/page-readers.ts';
+import { runClient } from '../load/client.ts';
+import type { BenchOptions } from '../load/options.ts';
+import { showSpread, spread } from '../load/report.ts';
+import { leaderFirst } from '../load/rows.ts';
+import { startQuorate } from '../load/systems.ts';
+import type { Finding } from './finding.ts';
+
+const PAGES = 20;
+const TURNS_A_RUN = 4;
+const WARM_UPS = [
+	{ clients: 100, seconds: 8 },
+	{ clients: 1, seconds: 20 },
+] as const;
+/** Members end their round after the last page has gone. */
+const QUIET_MILLISECONDS = 1_200;
+
+export async function judgeDashboards({ runs, seconds, dataRoot }: Pick<BenchOptions, 'runs' | 'seconds' | 'dataRoot'>): Promise<readonly Finding[]> {
+	const system = await startQuorate({ members: 3, dataRoot });
+	try {
+		const leader = (await leaderFirst(system.endpoints)).slice(0, 1);
+		const urls = system.endpoints.map((endpoint) => `http://${endpoint}`);
+		for (const warmUp of WARM_UPS) {
+			await withPages(PAGES, urls, () => p99OfPuts(leader, warmUp));
+		}
+		const alone: number[] = [];
+		const watched: number[] = [];
+		for (let turn = 0; turn < TURNS_A_RUN * runs; turn++) {
+			await pause(QUIET_MILLISECONDS);
+			alone.push(await p99OfPuts(leader, { clients: 1, seconds }));
+			watched.push(await withPages(PAGES, urls, () => p99OfPuts(leader, { clients: 1, seconds })));
+			console.log(`p99 in ms, so far: ${showSpread(spread(alone), 2)} without dashboards, ${showSpread(spread(watched), 2)} with`);
+		}
+		const what = `a writer beside ${PAGES} dashboards, p99, times that without them`;
+		return [{ what, ours: spread(watched).median / spread(alone).median, theirs: null, unit: '', bound: { most: 1.1 } }];
+	} finally {
+		await system.stop();
+	}
+}
+
+/** Milliseconds. */
+async function p99OfPuts(endpoints: readonly string[], { clients, seconds }: Record<'clients' | 'seconds', number>): Promise<number> {
+	const options = { connections: clients, keys: 10_000, valueBytes: 256, seed: 1, warmupSeconds: 0.3, seconds };
+	const { p99, errors, errorTexts } = await runClient({ endpoints, mode: 'put', clients, options });
+	if (errors > 0) {
+		throw new Error(`puts: ${errors} errors: ${JSON.stringify(errorTexts)}`);
+	}
+	return p99 / 1_000;
+}
