@@ -17,8 +17,8 @@ import type { UsedSegment } from './recovery.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { decodeSteps, type JournalStep } from './steps.ts';
 
-/** Entries behind the commit index are kept in memory till then. With more of them the segment is folded as a whole. */
-const UNCOMMITTED_BYTES_MAX = 2 ** 20;
+/** Entries behind the commit index are kept in memory till then: a few of the largest values. With more of them the segment is folded as a whole. */
+const UNCOMMITTED_BYTES_MAX = 6 * 2 ** 20;
 
 /**
  * What the log held when a segment was full. Once all that was committed by then is compacted, nobody needs the segment any more, and the engine takes this

@@ -247,3 +247,17 @@ test('journal: store: a full segment that is compacted is never read again, and 
 		assert.deepEqual([readAll(found), found.contents()], expected);
 	}
 });
+
+test('journal: store: nor is one read again that ended with four values of a megabyte on their way', () => {
+	const medium = new JournalMedium({ fullSegmentsLeft: JOURNAL_FULL_SEGMENTS_LEFT });
+	const log = medium.open();
+	appendMany(log, 3);
+	log.append([batch({ first: 4, terms: [2, 2, 2, 2], commit: 3, label: '.'.repeat(2 ** 20) })]);
+	appendMany(log, 1, 10_000);
+	const { bytes } = medium.disk.segment(2);
+	assert.ok(bytes.length > 4 * 2 ** 20);
+	bytes[100] = (bytes[100] as number) ^ 1;
+	log.compact(7 as Index);
+	foldAll(log);
+	assert.equal(new EngineLogStore(medium.engine.fork(), crc32).contents().last, 7);
+});
