@@ -87,6 +87,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return this.#isReading;
 	}
 
+	get isHeavy(): boolean {
+		return this.#pieces !== null;
+	}
+
 	/** Complete ones, of the request. */
 	get messages(): number {
 		return this.#messages;

@@ -121,7 +121,6 @@ export class H2Connection implements Reader, TurnReader {
 			socket,
 			writer,
 			flushes: ports.flushes,
-			isLoaded: () => load.bytes > 0,
 			// As grpc-go counts: each part of a large answer is one more reason for its caller to measure the way.
 			wrote: () => this.#floods.answered(),
 			sent: (call) => this.#requests.sent(call),

@@ -43,6 +43,8 @@ export class H2Exchange implements H2Stream {
 	readonly receiveWindow: { take(bytes: number): boolean; refill(): number };
 	/** The server of HTTP/1.1 has clocks of its own for the request. */
 	readonly deadline = Number.POSITIVE_INFINITY;
+	/** That server paces its answers too. */
+	readonly isHeavy = false;
 	arrival = NOT_ARRIVED;
 	readonly readDeadline = Number.POSITIVE_INFINITY;
 	readonly #ports: StreamPorts;

@@ -10,8 +10,8 @@ export interface Flushed {
 	flush(): void;
 	/** Its turn in the line has come. */
 	flushInLine(): void;
-	/** The next piece of what one write did not take may go. isShared: others may have to wait for it. */
-	flushMore(isShared: boolean): void;
+	/** The next piece of its large list may go. isShared: others may have to wait for it. */
+	flushHeavy(isShared: boolean): void;
 }
 
 export interface FlushTimes {
@@ -23,11 +23,16 @@ export interface FlushTimes {
 	heavy(work: HeavyWork): void;
 }
 
+/** However many wait, so that none is taken for a caller that does not read (limits/slow-readers.ts). */
+const HEAVY_TURNS_A_ROUND = 16;
+
 export class FlushLine {
 	readonly #times: FlushTimes;
 	#urgent: Flushed[] = [];
 	/** Each connection once at most, in order. */
 	#line: Flushed[] = [];
+	/** Likewise. */
+	readonly #heavy: Flushed[] = [];
 	#isEndAwaited = false;
 	#isTurnAwaited = false;
 
@@ -41,12 +46,15 @@ export class FlushLine {
 		this.#awaitEnd();
 	}
 
-	/** It has more to say than one write takes. isHeavy: of an answer that was read in pages. */
-	addMore(connection: Flushed, isHeavy: boolean): void {
-		if (isHeavy) {
-			this.#times.heavy((isShared) => connection.flushMore(isShared));
-		} else {
-			this.#times.soon(() => connection.flushMore(false));
+	/** It has more to say than one write takes: in the next turn, when others have been read. */
+	addLater(connection: Flushed): void {
+		this.#times.soon(() => this.add(connection));
+	}
+
+	/** It has a piece of a large list to send. */
+	addHeavy(connection: Flushed): void {
+		if (this.#heavy.push(connection) === 1) {
+			this.#times.heavy(this.#heavyTurn);
 		}
 	}
 
@@ -80,6 +88,16 @@ export class FlushLine {
 			connection.flushInLine();
 		}
 	}
+
+	readonly #heavyTurn = (isShared: boolean): void => {
+		const first = this.#heavy.splice(0, Math.ceil(this.#heavy.length / HEAVY_TURNS_A_ROUND));
+		if (this.#heavy.length > 0) {
+			this.#times.heavy(this.#heavyTurn);
+		}
+		for (const connection of first) {
+			connection.flushHeavy(isShared);
+		}
+	};
 
 	readonly #nextTurn = (): void => {
 		this.#isTurnAwaited = false;

@@ -19,9 +19,7 @@ export interface OutboxPorts {
 	readonly socket: Socket;
 	/** Shared by all connections of the engine: nothing of ours may be left in it when another's turn comes. */
 	readonly writer: FrameWriter;
-	readonly flushes: Pick<FlushLine, 'add' | 'addMore' | 'addInLine'>;
-	/** An answer in pieces is under way. */
-	isLoaded(): boolean;
+	readonly flushes: Pick<FlushLine, 'add' | 'addLater' | 'addHeavy' | 'addInLine'>;
 	/** A part of an answer has gone out. */
 	wrote(): void;
 	/** The call's answer is framed to its end. */
@@ -38,13 +36,15 @@ export class H2Outbox implements Flushed {
 	#controls: ((writer: FrameWriter) => void)[] = [];
 	/** Calls with something to say, each once, in turns. */
 	#turns: H2Stream[] = [];
+	/** Calls that wait for a heavy turn, each once: no ping, window or other answer takes a piece of theirs along. */
+	readonly #heavy: H2Stream[] = [];
 	/** Calls that wait for the connection's window, each once. */
 	readonly #starved = new Set<H2Stream>();
 	#unsent = 0;
 	#isFlushing = false;
 	#isRequested = false;
 	#isInLine = false;
-	#isMoreAwaited = false;
+	#isHeavyAwaited = false;
 	#isHeld = false;
 
 	constructor(ports: OutboxPorts) {
@@ -172,14 +172,17 @@ export class H2Outbox implements Flushed {
 		}
 	}
 
-	flushMore(isShared: boolean): void {
-		this.#isMoreAwaited = false;
-		if (!this.#isRequested) {
-			this.flush(isShared ? H2_SOCKET_BYTES_SHARED : H2_SOCKET_BYTES_MAX);
-		}
+	flushHeavy(isShared: boolean): void {
+		this.#isHeavyAwaited = false;
+		this.#turns.push(...this.#heavy.splice(0));
+		this.#flush(isShared ? H2_SOCKET_BYTES_SHARED : H2_SOCKET_BYTES_MAX, true);
 	}
 
-	flush(bytesMax = H2_SOCKET_BYTES_MAX): void {
+	flush(): void {
+		this.#flush(H2_SOCKET_BYTES_MAX, false);
+	}
+
+	#flush(bytesMax: number, isHeavyTurn: boolean): void {
 		this.#isRequested = false;
 		if (this.#isHeld) {
 			return;
@@ -192,7 +195,7 @@ export class H2Outbox implements Flushed {
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer, bytesMax - socket.writableLength);
+		this.#writeTurns(writer, bytesMax - socket.writableLength, isHeavyTurn);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
@@ -209,12 +212,22 @@ export class H2Outbox implements Flushed {
 			// A caller that takes nothing must not make us queue more; its bytes wait in the kernel.
 			socket.pause();
 		}
+		this.#askForMore();
+	}
+
+	#askForMore(): void {
+		const { socket, flushes } = this.#ports;
+		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !socket.writableNeedDrain) {
+			this.#isHeavyAwaited = true;
+			flushes.addHeavy(this);
+		}
 		const isMoreToSay = this.#turns.length > 0 || (this.#starved.size > 0 && this.#link.window > 0);
 		if (this.#controls.length > 0) {
 			this.#request();
 		} else if (isMoreToSay && !socket.writableNeedDrain) {
 			// The kernel takes megabytes of a large answer one after the other.
-			this.#awaitMore();
+			this.#isRequested = true;
+			flushes.addLater(this);
 		} else if (this.#turns.length === 0 && this.#unsent === 0) {
 			this.#ports.emptied();
 		}
@@ -229,7 +242,7 @@ export class H2Outbox implements Flushed {
 	}
 
 	/** Until nobody has anything more to say that fits. What a service says meanwhile joins the end. */
-	#writeTurns(writer: FrameWriter, room: number): void {
+	#writeTurns(writer: FrameWriter, room: number, isHeavyTurn: boolean): void {
 		let done = 0;
 		while (writer.length < room) {
 			this.#wakeOne();
@@ -238,7 +251,11 @@ export class H2Outbox implements Flushed {
 			}
 			const call = this.#turns[done] as H2Stream;
 			done += 1;
-			this.#writeTurn(call);
+			if (call.isHeavy && !isHeavyTurn) {
+				this.#heavy.push(call);
+			} else {
+				this.#writeTurn(call);
+			}
 		}
 		if (done === this.#turns.length) {
 			this.#turns = [];
@@ -305,14 +322,6 @@ export class H2Outbox implements Flushed {
 			socket.resume();
 		}
 		this.#request();
-	}
-
-	/** Other answers on the connection do not wait for that. */
-	#awaitMore(): void {
-		if (!this.#isMoreAwaited) {
-			this.#isMoreAwaited = true;
-			this.#ports.flushes.addMore(this, this.#ports.isLoaded());
-		}
 	}
 
 	#request(): void {

@@ -22,6 +22,8 @@ export interface H2Stream extends TimedCall {
 	readonly receiveWindow: { take(bytes: number): boolean; refill(): number };
 	/** The caller has sent END_STREAM. */
 	readonly isRequestRead: boolean;
+	/** Its answer is a large list, which goes out in the thread's heavy turns. */
+	readonly isHeavy: boolean;
 	/** What came to a whole, and was worth its work: a reset before is one of a flood's (CVE-2023-44487). */
 	readonly messages: number;
 	/** Data at [lo, hi) of bytes, which stay as they are. False: they are not what content-length has said. */

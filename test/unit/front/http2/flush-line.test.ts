@@ -17,7 +17,7 @@ class Thread {
 
 	connection(name: string): Flushed {
 		const write = (): void => void this.written.push(name);
-		return { flush: write, flushInLine: write, flushMore: write };
+		return { flush: write, flushInLine: write, flushHeavy: write };
 	}
 
 	watchers(count: number): readonly string[] {
@@ -31,6 +31,11 @@ class Thread {
 	/** Who has written. */
 	endTurn(): readonly string[] {
 		this.#atEnd.shift()?.();
+		return this.written.splice(0);
+	}
+
+	heavyTurn(): readonly string[] {
+		this.heavy.shift()?.(true);
 		return this.written.splice(0);
 	}
 
@@ -67,11 +72,17 @@ test('h2 flush line: an answer does not wait for those in line, and a newcomer t
 	assert.deepEqual([thread.endTurn(), thread.nextTurn()], [['writer'], [`watcher ${H2_STREAM_WRITES_A_TURN}`, 'newcomer']]);
 });
 
-test('h2 flush line: more of a list waits for a heavy turn, and more of another answer for the next one', () => {
+test('h2 flush line: lists go out in heavy turns, one after the other', () => {
 	const thread = new Thread();
-	thread.line.addMore(thread.connection('list'), true);
-	thread.line.addMore(thread.connection('value'), false);
-	assert.deepEqual([thread.nextTurn(), thread.nextTurn()], [['value'], []]);
-	thread.heavy.shift()?.(true);
-	assert.deepEqual(thread.written, ['list']);
+	thread.line.addHeavy(thread.connection('first'));
+	thread.line.addHeavy(thread.connection('second'));
+	assert.deepEqual([thread.endTurn(), thread.heavyTurn(), thread.heavyTurn(), thread.heavy], [[], ['first'], ['second'], []]);
+});
+
+test('h2 flush line: of many lists several go out in a heavy turn', () => {
+	const thread = new Thread();
+	for (let i = 0; i < 160; i++) {
+		thread.line.addHeavy(thread.connection(`list ${i}`));
+	}
+	assert.equal(thread.heavyTurn().length, 10);
 });

@@ -17,23 +17,22 @@ function makeOutbox() {
 		isPaused: () => false,
 		write: (bytes: Uint8Array) => writes.push(bytes.length),
 	};
-	const asked = { now: 0, later: 0, inLine: 0 };
+	const asked = { now: 0, later: 0, inLine: 0, heavy: 0 };
 	const outbox = new H2Outbox({
 		socket: socket as never,
 		writer: new FrameWriter(),
-		flushes: { add: () => asked.now++, addMore: () => asked.later++, addInLine: () => asked.inLine++ },
-		isLoaded: () => true,
+		flushes: { add: () => asked.now++, addLater: () => asked.later++, addHeavy: () => asked.heavy++, addInLine: () => asked.inLine++ },
 		wrote: () => {},
 		sent: () => {},
 		emptied: () => {},
 	});
 	/** A call with a message of so many bytes. */
-	const callOf = (streamId: number, bytes: number) => {
+	const callOf = (streamId: number, bytes: number, isHeavy = false) => {
 		const response = new H2Response(streamId, 2 ** 30);
 		response.push(new Uint8Array(bytes));
 		response.finish(null);
 		outbox.unsentChanged(response.bytes);
-		return { response, written: () => {}, isRequestRead: true } as never;
+		return { response, written: () => {}, isRequestRead: true, isHeavy } as never;
 	};
 	return { outbox, writes, asked, callOf };
 }
@@ -42,36 +41,36 @@ test('h2 outbox: of a large answer, others are read between what fits a socket a
 	const { outbox, writes, asked, callOf } = makeOutbox();
 	outbox.grow(2 ** 30);
 	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
-	assert.deepEqual(asked, { now: 1, later: 0, inLine: 0 });
+	assert.deepEqual(asked, { now: 1, later: 0, inLine: 0, heavy: 0 });
 	outbox.flush();
-	assert.deepEqual(asked, { now: 1, later: 1, inLine: 0 });
+	assert.deepEqual(asked, { now: 1, later: 1, inLine: 0, heavy: 0 });
 	assert.ok((writes[0] ?? 0) < 2 * H2_SOCKET_BYTES_MAX, `${writes[0]} bytes at once`);
 	while (outbox.unsent > 0) {
-		outbox.flushMore(false);
+		outbox.flush();
 	}
 	assert.equal(asked.now, 1);
 });
 
-test('h2 outbox: while others ask, a large answer goes out in smaller pieces', () => {
+test('h2 outbox: a list goes out in heavy turns alone, whatever else its connection is sent', () => {
+	const { outbox, writes, asked, callOf } = makeOutbox();
+	outbox.grow(2 ** 30);
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX, true));
+	outbox.flush();
+	outbox.enqueue(callOf(3, 10));
+	outbox.flush();
+	assert.deepEqual([asked.heavy, writes.map((bytes) => bytes < 100)], [1, [true]]);
+});
+
+test('h2 outbox: while others ask, a list goes out in smaller pieces', () => {
 	const { outbox, writes, callOf } = makeOutbox();
 	outbox.grow(2 ** 30);
-	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
-	outbox.flush();
-	outbox.flushMore(true);
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX, true));
+	outbox.flushHeavy(false);
+	outbox.flushHeavy(true);
 	assert.deepEqual(
 		writes.map((bytes) => bytes < H2_SOCKET_BYTES_MAX / 2),
 		[false, true],
 	);
-});
-
-test('h2 outbox: a small answer does not wait for the next turn of a large one', () => {
-	const { outbox, asked, callOf } = makeOutbox();
-	outbox.grow(2 ** 30);
-	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX));
-	outbox.flush();
-	outbox.enqueue(callOf(3, 10));
-	outbox.flush();
-	assert.deepEqual(asked, { now: 2, later: 1, inLine: 0 });
 });
 
 test('h2 outbox: messages that come while it stands in line leave in one write', () => {
@@ -79,5 +78,5 @@ test('h2 outbox: messages that come while it stands in line leave in one write',
 	outbox.enqueueInLine(callOf(1, 10));
 	outbox.enqueueInLine(callOf(3, 10));
 	outbox.flushInLine();
-	assert.deepEqual([asked, writes.length, outbox.unsent], [{ now: 0, later: 0, inLine: 1 }, 1, 0]);
+	assert.deepEqual([asked, writes.length, outbox.unsent], [{ now: 0, later: 0, inLine: 1, heavy: 0 }, 1, 0]);
 });
