@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, renameSync, rmSync, statfsSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { readName } from '../../src/backups/work/backup-name.ts';
@@ -139,8 +139,12 @@ test('backups: under load, kills and a place that is full and then away, each ba
 		}
 
 		const ballast = join(mounted, 'ballast');
-		const { bavail, bsize } = statfsSync(mounted);
-		assert.equal(spawnSync('fallocate', ['-l', String(bavail * bsize), ballast]).status, 0, 'the place is filled');
+		// To the end, whatever a backup takes meanwhile.
+		const filling = spawnSync('dd', ['if=/dev/zero', `of=${ballast}`, 'bs=1M', `count=${SIZE_MIB + 1}`], {
+			encoding: 'utf8',
+			env: { ...process.env, LC_ALL: 'C' },
+		});
+		assert.match(filling.stderr, /No space left/, 'the place is filled');
 		await problem(cluster, '"kind":"full"');
 		await pass(isFullForm ? TROUBLED_PERIODS : 0);
 		rmSync(ballast);
