@@ -17,7 +17,7 @@ const SETTLE_MILLISECONDS = 2_000;
 type RunOptions = Omit<WatchBenchOptions, 'rows' | 'isBuilt'>;
 
 /** One run of one row on one system. */
-export interface WatchMeasurement {
+interface WatchMeasurement {
 	readonly row: string;
 	readonly system: string;
 	readonly createSeconds: number;

@@ -1,7 +1,7 @@
 /** What clients do beside small puts and gets, each a job that is timed from its first request to its last answer. */
 import { etcdserverpb as pb } from '../../src/rpc/generated/messages.js';
 import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../../test/support/many-keys.ts';
-import { runClient } from '../load/client.ts';
+import { runFaultless } from '../load/client.ts';
 import { type Caller, encodePut, type RangeWords } from './caller.ts';
 
 export interface Stock {
@@ -61,9 +61,9 @@ const ASKED = { grant: ALL_LEASES, renew: ALL_LEASES, fetch: { count: LARGE_VALU
 async function askAll(caller: Caller, mode: keyof typeof ASKED): Promise<number> {
 	const { count, clients, valueBytes } = ASKED[mode];
 	const options = { connections: 1, keys: count, valueBytes, seed: 1, warmupSeconds: 0, seconds: 0 };
-	const result = await runClient({ endpoints: [new URL(caller.clientUrl).host], mode, prefix: LARGE_PREFIX, clients, options });
-	if (result.ops !== count || result.errors > 0) {
-		throw new Error(`${mode}: ${result.ops} of ${count} answers: ${JSON.stringify(result.errorTexts)}`);
+	const result = await runFaultless({ endpoints: [new URL(caller.clientUrl).host], mode, prefix: LARGE_PREFIX, clients, options });
+	if (result.ops !== count) {
+		throw new Error(`${mode}: ${result.ops} of ${count} answers`);
 	}
 	return 1_000 * result.seconds;
 }

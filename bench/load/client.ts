@@ -68,3 +68,12 @@ export async function runClient({ endpoints, mode, clients, isWatched = false, t
 	const { stdout } = await run(BINARY, args, { maxBuffer: 2 ** 20 });
 	return JSON.parse(stdout) as ClientResult;
 }
+
+/** For figures that mean nothing if a request has failed: throws then. */
+export async function runFaultless(load: Load): Promise<ClientResult> {
+	const result = await runClient(load);
+	if (result.errors > 0) {
+		throw new Error(`${load.mode}: ${result.errors} errors: ${JSON.stringify(result.errorTexts)}`);
+	}
+	return result;
+}

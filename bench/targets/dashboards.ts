@@ -1,7 +1,7 @@
 /** A lone writer at the leader of three members, with twenty dashboards open and with none, in many short turns: the machine changes more than they do. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { withPages } from '../../test/support/page-readers.ts';
-import { runClient } from '../load/client.ts';
+import { runFaultless } from '../load/client.ts';
 import type { BenchOptions } from '../load/options.ts';
 import { showSpread, spread } from '../load/report.ts';
 import { leaderFirst } from '../load/rows.ts';
@@ -43,9 +43,6 @@ export async function judgeDashboards({ runs, seconds, dataRoot }: Pick<BenchOpt
 /** Milliseconds. */
 async function p99OfPuts(endpoints: readonly string[], { clients, seconds }: Record<'clients' | 'seconds', number>): Promise<number> {
 	const options = { connections: clients, keys: 10_000, valueBytes: 256, seed: 1, warmupSeconds: 0.3, seconds };
-	const { p99, errors, errorTexts } = await runClient({ endpoints, mode: 'put', clients, options });
-	if (errors > 0) {
-		throw new Error(`puts: ${errors} errors: ${JSON.stringify(errorTexts)}`);
-	}
+	const { p99 } = await runFaultless({ endpoints, mode: 'put', clients, options });
 	return p99 / 1_000;
 }

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../../test/support/many-keys.ts';
 import type { Member } from '../../test/support/member.ts';
 import { Caller } from '../jobs/caller.ts';
-import { runClient } from '../load/client.ts';
+import { runFaultless } from '../load/client.ts';
 import { usageOf } from '../load/processes.ts';
 import { spread } from '../load/report.ts';
 import type { Finding } from './finding.ts';
@@ -52,10 +52,7 @@ export async function judgeListers({ runs }: { readonly runs: number }): Promise
 /** The p99 in milliseconds. mixed: puts and linearizable gets in equal parts. */
 async function putAndGet(member: Member, mode: 'preload' | 'mixed'): Promise<number> {
 	const options = { connections: SMALL_CLIENTS, keys: SMALL_KEYS, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: WARMUP_SECONDS, seconds: SECONDS };
-	const { p99, errors, errorTexts } = await runClient({ endpoints: [new URL(member.clientUrl).host], mode, clients: SMALL_CLIENTS, options });
-	if (errors > 0) {
-		throw new Error(`small requests: ${errors} errors: ${JSON.stringify(errorTexts)}`);
-	}
+	const { p99 } = await runFaultless({ endpoints: [new URL(member.clientUrl).host], mode, clients: SMALL_CLIENTS, options });
 	return p99 / 1_000;
 }
 
@@ -64,9 +61,9 @@ async function listsASecond(member: Member): Promise<number> {
 	const seconds = WARMUP_SECONDS + SECONDS;
 	const options = { connections: LISTERS, keys: KEYS, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: 0, seconds };
 	const load = { endpoints: [new URL(member.clientUrl).host], mode: 'list', prefix: manyKey(0).slice(0, PREFIX_BYTES), clients: LISTERS } as const;
-	const { ops, errors, errorTexts } = await runClient({ ...load, options });
-	if (errors > 0 || ops === 0) {
-		throw new Error(`${ops} lists, ${errors} errors: ${JSON.stringify(errorTexts)}`);
+	const { ops } = await runFaultless({ ...load, options });
+	if (ops === 0) {
+		throw new Error(`no list was answered within ${seconds} s`);
 	}
 	return ops / seconds;
 }

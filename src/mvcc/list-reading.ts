@@ -12,7 +12,7 @@ import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
 import type { KnownStretch, ListCache } from './list-cache.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
-import { COST_OLD, costOf, hasFilter, RangeReading, readBodyAt } from './range-reading.ts';
+import { COST_BODY, COST_OLD, costOf, hasFilter, RangeReading, readBodyAt } from './range-reading.ts';
 import { readStoreState } from './store-state.ts';
 import { findVisible } from './visible.ts';
 
@@ -37,7 +37,7 @@ export interface ListPlaces extends RangeMemory {
 const COST_KNOWN_KEYS_SHIFT = 4;
 const COST_KNOWN_BYTES_SHIFT = 9;
 /** Of a small key that is not. */
-const COST_READ = 3;
+const COST_READ = 1 + COST_BODY;
 /** Some changes are worth catching up with even for a short list. */
 const PATIENCE_MIN = 150;
 /** Of catching up in one page. Whoever makes the changes waits for that page. */

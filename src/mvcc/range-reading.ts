@@ -22,7 +22,7 @@ export type TakeKeyValue = (kv: KeyValueBytes) => void;
 
 /** What a page costs: one for a key that is passed, more for what is looked up and read. About a microsecond each. */
 export const COST_OLD = 4;
-const COST_BODY = 2;
+export const COST_BODY = 2;
 const COST_BYTES_SHIFT = 8;
 /** A page of some milliseconds. */
 export const PAGE_COST = 2_000;

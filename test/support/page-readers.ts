@@ -10,7 +10,7 @@ import { startIdle } from './idle-process.ts';
 
 const PROGRAM = fileURLToPath(new URL('./page-reader.ts', import.meta.url));
 
-export class PageReaders {
+class PageReaders {
 	readonly #child: ChildProcess;
 
 	/** One stream an address. */
