@@ -6,10 +6,12 @@ import { assert } from './assert.ts';
 
 export const UINT48_BYTES = 6;
 export const UINT48_MAX = 2 ** 48 - 1;
+/** Up to here V8 keeps a number as it is. What a product or a quotient may have made larger it keeps in an object of its own, whatever it is. */
+const SMALL_MAX = 2 ** 31 - 1;
 
 export function writeUint48(bytes: Uint8Array, at: number, value: number): void {
 	assert(value >= 0 && value <= UINT48_MAX, () => `not a 48-bit number: ${value}`);
-	const high = Math.floor(value / 2 ** 32);
+	const high = value <= SMALL_MAX ? 0 : Math.floor(value / 2 ** 32);
 	bytes[at] = high >>> 8;
 	bytes[at + 1] = high;
 	bytes[at + 2] = value >>> 24;
@@ -19,7 +21,9 @@ export function writeUint48(bytes: Uint8Array, at: number, value: number): void 
 }
 
 export function readUint48(bytes: Uint8Array, at: number): number {
-	return ((bytes[at] as number) * 2 ** 8 + (bytes[at + 1] as number)) * 2 ** 32 + readUint32(bytes, at + 2);
+	const high = ((bytes[at] as number) << 8) | (bytes[at + 1] as number);
+	const low = readUint32(bytes, at + 2);
+	return high === 0 ? low : high * 2 ** 32 + low;
 }
 
 export function writeUint32(bytes: Uint8Array, at: number, value: number): void {

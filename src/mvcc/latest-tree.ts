@@ -8,7 +8,7 @@
  */
 import { concatBytes } from '../base/bytes.ts';
 import { crc32 } from '../base/crc32.ts';
-import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, type WriteView } from '../base/engine.ts';
+import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, writeUint32 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
@@ -73,8 +73,8 @@ export class LatestTree {
 		}
 	}
 
-	/** In ascending order. */
-	scan(view: ReadView, range: KeyRange, visit: VisitLatest): void {
+	/** In ascending order. isLong: hundreds of keys are visited, which is worth memory to read them into. */
+	scan(view: ReadView, range: KeyRange, visit: VisitLatest, isLong = false): void {
 		if (range.single) {
 			const record = this.get(view, range.lo);
 			if (record !== null) {
@@ -85,9 +85,14 @@ export class LatestTree {
 		if (isEmptyRange(range)) {
 			return;
 		}
-		view.scan(TREE.latest, this.#lowBound(range.lo), range.hi === null ? null : this.#highBound(range.hi), (key, bytes) =>
-			key.length > this.#limit ? this.#visitBucket(key, bytes, range, visit) : visit(key, decode(key, bytes)),
-		);
+		const lo = this.#lowBound(range.lo);
+		const hi = range.hi === null ? null : this.#highBound(range.hi);
+		const each: Visit = (key, bytes) => (key.length > this.#limit ? this.#visitBucket(key, bytes, range, visit) : visit(key, decode(key, bytes)));
+		if (isLong) {
+			skim(view, TREE.latest, lo, hi, each);
+		} else {
+			view.scan(TREE.latest, lo, hi, each);
+		}
 	}
 
 	#visitBucket(bucketKey: Uint8Array, bytes: Uint8Array, range: KeyRange, visit: VisitLatest): boolean {

@@ -11,7 +11,7 @@ import { type KeyObserver, liveBytes } from './key-observer.ts';
 import { type KeyRange, toKeyRange } from './key-range.ts';
 import type { KeyspaceCounts } from './keyspace-counts.ts';
 import type { LatestRecord } from './latest-record.ts';
-import type { LatestTree } from './latest-tree.ts';
+import type { LatestTree, VisitLatest } from './latest-tree.ts';
 import type { DeleteRangeOperation, DeleteRangeResult, KeyValueBytes, PutOperation, PutResult } from './operations.ts';
 import { type ReadPoint, readLatestKeyValue } from './range.ts';
 import { appendRecord, moveToLease } from './record-append.ts';
@@ -97,7 +97,7 @@ export class Mutation {
 		const prevKvs: KeyValueBytes[] = [];
 		let deleted = 0;
 		for (let rest: KeyRange | null = toKeyRange(operation.key, operation.rangeEnd); rest !== null; ) {
-			const doomed = this.#liveKeys(rest);
+			const doomed = this.#liveKeys(rest, deleted > 0);
 			for (const { key, record } of doomed) {
 				if (operation.prevKv) {
 					prevKvs.push(readLatestKeyValue(this.#view, record));
@@ -112,14 +112,15 @@ export class Mutation {
 	}
 
 	/** The first of a range. */
-	#liveKeys(range: KeyRange): LiveKey[] {
+	#liveKeys(range: KeyRange, isLong: boolean): LiveKey[] {
 		const found: LiveKey[] = [];
-		this.#latest.scan(this.#view, range, (key, record) => {
+		const visit: VisitLatest = (key, record) => {
 			if (!record.tombstone) {
 				found.push({ key: doomedKeys.copy(key), record });
 			}
 			return found.length < DELETED_AT_ONCE;
-		});
+		};
+		this.#latest.scan(this.#view, range, visit, isLong);
 		return found;
 	}
 
