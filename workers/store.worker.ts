@@ -29,7 +29,6 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, tu
 			boot: self.boot,
 			lanes: config.apiLanes,
 			watchLanes: config.watchLanes,
-			answersEarly: !defersCommits,
 			tickMilliseconds: config.heartbeatInterval,
 			electionTicks: electionTicks(config),
 			slowApplyMilliseconds: config.warningApplyDuration,

@@ -68,6 +68,16 @@ export interface EngineReader {
 export interface Engine extends EngineReader {
 	/** One transaction: all of what work puts and removes, or nothing if it throws. Visible to readers when it returns. */
 	write<T>(work: (view: WriteView) => T): T;
+	/** Left out, or null: each write ends with a commit. */
+	readonly deferral?: Deferral | null;
+}
+
+/** Of an engine whose readers are all on the writer's thread, and see what is not committed. For the work of a write, where what it has written is whole. */
+export interface Deferral {
+	/** The write ends with a commit, since so much has gathered. */
+	readonly isCommitDue: boolean;
+	/** The work may read, as it could between two writes. */
+	interrupt(work: () => void): void;
 }
 
 /** For visits that keep nothing of a record. */

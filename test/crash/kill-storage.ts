@@ -91,7 +91,6 @@ class Life {
 				boot: 2,
 				lanes: 1,
 				watchLanes: 1,
-				answersEarly: !defersCommits,
 				tickMilliseconds: 100,
 				electionTicks: 10,
 				upkeep: NO_UPKEEP,

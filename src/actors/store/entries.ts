@@ -110,7 +110,7 @@ export class StoreEntries {
 		return this.#place?.slot ?? NOBODY;
 	}
 
-	/** behindLarge: called behind each large entry, with its index. */
+	/** behindLarge: called behind each large entry, with its index; the store is whole then. */
 	execute(view: WriteView, batches: readonly EntryColumns[], answers: LaneAnswers, behindLarge?: (index: Index) => void): ExecutedBatch {
 		const state = readStoreState(view);
 		const owed: OwedAnswer[] = [];
@@ -133,14 +133,19 @@ export class StoreEntries {
 				}
 				state.appliedIndex = index;
 				state.appliedTerm = term;
-				if (payload.length >= LARGE_ENTRY_BYTES) {
-					behindLarge?.(index);
+				if (payload.length >= LARGE_ENTRY_BYTES && behindLarge !== undefined) {
+					this.#save(view, state);
+					behindLarge(index);
 				}
 			}
 		}
+		this.#save(view, state);
+		return { state, changes, owed, leaseChanges };
+	}
+
+	#save(view: WriteView, state: StoreState): void {
 		this.#meter.space.watched.save(view, state.revision);
 		writeStoreState(view, state);
-		return { state, changes, owed, leaseChanges };
 	}
 
 	/** The leader's own entry, which ends what a replacement of members began (raft/state.ts); the asker hears only now, when it is whole. */

@@ -25,6 +25,7 @@ import { readV2Stats } from '../../v2/stats.ts';
 import type { Actor, UrgentOutbox } from '../actor.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
 import { type ExecutedBatch, type OwedAnswer, StoreEntries } from './entries.ts';
+import type { LaneAnswers } from './lane-answers.ts';
 import { LeaderCommands } from './leader-commands.ts';
 import { Lessor } from './lessor.ts';
 import { StoreMeter } from './metrics.ts';
@@ -41,8 +42,6 @@ export interface StoreOptions {
 	readonly boot: number;
 	/** Api lanes: each hears of every batch. */
 	readonly lanes: number;
-	/** Whether small batches are answered before they are committed. Default: yes. */
-	readonly answersEarly?: boolean;
 	/** For the lessor, which counts in ticks. */
 	readonly tickMilliseconds: number;
 	readonly electionTicks: number;
@@ -311,13 +310,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#queuedBytes = 0;
 		const before = this.#applied.index;
 		const began = this.#meter.now();
-		const isEarly = this.#options.answersEarly !== false && this.#queuedUpTo - before <= ENTRIES_ANSWERED_EARLY_MAX;
-		const answerEarly = isEarly ? (upTo: Index): void => this.#words.answerPlain(answers, upTo) : undefined;
-		const batch: ExecutedBatch = environment.engine.write((view) => {
-			const executed = this.#entries.execute(view, queue, answers, answerEarly);
-			answerEarly?.(executed.state.appliedIndex as Index);
-			return executed;
-		});
+		const batch = this.#write(queue, answers);
 		const seconds = this.#meter.executed(began, batch.state.appliedIndex - before, batch.leaseChanges);
 		this.#maybeWarn(seconds, batch.state.appliedIndex - before, batch.state.appliedIndex);
 		this.#applied = { index: batch.state.appliedIndex as Index, term: batch.state.appliedTerm as Term };
@@ -346,6 +339,27 @@ export class StoreActor implements Actor<'store'> {
 		if (batch.changes.includes('names')) {
 			tellTenantsAgain(environment.engine, this.#commands);
 		}
+	}
+
+	/** Nobody waits for more than his own entry needs: not for large entries behind it, and not for a commit. */
+	#write(queue: readonly EntryColumns[], answers: LaneAnswers): ExecutedBatch {
+		const { environment } = this.#ports;
+		const { deferral = null } = environment.engine;
+		const isEarly = deferral !== null || this.#queuedUpTo - this.#applied.index <= ENTRIES_ANSWERED_EARLY_MAX;
+		const answer = (upTo: Index): void => {
+			if (deferral === null) {
+				this.#words.answerPlain(answers, upTo);
+			} else {
+				deferral.interrupt(() => this.#words.answerPlain(answers, upTo));
+			}
+		};
+		return environment.engine.write((view) => {
+			const executed = this.#entries.execute(view, queue, answers, isEarly ? answer : undefined);
+			if (deferral === null ? isEarly : deferral.isCommitDue || environment.isCheckpointDue()) {
+				answer(executed.state.appliedIndex as Index);
+			}
+			return executed;
+		});
 	}
 
 	/** As etcd says it of one request; here of a transaction. */

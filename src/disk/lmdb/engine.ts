@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { useCrcOfLong } from '../../base/crc32.ts';
-import type { Engine, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
+import type { Deferral, Engine, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
 import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { REBUILD } from '../../base/rebuild.ts';
@@ -292,11 +292,28 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#writeOpen<T>(open: OpenTransaction, work: (view: WriteView) => T): T {
 		open.begin();
 		const value = work(this.#writer);
-		if (this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX) {
+		if (this.isCommitDue) {
 			this.#commitOpen(open);
 		}
 		this.#growth?.written(this.#writer.largeBytes);
 		return value;
+	}
+
+	get deferral(): Deferral | null {
+		return this.#open === null ? null : this;
+	}
+
+	get isCommitDue(): boolean {
+		return this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX;
+	}
+
+	interrupt(work: () => void): void {
+		assert(this.state === 'writing' && this.#open !== null, () => `an interruption while ${this.state}: ${this.path}`);
+		this.state = 'idle';
+		work();
+		this.state = 'writing';
+		// The work may have had it committed.
+		this.#open.begin();
 	}
 
 	override commit(): void {

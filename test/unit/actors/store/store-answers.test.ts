@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isPlain, type Slot, toPlainRequestId } from '../../../../src/base/brand.ts';
+import { appliedPoint } from '../../../../src/mvcc/store-state.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { ApiHarness, bytes, text } from '../lane/lane-harness.ts';
 import { putCommand, requestId, StoreHarness } from './store-harness.ts';
@@ -40,6 +41,55 @@ test('store: answers: those of a large batch wait for its commit', () => {
 	harness.actor.flush();
 	assert.deepEqual(harness.all('answered'), []);
 	assert.deepEqual(harness.settledOf(0)[0]?.requestIds, ids);
+});
+
+/** A store whose readers share its thread. Gives how far they could read at each interruption. */
+function deferring(harness: StoreHarness, isCommitDue: boolean): number[] {
+	const readable: number[] = [];
+	let writing = null;
+	const { engine } = harness;
+	harness.environment.engine = {
+		read: (work) => engine.read(work),
+		write: (work) =>
+			engine.write((view) => {
+				writing = view;
+				return work(view);
+			}),
+		deferral: {
+			isCommitDue,
+			interrupt: (work) => {
+				readable.push(appliedPoint(writing).index);
+				work();
+			},
+		},
+	} as never;
+	return readable;
+}
+
+test('store: answers: where commits are deferred, each large entry of any batch is answered as soon as it can be read', () => {
+	const harness = StoreHarness.founded(1);
+	const readable = deferring(harness, false);
+	harness.apply(Array.from({ length: 9 }, (_, i) => putCommand('k'.repeat(10_000), toPlainRequestId(0, i + 1))));
+	harness.actor.flush();
+	const each = [2, 3, 4, 5, 6, 7, 8, 9, 10];
+	assert.deepEqual([harness.all('answered').map(({ upTo }) => upTo), readable], [each, each]);
+});
+
+test('store: answers: where commits are deferred, small ones leave early only if a commit or a checkpoint follows', () => {
+	const answered = ([isCommitDue, isCheckpointDue]: boolean[]): number => {
+		const harness = StoreHarness.founded(1);
+		deferring(harness, isCommitDue === true);
+		harness.environment.due = isCheckpointDue === true;
+		harness.apply([putCommand('a', toPlainRequestId(0, 1))]);
+		harness.actor.flush();
+		return harness.all('answered').length;
+	};
+	const cases = [
+		[false, false],
+		[true, false],
+		[false, true],
+	];
+	assert.deepEqual(cases.map(answered), [0, 1, 1]);
 });
 
 test('api: answers: a plain one is sent on when it is about to be visible, and what is read next waits until it is', () => {

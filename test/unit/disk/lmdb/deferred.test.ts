@@ -127,3 +127,24 @@ it('lmdb: deferred: a write that fails half way is never committed, nor is any o
 	assert.equal(has(outside, 1), false);
 	outside.close();
 });
+
+it('lmdb: deferred: an interruption reads what was written before it', () => {
+	const engine = openEngine();
+	const seen: boolean[] = [];
+	engine.write((view) => {
+		view.put(0, key(1), key(1));
+		engine.deferral?.interrupt(() => seen.push(has(engine, 1), has(engine, 2)));
+		view.put(0, key(2), key(2));
+	});
+	assert.deepEqual(seen, [true, false]);
+});
+
+it('lmdb: deferred: a write goes on behind an interruption that had it committed', () => {
+	const engine = openEngine();
+	engine.write((view) => {
+		view.put(0, key(1), key(1));
+		engine.deferral?.interrupt(() => engine.pin().release());
+		view.put(0, key(2), key(2));
+	});
+	assert.deepEqual([has(engine, 1), has(engine, 2)], [true, true]);
+});
