@@ -14,6 +14,7 @@ import type { KnownStretch, ListCache } from './list-cache.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { COST_BODY, COST_OLD, costOf, hasFilter, RangeReading, readBodyAt } from './range-reading.ts';
 import { readStoreState } from './store-state.ts';
+import type { ValueCache } from './value-cache.ts';
 import { findVisible } from './visible.ts';
 
 export interface ListTaker {
@@ -24,13 +25,14 @@ export interface ListTaker {
 }
 
 /** What is known of a store beside it. */
-export interface RangeMemory {
-	readonly counts: KeyCounts;
-	readonly cache: ListCache;
+export interface RangeMemory extends Omit<ListPlaces, 'latest'> {
+	readonly values: ValueCache;
 }
 
-export interface ListPlaces extends RangeMemory {
+export interface ListPlaces {
 	readonly latest: LatestTree;
+	readonly counts: KeyCounts;
+	readonly cache: ListCache;
 }
 
 /** What is in memory already costs little but the answer's way to the socket. */

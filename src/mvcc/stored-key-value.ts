@@ -42,11 +42,7 @@ export function writeKeyValue(target: Uint8Array, at: number, kv: KeyValue): num
 	end = writeNumberField(target, end, TAG_MOD, kv.modRevision);
 	end = writeNumberField(target, end, TAG_VERSION, kv.version);
 	end = writeBytesField(target, end, TAG_VALUE, kv.value);
-	if (kv.lease !== 0n) {
-		target[end++] = TAG_LEASE;
-		end = writeVarint64(target, end, kv.lease);
-	}
-	return end;
+	return writeLease(target, end, kv.lease);
 }
 
 export function encodeKeyValue(kv: KeyValue): Uint8Array {
@@ -54,6 +50,16 @@ export function encodeKeyValue(kv: KeyValue): Uint8Array {
 	const end = writeKeyValue(bytes, 0, kv);
 	assert(end === bytes.length, () => `key-value of ${end} bytes was sized as ${bytes.length}`);
 	return bytes;
+}
+
+/** What stands before the bytes of a value that is not empty, and what behind them. */
+export function encodeAroundValue(kv: KeyValue): readonly [before: Uint8Array, behind: Uint8Array] {
+	const bytes = new Uint8Array(keyValueSize(kv) - kv.value.length);
+	const tagAt = writeKeyValue(bytes, 0, { ...kv, value: EMPTY_BYTES, lease: 0n });
+	bytes[tagAt] = TAG_VALUE;
+	const valueAt = writeVarint(bytes, tagAt + 1, kv.value.length);
+	writeLease(bytes, valueAt, kv.lease);
+	return [bytes.subarray(0, valueAt), bytes.subarray(valueAt)];
 }
 
 /** Of bytes written by this file: key and value are views of them. */
@@ -135,6 +141,14 @@ function writeBytesField(target: Uint8Array, at: number, tag: number, field: Uin
 	const start = writeVarint(target, at + 1, field.length);
 	target.set(field, start);
 	return start + field.length;
+}
+
+function writeLease(target: Uint8Array, at: number, lease: bigint): number {
+	if (lease === 0n) {
+		return at;
+	}
+	target[at] = TAG_LEASE;
+	return writeVarint64(target, at + 1, lease);
 }
 
 function writeNumberField(target: Uint8Array, at: number, tag: number, value: number): number {

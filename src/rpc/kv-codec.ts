@@ -43,6 +43,11 @@ export function decodeCompact(bytes: Uint8Array): CompactOperation | null {
 	});
 }
 
+/** Of a PutResponse that the store has made. */
+export function decodePutRevision(response: Uint8Array): number {
+	return toNumber(etcdserverpb.PutResponse.decode(response).header?.revision);
+}
+
 /** A compaction of this member's own. */
 export function encodeCompact(revision: number): Uint8Array {
 	return CompactionRequest.encode({ revision: longFromNumber(revision) }).finish();

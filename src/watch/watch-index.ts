@@ -3,9 +3,9 @@
  * history. Watchers of the same keys share an interest.
  */
 import { assert } from '../base/assert.ts';
+import { compareText, equalsText, hashKey, hashText, keyText } from '../base/key-text.ts';
 import type { KeyPlace } from '../mvcc/stored-key-value.ts';
 import { Interest } from './interest.ts';
-import { compareText, equalsText, hashKey, hashText, keyText } from './key-text.ts';
 import { RangeTree } from './range-tree.ts';
 import type { Watcher, WatchPlaces } from './watcher.ts';
 

@@ -1,7 +1,7 @@
 /** What a watch request's key and range end mean. */
-import { keyText } from './key-text.ts';
+import { keyText } from '../base/key-text.ts';
 
-/** One key, or lo <= key < hi (null: to the end), as text (key-text.ts). */
+/** One key, or lo <= key < hi (null: to the end), as text (base/key-text.ts). */
 export interface WatchedKeys {
 	readonly lo: string;
 	readonly hi: string | null;

@@ -8,6 +8,7 @@ import { KeyCounts } from '../../mvcc/key-counts.ts';
 import { ListCache } from '../../mvcc/list-cache.ts';
 import type { RangeMemory } from '../../mvcc/list-reading.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
+import { ValueCache } from '../../mvcc/value-cache.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 
 /** Seconds: a store that does not come so far has ended, and the process with it. */
@@ -88,6 +89,7 @@ export class LaneStore {
 		this.#ticks++;
 		if (this.#ticks % this.#options.listCacheTicks === 0) {
 			this.#rangeMemory.cache.age();
+			this.#rangeMemory.values.age();
 		}
 	}
 
@@ -97,7 +99,8 @@ export class LaneStore {
 	}
 
 	#freshMemory(): RangeMemory {
-		return { counts: new KeyCounts(), cache: new ListCache(this.#options.listCacheBytes) };
+		const { listCacheBytes } = this.#options;
+		return { counts: new KeyCounts(), cache: new ListCache(listCacheBytes), values: new ValueCache(listCacheBytes) };
 	}
 
 	#advance(upTo: Index): void {

@@ -20,7 +20,7 @@ export interface RangeContext extends ServiceContext {
 /** Reading costs about as much as so many bytes of an answer. */
 const COST_BYTES = 1_024;
 /** From here on to copy a key-value costs more than to send its answer in parts. None so large is sent in gzip. */
-const LARGE_VALUE_BYTES = GZIP_ANSWER_BYTES_MAX;
+export const LARGE_VALUE_BYTES = GZIP_ANSWER_BYTES_MAX;
 
 /** What it took of the lane's turn, in bytes of an answer. */
 export function answerRange(context: RangeContext, operation: RangeOperation, call: RpcCall, who: Identity): number {

@@ -8,6 +8,7 @@ import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
+import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
 import { DIRECT_VALUE_BYTES_MAX, DirectPuts } from './direct-puts.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
@@ -166,7 +167,12 @@ export class LmdbReadView implements ReadView {
 
 	get(tree: Tree, key: Uint8Array): Uint8Array | null {
 		const found = this.peek(tree, key);
-		return found === null ? null : arena.copy(found);
+		if (found === null) {
+			return null;
+		}
+		const bytes = found.length < SPARE_BYTES_MIN ? arena.takeToFill(found.length) : spareBytes.borrow(found.length);
+		bytes.set(found);
+		return bytes;
 	}
 
 	peek(tree: Tree, key: Uint8Array): Uint8Array | null {

@@ -67,6 +67,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isBehind = false;
 	/** Not among what waits in the response yet. */
 	#pieces: AnswerPieces | null = null;
+	#whenSent: (() => void) | null = null;
 
 	constructor(options: CallOptions, fields: readonly HeaderField[], ports: StreamPorts) {
 		this.streamId = options.streamId;
@@ -148,6 +149,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			this.#ports.load.change(wholeBytes);
 			this.#feed(this.#pieces);
 		}
+	}
+
+	whenSent(done: () => void): void {
+		this.#whenSent = done;
 	}
 
 	fail(status: number, message: string): void {
@@ -244,9 +249,9 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (!wasAnswered) {
 			this.#count(GRPC.canceled);
 		}
-		this.closed();
 		this.#ports.outbox.unsentChanged(-this.response.bytes);
 		this.response.drop();
+		this.closed();
 		if (!wasAnswered) {
 			this.#events?.canceled();
 		}
@@ -257,6 +262,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#isOver = true;
 		this.#dropPieces();
 		this.#stopReading();
+		this.#whenSent?.();
+		this.#whenSent = null;
 	}
 
 	/** Some of what waited has gone out. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { equalsText, hashKey, hashText, keyText } from '../../../src/base/key-text.ts';
 import type { Interest } from '../../../src/watch/interest.ts';
-import { equalsText, hashKey, hashText, keyText } from '../../../src/watch/key-text.ts';
 import { RangeTree } from '../../../src/watch/range-tree.ts';
 import { WatchIndex } from '../../../src/watch/watch-index.ts';
 import { isEmpty, toWatchedKeys } from '../../../src/watch/watched-keys.ts';
