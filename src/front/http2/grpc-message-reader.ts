@@ -4,7 +4,7 @@
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { GRPC } from '../../base/error-codes.ts';
-import { largeBytes } from '../../base/large-bytes.ts';
+import { bytesWithHeadRoom } from '../../base/head-room.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { unfoldGzip } from './grpc-gzip.ts';
 import { readUint32 } from './wire/frames.ts';
@@ -116,7 +116,7 @@ export class GrpcMessageReader {
 		const have = this.buffered;
 		const message = have < PREFIX_BYTES ? 0 : PREFIX_BYTES + readUint32(this.#bytes, this.#lo + 1);
 		const usual = message > have + more ? Math.min(message, GROWTH * have) : 2 * have;
-		const grown = largeBytes(Math.max(have + more, usual));
+		const grown = bytesWithHeadRoom(Math.max(have + more, usual), PREFIX_BYTES);
 		grown.set(this.#bytes.subarray(this.#lo, this.#hi));
 		this.#bytes = grown;
 		this.#lo = 0;
