@@ -7,6 +7,7 @@ import { LmdbReaders } from '../src/disk/lmdb/reader-provider.ts';
 import { makeHeaderIds } from '../src/rpc/response-header.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
+import { sharingTurn } from '../src/scheduling/sharing-turn.ts';
 
 /** etcd cuts a fragmented response at its request limit and the overhead of gRPC, 512 KiB. */
 const FRAGMENT_OVERHEAD_BYTES = 512 * 1_024;
@@ -22,7 +23,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outb
 			fragmentBytes: config.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES,
 			sliceRecords: WATCH_SLICE_RECORDS,
 		},
-		{ outbox, readers: new LmdbReaders(config.dataDir), turn, clock: processClock, ...(lanesKnow ? {} : { askRevision }) },
+		{ outbox, readers: new LmdbReaders(config.dataDir), turn: sharingTurn(turn), clock: processClock, ...(lanesKnow ? {} : { askRevision }) },
 	);
 	return { actor, facts: null, metrics: () => actor.metrics(), afterTurn: null, accept: null, stopAccepting: null, close: async () => actor.close() };
 };

@@ -40,6 +40,9 @@ interface CatchUp {
 /** Those that wait and are looked at when a catch-up has ended. */
 const WAITING_LOOKED_AT = WATCH_CATCH_UP_WATCHERS_MAX;
 
+/** Of a slice of the live watchers. About what a client with a window of 64 KiB takes at a time: it then reads one slice while the next is made. */
+const SLICE_SHARE = 0.3;
+
 /** So few are found faster by LMDB. */
 const FEW_REVISIONS = 4;
 
@@ -136,7 +139,7 @@ export class CatchUps {
 		}
 		const { liveRevision } = this.#feed;
 		assert(from <= liveRevision, () => `a catch-up at ${from}, the actor at ${liveRevision}`);
-		const bounds = { recordsMax: this.#sliceRecords, bytesMax: WATCH_SLICE_BYTES };
+		const bounds = { recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords), bytesMax: WATCH_SLICE_BYTES };
 		const upTo = commit === null ? liveRevision : Math.min(liveRevision, readStoreState(commit).revision);
 		const slice = readSlice(view, catchUp.index, { from, upTo, ...bounds, isWhole: false, commit });
 		catchUp.position = slice.upTo + 1;
@@ -174,7 +177,7 @@ export class CatchUps {
 		}
 	}
 
-	/** It reaches the position within about one slice. */
+	/** It reaches the position within a few slices. */
 	#canJoin(catchUp: CatchUp, position: number): boolean {
 		return position >= catchUp.position && position < catchUp.position + this.#sliceRecords && catchUp.index.size < WATCH_CATCH_UP_WATCHERS_MAX;
 	}

@@ -130,7 +130,7 @@ test('watch: compaction: one that a watcher on its way through history is ahead 
 	fill(harness, revisions);
 	harness.settle();
 	harness.create(1, 'k', { startRevision: 2 });
-	for (let i = 0; i < 3; i++) {
+	for (let i = 0; i < 7; i++) {
 		harness.turn();
 	}
 	harness.compact(WATCH_SLICE_RECORDS);
