@@ -44,9 +44,8 @@ export function readDirectly(socket: Duplex, receive: (chunk: Uint8Array) => voi
 	handle.useUserBuffer(wholeRoom);
 }
 
+/** For a socket that is written to by its stream as well. */
 export class DirectWriter {
-	/** What the socket's own bytesWritten leaves out. */
-	bytesWritten = 0;
 	readonly #socket: Duplex;
 	readonly #descriptor: number;
 
@@ -58,17 +57,80 @@ export class DirectWriter {
 	/** How many of the bytes the kernel has taken. The caller writes the others to the stream. */
 	tryWrite(bytes: Uint8Array): number {
 		// A socket is not writable from before its descriptor is closed, whose number may then be another file's.
-		if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) {
-			return 0;
+		return this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0 ? 0 : writeNow(this.#descriptor, bytes);
+	}
+}
+
+/**
+ * The one writer of a socket, which therefore knows without asking it that nothing waits there. Of a thousand connections that are sent an event none is
+ * in the processor's cache, and what asks a Socket is compiled anew whenever V8 learns something about sockets.
+ */
+export class SoleWriter {
+	/** What the socket's own bytesWritten leaves out. */
+	bytesWritten = 0;
+	readonly #socket: Duplex;
+	#descriptor: number;
+	/** It has its descriptor, and its stream holds nothing. False: the socket has to be asked. */
+	#isClear = false;
+
+	constructor(socket: Duplex) {
+		this.#socket = socket;
+		this.#descriptor = plainHandleOf(socket)?.fd ?? -1;
+		if (this.#descriptor >= 0) {
+			// Every way to close the descriptor leads through here. Its number may then be another file's, before any event says so.
+			const destroy = socket._destroy;
+			socket._destroy = (error, done) => {
+				this.#forgetDescriptor();
+				destroy.call(socket, error, done);
+			};
 		}
-		try {
-			const taken = writeSync(this.#descriptor, bytes, 0, bytes.length);
-			this.bytesWritten += taken;
-			return taken;
-		} catch {
-			// It is full, or broken: the stream waits for the one, and reports the other.
-			return 0;
+	}
+
+	get isWritable(): boolean {
+		return this.#isClear || (!this.#socket.destroyed && this.#socket.writable);
+	}
+
+	/** Bytes that the kernel has not taken. */
+	get queued(): number {
+		return this.#isClear ? 0 : this.#socket.writableLength;
+	}
+
+	/** The socket says 'drain' when there is room again. */
+	get needsDrain(): boolean {
+		return !this.#isClear && this.#socket.writableNeedDrain;
+	}
+
+	/** True: the kernel has a copy of all. Else the bytes are still read. */
+	write(bytes: Uint8Array): boolean {
+		this.#isClear ||= this.#descriptor >= 0 && this.isWritable && this.#socket.writableLength === 0;
+		const taken = this.#isClear ? writeNow(this.#descriptor, bytes) : 0;
+		this.bytesWritten += taken;
+		if (taken < bytes.length) {
+			this.#isClear = false;
+			this.#socket.write(bytes.subarray(taken));
 		}
+		return this.queued === 0;
+	}
+
+	/** Behind what was written. */
+	end(): void {
+		this.#forgetDescriptor();
+		this.#socket.end();
+	}
+
+	#forgetDescriptor(): void {
+		this.#descriptor = -1;
+		this.#isClear = false;
+	}
+}
+
+/** How many of the bytes the kernel has taken. */
+function writeNow(descriptor: number, bytes: Uint8Array): number {
+	try {
+		return writeSync(descriptor, bytes, 0, bytes.length);
+	} catch {
+		// It is full, or broken: the stream waits for the one, and reports the other.
+		return 0;
 	}
 }
 

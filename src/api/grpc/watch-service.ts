@@ -20,21 +20,12 @@ export function watchMethods(context: LimitedContext): Served<'etcdserverpb.Watc
 }
 
 function openWatch(context: LimitedContext, stream: RpcStream, caller: Caller): RpcStreamEvents {
-	const listener: WatchListener = {
-		response: (bytes) => {
-			watcher.charges.heard(bytes);
-			return stream.send(bytes);
-		},
-		ended: (code) => {
-			watcher.charges.close();
-			endWithCode(stream, code);
-		},
-	};
-	const watch = context.lane.watches.open(listener);
+	const charges = new WatchCharges();
+	const watch = context.lane.watches.open(new StreamListener(stream, charges));
 	if (typeof watch === 'number') {
 		return refuseStream(stream, watch);
 	}
-	const watcher: Watcher = { context, caller, stream, watch, charges: new WatchCharges() };
+	const watcher: Watcher = { context, caller, stream, watch, charges };
 	return {
 		message: (bytes) => hear(bytes, watcher),
 		// etcd goes on: a caller that has nothing more to ask for still watches.
@@ -45,6 +36,26 @@ function openWatch(context: LimitedContext, stream: RpcStream, caller: Caller): 
 			watch.close();
 		},
 	};
+}
+
+class StreamListener implements WatchListener {
+	readonly #stream: RpcStream;
+	readonly #charges: WatchCharges;
+
+	constructor(stream: RpcStream, charges: WatchCharges) {
+		this.#stream = stream;
+		this.#charges = charges;
+	}
+
+	response(bytes: Uint8Array): boolean {
+		this.#charges.heard(bytes);
+		return this.#stream.send(bytes);
+	}
+
+	ended(code: number): void {
+		this.#charges.close();
+		endWithCode(this.#stream, code);
+	}
 }
 
 interface Watcher {

@@ -5,13 +5,17 @@ import { isCanceledResponse, isCreatedResponse } from '../../rpc/watch-marks.ts'
 
 type Release = () => void;
 
+/** Never written to. Each event looks at the list, and this one is in the processor's cache. */
+const NONE: (Release | null)[] = [];
+
 export class WatchCharges {
 	/** Of the creations that the watch actor has not answered, which it does in their order. null: nobody is charged. */
-	readonly #asked: (Release | null)[] = [];
+	#asked: (Release | null)[] = NONE;
 	/** By the watches' ids. Without tenants there is none: a member may have a great many streams. */
 	#open: Map<bigint, Release> | null = null;
 
 	asked(release: Release | null): void {
+		this.#asked = this.#asked === NONE ? [] : this.#asked;
 		this.#asked.push(release);
 	}
 
@@ -19,6 +23,7 @@ export class WatchCharges {
 	heard(response: Uint8Array): void {
 		if (this.#asked.length > 0 && isCreatedResponse(response)) {
 			const release = this.#asked.shift() ?? null;
+			this.#asked = this.#asked.length === 0 ? NONE : this.#asked;
 			if (release !== null) {
 				this.#begin(release, etcdserverpb.WatchResponse.decode(response));
 			}

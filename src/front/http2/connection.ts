@@ -23,8 +23,9 @@ import type { HttpStreams } from './exchange.ts';
 import type { FlushLine } from './flush-line.ts';
 import { H2Frames } from './frame-rules.ts';
 import type { OriginCheck } from './origins.ts';
-import { H2Outbox } from './outbox.ts';
+import { H2Outbox, type OutboxListener } from './outbox.ts';
 import { H2Requests, type RequestsOptions } from './requests.ts';
+import type { H2Stream } from './stream.ts';
 import { CallsBehind, type ConnectionCaller } from './stream-ports.ts';
 import { FloodGuard } from './wire/flood-guard.ts';
 import { FrameReader } from './wire/frame-reader.ts';
@@ -74,7 +75,7 @@ const KEEP_ALIVE_PING = new TextEncoder().encode('alive?!?');
 const NO_TEXT = new Uint8Array(0);
 const PING_BYTES = 8;
 
-export class H2Connection implements Reader, TurnReader {
+export class H2Connection implements Reader, TurnReader, OutboxListener {
 	/** Resolves when the connection is gone. */
 	readonly ended: Promise<void>;
 	readonly #ports: ConnectionPorts;
@@ -117,15 +118,7 @@ export class H2Connection implements Reader, TurnReader {
 				this.#reads.owe(milliseconds);
 			},
 		);
-		this.#outbox = new H2Outbox({
-			socket,
-			writer,
-			flushes: ports.flushes,
-			// As grpc-go counts: each part of a large answer is one more reason for its caller to measure the way.
-			wrote: () => this.#floods.answered(),
-			sent: (call) => this.#requests.sent(call),
-			emptied: () => this.#maybeEnd(),
-		});
+		this.#outbox = new H2Outbox({ socket, writer, flushes: ports.flushes, listener: this });
 		const shared = { ledger, outbox: this.#outbox, floods: this.#floods, caller, load, behind: this.#behind };
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
 		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAnswered: (first) => this.#pingAnswered(first) });
@@ -305,6 +298,21 @@ export class H2Connection implements Reader, TurnReader {
 		}
 	}
 
+	// ---- what the outbox says
+
+	/** As grpc-go counts: each part of a large answer is one more reason for its caller to measure the way. */
+	wrote(): void {
+		this.#floods.answered();
+	}
+
+	sent(call: H2Stream): void {
+		this.#requests.sent(call);
+	}
+
+	emptied(): void {
+		this.#maybeEnd();
+	}
+
 	// ---- the end
 
 	#pingAnswered(first: number): void {
@@ -342,7 +350,7 @@ export class H2Connection implements Reader, TurnReader {
 		this.#state = 'ended';
 		this.#chunks.length = 0;
 		this.#deadline = this.#ports.now() + LINGER_MILLISECONDS;
-		this.#ports.socket.end();
+		this.#outbox.end();
 		this.#ports.socket.resume();
 	}
 }

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_SHARED, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
-import { DirectWriter } from '../../net/direct-io.ts';
+import { SoleWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
@@ -20,6 +20,11 @@ export interface OutboxPorts {
 	/** Shared by all connections of the engine: nothing of ours may be left in it when another's turn comes. */
 	readonly writer: FrameWriter;
 	readonly flushes: Pick<FlushLine, 'add' | 'addLater' | 'addHeavy' | 'addInLine'>;
+	readonly listener: OutboxListener;
+}
+
+/** An object with methods, where functions of each connection's own would be one more thing to fetch for every write. */
+export interface OutboxListener {
 	/** A part of an answer has gone out. */
 	wrote(): void;
 	/** The call's answer is framed to its end. */
@@ -29,9 +34,11 @@ export interface OutboxPorts {
 }
 
 export class H2Outbox implements Flushed {
-	readonly #ports: OutboxPorts;
+	readonly #socket: Socket;
+	readonly #flushes: OutboxPorts['flushes'];
+	readonly #listener: OutboxListener;
 	readonly #link: ResponseLink;
-	readonly #direct: DirectWriter;
+	readonly #direct: SoleWriter;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#controls: ((writer: FrameWriter) => void)[] = [];
 	/** Calls with something to say, each once, in turns. */
@@ -48,8 +55,10 @@ export class H2Outbox implements Flushed {
 	#isHeld = false;
 
 	constructor(ports: OutboxPorts) {
-		this.#ports = ports;
-		this.#direct = new DirectWriter(ports.socket);
+		this.#socket = ports.socket;
+		this.#flushes = ports.flushes;
+		this.#listener = ports.listener;
+		this.#direct = new SoleWriter(ports.socket);
 		this.#link = {
 			writer: ports.writer,
 			encoder: new ResponseEncoder(),
@@ -65,7 +74,7 @@ export class H2Outbox implements Flushed {
 
 	/** Bytes that the caller has not taken. */
 	get unsent(): number {
-		return this.#unsent + this.#ports.socket.writableLength;
+		return this.#unsent + this.#direct.queued;
 	}
 
 	get writtenDirectly(): number {
@@ -91,6 +100,11 @@ export class H2Outbox implements Flushed {
 		this.#request();
 	}
 
+	/** Nothing more goes out. */
+	end(): void {
+		this.#direct.end();
+	}
+
 	/** Goes out before any answer that is not yet framed. */
 	control(write: (writer: FrameWriter) => void): void {
 		this.#controls.push(write);
@@ -108,7 +122,7 @@ export class H2Outbox implements Flushed {
 		this.#queue(call);
 		if (!this.#isInLine && !this.#isRequested && !this.#isFlushing) {
 			this.#isInLine = true;
-			this.#ports.flushes.addInLine(this);
+			this.#flushes.addInLine(this);
 		}
 	}
 
@@ -187,57 +201,54 @@ export class H2Outbox implements Flushed {
 		if (this.#isHeld) {
 			return;
 		}
-		const { socket, writer } = this.#ports;
-		if (socket.destroyed || !socket.writable) {
+		const { writer } = this.#link;
+		if (!this.#direct.isWritable) {
 			this.#controls = [];
 			return;
 		}
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer, bytesMax - socket.writableLength, isHeavyTurn);
+		this.#writeTurns(writer, bytesMax - this.#direct.queued, isHeavyTurn);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
-			const taken = this.#direct.tryWrite(bytes);
-			if (taken < bytes.length) {
-				socket.write(bytes.subarray(taken));
-			}
-			if (socket.writableLength === 0) {
-				// The kernel has a copy: the usual case.
+			if (this.#direct.write(bytes)) {
 				writer.giveBack(bytes);
 			}
 		}
-		if (socket.writableLength > H2_SOCKET_BYTES_DEAF) {
+		if (this.#direct.queued > H2_SOCKET_BYTES_DEAF) {
 			// A caller that takes nothing must not make us queue more; its bytes wait in the kernel.
-			socket.pause();
+			this.#socket.pause();
 		}
 		this.#askForMore();
 	}
 
 	#askForMore(): void {
-		const { socket, flushes } = this.#ports;
-		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !socket.writableNeedDrain) {
+		const { needsDrain } = this.#direct;
+		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !needsDrain) {
 			this.#isHeavyAwaited = true;
-			flushes.addHeavy(this);
+			this.#flushes.addHeavy(this);
 		}
 		const isMoreToSay = this.#turns.length > 0 || (this.#starved.size > 0 && this.#link.window > 0);
 		if (this.#controls.length > 0) {
 			this.#request();
-		} else if (isMoreToSay && !socket.writableNeedDrain) {
+		} else if (isMoreToSay && !needsDrain) {
 			// The kernel takes megabytes of a large answer one after the other.
 			this.#isRequested = true;
-			flushes.addLater(this);
+			this.#flushes.addLater(this);
 		} else if (this.#turns.length === 0 && this.#unsent === 0) {
-			this.#ports.emptied();
+			this.#listener.emptied();
 		}
 	}
 
 	#writeControls(writer: FrameWriter): void {
 		const controls = this.#controls;
-		this.#controls = [];
-		for (const write of controls) {
-			write(writer);
+		if (controls.length > 0) {
+			this.#controls = [];
+			for (const write of controls) {
+				write(writer);
+			}
 		}
 	}
 
@@ -285,7 +296,7 @@ export class H2Outbox implements Flushed {
 		const written = this.#link.writer.length;
 		response.write(this.#link);
 		if (this.#link.writer.length > written) {
-			this.#ports.wrote();
+			this.#listener.wrote();
 		}
 		const left = response.bytes;
 		this.unsentChanged(left - before);
@@ -294,7 +305,7 @@ export class H2Outbox implements Flushed {
 				// RFC 9113, 8.1: what the caller still sends is not wanted.
 				this.#link.writer.reset(response.streamId, H2_ERROR.none);
 			}
-			this.#ports.sent(call);
+			this.#listener.sent(call);
 			return;
 		}
 		if (left > 0 && response.window > 0) {
@@ -310,14 +321,14 @@ export class H2Outbox implements Flushed {
 
 	/** All that came has been read: more may come, unless the caller takes too little. */
 	readAgain(): void {
-		const { socket } = this.#ports;
+		const socket = this.#socket;
 		if (socket.isPaused() && socket.writableLength <= H2_SOCKET_BYTES_DEAF) {
 			socket.resume();
 		}
 	}
 
 	#drained(): void {
-		const { socket } = this.#ports;
+		const socket = this.#socket;
 		if (socket.isPaused()) {
 			socket.resume();
 		}
@@ -327,7 +338,7 @@ export class H2Outbox implements Flushed {
 	#request(): void {
 		if (!this.#isRequested && !this.#isFlushing) {
 			this.#isRequested = true;
-			this.#ports.flushes.add(this);
+			this.#flushes.add(this);
 		}
 	}
 }

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { TLSSocket } from 'node:tls';
-import { DirectWriter, readDirectly } from '../../../src/net/direct-io.ts';
+import { DirectWriter, readDirectly, SoleWriter } from '../../../src/net/direct-io.ts';
 
 const MUCH = Buffer.from(new Uint32Array(2 ** 22).map((_, i) => i).buffer);
 
@@ -49,11 +49,14 @@ test('direct io: what was put back comes first, and all in order, though the rea
 test('direct io: what a full socket does not take follows by its stream, and nothing overtakes it', async (t) => {
 	const { near, far } = await openPair(t);
 	const writer = new DirectWriter(near);
+	let direct = 0;
 	for (let at = 0; at < MUCH.length; at += 100_000) {
 		const part = MUCH.subarray(at, at + 100_000);
-		near.write(part.subarray(writer.tryWrite(part)));
+		const taken = writer.tryWrite(part);
+		direct += taken;
+		near.write(part.subarray(taken));
 	}
-	assert.ok(writer.bytesWritten > 0 && near.writableLength > 0, 'both ways were taken');
+	assert.ok(direct > 0 && near.writableLength > 0, 'both ways were taken');
 	near.end();
 	assert.ok((await buffer(far)).equals(MUCH));
 });
@@ -71,4 +74,25 @@ test('direct io: nothing is written past the encryption', async (t) => {
 	const taken = new DirectWriter(secure).tryWrite(Uint8Array.of(1));
 	secure.destroy();
 	assert.equal(taken, 0);
+});
+
+test('direct io: a sole writer keeps the order between what the kernel takes and what the stream holds', async (t) => {
+	const { near, far } = await openPair(t);
+	const writer = new SoleWriter(near);
+	const parts = Array.from({ length: 40 }, (_, i) => Buffer.alloc(500_000, i));
+	const taken = parts.map((part) => writer.write(part));
+	writer.end();
+	assert.deepEqual([taken.at(-1), Buffer.concat(await far.toArray()).equals(Buffer.concat(parts))], [false, true]);
+});
+
+test('direct io: a sole writer knows at once that its socket is closed, and writes nothing to the next one', async (t) => {
+	const { near } = await openPair(t);
+	const writer = new SoleWriter(near);
+	near.on('error', () => {});
+	writer.write(Uint8Array.of(1));
+	near.destroy();
+	const isWritable = writer.isWritable;
+	await openPair(t);
+	writer.write(Uint8Array.of(2));
+	assert.deepEqual([isWritable, writer.bytesWritten], [false, 1]);
 });

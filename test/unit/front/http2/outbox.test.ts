@@ -22,9 +22,7 @@ function makeOutbox() {
 		socket: socket as never,
 		writer: new FrameWriter(),
 		flushes: { add: () => asked.now++, addLater: () => asked.later++, addHeavy: () => asked.heavy++, addInLine: () => asked.inLine++ },
-		wrote: () => {},
-		sent: () => {},
-		emptied: () => {},
+		listener: { wrote: () => {}, sent: () => {}, emptied: () => {} },
 	});
 	/** A call with a message of so many bytes. */
 	const callOf = (streamId: number, bytes: number, isHeavy = false) => {
