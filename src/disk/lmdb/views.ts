@@ -10,6 +10,7 @@ import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
 import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
 import { DIRECT_VALUE_BYTES_MAX, DirectPuts } from './direct-puts.ts';
+import { followValueBuffer, NearReads } from './near-reads.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
 
@@ -135,6 +136,7 @@ export function scanLightly(tree: LmdbTree): LmdbTree {
 		decoder: { decode: (value, length) => (skimming?.value ?? arena).copy(valueViews.of(value, 0, length)) },
 		decoderCopies: true,
 	};
+	followValueBuffer(tree);
 	return Object.assign(tree, reading);
 }
 
@@ -262,6 +264,9 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	readonly #removed: readonly Run[];
 	readonly #put: readonly Run[];
 	readonly #direct: readonly DirectPuts[];
+	readonly #near: readonly NearReads[];
+	/** The last puts among other keys came in their order. So do the gets that go with them, of whichever tree. */
+	#isInOrder = false;
 	#dirtied = 0;
 	/** Of all large records that were put. */
 	largeBytes = 0;
@@ -269,6 +274,7 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	constructor(trees: readonly LmdbTree[]) {
 		super(trees, null);
 		this.#direct = trees.map((tree) => new DirectPuts(tree));
+		this.#near = trees.map((tree) => new NearReads(tree));
 		this.#removed = trees.map(() => new Run());
 		this.#put = trees.map(() => new Run());
 		this.#greatest = trees.map(() => null);
@@ -277,7 +283,13 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	/** A key behind all others is not there: who writes new keys in their order need not search for each. */
 	override peek(tree: Tree, key: Uint8Array): Uint8Array | null {
 		const greatest = this.#greatest[tree] ?? null;
-		return greatest !== null && compareBytes(key, greatest) > 0 ? null : super.peek(tree, key);
+		if (greatest !== null && compareBytes(key, greatest) > 0) {
+			return null;
+		}
+		assertKey(key);
+		const near = this.#near[tree];
+		const bytes = this.#isInOrder && near !== undefined ? near.find(key) : -1;
+		return near === undefined || bytes < 0 ? super.peek(tree, key) : valueViews.of(near.values, 0, bytes);
 	}
 
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void {
@@ -297,6 +309,8 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		const store = this.tree(tree);
 		this.#assertNoScan(tree);
 		this.#countRemoved(tree, key);
+		this.#near[tree]?.close();
+		this.#isInOrder = false;
 		return store.removeSync(key);
 	}
 
@@ -355,7 +369,8 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		} else if (isLast) {
 			this.#dirtied += bytes;
 		} else {
-			this.#dirtied += (this.#put[tree] as Run).add(key) > IN_ORDER_MIN ? Math.max(bytes, PAGE_BYTES / PUT_A_LEAF) : PAGE_BYTES;
+			this.#isInOrder = (this.#put[tree] as Run).add(key) > IN_ORDER_MIN;
+			this.#dirtied += this.#isInOrder ? Math.max(bytes, PAGE_BYTES / PUT_A_LEAF) : PAGE_BYTES;
 		}
 	}
 }

@@ -1,0 +1,106 @@
+/**
+ * Gets of a write transaction that come in the order of their keys, by a cursor of lmdb-js's native part: it stays on its page, where a get searches the
+ * tree from its root and the list of dirty pages at each level. The call is that of the pinned version (its src/cursor.cpp): the key is given in the
+ * thread's buffer for keys, whose first word then has the size of the value; the value is copied into the thread's buffer for values if it fits.
+ */
+import type { Database } from 'lmdb';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { type NativeCursor, nativeAddon } from './library.ts';
+
+/** Its types leave this out. */
+interface TreeInside {
+	readonly env: { readonly writeTxn?: object | null };
+	readonly db: object;
+	getBinaryFast(key: Uint8Array): unknown;
+	writeKey(key: Uint8Array, target: Uint8Array, at: number): number;
+	_allocateGetBuffer(bytes: number): Uint8Array;
+}
+
+const WITH_VALUE = 0x100;
+const EXACT = 0x4000;
+/** Far less than any buffer for values has. Beside a larger one the search is nothing. */
+const VALUE_BYTES_MAX = 2_048;
+
+/** lmdb-js's own, one of each for a thread. The second is replaced whenever a value does not fit. */
+let keys: Uint8Array = EMPTY_BYTES;
+let keyWords: Uint32Array = new Uint32Array(0);
+let values = nativeAddon.globalBuffer;
+
+/** Invariant: every tree of this thread goes through here before it is read. Else its large values would replace the buffer unseen. */
+export function followValueBuffer(tree: Database<Uint8Array, Uint8Array>): void {
+	const inside = tree as unknown as TreeInside;
+	const allocate = inside._allocateGetBuffer;
+	inside._allocateGetBuffer = (bytes) => {
+		values = allocate.call(inside, bytes);
+		return values;
+	};
+	// Each file of the built program has a copy of lmdb-js. One that this thread has used before may have left its own buffer there.
+	nativeAddon.setGlobalBuffer(values);
+}
+
+export class NearReads {
+	readonly #tree: TreeInside;
+	#cursor: NativeCursor | null = null;
+	#address = 0;
+	/** The cursor's. LMDB frees it when that ends. */
+	#transaction: object | null = null;
+
+	constructor(tree: Database<Uint8Array, Uint8Array>) {
+		this.#tree = tree as unknown as TreeInside;
+	}
+
+	/** Where the value that was found last begins. */
+	get values(): Uint8Array {
+		return values;
+	}
+
+	/** The size of the key's value. -1: a get has to say, since the key is missing, its value is large, or something has failed. */
+	find(key: Uint8Array): number {
+		const transaction = this.#tree.env.writeTxn ?? null;
+		if (transaction === null) {
+			return -1;
+		}
+		if (transaction !== this.#transaction) {
+			this.#open(transaction, key);
+		}
+		keys.set(key);
+		const isFound = nativeAddon.position(this.#address, WITH_VALUE | EXACT, 0, key.length, 0) === key.length;
+		const bytes = keyWords[0] as number;
+		return isFound && bytes <= VALUE_BYTES_MAX ? bytes : -1;
+	}
+
+	/** Before a record is removed: LMDB would have to take the cursor along as it joins pages. */
+	close(): void {
+		if (this.#cursor !== null && this.#transaction === this.#tree.env.writeTxn) {
+			this.#cursor.close();
+		}
+		this.#cursor = null;
+		this.#transaction = null;
+	}
+
+	#open(transaction: object, anyKey: Uint8Array): void {
+		if (keys === EMPTY_BYTES) {
+			keys = keyBufferOf(this.#tree, anyKey);
+			keyWords = new Uint32Array(keys.buffer, keys.byteOffset, 1);
+		}
+		this.#cursor = new nativeAddon.Cursor(this.#tree.db, 0);
+		this.#address = this.#cursor.address;
+		this.#transaction = transaction;
+	}
+}
+
+/** lmdb-js shows it only to who writes a key for it. */
+function keyBufferOf(tree: TreeInside, anyKey: Uint8Array): Uint8Array {
+	const { writeKey } = tree;
+	let seen: Uint8Array = EMPTY_BYTES;
+	tree.writeKey = (key, target, at) => {
+		seen = target;
+		return writeKey(key, target, at);
+	};
+	try {
+		tree.getBinaryFast(anyKey);
+	} finally {
+		tree.writeKey = writeKey;
+	}
+	return seen;
+}
