@@ -8,6 +8,9 @@
  *
  *   depth   1   2   3   4   5   6   7   8
  *   jumps   0   1   0   3   4   3   0   7        (to that depth; 0: none)
+ *
+ * A tombstone has the depth and the jump of the record before it. To find a far jump takes a look-up, which the deletion of a range would need for every
+ * other key. A search that passes a tombstone takes one step more.
  */
 
 /** Beyond it depths start over: searches stay correct, since they compare revisions, and nearly as short. */

@@ -33,7 +33,8 @@ interface ChainPlace {
 
 /** before: what `latest` says of the key now. */
 export function appendRecord(context: AppendContext, before: LatestRecord | null, { main, sub, tombstone, kv }: NewRecord): void {
-	const place = placeAfter(context, before);
+	// A tombstone takes the place of the record before it: jump-pointers.ts.
+	const place: ChainPlace = tombstone && before !== null ? before : placeAfter(context, before);
 	const header = {
 		tombstone,
 		previousIsTombstone: before?.tombstone ?? false,
