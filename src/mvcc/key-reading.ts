@@ -8,7 +8,7 @@ import { checkRangeShape, checkRevision } from './range.ts';
 import { hasFilter, readBodyAt } from './range-reading.ts';
 import { readStoreState } from './store-state.ts';
 import { decodeKeyValue, type KeyValue } from './stored-key-value.ts';
-import { CACHED_VALUE_BYTES_MIN, type ValueCache } from './value-cache.ts';
+import { CACHED_VALUE_BYTES_MIN, type HeldValue, type ValueCache } from './value-cache.ts';
 import { findVisible } from './visible.ts';
 
 /** revision: of the store when it was read, not the one asked for. */
@@ -16,8 +16,8 @@ export type KeyResult =
 	| { readonly kind: 'missing'; readonly revision: number }
 	/** Nobody else has the bytes. */
 	| { readonly kind: 'read'; readonly revision: number; readonly kv: KeyValueBytes }
-	/** Its value is the cache's. */
-	| { readonly kind: 'cached'; readonly revision: number; readonly kv: KeyValue };
+	/** The value is held for the caller. */
+	| { readonly kind: 'large'; readonly revision: number; readonly kv: KeyValue; readonly held: HeldValue };
 
 /** A limit or an order changes nothing of one key. */
 export function isKeyRead(operation: RangeOperation): boolean {
@@ -49,12 +49,7 @@ interface Newest {
 }
 
 function readLarge(view: ReadView, { key, record, revision }: Newest, values: ValueCache): KeyResult {
-	const value = values.find(key, record);
-	if (value !== null) {
-		const { create, main, version, lease } = record;
-		return { kind: 'cached', revision, kv: { key, createRevision: create, modRevision: main, version, value, lease } };
-	}
-	const bytes = readBodyAt(view, record.main, record.sub);
-	const kv = decodeKeyValue(bytes);
-	return values.offer(key, record, kv.value) ? { kind: 'cached', revision, kv } : { kind: 'read', revision, kv: bytes };
+	const { create, main, sub, version, lease } = record;
+	const held = values.find(key, record) ?? values.offer(key, record, decodeKeyValue(readBodyAt(view, main, sub)).value);
+	return { kind: 'large', revision, kv: { key, createRevision: create, modRevision: main, version, value: held.bytes, lease }, held };
 }

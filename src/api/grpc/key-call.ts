@@ -28,7 +28,8 @@ export function answerKey(context: ServiceContext, operation: RangeOperation, ca
 			return 0;
 		case 'missing':
 			return answerSmall(context, call, result.revision, []);
-		case 'cached':
+		case 'large':
+			call.whenSent?.(() => result.held.release());
 			call.succeed(...encodeRangeAround(headerAt(context, result.revision), result.kv));
 			return result.kv.value.length;
 		case 'read':

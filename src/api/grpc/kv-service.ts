@@ -213,10 +213,10 @@ function propose(context: KvContext, { kind, cost, who, key, operation }: Propos
 		}
 		const answer = answering(call);
 		const done = (code: number, response: Uint8Array): void => {
+			answer(code, response);
 			if (operation?.kind === 'put' && code === CODES.ok.code) {
 				keepPut(context, operation, response);
 			}
-			answer(code, response);
 			admission.release();
 			context.writes.leave(caller);
 		};

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { SeededRandom } from '../../../src/base/random.ts';
+import { SpareBytes } from '../../../src/base/spare-bytes.ts';
 import { readKey } from '../../../src/mvcc/key-reading.ts';
 import { encodeAroundValue, encodeKeyValue } from '../../../src/mvcc/stored-key-value.ts';
 import { CACHED_VALUE_BYTES_MIN, ValueCache } from '../../../src/mvcc/value-cache.ts';
@@ -47,17 +48,18 @@ test('mvcc: key reading: it answers as a range does, at any revision, whatever i
 			const result = subject.engine.read((view) => readKey(view, get, values));
 			kinds.add(result.kind);
 			assert.deepEqual(asRange(result), subject.raw(get), `step ${step}`);
+			result.held?.release();
 		}
 	}
-	assert.deepEqual([...kinds].sort(), ['cached', 'missing', 'read', 'refusal']);
+	assert.deepEqual([...kinds].sort(), ['large', 'missing', 'read', 'refusal']);
 });
 
 test('mvcc: key reading: a large value is kept when it is read for the second time', () => {
 	const subject = new Subject();
 	const values = new ValueCache(8 * LARGE);
 	subject.raw(putOf(keyOf(1), new Uint8Array(LARGE)));
-	const kinds = [1, 2, 3].map(() => subject.engine.read((view) => readKey(view, getOf(keyOf(1)), values)).kind);
-	assert.deepEqual(kinds, ['read', 'cached', 'cached']);
+	const [first, second, third] = [1, 2, 3].map(() => subject.engine.read((view) => readKey(view, getOf(keyOf(1)), values)).held);
+	assert.deepEqual([first === second, second === third], [false, true]);
 });
 
 test('mvcc: key reading: a value and what is around it are the stored bytes, with a lease and without', () => {
@@ -78,7 +80,7 @@ test('mvcc: value cache: a value is found by its own revision alone', () => {
 });
 
 test('mvcc: value cache: what was asked for longest ago makes room', () => {
-	const values = new ValueCache(4.5 * LARGE);
+	const values = new ValueCache(4.5 * LARGE, new SpareBytes());
 	for (const number of [1, 2, 3, 4, 5, 6]) {
 		values.learn(keyOf(number), at(number), new Uint8Array(LARGE));
 		values.find(keyOf(1), at(1));
@@ -89,10 +91,29 @@ test('mvcc: value cache: what was asked for longest ago makes room', () => {
 	);
 });
 
-test('mvcc: value cache: a view counts with all that it keeps in memory', () => {
+test('mvcc: value cache: a value of more than a quarter of it is not kept', () => {
 	const values = new ValueCache(8 * LARGE);
-	values.learn(keyOf(1), at(1), new Uint8Array(4 * LARGE).subarray(0, LARGE));
+	values.learn(keyOf(1), at(1), new Uint8Array(2 * LARGE + 1));
 	assert.equal(values.bytes, 0);
+});
+
+test('mvcc: value cache: a value that is being sent stays as it is when its key gets others', () => {
+	const values = new ValueCache(8 * LARGE, new SpareBytes());
+	values.learn(keyOf(1), at(1), new Uint8Array(LARGE).fill(1));
+	const held = values.find(keyOf(1), at(1));
+	for (const main of [2, 3]) {
+		values.learn(keyOf(1), at(main), new Uint8Array(LARGE).fill(main));
+	}
+	assert.ok(held.bytes.every((byte) => byte === 1));
+});
+
+test('mvcc: value cache: a value that has been sent leaves its memory to the next', () => {
+	const values = new ValueCache(8 * LARGE, new SpareBytes());
+	values.learn(keyOf(1), at(1), new Uint8Array(LARGE));
+	const held = values.find(keyOf(1), at(1));
+	held.release();
+	values.learn(keyOf(1), at(2), new Uint8Array(LARGE));
+	assert.equal(values.find(keyOf(1), at(2)).bytes.buffer, held.bytes.buffer);
 });
 
 test('mvcc: value cache: it is emptied when nobody has asked for a whole period', () => {
