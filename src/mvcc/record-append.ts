@@ -3,7 +3,7 @@
  */
 import type { WriteView } from '../base/engine.ts';
 import { missingRecord } from './damage.ts';
-import { getHeader, putHistory, revisionKey } from './history.ts';
+import { getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
 import { DEPTH_MAX, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
@@ -35,16 +35,7 @@ interface ChainPlace {
 export function appendRecord(context: AppendContext, before: LatestRecord | null, { main, sub, tombstone, kv }: NewRecord): void {
 	// A tombstone takes the place of the record before it: jump-pointers.ts.
 	const place: ChainPlace = tombstone && before !== null ? before : placeAfter(context, before);
-	const header = {
-		tombstone,
-		previousIsTombstone: before?.tombstone ?? false,
-		previousMain: before?.main ?? 0,
-		previousSub: before?.sub ?? 0,
-		jumpMain: place.jumpMain,
-		jumpSub: place.jumpSub,
-	};
-	putHistory(context.view, main, sub, header, kv);
-	context.latest.put(context.view, kv.key, {
+	const record: LatestRecord & HistoryHeader = {
 		tombstone,
 		depth: place.depth,
 		create: kv.createRevision,
@@ -55,7 +46,12 @@ export function appendRecord(context: AppendContext, before: LatestRecord | null
 		jumpSub: place.jumpSub,
 		lease: kv.lease,
 		valueBytes: kv.value.length,
-	});
+		previousIsTombstone: before?.tombstone ?? false,
+		previousMain: before?.main ?? 0,
+		previousSub: before?.sub ?? 0,
+	};
+	putHistory(context.view, main, sub, record, kv);
+	context.latest.put(context.view, kv.key, record);
 }
 
 /** A key hangs on one lease at most: the one of its last put. */
