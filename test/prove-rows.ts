@@ -254,7 +254,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 	'v3-ranges': {
 		shows: "10,000 seeded random ranges over many keys, with limits, orders and revisions, and writes between them, get etcd's answers",
 		files: ['test/clients/v3-ranges.test.ts'],
-		environment: { REQUESTS: '20000' },
+		environment: { REQUESTS: '21000' },
 	},
 	'gateway-random': {
 		shows:

@@ -15,7 +15,7 @@ const DATA_ROOT = '.prove/bench';
 const HELP = `npm run bench -- jobs [options]
   --jobs LIST          of ${JOBS.map(({ name }) => name).join(', ')} (all)
   --keys N             in the store, in hundreds (100000)
-  --runs N             of each job and system, in turns (5), after one that does not count
+  --runs N             of each job and system, in turns (9), after one that does not count
   --no-build           run dist/ as it is`;
 
 export async function benchJobs(args: readonly string[]): Promise<void> {
@@ -27,7 +27,7 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 		return;
 	}
 	const keys = toCount('keys', values.keys ?? '100000');
-	const runs = toCount('runs', values.runs ?? '5');
+	const runs = toCount('runs', values.runs ?? '9');
 	const jobs = chosen(values.jobs);
 	const machine = setUp({ isBuilt: values['no-build'] === true, dataRoot: DATA_ROOT });
 	process.env['QUORATE_DIST'] = '1';
