@@ -58,6 +58,7 @@ export function encodeRangeAround(header: ResponseHeader, kv: KeyValue): readonl
 		writer.head(TAG_MESSAGE_2, before.length + kv.value.length + behind.length);
 		writer.raw(before);
 	});
+	// The tail is written behind it, and both are taken as one part.
 	writer.raw(behind);
 	return [head, kv.value, encodeRangeTail({ more: false, count: 1 })];
 }

@@ -15,9 +15,9 @@ import type { ReaderProvider } from '../../ports/reader-provider.ts';
 const LOOKS_MAX = 5_000_000;
 
 export interface ListCacheOptions {
-	/** What lists have read lately is kept, up to so much. */
+	/** What lists have read lately is kept, up to so much; and as much of large values. */
 	readonly listCacheBytes: number;
-	/** What nobody lists for so long is let go. */
+	/** What nobody reads for so long is let go. */
 	readonly listCacheTicks: number;
 }
 

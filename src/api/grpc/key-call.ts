@@ -3,17 +3,15 @@ import { checkRange } from '../../auth/check.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { unreachable } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { spareBytes } from '../../base/spare-bytes.ts';
+import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
 import { readKey } from '../../mvcc/key-reading.ts';
-import { type KeyValueBytes, type PutOperation, type RangeOperation, refuse } from '../../mvcc/operations.ts';
+import { type KeyValueBytes, type PutOperation, type RangeOperation, type RangeResult, refuse } from '../../mvcc/operations.ts';
 import { CACHED_VALUE_BYTES_MIN } from '../../mvcc/value-cache.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { decodePutRevision } from '../../rpc/kv-codec.ts';
-import { encodeRangeAround, encodeRangeOfLarge, encodeRangeResponse } from '../../rpc/kv-responses.ts';
-import { LARGE_VALUE_BYTES } from './range-call.ts';
+import { encodeRangeAround } from '../../rpc/kv-responses.ts';
+import { answerAtOnce } from './range-call.ts';
 import { failWithCode, headerAt, type ServiceContext } from './service-context.ts';
-
-const ONE = { more: false, count: 1 } as const;
 
 /** What it took of the lane's turn, in bytes of an answer. */
 export function answerKey(context: ServiceContext, operation: RangeOperation, call: RpcCall, who: Identity): number {
@@ -27,18 +25,16 @@ export function answerKey(context: ServiceContext, operation: RangeOperation, ca
 			failWithCode(call, result.code);
 			return 0;
 		case 'missing':
-			return answerSmall(context, call, result.revision, []);
+			return answerAtOnce(context, call, rangeOf(result.revision, []));
 		case 'large':
 			call.whenSent?.(() => result.held.release());
 			call.succeed(...encodeRangeAround(headerAt(context, result.revision), result.kv));
 			return result.kv.value.length;
 		case 'read':
-			if (result.kv.length <= LARGE_VALUE_BYTES) {
-				return answerSmall(context, call, result.revision, [result.kv]);
+			if (result.kv.length >= SPARE_BYTES_MIN) {
+				call.whenSent?.(() => spareBytes.giveBack(result.kv));
 			}
-			call.whenSent?.(() => spareBytes.giveBack(result.kv));
-			call.succeed(...encodeRangeOfLarge(headerAt(context, result.revision), result.kv, ONE));
-			return result.kv.length;
+			return answerAtOnce(context, call, rangeOf(result.revision, [result.kv]));
 		default:
 			return unreachable(result);
 	}
@@ -51,8 +47,6 @@ export function keepPut({ lane }: ServiceContext, { key, value }: PutOperation, 
 	}
 }
 
-function answerSmall(context: ServiceContext, call: RpcCall, revision: number, kvs: readonly KeyValueBytes[]): number {
-	const response = encodeRangeResponse(headerAt(context, revision), { kind: 'range', revision, kvs, more: false, count: kvs.length });
-	call.succeed(response);
-	return response.length;
+function rangeOf(revision: number, kvs: readonly KeyValueBytes[]): RangeResult {
+	return { kind: 'range', revision, kvs, more: false, count: kvs.length };
 }

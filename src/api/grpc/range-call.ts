@@ -5,7 +5,7 @@
 import type { Identity } from '../../auth/identity.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ANSWER_BYTES_MAX, GZIP_ANSWER_BYTES_MAX, RANGE_RESTARTS_MAX } from '../../base/limits.ts';
-import type { RangeOperation } from '../../mvcc/operations.ts';
+import type { RangeOperation, RangeResult } from '../../mvcc/operations.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { encodeRangeHead, encodeRangeOfLarge, encodeRangeResponse, encodeRangeTail } from '../../rpc/kv-responses.ts';
 import { RangePart } from '../../rpc/range-part.ts';
@@ -20,7 +20,7 @@ export interface RangeContext extends ServiceContext {
 /** Reading costs about as much as so many bytes of an answer. */
 const COST_BYTES = 1_024;
 /** From here on to copy a key-value costs more than to send its answer in parts. None so large is sent in gzip. */
-export const LARGE_VALUE_BYTES = GZIP_ANSWER_BYTES_MAX;
+const LARGE_VALUE_BYTES = GZIP_ANSWER_BYTES_MAX;
 
 /** What it took of the lane's turn, in bytes of an answer. */
 export function answerRange(context: RangeContext, operation: RangeOperation, call: RpcCall, who: Identity): number {
@@ -44,14 +44,20 @@ export function answerRange(context: RangeContext, operation: RangeOperation, ca
 		return spent;
 	}
 	const { revision, count, more } = range;
-	const [kv] = part.kvs;
-	if (kv !== undefined && kv.length > LARGE_VALUE_BYTES && part.kvs.length === 1 && part.framed.length === 0) {
-		call.succeed(...encodeRangeOfLarge(headerAt(context, revision), kv, { more, count }));
-		return Math.max(spent, kv.length);
+	return Math.max(spent, answerAtOnce(context, call, { kind: 'range', revision, kvs: part.kvs, more, count }, part.framed));
+}
+
+/** Gives the bytes of the answer. framed: key-values that come before those of the result. */
+export function answerAtOnce(context: ServiceContext, call: RpcCall, result: RangeResult, framed: readonly Uint8Array[] = []): number {
+	const header = headerAt(context, result.revision);
+	const [kv] = result.kvs;
+	if (kv !== undefined && kv.length > LARGE_VALUE_BYTES && result.kvs.length === 1 && framed.length === 0) {
+		call.succeed(...encodeRangeOfLarge(header, kv, result));
+		return kv.length;
 	}
-	const response = encodeRangeResponse(headerAt(context, revision), { kind: 'range', revision, kvs: part.kvs, more, count }, part.framed);
+	const response = encodeRangeResponse(header, result, framed);
 	call.succeed(response);
-	return Math.max(spent, response.length);
+	return response.length;
 }
 
 class LargeRange implements LongRead {

@@ -286,10 +286,13 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		if (greatest !== null && compareBytes(key, greatest) > 0) {
 			return null;
 		}
+		const near = this.#isInOrder ? this.#near[tree] : undefined;
+		if (near === undefined) {
+			return super.peek(tree, key);
+		}
 		assertKey(key);
-		const near = this.#near[tree];
-		const bytes = this.#isInOrder && near !== undefined ? near.find(key) : -1;
-		return near === undefined || bytes < 0 ? super.peek(tree, key) : valueViews.of(near.values, 0, bytes);
+		const bytes = near.find(key);
+		return bytes < 0 ? super.peek(tree, key) : valueViews.of(near.values, 0, bytes);
 	}
 
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void {
