@@ -7,6 +7,7 @@ import type { ThreadPool } from '../runtime/thread-pool.ts';
 
 export function openMainThread(): ThreadPool {
 	return {
+		isMainThread: true,
 		run: async (task) => {
 			const { run } = await import('../../workers/actors.ts');
 			return run(task as ThreadTask);

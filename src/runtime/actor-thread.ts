@@ -249,7 +249,11 @@ class ActorThread {
 		this.#host.stop();
 		const failure = toFailure(error);
 		this.#log.lastWords(`${lastLine(failure, this.#task.actors)}\n`);
-		this.#reply({ kind: 'failed', failure });
+		if (this.#task.failed === undefined) {
+			this.#reply({ kind: 'failed', failure });
+		} else {
+			this.#task.failed(failure);
+		}
 		setTimeout(() => process.kill(process.pid, 'SIGKILL'), KILL_AFTER_MILLISECONDS);
 	}
 }

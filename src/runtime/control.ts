@@ -38,6 +38,8 @@ export interface ThreadTask {
 	readonly self: Self;
 	readonly actors: readonly Address[];
 	readonly control: MessagePort;
+	/** On main's own thread, in the place of the reply: while that is under way, timers and sockets would be served, and fail in turn. */
+	readonly failed?: (failure: Failure) => void;
 	/** For each actor here and each remote one it talks with, one port. */
 	readonly ports: readonly { readonly local: Address; readonly remote: Address; readonly port: MessagePort }[];
 }

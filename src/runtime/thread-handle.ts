@@ -49,7 +49,7 @@ export class ThreadHandle {
 		this.#pool = pool;
 		this.#pool.on('error', (error: unknown) => this.#onEnd(events, toFailure(error)));
 		const transferList: TransferListItem[] = [port2, ...task.ports.map(({ port }) => port)];
-		const whole: ThreadTask = { ...task, control: port2 };
+		const whole: ThreadTask = { ...task, control: port2, ...(pool.isMainThread === true ? { failed: events.failed } : {}) };
 		this.#ended = this.#pool.run(whole, { transferList }).then(
 			() => this.#onEnd(events, { reason: 'actor_died', message: 'an actor thread ended unasked', stack: '' }),
 			(error: unknown) => this.#onEnd(events, { ...toFailure(error), reason: 'actor_died' }),

@@ -15,6 +15,8 @@ export interface ThreadPoolOptions {
 }
 
 export interface ThreadPool {
+	/** Its task runs on the caller's thread, and is not copied. */
+	readonly isMainThread?: boolean;
 	run(task: unknown, options?: { readonly transferList?: readonly TransferListItem[] }): Promise<unknown>;
 	on(event: 'error', listener: (error: unknown) => void): unknown;
 	/** When its tasks are done. */

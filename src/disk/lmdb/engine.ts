@@ -342,6 +342,10 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	}
 
 	protected override renew(): void {
+		// What was not committed is lost, though it has been read and answered: the last commit would be a step back.
+		if (this.#open !== null && this.#broken !== null) {
+			throw this.#broken;
+		}
 		if (this.#open?.isOpen !== true) {
 			super.renew();
 		}
@@ -350,6 +354,9 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	override pin(): PinnedView {
 		if (this.#open === null) {
 			return super.pin();
+		}
+		if (this.#broken !== null) {
+			throw this.#broken;
 		}
 		this.commit();
 		this.#pinner ??= openLmdbReader(this.#options);

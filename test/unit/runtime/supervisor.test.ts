@@ -30,6 +30,7 @@ async function endOf(how: string): Promise<{ readonly code: number | null; reado
 
 const CASES: readonly (readonly [string, string, FatalReason, string, RegExp])[] = [
 	['a fault of the machine', 'fatal', 'disk_full', 'log/0', /^no room in the teapot$/],
+	['a fault on the main thread that another one follows', 'followed', 'disk_full', 'log/0', /^no room in the teapot$/],
 	['an assertion', 'assertion', 'assertion', 'log/0', /^missing: a teapot$/],
 	['an error that nobody handled', 'throw', 'unhandled', 'log/0', /^RangeError: tea is out$/],
 	['a promise that nobody handled', 'reject', 'unhandled', 'log/0', /^RangeError: tea is out$/],

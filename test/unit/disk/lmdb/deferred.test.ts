@@ -128,6 +128,17 @@ it('lmdb: deferred: a write that fails half way is never committed, nor is any o
 	outside.close();
 });
 
+for (const how of ['read', 'pin'] as const) {
+	it(`lmdb: deferred: after a write has failed, a ${how} fails too and does not go back to the last commit`, () => {
+		const engine = openEngine();
+		const shared = must(Sharing.join(engine.path), 'a writer that defers');
+		put(engine, 1);
+		assert.throws(() => engine.write(() => must(null, 'a teapot')), /a teapot/);
+		assert.throws(() => (how === 'read' ? has(shared, 1) : shared.pin()), /a teapot/);
+		shared.close();
+	});
+}
+
 it('lmdb: deferred: an interruption reads what was written before it', () => {
 	const engine = openEngine();
 	const seen: boolean[] = [];
