@@ -152,7 +152,11 @@ function comparedNumber(compare: etcdserverpb.Compare.$Properties): number {
 
 /** Beyond 2^53 it is rounded, and stays beyond every revision, limit and version that there is. */
 function toNumber(value: Long | null | undefined): number {
-	return value === null || value === undefined ? 0 : value.toNumber();
+	if (value === null || value === undefined) {
+		return 0;
+	}
+	// A product is an object to V8, however small; so would be every revision that ever shares a field with it.
+	return value.high === 0 && value.low >= 0 ? value.low : value.toNumber();
 }
 
 function toBigint(value: Long | null | undefined): bigint {

@@ -41,7 +41,7 @@ export function followValueBuffer(tree: Database<Uint8Array, Uint8Array>): void 
 export class NearReads {
 	readonly #tree: TreeInside;
 	#cursor: NativeCursor | null = null;
-	#address = 0;
+	#address = Number.NaN;
 	/** The cursor's. LMDB frees it when that ends. */
 	#transaction: object | null = null;
 

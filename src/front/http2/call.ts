@@ -47,8 +47,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	readonly #ports: StreamPorts;
 	#method: RpcMethod | null = null;
 	#events: RpcStreamEvents | null = null;
-	/** Of a stream: what each message costs others. */
-	#messageMilliseconds = 0;
 	/** Only for a request that comes in pieces. */
 	#reader: GrpcMessageReader | null = null;
 	#request: Uint8Array | null = null;
@@ -186,7 +184,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#method = method;
 		method.meter?.begin(this.metadata('client-api-version') ?? 'unknown');
 		if (method.shape === 'stream') {
-			this.#messageMilliseconds = method.messageMilliseconds ?? 0;
 			this.#events = method.open(this);
 		}
 	}
@@ -331,8 +328,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#messages += 1;
 		this.#method?.meter?.received(bytes.length);
 		if (this.#events !== null) {
-			if (this.#messageMilliseconds > 0) {
-				this.#ports.behind.owe(this.#messageMilliseconds);
+			// Not a field of the call: its first fraction would give all calls another shape, and V8 would drop the code of every request's way.
+			const milliseconds = this.#method?.shape === 'stream' ? (this.#method.messageMilliseconds ?? 0) : 0;
+			if (milliseconds > 0) {
+				this.#ports.behind.owe(milliseconds);
 			}
 			this.#events.message(bytes);
 			return !this.isOver;
