@@ -170,18 +170,22 @@ function deleteRangeBodySize(result: DeleteRangeResult): number {
 function writeTxnBody(result: TxnResult): void {
 	writer.number(TAG_NUMBER_2, result.succeeded ? 1 : 0);
 	// All puts of a txn have one revision: where one follows another, and neither gives back what was there, both answers are the same.
-	let plainBytes = 0;
-	for (const each of result.results) {
-		const isPlain = each.kind === 'put' && each.prevKv === null;
-		if (isPlain && plainBytes > 0) {
-			writer.repeat(plainBytes);
-			continue;
-		}
+	const { results } = result;
+	for (let at = 0; at < results.length; ) {
+		const each = results[at++] as OperationResult;
 		const before = writer.length;
 		writer.head(TAG_MESSAGE_3, fieldSize(innerSize(each)));
 		writeInner(each);
-		plainBytes = isPlain ? writer.length - before : 0;
+		const next = at;
+		while (at < results.length && isPlainPut(each) && isPlainPut(results[at] as OperationResult)) {
+			at++;
+		}
+		writer.repeat(writer.length - before, at - next);
 	}
+}
+
+function isPlainPut(result: OperationResult): boolean {
+	return result.kind === 'put' && result.prevKv === null;
 }
 
 function txnBodySize(result: TxnResult): number {

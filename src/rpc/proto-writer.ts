@@ -49,12 +49,15 @@ export class ProtoWriter {
 		this.#length += bytes.length;
 	}
 
-	/** So many of the last bytes once more. */
-	repeat(count: number): void {
-		this.#reserve(count);
-		for (let i = 0; i < count; i++) {
-			this.#bytes[this.#length] = this.#bytes[this.#length - count] as number;
-			this.#length += 1;
+	/** So many of the last bytes again and again; each copy doubles what there is. */
+	repeat(count: number, times: number): void {
+		this.#reserve(count * times);
+		const from = this.#length - count;
+		const end = this.#length + count * times;
+		while (this.#length < end) {
+			const copied = Math.min(this.#length - from, end - this.#length);
+			this.#bytes.copyWithin(this.#length, from, from + copied);
+			this.#length += copied;
 		}
 	}
 

@@ -16,52 +16,56 @@ const LENGTH_BITS_MAX = 28;
 
 /** null: it is something else. Keys and values are views of the bytes. */
 export function decodeTxnOfPuts(bytes: Uint8Array): TxnOperation | null {
-	const reader = new FieldReader(bytes);
+	const reader = new PutReader(bytes);
 	const success: PutOperation[] = [];
 	while (reader.at < bytes.length) {
-		const end = reader.enter(TAG_SUCCESS, bytes.length);
-		if (end < 0 || reader.enter(TAG_REQUEST_PUT, end) !== end) {
+		if (!reader.readOperation()) {
 			return null;
 		}
-		const put = readPut(reader, end);
-		if (put === null) {
-			return null;
-		}
-		success.push(put);
+		success.push(reader.toPut());
 	}
 	return { kind: 'txn', compares: [], success, failure: [] };
 }
 
-/** The same of a PutRequest by itself. */
-export function decodePlainPut(bytes: Uint8Array): PutOperation | null {
-	return readPut(new FieldReader(bytes), bytes.length);
+export interface PutsInOrder {
+	readonly puts: number;
+	/** Of all keys and values. */
+	readonly bytes: number;
 }
 
-function readPut(reader: FieldReader, end: number): PutOperation | null {
-	let key: Uint8Array = EMPTY_BYTES;
-	let value: Uint8Array = EMPTY_BYTES;
-	while (reader.at < end) {
-		const isKey = reader.isAt(TAG_KEY);
-		const fieldEnd = reader.enter(isKey ? TAG_KEY : TAG_VALUE, end);
-		if (fieldEnd < 0) {
+/** Of such a txn whose keys ascend, and so are neither empty nor there twice: all that a lane has to know, without a view of any. null: it is something else. */
+export function countPutsInOrder(txn: Uint8Array): PutsInOrder | null {
+	const reader = new PutReader(txn);
+	let puts = 0;
+	let bytes = 0;
+	while (reader.at < txn.length) {
+		const { keyLo, keyHi } = reader;
+		if (!reader.readOperation() || !reader.isKeyBehind(keyLo, keyHi)) {
 			return null;
 		}
-		const field = reader.takeTo(fieldEnd);
-		if (isKey) {
-			key = field;
-		} else {
-			value = field;
-		}
+		puts += 1;
+		bytes += reader.keyHi - reader.keyLo + reader.valueHi - reader.valueLo;
 	}
-	return { kind: 'put', key, value, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
+	return puts === 0 ? null : { puts, bytes };
 }
 
-class FieldReader {
+/** A PutRequest by itself. */
+export function decodePlainPut(bytes: Uint8Array): PutOperation | null {
+	const reader = new PutReader(bytes);
+	return reader.readPut(bytes.length) ? reader.toPut() : null;
+}
+
+/** Goes from put to put, and tells where the key and the value of the last one are. Each read is false for anything else. */
+class PutReader {
 	readonly #bytes: Uint8Array;
 	/** Of the bytes: a view is made of these in half the time of subarray. */
 	readonly #buffer: ArrayBufferLike;
 	readonly #offset: number;
 	at = 0;
+	keyLo = 0;
+	keyHi = 0;
+	valueLo = 0;
+	valueHi = 0;
 
 	constructor(bytes: Uint8Array) {
 		this.#bytes = bytes;
@@ -69,13 +73,60 @@ class FieldReader {
 		this.#offset = bytes.byteOffset;
 	}
 
-	isAt(tag: number): boolean {
-		return this.#bytes[this.at] === tag;
+	/** Of a txn's branch for success. */
+	readOperation(): boolean {
+		const end = this.#enter(TAG_SUCCESS, this.#bytes.length);
+		return end >= 0 && this.#enter(TAG_REQUEST_PUT, end) === end && this.readPut(end);
+	}
+
+	readPut(end: number): boolean {
+		this.keyLo = this.keyHi;
+		this.valueLo = this.valueHi;
+		while (this.at < end) {
+			const isKey = this.#bytes[this.at] === TAG_KEY;
+			const fieldEnd = this.#enter(isKey ? TAG_KEY : TAG_VALUE, end);
+			if (fieldEnd < 0) {
+				return false;
+			}
+			if (isKey) {
+				this.keyLo = this.at;
+				this.keyHi = fieldEnd;
+			} else {
+				this.valueLo = this.at;
+				this.valueHi = fieldEnd;
+			}
+			this.at = fieldEnd;
+		}
+		return true;
+	}
+
+	/** Whether the key is greater than the bytes at [lo, hi). */
+	isKeyBehind(lo: number, hi: number): boolean {
+		const bytes = this.#bytes;
+		const { keyLo, keyHi } = this;
+		const shared = Math.min(keyHi - keyLo, hi - lo);
+		for (let i = 0; i < shared; i++) {
+			const difference = (bytes[keyLo + i] as number) - (bytes[lo + i] as number);
+			if (difference !== 0) {
+				return difference > 0;
+			}
+		}
+		return keyHi - keyLo > hi - lo;
+	}
+
+	toPut(): PutOperation {
+		const key = this.#view(this.keyLo, this.keyHi);
+		const value = this.#view(this.valueLo, this.valueHi);
+		return { kind: 'put', key, value, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
+	}
+
+	#view(lo: number, hi: number): Uint8Array {
+		return lo === hi ? EMPTY_BYTES : new Uint8Array(this.#buffer, this.#offset + lo, hi - lo);
 	}
 
 	/** Goes behind the tag and length of a field, and returns where it ends; -1: there is another one, or it ends beyond the limit. */
-	enter(tag: number, limit: number): number {
-		if (!this.isAt(tag)) {
+	#enter(tag: number, limit: number): number {
+		if (this.#bytes[this.at] !== tag) {
 			return -1;
 		}
 		let length = 0;
@@ -88,11 +139,5 @@ class FieldReader {
 			}
 		}
 		return -1;
-	}
-
-	takeTo(end: number): Uint8Array {
-		const field = end === this.at ? EMPTY_BYTES : new Uint8Array(this.#buffer, this.#offset + this.at, end - this.at);
-		this.at = end;
-		return field;
 	}
 }

@@ -2,7 +2,7 @@
  * etcdserverpb.KV. Requests are decoded here to be checked; what changes the store goes on as the client's own bytes
  * and comes back as a finished response. Reads are done here, on the lane's thread: key-call.ts, range-call.ts, range-stream.ts, and txns of ranges in one view.
  */
-import { putCost, txnCost } from '../../alarms/cost.ts';
+import { putCost, putsCost, txnCost } from '../../alarms/cost.ts';
 import { checkTxn as checkRights } from '../../auth/check.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -17,6 +17,7 @@ import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../rpc/kv-codec.ts';
 import { encodeTxnResponse } from '../../rpc/kv-responses.ts';
+import { countPutsInOrder } from '../../rpc/txn-of-puts.ts';
 import { checkCompact, checkDelete, checkPut, checkRange, checkTxn } from '../../rpc/validate-kv.ts';
 import { askForVote, type Served } from '../access/gate.ts';
 import type { Request } from '../overload/overload-guard.ts';
@@ -122,6 +123,13 @@ function deleteRange(context: KvContext, request: Uint8Array, call: RpcCall, who
 
 /** A txn of ranges alone is a read; without any operation it is one that need not be linearizable (reference 2.6). */
 function txn(context: KvContext, request: Uint8Array, call: RpcCall, who: Identity): void {
+	// Tenants' limits go by each key.
+	const plain = context.tenants.isOn ? null : countPutsInOrder(request);
+	if (plain !== null && plain.puts <= context.options.maxTxnOps) {
+		const asked = { kind: COMMAND_KIND.txn, cost: putsCost(plain.puts, plain.bytes), who, key: EMPTY_BYTES };
+		paced(context, { kind: 'write', who, key: EMPTY_BYTES }, call, () => propose(context, asked, request, call));
+		return;
+	}
 	const operation = decodeTxn(request);
 	if (operation === null) {
 		failMalformed(call);

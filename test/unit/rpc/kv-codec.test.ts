@@ -3,9 +3,11 @@ import { test } from 'node:test';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import Long from 'long';
+import { putsCost, txnCost } from '../../../src/alarms/cost.ts';
 import type { PutOperation, TxnOperation } from '../../../src/mvcc/operations.ts';
 import { etcdserverpb as pb } from '../../../src/rpc/generated/messages.js';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn, TXN_DEPTH_MAX } from '../../../src/rpc/kv-codec.ts';
+import { countPutsInOrder } from '../../../src/rpc/txn-of-puts.ts';
 import { bytes, nestedTxn, range } from './kv-requests.ts';
 
 test('rpc: kv codec: every field of a put arrives', () => {
@@ -148,10 +150,28 @@ test('rpc: kv codec: a txn of puts is decoded by hand as protobufjs does it, wha
 	);
 });
 
+test('rpc: kv codec: the puts of a txn are counted exactly if their keys ascend, and cost what they do when decoded', () => {
+	const key = fc.uint8Array({ maxLength: 3, max: 2 });
+	const puts = fc.array(fc.record({ key, value: fc.uint8Array({ maxLength: 200 }) }, { requiredKeys: [] }), { maxLength: 4 });
+	let counted = 0;
+	fc.assert(
+		fc.property(puts, (each) => {
+			const body = pb.TxnRequest.encode({ success: each.map((put) => ({ request_put: put })) }).finish();
+			const keys = [[], ...each.map((put) => put.key ?? [])].map((one) => Buffer.from(one));
+			const ascend = each.length > 0 && keys.every((one, i) => i === 0 || one.compare(keys[i - 1] as Buffer) > 0);
+			const found = countPutsInOrder(body);
+			counted += found !== null && found.puts > 1 ? 1 : 0;
+			assert.equal(found && putsCost(found.puts, found.bytes), ascend ? txnCost(decodeTxn(body) as TxnOperation) : null);
+		}),
+		{ numRuns: 2_000, seed: 16 },
+	);
+	assert.ok(counted > 10, `${counted} txns of several puts were counted`);
+});
+
 test('rpc: kv codec: no bytes whatever make it throw', () => {
 	fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60 }), (body) => {
-			for (const decode of [decodePut, decodeDeleteRange, decodeRange, decodeTxn, decodeCompact]) {
+			for (const decode of [decodePut, decodeDeleteRange, decodeRange, decodeTxn, decodeCompact, countPutsInOrder]) {
 				decode(body);
 			}
 		}),
