@@ -8,7 +8,7 @@
 import { assert } from '../../base/assert.ts';
 import type { CommitView, ReadView } from '../../base/engine.ts';
 import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
-import { readStoreState } from '../../mvcc/store-state.ts';
+import { readStoreState, type StoreState } from '../../mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../watch/history-slice.ts';
 import type { Interest } from '../../watch/interest.ts';
 import { WatchIndex } from '../../watch/watch-index.ts';
@@ -37,6 +37,13 @@ interface CatchUp {
 	position: number;
 }
 
+/** Where a slice is read, and how the store stands there. */
+interface Source {
+	/** null: by the view. */
+	readonly commit: CommitView | null;
+	readonly state: StoreState;
+}
+
 /** Those that wait and are looked at when a catch-up has ended. */
 const WAITING_LOOKED_AT = WATCH_CATCH_UP_WATCHERS_MAX;
 
@@ -56,6 +63,8 @@ export class CatchUps {
 	readonly #catchUps: CatchUp[] = [];
 	readonly #waiting = new Set<Watcher>();
 	#wantsCommit = false;
+	/** The commit that was read last. */
+	#newest: Source | null = null;
 
 	constructor(sliceRecords: number, feed: CatchUpFeed) {
 		this.#sliceRecords = sliceRecords;
@@ -125,9 +134,9 @@ export class CatchUps {
 	/** The position moves before anything is sent: a watcher that is handed back must not join the very catch-up that has passed it. */
 	#slice(view: ReadView, catchUp: CatchUp): Slice {
 		const from = catchUp.position;
-		const commit = this.#commitFor(view, from);
+		const { commit, state } = this.#sourceFor(view, from);
 		// A commit knows by itself what compaction has taken from it.
-		this.#cancelPassed(catchUp, readStoreState(commit ?? view).compactRevision);
+		this.#cancelPassed(catchUp, state.compactRevision);
 		if (catchUp.index.size <= LOOKED_AT_MAX) {
 			// What is read for streams without room is read again when they have some.
 			for (const watcher of catchUp.index.watchers()) {
@@ -140,7 +149,7 @@ export class CatchUps {
 		const { liveRevision } = this.#feed;
 		assert(from <= liveRevision, () => `a catch-up at ${from}, the actor at ${liveRevision}`);
 		const bounds = { recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords), bytesMax: WATCH_SLICE_BYTES };
-		const upTo = commit === null ? liveRevision : Math.min(liveRevision, readStoreState(commit).revision);
+		const upTo = commit === null ? liveRevision : Math.min(liveRevision, state.revision);
 		const slice = readSlice(view, catchUp.index, { from, upTo, ...bounds, isWhole: false, commit });
 		catchUp.position = slice.upTo + 1;
 		// A whole slice was not committed, and more follows.
@@ -149,9 +158,14 @@ export class CatchUps {
 	}
 
 	/** Much is read faster where it lies, as far as it is committed. Few records may be many revisions, and the other way round. */
-	#commitFor(view: ReadView, from: number): CommitView | null {
+	#sourceFor(view: ReadView, from: number): Source {
 		const commit = this.#feed.liveRevision - from >= FEW_REVISIONS ? (view.newestCommit?.() ?? null) : null;
-		return commit !== null && readStoreState(commit).revision >= from ? commit : null;
+		if (commit !== null && commit !== this.#newest?.commit) {
+			this.#newest = { commit, state: readStoreState(commit) };
+		}
+		return commit !== null && this.#newest !== null && this.#newest.state.revision >= from
+			? this.#newest
+			: { commit: null, state: readStoreState(view) };
 	}
 
 	/** Never silently past a compaction: what it dropped the watcher would miss (etcd-io/etcd#17529). */

@@ -71,10 +71,10 @@ export class LmdbFileView implements CommitView {
 		this.#walk(this.#record(tree), { lo, hi, isBack: false }, (page, i) => {
 			const at = page.dataAt(i);
 			if (at !== null) {
-				return visit(page.bytes, page.keyAt(i), page.bytes, at, at + page.dataBytes(i));
+				return visit(page.plain, page.keyAt(i), page.plain, at, at + page.dataBytes(i));
 			}
 			const value = this.#value(page, i);
-			return visit(page.bytes, page.keyAt(i), value, 0, value.length);
+			return visit(page.plain, page.keyAt(i), value, 0, value.length);
 		});
 	}
 
@@ -149,7 +149,7 @@ class PagesAhead extends PageFile {
 }
 
 /** The newer one. While a commit writes it, half of it may be of another. */
-export function readWholeMetaPage(descriptor: number, path: string): MetaPage {
+function readWholeMetaPage(descriptor: number, path: string): MetaPage {
 	let meta = readNewerMetaPage(descriptor, path);
 	for (let looks = 0; looks < LOOKS_MAX; looks++) {
 		const again = readNewerMetaPage(descriptor, path);
@@ -170,5 +170,9 @@ function placesOf(page: TreePage, { lo, hi }: Range): readonly [first: number, e
 
 /** The first node from there on whose key is not below. */
 function findKey(page: TreePage, from: number, key: Uint8Array): number {
-	return partitionPoint(from, page.count, (at) => compareBytes(page.key(at), key) < 0);
+	// A walk is at an end of its range in few of its pages.
+	if (page.count <= from || !page.isKeyBelow(from, key)) {
+		return from;
+	}
+	return page.isKeyBelow(page.count - 1, key) ? page.count : partitionPoint(from, page.count, (at) => page.isKeyBelow(at, key));
 }

@@ -4,7 +4,8 @@
  */
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { LmdbFileView, readWholeMetaPage } from './file-view.ts';
+import { LmdbFileView } from './file-view.ts';
+import { isNewestCommit } from './meta-page.ts';
 
 export class NewestCommit {
 	readonly #path: string;
@@ -20,9 +21,8 @@ export class NewestCommit {
 
 	view(): LmdbFileView {
 		this.#descriptor ??= fs.openSync(join(this.#path, 'data.mdb'), 'r');
-		const meta = readWholeMetaPage(this.#descriptor, this.#path);
-		if (this.#view?.transactionId !== meta.transactionId) {
-			this.#view = new LmdbFileView(this.#descriptor, this.#path, this.#trees, meta);
+		if (this.#view === null || !isNewestCommit(this.#descriptor, this.#view.transactionId)) {
+			this.#view = new LmdbFileView(this.#descriptor, this.#path, this.#trees);
 		}
 		return this.#view;
 	}

@@ -88,7 +88,9 @@ interface LargeValue {
 
 /** A branch or a leaf; load() again for the next page, so that a walk makes no garbage. */
 export class TreePage {
-	readonly bytes = Buffer.alloc(PAGE_BYTES);
+	/** The page, for who reads its records: code that has met one kind of array alone is faster, and a Buffer's views cost twice as much. */
+	readonly plain = new Uint8Array(PAGE_BYTES);
+	readonly bytes = Buffer.from(this.plain.buffer);
 	#number = 0;
 	#isLeaf = false;
 	#count = 0;
@@ -97,16 +99,20 @@ export class TreePage {
 		const { bytes } = this;
 		file.read(number, bytes);
 		this.#number = number;
-		const flags = bytes.readUInt16LE(18);
-		const lower = bytes.readUInt16LE(20);
-		const upper = bytes.readUInt16LE(22);
+		const flags = uint16(bytes, 18);
+		const lower = uint16(bytes, 20);
+		const upper = uint16(bytes, 22);
 		const kind = flags & FLAGS_ACTED_ON;
 		this.#isLeaf = kind === FLAG.leaf;
 		this.#count = lower >>> 1;
 		checkHeader(file, bytes, number);
-		this.#check(this.#isLeaf || kind === FLAG.branch, `it must be a branch or a leaf of a tree, and has the flags ${flags}`);
+		if (!this.#isLeaf && kind !== FLAG.branch) {
+			throw this.#damage(`it must be a branch or a leaf of a tree, and has the flags ${flags}`);
+		}
 		// LMDB adds a node below upper, and an offset at lower.
-		this.#check(lower <= upper && upper <= BODY_BYTES, `its room from ${lower} to ${upper} must be within the page`);
+		if (lower > upper || upper > BODY_BYTES) {
+			throw this.#damage(`its room from ${lower} to ${upper} must be within the page`);
+		}
 		if (flags !== kind || lower % 2 !== 0) {
 			file.note(`page ${number} has the flags ${flags} and offsets up to ${lower}`);
 		}
@@ -155,6 +161,21 @@ export class TreePage {
 		return this.bytes.subarray(at + NODE_HEADER_BYTES, at + NODE_HEADER_BYTES + this.#keyBytes(at));
 	}
 
+	/** Whether the key of a node sorts before another. */
+	isKeyBelow(i: number, other: Uint8Array): boolean {
+		const { bytes } = this;
+		const at = this.#nodeAt(i);
+		const length = this.#keyBytes(at);
+		const shared = Math.min(length, other.length);
+		for (let k = 0; k < shared; k++) {
+			const difference = (bytes[at + NODE_HEADER_BYTES + k] as number) - (other[k] as number);
+			if (difference !== 0) {
+				return difference < 0;
+			}
+		}
+		return length < other.length;
+	}
+
 	/** Where the key of a node begins in the page. */
 	keyAt(i: number): number {
 		return this.#nodeAt(i) + NODE_HEADER_BYTES;
@@ -174,7 +195,7 @@ export class TreePage {
 	/** Of a branch's node. */
 	child(i: number): number {
 		const at = this.#nodeAt(i);
-		return this.bytes.readUInt32LE(at) + this.bytes.readUInt16LE(at + 4) * 2 ** 32;
+		return natural(this.bytes.readUInt32LE(at), uint16(this.bytes, at + 4));
 	}
 
 	/** Of a leaf's node: where it lies; of a large one, the bytes of pages of their own, which are noted by taken. */
@@ -260,6 +281,15 @@ function uint16(bytes: Uint8Array, at: number): number {
 	return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
 }
 
+/** Of two halves. No product where none is needed: V8 would keep it in an object of its own. */
+function natural(low: number, high: number): number {
+	return high === 0 ? low : high * 2 ** 32 + low;
+}
+
+function uint64(bytes: Buffer, at: number): number {
+	return natural(bytes.readUInt32LE(at), bytes.readUInt32LE(at + 4));
+}
+
 /** Nodes begin at even offsets. */
 function evenly(bytes: number): number {
 	return bytes + (bytes % 2);
@@ -267,11 +297,11 @@ function evenly(bytes: number): number {
 
 /** LMDB frees the page that the number names when this one is replaced, and writes into the map itself, which ends it, where a page is of its own transaction. */
 function checkHeader(file: PageFile, bytes: Buffer, number: number): void {
-	const found = Number(bytes.readBigUInt64LE(0));
+	const found = uint64(bytes, 0);
 	if (found !== number) {
 		throw new PageDamage(`page ${number}: it says that it is page ${found}`);
 	}
-	const transactionId = Number(bytes.readBigUInt64LE(8));
+	const transactionId = uint64(bytes, 8);
 	if (transactionId > file.transactionId) {
 		throw new PageDamage(`page ${number}: it is of transaction ${transactionId}, later than ${file.transactionId}, whose state is read`);
 	}
