@@ -30,6 +30,11 @@ export function nextJumpsFar(depth: number): boolean {
 	return false;
 }
 
+/** At a weight itself, 1, 3, 7, ..., the jump goes over all records: to know that takes no look-up. */
+export function jumpsNowhere(depth: number): boolean {
+	return depth === greatestWeight(depth);
+}
+
 function greatestWeight(value: number): number {
 	return ((1 << (31 - Math.clz32(value + 1))) >>> 0) - 1;
 }

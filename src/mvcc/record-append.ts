@@ -4,7 +4,7 @@
 import type { WriteView } from '../base/engine.ts';
 import { missingRecord } from './damage.ts';
 import { getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
-import { DEPTH_MAX, nextJumpsFar } from './jump-pointers.ts';
+import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
@@ -75,7 +75,7 @@ function placeAfter({ view, compactRevision }: AppendContext, before: LatestReco
 	if (!nextJumpsFar(before.depth)) {
 		return { depth, jumpMain: before.main, jumpSub: before.sub };
 	}
-	if (before.jumpMain === 0) {
+	if (before.jumpMain === 0 || jumpsNowhere(depth)) {
 		return { depth, jumpMain: 0, jumpSub: 0 };
 	}
 	const header = getHeader(view, before.jumpMain, before.jumpSub);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEPTH_MAX, nextJumpsFar } from '../../../src/mvcc/jump-pointers.ts';
+import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from '../../../src/mvcc/jump-pointers.ts';
 import { findVisible } from '../../../src/mvcc/visible.ts';
 import { Subject } from './subject.ts';
 
@@ -10,6 +10,14 @@ test('mvcc: jump pointers: they go where the drawing says', () => {
 		jumps.push(nextJumpsFar(depth) ? (jumps[jumps[depth] as number] as number) : depth);
 	}
 	assert.deepEqual(jumps.slice(1), [0, 1, 0, 3, 4, 3, 0, 7]);
+});
+
+test('mvcc: jump pointers: those that go nowhere are known by their depth', () => {
+	const jumps = [0, 0];
+	for (let depth = 2; depth < 5_000; depth++) {
+		jumps.push(nextJumpsFar(depth - 1) ? (jumps[jumps[depth - 1] as number] as number) : depth - 1);
+		assert.equal(jumpsNowhere(depth), jumps[depth] === 0, `depth ${depth}`);
+	}
 });
 
 test('mvcc: jump pointers: the last record of the longest chain jumps over all of it', () => {
