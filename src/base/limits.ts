@@ -137,7 +137,7 @@ export const H2_SOCKET_BYTES_MAX = 256 * 2 ** 10;
 export const H2_SOCKET_BYTES_DEAF = 2 * 2 ** 20;
 /** Of a large list in one write, while others ask: a tenth of a millisecond. */
 export const H2_SOCKET_BYTES_SHARED = 80 * 2 ** 10;
-/** Connections that are sent messages of streams in one turn: half a millisecond of writes. */
+/** Connections that are sent messages of streams in one turn at least: half a millisecond of writes. */
 export const H2_STREAM_WRITES_A_TURN = 48;
 /** Messages of one stream that wait: beyond, its service is told to. */
 export const H2_STREAM_UNSENT_BYTES_MAX = 64 * 2 ** 10;

@@ -15,6 +15,8 @@ export interface Flushed {
 }
 
 export interface FlushTimes {
+	/** Milliseconds. */
+	now(): number;
 	/** When the work under way is done, before anything is read. */
 	atEnd(work: () => void): void;
 	/** After what is ready to be read has been read. */
@@ -25,6 +27,10 @@ export interface FlushTimes {
 
 /** However many wait, so that none is taken for a caller that does not read (limits/slow-readers.ts). */
 const HEAVY_TURNS_A_ROUND = 16;
+/** A turn of the line lasts so many times what others took since its last one. Else a writer who never pauses would make its round five times as long. */
+const SHARE = 2;
+/** A request may have to wait for it. */
+const SHARE_MILLISECONDS_MAX = 4;
 
 export class FlushLine {
 	readonly #times: FlushTimes;
@@ -35,6 +41,8 @@ export class FlushLine {
 	readonly #heavy: Flushed[] = [];
 	#isEndAwaited = false;
 	#isTurnAwaited = false;
+	/** When the line's last turn ended. */
+	#leftAt = Number.NaN;
 
 	constructor(times: FlushTimes) {
 		this.#times = times;
@@ -68,24 +76,34 @@ export class FlushLine {
 
 	/** What is due at the end of this turn: now. */
 	flush(): void {
+		this.#flushUrgent();
+		if (this.#line.length > 0 && !this.#isTurnAwaited) {
+			this.#flushLine(0);
+		}
+	}
+
+	#flushUrgent(): void {
 		const urgent = this.#urgent;
 		this.#urgent = [];
 		for (const connection of urgent) {
 			connection.flush();
 		}
-		if (this.#line.length > 0 && !this.#isTurnAwaited) {
-			this.#flushFirst();
-		}
 	}
 
-	#flushFirst(): void {
-		const first = this.#line.splice(0, H2_STREAM_WRITES_A_TURN);
-		if (this.#line.length > 0) {
-			this.#isTurnAwaited = true;
+	/** For so many milliseconds, and the first of them in any case. */
+	#flushLine(share: number): void {
+		const until = this.#times.now() + share;
+		// Who joins meanwhile is seen to below.
+		this.#isTurnAwaited = true;
+		do {
+			for (const connection of this.#line.splice(0, H2_STREAM_WRITES_A_TURN)) {
+				connection.flushInLine();
+			}
+		} while (this.#line.length > 0 && this.#times.now() < until);
+		this.#isTurnAwaited = this.#line.length > 0;
+		if (this.#isTurnAwaited) {
+			this.#leftAt = this.#times.now();
 			this.#times.soon(this.#nextTurn);
-		}
-		for (const connection of first) {
-			connection.flushInLine();
 		}
 	}
 
@@ -100,8 +118,8 @@ export class FlushLine {
 	};
 
 	readonly #nextTurn = (): void => {
-		this.#isTurnAwaited = false;
-		this.flush();
+		this.#flushUrgent();
+		this.#flushLine(Math.min(SHARE * (this.#times.now() - this.#leftAt), SHARE_MILLISECONDS_MAX));
 	};
 
 	readonly #atEnd = (): void => {

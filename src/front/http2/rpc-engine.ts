@@ -79,6 +79,7 @@ export class H2RpcEngine {
 		this.#options = options;
 		this.#services = services;
 		this.#flushes = new FlushLine({
+			now: TURN_CLOCK.now,
 			atEnd: queueMicrotask,
 			soon: TURN_CLOCK.soon,
 			heavy: options.heavy ?? ((work) => TURN_CLOCK.soon(() => work(false))),

@@ -9,14 +9,20 @@ class Thread {
 	readonly heavy: ((isShared: boolean) => void)[] = [];
 	readonly #atEnd: (() => void)[] = [];
 	readonly #soon: (() => void)[] = [];
+	now = 0;
+	writeMilliseconds = 0;
 	readonly line = new FlushLine({
+		now: () => this.now,
 		atEnd: (work) => this.#atEnd.push(work),
 		soon: (work) => this.#soon.push(work),
 		heavy: (work) => this.heavy.push(work),
 	});
 
 	connection(name: string): Flushed {
-		const write = (): void => void this.written.push(name);
+		const write = (): void => {
+			this.written.push(name);
+			this.now += this.writeMilliseconds;
+		};
 		return { flush: write, flushInLine: write, flushHeavy: write };
 	}
 
@@ -62,6 +68,21 @@ test('h2 flush line: many take turns, in order and each once', () => {
 	);
 	assert.deepEqual(turns.flat(), names);
 });
+
+for (const [others, batches] of [
+	[0, 1],
+	[1, 2],
+	[1_000, 4],
+] as const) {
+	test(`h2 flush line: when others have taken ${others} ms, it writes for ${batches} ms`, () => {
+		const thread = new Thread();
+		thread.writeMilliseconds = 1.01 / H2_STREAM_WRITES_A_TURN;
+		thread.watchers(10 * H2_STREAM_WRITES_A_TURN);
+		thread.endTurn();
+		thread.now += others;
+		assert.equal(thread.nextTurn().length, batches * H2_STREAM_WRITES_A_TURN);
+	});
+}
 
 test('h2 flush line: an answer does not wait for those in line, and a newcomer to the line does', () => {
 	const thread = new Thread();
