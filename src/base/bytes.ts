@@ -14,6 +14,18 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 	return a.length - b.length;
 }
 
+/** The same of a[lo, hi) and b[bLo, bHi), without a view of either. */
+export function compareWithin(a: Uint8Array, lo: number, hi: number, b: Uint8Array, bLo = 0, bHi = b.length): number {
+	const shared = Math.min(hi - lo, bHi - bLo);
+	for (let i = 0; i < shared; i++) {
+		const difference = (a[lo + i] as number) - (b[bLo + i] as number);
+		if (difference !== 0) {
+			return difference;
+		}
+	}
+	return hi - lo - (bHi - bLo);
+}
+
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 	return a.length === b.length && compareBytes(a, b) === 0;
 }

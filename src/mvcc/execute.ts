@@ -103,15 +103,7 @@ type PlanStep = Exclude<Operation, TxnOperation> | TxnPlan;
 function planTxn(view: ReadView, operation: TxnOperation, latest: LatestTree): TxnPlan {
 	const succeeded = compareAll(view, operation.compares, latest);
 	const taken = succeeded ? operation.success : operation.failure;
-	return {
-		kind: 'txn',
-		succeeded,
-		steps: taken.every(isStep) ? taken : taken.map((each) => (each.kind === 'txn' ? planTxn(view, each, latest) : each)),
-	};
-}
-
-function isStep(operation: Operation): operation is Exclude<Operation, TxnOperation> {
-	return operation.kind !== 'txn';
+	return { kind: 'txn', succeeded, steps: taken.map((each) => (each.kind === 'txn' ? planTxn(view, each, latest) : each)) };
 }
 
 /** 0, or why a step of the taken path cannot be done: found before anything is written. As in etcd all puts are looked at before all ranges. */

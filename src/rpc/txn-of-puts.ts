@@ -4,7 +4,7 @@
  *
  *   TxnRequest: success = 2 · RequestOp: request_put = 2 · PutRequest: key = 1, value = 2
  */
-import { EMPTY_BYTES } from '../base/bytes.ts';
+import { compareWithin, EMPTY_BYTES } from '../base/bytes.ts';
 import type { PutOperation, TxnOperation } from '../mvcc/operations.ts';
 
 const TAG_SUCCESS = 0x12;
@@ -40,7 +40,7 @@ export function countPutsInOrder(txn: Uint8Array): PutsInOrder | null {
 	let bytes = 0;
 	while (reader.at < txn.length) {
 		const { keyLo, keyHi } = reader;
-		if (!reader.readOperation() || !reader.isKeyBehind(keyLo, keyHi)) {
+		if (!reader.readOperation() || compareWithin(txn, reader.keyLo, reader.keyHi, txn, keyLo, keyHi) <= 0) {
 			return null;
 		}
 		puts += 1;
@@ -98,20 +98,6 @@ class PutReader {
 			this.at = fieldEnd;
 		}
 		return true;
-	}
-
-	/** Whether the key is greater than the bytes at [lo, hi). */
-	isKeyBehind(lo: number, hi: number): boolean {
-		const bytes = this.#bytes;
-		const { keyLo, keyHi } = this;
-		const shared = Math.min(keyHi - keyLo, hi - lo);
-		for (let i = 0; i < shared; i++) {
-			const difference = (bytes[keyLo + i] as number) - (bytes[lo + i] as number);
-			if (difference !== 0) {
-				return difference > 0;
-			}
-		}
-		return keyHi - keyLo > hi - lo;
 	}
 
 	toPut(): PutOperation {

@@ -63,8 +63,6 @@ export class CatchUps {
 	readonly #catchUps: CatchUp[] = [];
 	readonly #waiting = new Set<Watcher>();
 	#wantsCommit = false;
-	/** The commit that was read last. */
-	#newest: Source | null = null;
 
 	constructor(sliceRecords: number, feed: CatchUpFeed) {
 		this.#sliceRecords = sliceRecords;
@@ -160,12 +158,8 @@ export class CatchUps {
 	/** Much is read faster where it lies, as far as it is committed. Few records may be many revisions, and the other way round. */
 	#sourceFor(view: ReadView, from: number): Source {
 		const commit = this.#feed.liveRevision - from >= FEW_REVISIONS ? (view.newestCommit?.() ?? null) : null;
-		if (commit !== null && commit !== this.#newest?.commit) {
-			this.#newest = { commit, state: readStoreState(commit) };
-		}
-		return commit !== null && this.#newest !== null && this.#newest.state.revision >= from
-			? this.#newest
-			: { commit: null, state: readStoreState(view) };
+		const state = readStoreState(commit ?? view);
+		return commit === null || state.revision >= from ? { commit, state } : { commit: null, state: readStoreState(view) };
 	}
 
 	/** Never silently past a compaction: what it dropped the watcher would miss (etcd-io/etcd#17529). */

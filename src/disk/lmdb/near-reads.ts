@@ -41,6 +41,7 @@ export function followValueBuffer(tree: Database<Uint8Array, Uint8Array>): void 
 export class NearReads {
 	readonly #tree: TreeInside;
 	#cursor: NativeCursor | null = null;
+	/** No small integer, as no address is one: V8 would give the object another shape. */
 	#address = Number.NaN;
 	/** The cursor's. LMDB frees it when that ends. */
 	#transaction: object | null = null;

@@ -8,6 +8,7 @@
  * All else that looks odd is noted: the data can be read and written, and a member that is refused for it would lose its data for nothing.
  */
 import fs from 'node:fs';
+import { compareWithin } from '../../base/bytes.ts';
 import { PAGE_BYTES } from './views.ts';
 
 /** What is on the disk would make LMDB answer wrongly, crash, or write over pages in use. */
@@ -72,10 +73,10 @@ export function readTreeRecord(name: string, bytes: Buffer, at: number): TreeRec
 		name,
 		flags: bytes.readUInt16LE(at + 4),
 		depth: bytes.readUInt16LE(at + 6),
-		branchPages: Number(bytes.readBigUInt64LE(at + 8)),
-		leafPages: Number(bytes.readBigUInt64LE(at + 16)),
-		overflowPages: Number(bytes.readBigUInt64LE(at + 24)),
-		entries: Number(bytes.readBigUInt64LE(at + 32)),
+		branchPages: uint64(bytes, at + 8),
+		leafPages: uint64(bytes, at + 16),
+		overflowPages: uint64(bytes, at + 24),
+		entries: uint64(bytes, at + 32),
 		root: root === NO_ROOT ? null : Number(root),
 	};
 }
@@ -163,17 +164,8 @@ export class TreePage {
 
 	/** Whether the key of a node sorts before another. */
 	isKeyBelow(i: number, other: Uint8Array): boolean {
-		const { bytes } = this;
-		const at = this.#nodeAt(i);
-		const length = this.#keyBytes(at);
-		const shared = Math.min(length, other.length);
-		for (let k = 0; k < shared; k++) {
-			const difference = (bytes[at + NODE_HEADER_BYTES + k] as number) - (other[k] as number);
-			if (difference !== 0) {
-				return difference < 0;
-			}
-		}
-		return length < other.length;
+		const lo = this.keyAt(i);
+		return compareWithin(this.plain, lo, lo + this.#keyBytes(this.#nodeAt(i)), other) < 0;
 	}
 
 	/** Where the key of a node begins in the page. */
@@ -210,8 +202,8 @@ export class TreePage {
 
 	/** A value that is written again in the same commit keeps its pages, even if it needs fewer by then (mdb_cursor_put): there may be more than it fills. */
 	#largeValue(i: number, dataAt: number, { size, file, taken }: LargeValue): Buffer {
-		const first = Number(this.bytes.readBigUInt64LE(dataAt));
-		const pages = Number(this.bytes.readBigUInt64LE(dataAt + 16));
+		const first = uint64(this.bytes, dataAt);
+		const pages = uint64(this.bytes, dataAt + 16);
 		const needed = Math.floor((PAGE_HEADER_BYTES - 1 + size) / PAGE_BYTES) + 1;
 		this.#check(pages >= needed, `node ${i} of ${size} bytes needs ${needed} pages and has ${pages} of its own`);
 		taken(first, pages);
