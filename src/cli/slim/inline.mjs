@@ -1,5 +1,5 @@
 /**
- * Build step: assertions and constant numbers of a bundle are written out where they are used. V8 does neither by itself. The message of an assertion is
+ * Build step: assertions and constant numbers of a bundle are written out where they are used, and its other constants become such for V8. The message of an assertion is
  * a closure, made at each call; and in modules that are loaded late the bundler turns constants into variables.
  * It relies on the bundler, which gives no inner variable the name of an outermost one.
  */
@@ -11,8 +11,9 @@ const OPERATORS = { '+': (a, b) => a + b, '-': (a, b) => a - b, '*': (a, b) => a
 /** options: of esbuild, for how the result is printed. */
 export async function inline(text, options = {}) {
 	const program = parse(text, { ecmaVersion: 'latest' });
-	const { define, edits } = constantsOf(program);
-	const { code } = await transform(edited(text, [...edits, ...assertionsOf(program, text)]), { ...options, define });
+	const { define, edits, holders } = constantsOf(program);
+	const banner = `${options.banner ?? ''}${holders}`;
+	const { code } = await transform(edited(text, [...edits, ...assertionsOf(program, text)]), { ...options, banner, define });
 	return code;
 }
 
@@ -33,24 +34,46 @@ function assertionsOf(program, text) {
 	return edits;
 }
 
-/** Those in capitals that get a number as their module is loaded, and never another. Their variables get other names, so that esbuild takes the uses for globals. */
+/**
+ * What gets its value as its module is loaded, and never another. A number in capitals is written out. Anything else but a function becomes a field of a
+ * constant, one for each module: V8 knows of a field that it was written once, and of a variable it does not. The variables get other names, so that esbuild
+ * takes the uses for globals.
+ */
 function constantsOf(program) {
 	const declarators = program.body.flatMap((node) => (node.kind === 'var' ? node.declarations : []));
-	const unset = new Map(declarators.filter(({ id, init }) => init === null && /^[A-Z][A-Z\d_]+$/.test(id.name)).map(({ id }) => [id.name, id]));
+	const unset = new Map(declarators.filter(({ init }) => init === null).map(({ id }) => [id.name, id]));
+	const modules = declarators.flatMap(({ init }) => (init?.callee?.name === '__esm' ? [init.arguments[0].properties[0].value.body.body] : []));
 	const writes = countWrites(program);
-	const values = new Map();
+	const isConstant = ({ left, right }) => unset.has(left.name) && writes.get(left.name) === 1 && !/Class|Function/.test(right.type);
+	const numbers = new Map();
+	const holders = new Set();
+	const define = {};
 	const edits = [];
-	for (const { expression } of declarators.flatMap(({ init }) =>
-		init?.callee?.name === '__esm' ? init.arguments[0].properties[0].value.body.body : [],
-	)) {
-		const name = expression?.operator === '=' ? expression.left.name : undefined;
-		const value = unset.has(name) && writes.get(name) === 1 ? numberOf(expression.right, values) : Number.NaN;
-		if (Number.isFinite(value)) {
-			values.set(name, value);
-			edits.push(...[unset.get(name), expression.left].map(({ start, end }) => [start, end, '$inlined']));
+	for (const [at, statements] of modules.entries()) {
+		for (const { left, right } of statements.flatMap(assignmentsOf).filter(isConstant)) {
+			const number = /^[A-Z][A-Z\d_]+$/.test(left.name) ? numberOf(right, numbers) : Number.NaN;
+			const renamed = [unset.get(left.name)];
+			if (Number.isFinite(number)) {
+				numbers.set(left.name, number);
+				define[left.name] = String(number);
+				renamed.push(left);
+			} else {
+				holders.add(`$of${at}`);
+				define[left.name] = `$of${at}.${left.name}`;
+			}
+			edits.push(...renamed.map(({ start, end }) => [start, end, '$inlined']));
 		}
 	}
-	return { define: Object.fromEntries([...values].map(([name, value]) => [name, String(value)])), edits };
+	return { define, edits, holders: [...holders].map((name) => `const ${name}={};`).join('') };
+}
+
+/** Of a statement: one, or one for each name of `({ a, b } = c)`. */
+function assignmentsOf({ expression }) {
+	if (expression?.operator !== '=') {
+		return [];
+	}
+	const { left, right } = expression;
+	return left.type === 'ObjectPattern' ? left.properties.map(({ value = {} }) => ({ left: value, right: left })) : [{ left, right }];
 }
 
 function countWrites(program) {
@@ -58,7 +81,11 @@ function countWrites(program) {
 	walk(program, ({ type, left, argument }) => {
 		const target = /^(AssignmentExpression|UpdateExpression|ForInStatement|ForOfStatement)$/.test(type) ? (left ?? argument) : null;
 		if (target !== null && target.type !== 'MemberExpression') {
-			walk(target, ({ name }) => writes.set(name, (writes.get(name) ?? 0) + 1));
+			const names = new Set();
+			walk(target, ({ name }) => names.add(name));
+			for (const name of names) {
+				writes.set(name, (writes.get(name) ?? 0) + 1);
+			}
 		}
 	});
 	return writes;

@@ -30,3 +30,19 @@ for (const write of ['AA++', 'AA = 2', '[AA] = [2]', 'for (AA of [2]);']) {
 		assert.equal(runInNewContext(await inline(`${late('AA = 1;')} ${write}; AA`)), 2);
 	});
 }
+
+for (const write of ['AA = [7];', '({ AA } = { AA: [7] });']) {
+	test(`build: inline: what ${write} writes once is a field of a constant`, async () => {
+		const code = await inline(`${late(write)} JSON.stringify({ AA })`);
+		assert.deepEqual([runInNewContext(code), code.includes('$of0.AA')], ['{"AA":[7]}', true]);
+	});
+}
+
+test('build: inline: a function that is a field now is called without a receiver, as before', async () => {
+	const code = await inline(`${late("AA = [function () { 'use strict'; return this; }][0];")} AA()`);
+	assert.equal(runInNewContext(code), undefined);
+});
+
+test('build: inline: a class keeps its name', async () => {
+	assert.equal(runInNewContext(await inline(`${late('AA = class {};')} AA.name`)), 'AA');
+});
