@@ -26,6 +26,16 @@ export function compareWithin(a: Uint8Array, lo: number, hi: number, b: Uint8Arr
 	return hi - lo - (bHi - bLo);
 }
 
+/** How many a and b[0, bHi) have in common, from their first on. */
+export function sharedBytes(a: Uint8Array, b: Uint8Array, bHi: number): number {
+	const most = a.length < bHi ? a.length : bHi;
+	let shared = 0;
+	while (shared < most && a[shared] === b[shared]) {
+		shared++;
+	}
+	return shared;
+}
+
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 	return a.length === b.length && compareBytes(a, b) === 0;
 }

@@ -57,6 +57,32 @@ export function useCrcOfLong(implementation: Crc32): void {
 	crcOfLong = implementation;
 }
 
+/**
+ * Of a record in memory that is used again and again, so that its DataView is there: half the work of crc32. The sum is signed, as is the seed if one likes:
+ * V8 puts half of all unsigned ones into objects.
+ */
+export function crc32OfWords(words: DataView, seed: number, lo: number, hi: number): number {
+	let crc = ~seed;
+	let at = lo;
+	for (const last = hi - 7; at < last; at += 8) {
+		crc = shareOf(words.getInt32(at + 4, true), 0) ^ shareOf(crc ^ words.getInt32(at, true), 1_024);
+	}
+	if (at + 4 <= hi) {
+		crc = shareOf(crc ^ words.getInt32(at, true), 0);
+		at += 4;
+	}
+	for (; at < hi; at++) {
+		crc = (TABLES[(crc ^ words.getUint8(at)) & 0xff] as number) ^ (crc >>> 8);
+	}
+	return ~crc;
+}
+
+/** What four bytes contribute, the last of them by the table that begins there. */
+function shareOf(word: number, table: number): number {
+	const first = (TABLES[table + 768 + (word & 0xff)] as number) ^ (TABLES[table + 512 + ((word >>> 8) & 0xff)] as number);
+	return first ^ ((TABLES[table + 256 + ((word >>> 16) & 0xff)] as number) ^ (TABLES[table + (word >>> 24)] as number));
+}
+
 /** seed: the sum of the bytes before these, or 0. */
 export function crc32(bytes: Uint8Array, seed = 0, lo = 0, hi = bytes.length): number {
 	if (crcOfLong !== null && hi - lo >= NATIVE_CRC_BYTES_MIN) {

@@ -26,6 +26,19 @@ export function readUint48(bytes: Uint8Array, at: number): number {
 	return high === 0 ? low : high * 2 ** 32 + low;
 }
 
+/** The same where a DataView is at hand, in a third of the steps. */
+export function setUint48(words: DataView, at: number, value: number): void {
+	assert(value >= 0 && value <= UINT48_MAX, () => `not a 48-bit number: ${value}`);
+	words.setUint16(at, value <= SMALL_MAX ? 0 : Math.floor(value / 2 ** 32));
+	words.setUint32(at + 2, value);
+}
+
+export function getUint48(words: DataView, at: number): number {
+	const high = words.getUint16(at);
+	const low = words.getUint32(at + 2);
+	return high === 0 ? low : high * 2 ** 32 + low;
+}
+
 export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
 	bytes[at] = value >>> 24;
 	bytes[at + 1] = value >>> 16;

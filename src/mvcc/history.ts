@@ -7,13 +7,13 @@
  * up values that it does not return. Pointers lead to older records of the same key; main 0: none. Nobody but this file knows the layout.
  */
 import { assert } from '../base/assert.ts';
-import { crc32 } from '../base/crc32.ts';
-import { peek, type ReadView, type WriteView } from '../base/engine.ts';
+import { crc32, crc32OfWords, NATIVE_CRC_BYTES_MIN } from '../base/crc32.ts';
+import { DESK_VALUE_BYTES_MAX, type Desk, peek, type ReadView, type Sheet, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
-import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
+import { readUint32, readUint48, setUint48 } from '../base/uint48.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
-import { scratchBytes } from './scratch.ts';
-import { type KeyValue, keyValueSize, writeKeyValue } from './stored-key-value.ts';
+import { scratchSheet } from './scratch.ts';
+import { KEY_VALUE_FRAME_BYTES_MAX, type KeyValue, keyValueSize, writeKeyValue } from './stored-key-value.ts';
 
 export interface HistoryHeader {
 	readonly tombstone: boolean;
@@ -34,17 +34,23 @@ const REVISION_BYTES = 12;
 const BODY_CRC_AT = 25;
 
 /** Reused for look-ups: an engine has read a key when its call returns. */
-const scratch = new Uint8Array(REVISION_BYTES);
+const scratch = new Uint8Array(new ArrayBuffer(REVISION_BYTES));
+const scratchWords = new DataView(scratch.buffer);
 
-function fillRevision(bytes: Uint8Array, main: number, sub: number): Uint8Array {
-	writeUint48(bytes, 2, main);
-	writeUint32(bytes, 8, sub);
-	return bytes;
+function fillRevision(main: number, sub: number): Uint8Array {
+	setUint48(scratchWords, 2, main);
+	scratchWords.setUint32(8, sub);
+	return scratch;
+}
+
+function sumOfRevision(main: number, sub: number): number {
+	fillRevision(main, sub);
+	return crc32OfWords(scratchWords, 0, 0, REVISION_BYTES);
 }
 
 /** The key of a record, in bytes of its own. */
 export function revisionKey(main: number, sub: number): Uint8Array {
-	return fillRevision(new Uint8Array(REVISION_BYTES), main, sub);
+	return fillRevision(main, sub).slice();
 }
 
 export function readRevisionKey(key: Uint8Array): { readonly main: number; readonly sub: number } {
@@ -62,28 +68,43 @@ export function readSubAt(bytes: Uint8Array, at: number): number {
 }
 
 export function putHistory(view: WriteView, main: number, sub: number, header: HistoryHeader, kv: KeyValue): void {
-	const key = fillRevision(scratch, main, sub);
-	const bytes = scratchBytes(HEADER_BYTES + keyValueSize(kv));
-	bytes[4] = (header.tombstone ? TOMBSTONE : 0) | (header.previousIsTombstone ? PREVIOUS_IS_TOMBSTONE : 0);
-	writeUint48(bytes, 5, header.previousMain);
-	writeUint32(bytes, 11, header.previousSub);
-	writeUint48(bytes, 15, header.jumpMain);
-	writeUint32(bytes, 21, header.jumpSub);
+	const sheet = scratchSheet(HEADER_BYTES + keyValueSize(kv));
+	const end = writeRecord(sheet, main, sub, header, kv);
+	assert(end === sheet.bytes.length, () => `a history record of ${end} bytes was sized as ${sheet.bytes.length}`);
+	view.put(TREE.history, scratch, sheet.bytes);
+}
+
+/** Whether the record of such a put has room on a desk, whatever its numbers are. */
+export function fitsDesk({ key, value }: Pick<KeyValue, 'key' | 'value'>): boolean {
+	return HEADER_BYTES + KEY_VALUE_FRAME_BYTES_MAX + key.length + value.length <= DESK_VALUE_BYTES_MAX;
+}
+
+/** Of a new record that fits. */
+export function putHistoryAt(desk: Desk, main: number, sub: number, header: HistoryHeader, kv: KeyValue): void {
+	desk.putValue(TREE.history, scratch, writeRecord(desk.value, main, sub, header, kv));
+}
+
+/** Returns its size. Its key is then in scratch. */
+function writeRecord({ bytes, words }: Sheet, main: number, sub: number, header: HistoryHeader, kv: KeyValue): number {
+	words.setUint8(4, (header.tombstone ? TOMBSTONE : 0) | (header.previousIsTombstone ? PREVIOUS_IS_TOMBSTONE : 0));
+	setUint48(words, 5, header.previousMain);
+	words.setUint32(11, header.previousSub);
+	setUint48(words, 15, header.jumpMain);
+	words.setUint32(21, header.jumpSub);
 	const end = writeKeyValue(bytes, HEADER_BYTES, kv);
-	assert(end === bytes.length, () => `a history record of ${end} bytes was sized as ${bytes.length}`);
-	writeUint32(bytes, BODY_CRC_AT, crc32(bytes, 0, HEADER_BYTES));
-	writeUint32(bytes, 0, crc32(bytes, crc32(key), 4, HEADER_BYTES));
-	view.put(TREE.history, key, bytes);
+	words.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfWords(words, 0, HEADER_BYTES, end) : crc32(bytes, 0, HEADER_BYTES, end));
+	words.setInt32(0, crc32OfWords(words, sumOfRevision(main, sub), 4, HEADER_BYTES));
+	return end;
 }
 
 /** Whether it was there. */
 export function removeHistory(view: WriteView, main: number, sub: number): boolean {
-	return view.remove(TREE.history, fillRevision(scratch, main, sub));
+	return view.remove(TREE.history, fillRevision(main, sub));
 }
 
 /** The whole record, its header unread, or null. */
 export function getHistory(view: ReadView, main: number, sub: number): Uint8Array | null {
-	return view.get(TREE.history, fillRevision(scratch, main, sub));
+	return view.get(TREE.history, fillRevision(main, sub));
 }
 
 /** The record of a revision that must be there, since something points to it. */
@@ -97,7 +118,7 @@ export function mustGetHistory(view: ReadView, main: number, sub: number, why: s
 
 /** The header of a record, or null: its value may be large, and is not copied. */
 export function getHeader(view: ReadView, main: number, sub: number): HistoryHeader | null {
-	const record = peek(view, TREE.history, fillRevision(scratch, main, sub));
+	const record = peek(view, TREE.history, fillRevision(main, sub));
 	return record === null ? null : readHeader(main, sub, record);
 }
 
@@ -140,7 +161,7 @@ export function isTombstoneAt(bytes: Uint8Array, lo: number): boolean {
 }
 
 function verifyHeader(main: number, sub: number, bytes: Uint8Array, lo: number, hi: number): void {
-	if (hi - lo < HEADER_BYTES || readUint32(bytes, lo) !== crc32(bytes, crc32(fillRevision(scratch, main, sub)), lo + 4, lo + HEADER_BYTES)) {
+	if (hi - lo < HEADER_BYTES || readUint32(bytes, lo) !== crc32(bytes, sumOfRevision(main, sub), lo + 4, lo + HEADER_BYTES)) {
 		throw damagedRecord(NAME, revisionKey(main, sub));
 	}
 }

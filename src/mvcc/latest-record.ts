@@ -7,7 +7,7 @@
  * Versions that knew no value bytes wrote none, and pass over them: they stand last, and whoever keeps records knows how long each is.
  */
 import { assert } from '../base/assert.ts';
-import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
+import { getUint48, setUint48 } from '../base/uint48.ts';
 
 export interface LatestRecord {
 	/** The key is deleted; the record stays until compaction, as the way into its history. */
@@ -45,49 +45,43 @@ export function latestSize(record: LatestRecord): number {
 }
 
 /** Writes it at an offset and returns the offset behind it. */
-export function writeLatest(bytes: Uint8Array, at: number, record: LatestRecord): number {
+export function writeLatest(words: DataView, at: number, record: LatestRecord): number {
 	const isSized = record.valueBytes !== UNKNOWN_BYTES;
-	bytes[at] = (record.tombstone ? TOMBSTONE : 0) | (record.lease === 0n ? 0 : LEASE) | (isSized ? SIZED : 0);
-	writeUint32(bytes, at + 1, record.depth);
-	writeUint48(bytes, at + 5, record.create);
-	writeUint48(bytes, at + 11, record.main);
-	writeUint32(bytes, at + 17, record.sub);
-	writeUint48(bytes, at + 21, record.version);
-	writeUint48(bytes, at + 27, record.jumpMain);
-	writeUint32(bytes, at + 33, record.jumpSub);
+	words.setUint8(at, (record.tombstone ? TOMBSTONE : 0) | (record.lease === 0n ? 0 : LEASE) | (isSized ? SIZED : 0));
+	words.setUint32(at + 1, record.depth);
+	setUint48(words, at + 5, record.create);
+	setUint48(words, at + 11, record.main);
+	words.setUint32(at + 17, record.sub);
+	setUint48(words, at + 21, record.version);
+	setUint48(words, at + 27, record.jumpMain);
+	words.setUint32(at + 33, record.jumpSub);
 	let end = at + FIXED_BYTES;
 	if (record.lease !== 0n) {
-		const lease = BigInt.asUintN(64, record.lease);
-		writeUint32(bytes, end, Number(lease >> 32n));
-		writeUint32(bytes, end + 4, Number(lease & 0xffff_ffffn));
+		words.setBigInt64(end, record.lease);
 		end += LEASE_BYTES;
 	}
 	if (isSized) {
-		writeUint32(bytes, end, record.valueBytes);
+		words.setUint32(end, record.valueBytes);
 		end += SIZE_BYTES;
 	}
 	return end;
 }
 
-export function readLatest(bytes: Uint8Array, at: number): LatestRecord {
-	const flags = bytes[at] as number;
+export function readLatest(words: DataView, at: number): LatestRecord {
+	const flags = words.getUint8(at);
 	const leaseBytes = (flags & LEASE) === 0 ? 0 : LEASE_BYTES;
 	const record: LatestRecord = {
 		tombstone: (flags & TOMBSTONE) !== 0,
-		depth: readUint32(bytes, at + 1),
-		create: readUint48(bytes, at + 5),
-		main: readUint48(bytes, at + 11),
-		sub: readUint32(bytes, at + 17),
-		version: readUint48(bytes, at + 21),
-		jumpMain: readUint48(bytes, at + 27),
-		jumpSub: readUint32(bytes, at + 33),
-		lease: leaseBytes === 0 ? 0n : readLease(bytes, at + FIXED_BYTES),
-		valueBytes: (flags & SIZED) === 0 ? UNKNOWN_BYTES : readUint32(bytes, at + FIXED_BYTES + leaseBytes),
+		depth: words.getUint32(at + 1),
+		create: getUint48(words, at + 5),
+		main: getUint48(words, at + 11),
+		sub: words.getUint32(at + 17),
+		version: getUint48(words, at + 21),
+		jumpMain: getUint48(words, at + 27),
+		jumpSub: words.getUint32(at + 33),
+		lease: leaseBytes === 0 ? 0n : words.getBigInt64(at + FIXED_BYTES),
+		valueBytes: (flags & SIZED) === 0 ? UNKNOWN_BYTES : words.getUint32(at + FIXED_BYTES + leaseBytes),
 	};
 	assert(record.main > 0 && record.create <= record.main, () => `a latest record of revision ${record.main}, created at ${record.create}`);
 	return record;
-}
-
-function readLease(bytes: Uint8Array, at: number): bigint {
-	return BigInt.asIntN(64, (BigInt(readUint32(bytes, at)) << 32n) | BigInt(readUint32(bytes, at + 4)));
 }

@@ -7,16 +7,15 @@
  * short key of its first bytes and before everything that is greater, so the tree as a whole keeps byte order.
  */
 import { concatBytes } from '../base/bytes.ts';
-import { crc32 } from '../base/crc32.ts';
-import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../base/engine.ts';
+import { crc32, crc32OfWords } from '../base/crc32.ts';
+import { DESK_VALUE_BYTES_MAX, type Desk, ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, writeUint32 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
 import { isEmptyRange, type KeyRange } from './key-range.ts';
 import { type LatestRecord, latestSize, readLatest, writeLatest } from './latest-record.ts';
 import { type Bucket, decodeBucket, encodeBucket, placeInBucket } from './long-key-bucket.ts';
-
-import { scratchBytes } from './scratch.ts';
+import { scratchSheet } from './scratch.ts';
 
 /** Returns false to stop. The key is only valid during the call. */
 export type VisitLatest = (key: Uint8Array, record: LatestRecord) => boolean;
@@ -24,6 +23,8 @@ export type VisitLatest = (key: Uint8Array, record: LatestRecord) => boolean;
 const CRC_BYTES = 4;
 const NAME = 'latest';
 const ZERO = new Uint8Array(1);
+const keyBytes = new Uint8Array(ENGINE_KEY_BYTES_MAX);
+const keyWords = new DataView(keyBytes.buffer);
 
 export class LatestTree {
 	readonly #limit: number;
@@ -53,10 +54,14 @@ export class LatestTree {
 			this.#putBucket(view, bucketKey, bucket);
 			return;
 		}
-		const bytes = scratchBytes(CRC_BYTES + latestSize(record));
-		writeLatest(bytes, CRC_BYTES, record);
-		writeUint32(bytes, 0, crc32(bytes, crc32(key), CRC_BYTES));
+		const { bytes, words } = scratchSheet(CRC_BYTES + latestSize(record));
+		writeSummed(words, sumOfKey(key), record);
 		view.put(TREE.latest, key, bytes);
+	}
+
+	/** Else it is in a bucket. */
+	hasOwnRecord(key: Uint8Array): boolean {
+		return key.length <= this.#limit;
 	}
 
 	remove(view: WriteView, key: Uint8Array): void {
@@ -145,8 +150,40 @@ export class LatestTree {
 /** The tree as the store has it. */
 export const LATEST = new LatestTree();
 
+/** What the sum of its record goes on from. */
+export function sumOfKey(key: Uint8Array): number {
+	keyBytes.set(key);
+	return crc32OfWords(keyWords, 0, 0, key.length);
+}
+
+/** As get, of a key that has its own record. */
+export function getLatestAt(desk: Desk, key: Uint8Array, keySum: number): LatestRecord | null {
+	const bytes = desk.find(TREE.latest, key);
+	return bytes < 0 ? null : readSummed(desk.found, bytes, key, keySum);
+}
+
+export function putLatestAt(desk: Desk, key: Uint8Array, keySum: number, record: LatestRecord): void {
+	desk.putValue(TREE.latest, key, writeSummed(desk.value.words, keySum, record));
+}
+
 function decode(key: Uint8Array, bytes: Uint8Array): LatestRecord {
-	return readLatest(checked(key, bytes), CRC_BYTES);
+	const sheet = scratchSheet(bytes.length);
+	sheet.bytes.set(bytes);
+	return readSummed(sheet.words, bytes.length, key, sumOfKey(key));
+}
+
+function readSummed(words: DataView, bytes: number, key: Uint8Array, keySum: number): LatestRecord {
+	if (bytes < CRC_BYTES || bytes > DESK_VALUE_BYTES_MAX || words.getInt32(0) !== crc32OfWords(words, keySum, CRC_BYTES, bytes)) {
+		throw damagedRecord(NAME, key);
+	}
+	return readLatest(words, CRC_BYTES);
+}
+
+/** Returns the size. */
+function writeSummed(words: DataView, keySum: number, record: LatestRecord): number {
+	const end = writeLatest(words, CRC_BYTES, record);
+	words.setInt32(0, crc32OfWords(words, keySum, CRC_BYTES, end));
+	return end;
 }
 
 function checked(key: Uint8Array, bytes: Uint8Array): Uint8Array {

@@ -2,7 +2,6 @@
 import { assert } from '../base/assert.ts';
 import { compareBytes, copyBytes } from '../base/bytes.ts';
 import { partitionPoint } from '../base/partition-point.ts';
-import { readUint32, writeUint32 } from '../base/uint48.ts';
 import { type LatestRecord, latestSize, readLatest, writeLatest } from './latest-record.ts';
 
 export interface BucketEntry {
@@ -29,14 +28,15 @@ export function encodeBucket(bucket: Bucket, at: number): Uint8Array {
 		size += ENTRY_HEADER_BYTES + rest.length + latestSize(record);
 	}
 	const bytes = new Uint8Array(size);
-	writeUint32(bytes, at, bucket.length);
+	const words = new DataView(bytes.buffer);
+	words.setUint32(at, bucket.length);
 	let end = at + COUNT_BYTES;
 	for (const { rest, record } of bucket) {
-		writeUint32(bytes, end, rest.length);
+		words.setUint32(end, rest.length);
 		bytes.set(rest, end + 4);
 		end += 4 + rest.length;
 		bytes[end] = latestSize(record);
-		end = writeLatest(bytes, end + 1, record);
+		end = writeLatest(words, end + 1, record);
 	}
 	assert(end === size, () => `a bucket of ${end} bytes was sized as ${size}`);
 	return bytes;
@@ -44,13 +44,14 @@ export function encodeBucket(bucket: Bucket, at: number): Uint8Array {
 
 /** Of bytes whose checksum was right. The rests are copies: what a scan hands out is only lent. */
 export function decodeBucket(bytes: Uint8Array, at: number): Bucket {
-	const count = readUint32(bytes, at);
+	const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+	const count = words.getUint32(at);
 	const bucket: Bucket = [];
 	let next = at + COUNT_BYTES;
 	for (let i = 0; i < count; i++) {
-		const restLength = readUint32(bytes, next);
+		const restLength = words.getUint32(next);
 		const recordAt = next + ENTRY_HEADER_BYTES + restLength;
-		bucket.push({ rest: copyBytes(bytes.subarray(next + 4, recordAt - 1)), record: readLatest(bytes, recordAt) });
+		bucket.push({ rest: copyBytes(bytes.subarray(next + 4, recordAt - 1)), record: readLatest(words, recordAt) });
 		next = recordAt + (bytes[recordAt - 1] as number);
 	}
 	assert(next === bytes.length, () => `a bucket ends at ${next} of ${bytes.length} bytes`);

@@ -1,13 +1,14 @@
 /**
  * Writes one more record of a key: into history, at the end of the key's chain, and into `latest`.
  */
-import type { WriteView } from '../base/engine.ts';
+import type { Desk, WriteView } from '../base/engine.ts';
 import { missingRecord } from './damage.ts';
-import { getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
+import { getHeader, type HistoryHeader, putHistory, putHistoryAt, revisionKey } from './history.ts';
 import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
-import type { LatestTree } from './latest-tree.ts';
+import { getLatestAt, type LatestTree, putLatestAt, sumOfKey } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
+import type { PutOperation } from './operations.ts';
 import type { KeyValue } from './stored-key-value.ts';
 
 export interface NewRecord {
@@ -32,10 +33,28 @@ interface ChainPlace {
 }
 
 /** before: what `latest` says of the key now. */
-export function appendRecord(context: AppendContext, before: LatestRecord | null, { main, sub, tombstone, kv }: NewRecord): void {
+export function appendRecord(context: AppendContext, before: LatestRecord | null, change: NewRecord): void {
+	const record = recordAfter(context, before, change);
+	putHistory(context.view, change.main, change.sub, record, change.kv);
+	context.latest.put(context.view, change.kv.key, record);
+}
+
+/** The same at the engine's desk, of a put without a lease. Returns what `latest` said before. */
+export function appendPutAt(desk: Desk, context: AppendContext, { key, value }: PutOperation, main: number, sub: number): LatestRecord | null {
+	const keySum = sumOfKey(key);
+	const before = getLatestAt(desk, key, keySum);
+	const isLive = before !== null && !before.tombstone;
+	const kv = { key, createRevision: isLive ? before.create : main, modRevision: main, version: isLive ? before.version + 1 : 1, value, lease: 0n };
+	const record = recordAfter(context, before, { main, sub, tombstone: false, kv });
+	putHistoryAt(desk, main, sub, record, kv);
+	putLatestAt(desk, key, keySum, record);
+	return before;
+}
+
+function recordAfter(context: AppendContext, before: LatestRecord | null, { main, sub, tombstone, kv }: NewRecord): LatestRecord & HistoryHeader {
 	// A tombstone takes the place of the record before it: jump-pointers.ts.
 	const place: ChainPlace = tombstone && before !== null ? before : placeAfter(context, before);
-	const record: LatestRecord & HistoryHeader = {
+	return {
 		tombstone,
 		depth: place.depth,
 		create: kv.createRevision,
@@ -50,8 +69,6 @@ export function appendRecord(context: AppendContext, before: LatestRecord | null
 		previousMain: before?.main ?? 0,
 		previousSub: before?.sub ?? 0,
 	};
-	putHistory(context.view, main, sub, record, kv);
-	context.latest.put(context.view, kv.key, record);
 }
 
 /** A key hangs on one lease at most: the one of its last put. */

@@ -23,6 +23,8 @@ const TAG_MOD = 0x18;
 const TAG_VERSION = 0x20;
 const TAG_VALUE = 0x2a;
 const TAG_LEASE = 0x30;
+/** Beside key and value: six tags, each with a varint. */
+export const KEY_VALUE_FRAME_BYTES_MAX = 6 * 11;
 
 export function keyValueSize(kv: KeyValue): number {
 	return (

@@ -6,6 +6,7 @@
  */
 import type { Database } from 'lmdb';
 import { assert } from '../../base/assert.ts';
+import { DESK_VALUE_BYTES_MAX, ENGINE_KEY_BYTES_MAX, type Sheet } from '../../base/engine.ts';
 import { nativeAddon } from './library.ts';
 
 /** Its types leave this out. */
@@ -14,43 +15,46 @@ interface TreeInside {
 	readonly db: { readonly dbi: number };
 }
 
-export const DIRECT_VALUE_BYTES_MAX = 2_048;
 const PUT = 15;
 const APPEND = 0x2_0000;
 const FAILED = 0x400_0000;
 const KEY_AT = 12;
-/** Behind an instruction with the longest key. */
-const VALUE_AT = 2_048;
+/** With the longest key. */
+const INSTRUCTION_BYTES = 2_048;
 
-const { getAddress, write } = nativeAddon;
-const buffer = new ArrayBuffer(VALUE_AT + DIRECT_VALUE_BYTES_MAX);
-const address = getAddress(buffer);
-const bytes = new Uint8Array(buffer);
-const words = new Uint32Array(buffer);
-const numbers = new Float64Array(buffer);
+const { write } = nativeAddon;
+const values = new ArrayBuffer(DESK_VALUE_BYTES_MAX);
+const valuesAddress = nativeAddon.getAddress(values);
+/** Where the value of a put has to be. */
+export const DIRECT_VALUE: Sheet = { bytes: new Uint8Array(values), words: new DataView(values) };
 
 export class DirectPuts {
 	readonly #environment: TreeInside['env'];
-	readonly #tree: number;
+	readonly #environmentAddress: number;
+	readonly #buffer = new ArrayBuffer(INSTRUCTION_BYTES);
+	readonly #address = nativeAddon.getAddress(this.#buffer);
+	readonly #words = new Uint32Array(this.#buffer);
+	readonly #numbers = new Float64Array(this.#buffer);
+	/** Where the key of a put has to be. It stays there. */
+	readonly key = new Uint8Array(this.#buffer, KEY_AT, ENGINE_KEY_BYTES_MAX);
 
 	constructor(tree: Database<Uint8Array, Uint8Array>) {
 		const { env, db } = tree as unknown as TreeInside;
 		this.#environment = env;
-		this.#tree = db.dbi;
+		this.#environmentAddress = env.address;
+		this.#words[1] = db.dbi;
 	}
 
 	/** Throws what putSync does. False: it was to be the last, and the tree has a greater key. */
-	put(key: Uint8Array, value: Uint8Array, isLast: boolean): boolean {
+	put(keyBytes: number, valueBytes: number, isLast: boolean): boolean {
 		assert(Boolean(this.#environment.writeTxn), 'a put outside a write transaction');
-		const valuePlace = (KEY_AT + key.length + 16) >> 3;
+		const words = this.#words;
+		const valuePlace = (KEY_AT + keyBytes + 16) >> 3;
 		words[0] = isLast ? PUT | APPEND : PUT;
-		words[1] = this.#tree;
-		words[2] = key.length;
-		bytes.set(key, KEY_AT);
-		words[2 * valuePlace - 1] = value.length;
-		numbers[valuePlace] = address + VALUE_AT;
-		bytes.set(value, VALUE_AT);
-		write(this.#environment.address, address);
+		words[2] = keyBytes;
+		words[2 * valuePlace - 1] = valueBytes;
+		this.#numbers[valuePlace] = valuesAddress;
+		write(this.#environmentAddress, this.#address);
 		return (words[0] & FAILED) === 0;
 	}
 }

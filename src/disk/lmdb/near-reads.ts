@@ -5,6 +5,7 @@
  */
 import type { Database } from 'lmdb';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
+import type { Sheet } from '../../base/engine.ts';
 import { type NativeCursor, nativeAddon } from './library.ts';
 
 /** Its types leave this out. */
@@ -21,21 +22,27 @@ const EXACT = 0x4000;
 /** Far less than any buffer for values has. Beside a larger one the search is nothing. */
 const VALUE_BYTES_MAX = 2_048;
 
+const { position } = nativeAddon;
 /** lmdb-js's own, one of each for a thread. The second is replaced whenever a value does not fit. */
 let keys: Uint8Array = EMPTY_BYTES;
 let keyWords: Uint32Array = new Uint32Array(0);
-let values = nativeAddon.globalBuffer;
+let values = sheetOf(nativeAddon.globalBuffer);
 
 /** Invariant: every tree of this thread goes through here before it is read. Else its large values would replace the buffer unseen. */
 export function followValueBuffer(tree: Database<Uint8Array, Uint8Array>): void {
 	const inside = tree as unknown as TreeInside;
 	const allocate = inside._allocateGetBuffer;
 	inside._allocateGetBuffer = (bytes) => {
-		values = allocate.call(inside, bytes);
-		return values;
+		values = sheetOf(allocate.call(inside, bytes));
+		return values.bytes;
 	};
 	// Each file of the built program has a copy of lmdb-js. One that this thread has used before may have left its own buffer there.
-	nativeAddon.setGlobalBuffer(values);
+	nativeAddon.setGlobalBuffer(values.bytes);
+}
+
+/** Where the value that was found last begins, by a get too. */
+export function foundValue(): Sheet {
+	return values;
 }
 
 export class NearReads {
@@ -50,24 +57,19 @@ export class NearReads {
 		this.#tree = tree as unknown as TreeInside;
 	}
 
-	/** Where the value that was found last begins. */
-	get values(): Uint8Array {
-		return values;
-	}
-
-	/** The size of the key's value. -1: a get has to say, since the key is missing, its value is large, or something has failed. */
-	find(key: Uint8Array): number {
+	/** The size of the key's value. null: a get has to say, since the key is missing, its value is large, or something has failed. */
+	find(key: Uint8Array): number | null {
 		const transaction = this.#tree.env.writeTxn ?? null;
 		if (transaction === null) {
-			return -1;
+			return null;
 		}
 		if (transaction !== this.#transaction) {
 			this.#open(transaction, key);
 		}
 		keys.set(key);
-		const isFound = nativeAddon.position(this.#address, WITH_VALUE | EXACT, 0, key.length, 0) === key.length;
+		const isFound = position(this.#address, WITH_VALUE | EXACT, 0, key.length, 0) === key.length;
 		const bytes = keyWords[0] as number;
-		return isFound && bytes <= VALUE_BYTES_MAX ? bytes : -1;
+		return isFound && bytes <= VALUE_BYTES_MAX ? bytes : null;
 	}
 
 	/** Before a record is removed: LMDB would have to take the cursor along as it joins pages. */
@@ -88,6 +90,10 @@ export class NearReads {
 		this.#address = this.#cursor.address;
 		this.#transaction = transaction;
 	}
+}
+
+function sheetOf(bytes: Uint8Array): Sheet {
+	return { bytes, words: new DataView(bytes.buffer, bytes.byteOffset) };
 }
 
 /** lmdb-js shows it only to who writes a key for it. */

@@ -7,10 +7,21 @@ import type { Database, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
+import {
+	type CommitView,
+	DESK_VALUE_BYTES_MAX,
+	type Desk,
+	ENGINE_KEY_BYTES_MAX,
+	type ReadView,
+	type Sheet,
+	type Tree,
+	type Visit,
+	type WriteView,
+} from '../../base/engine.ts';
 import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
-import { DIRECT_VALUE_BYTES_MAX, DirectPuts } from './direct-puts.ts';
-import { followValueBuffer, NearReads } from './near-reads.ts';
+import { DIRECT_VALUE, DirectPuts } from './direct-puts.ts';
+import { KeyOrder } from './key-order.ts';
+import { followValueBuffer, foundValue, NearReads } from './near-reads.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
 
@@ -115,18 +126,6 @@ class Refilled {
 class Skim {
 	readonly key = new Refilled(KEY_BYTES_USUAL);
 	readonly value = new Refilled(VALUE_BYTES_USUAL);
-}
-
-/** How many keys have come in ascending order. */
-class Run {
-	readonly #key = new Refilled(KEY_BYTES_USUAL);
-	#keys = 0;
-
-	add(key: Uint8Array): number {
-		this.#keys = compareBytes(key, this.#key.last) > 0 ? this.#keys + 1 : 1;
-		this.#key.copy(key);
-		return this.#keys;
-	}
 }
 
 /** By itself lmdb-js allocates two buffers for each record of a scan, which takes longer than to find it. */
@@ -257,14 +256,17 @@ export class LmdbReadView implements ReadView {
 	}
 }
 
-export class LmdbWriteView extends LmdbReadView implements WriteView {
-	/** No key of a tree is greater than this one; null: not looked up yet. */
-	readonly #greatest: (Uint8Array | null)[];
-	/** Of each tree. Sweeps remove keys in their order; deletions of ranges and bulk loads put them so. */
-	readonly #removed: readonly Run[];
-	readonly #put: readonly Run[];
-	readonly #direct: readonly DirectPuts[];
-	readonly #near: readonly NearReads[];
+/** What is kept of a tree once it is written. */
+interface Written {
+	readonly direct: DirectPuts;
+	readonly near: NearReads;
+	/** Deletions of ranges and bulk loads put keys in their order; sweeps remove them so. */
+	readonly put: KeyOrder;
+	readonly removed: KeyOrder;
+}
+
+export class LmdbWriteView extends LmdbReadView implements WriteView, Desk {
+	readonly #written: (Written | null)[];
 	/** The last puts among other keys came in their order. So do the gets that go with them, of whichever tree. */
 	#isInOrder = false;
 	#dirtied = 0;
@@ -273,48 +275,60 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 
 	constructor(trees: readonly LmdbTree[]) {
 		super(trees, null);
-		this.#direct = trees.map((tree) => new DirectPuts(tree));
-		this.#near = trees.map((tree) => new NearReads(tree));
-		this.#removed = trees.map(() => new Run());
-		this.#put = trees.map(() => new Run());
-		this.#greatest = trees.map(() => null);
+		this.#written = trees.map(() => null);
 	}
 
-	/** A key behind all others is not there: who writes new keys in their order need not search for each. */
+	get desk(): Desk {
+		return this;
+	}
+
+	get found(): DataView {
+		return foundValue().words;
+	}
+
+	get value(): Sheet {
+		return DIRECT_VALUE;
+	}
+
 	override peek(tree: Tree, key: Uint8Array): Uint8Array | null {
-		const greatest = this.#greatest[tree] ?? null;
-		if (greatest !== null && compareBytes(key, greatest) > 0) {
-			return null;
-		}
-		const near = this.#isInOrder ? this.#near[tree] : undefined;
-		if (near === undefined) {
-			return super.peek(tree, key);
-		}
-		assertKey(key);
-		const bytes = near.find(key);
-		return bytes < 0 ? super.peek(tree, key) : valueViews.of(near.values, 0, bytes);
+		const bytes = this.#findQuickly(tree, key);
+		return bytes === null ? super.peek(tree, key) : bytes < 0 ? null : valueViews.of(foundValue().bytes, 0, bytes);
+	}
+
+	find(tree: Tree, key: Uint8Array): number {
+		return this.#findQuickly(tree, key) ?? super.peek(tree, key)?.length ?? -1;
 	}
 
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void {
-		assertKey(key);
-		const store = this.tree(tree);
-		this.#assertNoScan(tree);
-		const isLast = this.#isBehindAll(tree, key);
+		if (value.length <= DESK_VALUE_BYTES_MAX) {
+			DIRECT_VALUE.bytes.set(value);
+			this.putValue(tree, key, value.length);
+			return;
+		}
+		const { put } = this.#toWrite(tree, key);
 		// lmdb-js does not throw here, it answers; its types leave that out.
-		const isPut: unknown =
-			value.length <= DIRECT_VALUE_BYTES_MAX ? this.#direct[tree]?.put(key, value, isLast) : store.putSync(key, value, { append: isLast });
+		const isPut: unknown = this.tree(tree).putSync(key, value, { append: put.add(key) });
 		assert(isPut === true, () => `tree ${tree} has a greater key than one that was appended`);
-		this.#count(tree, key, value.length, isLast);
+		this.#count(key.length + value.length + RECORD_OVERHEAD_BYTES, false, 0);
+	}
+
+	/** Records behind all others are put without a search for their place, and fill their leaves. */
+	putValue(tree: Tree, key: Uint8Array, bytes: number): void {
+		const { direct, put } = this.#toWrite(tree, key);
+		const isLast = put.add(key);
+		const isPut = direct.put(key.length, bytes, isLast);
+		assert(isPut, () => `tree ${tree} has a greater key than one that was appended`);
+		this.#count(key.length + bytes + RECORD_OVERHEAD_BYTES, isLast, put.ascending);
 	}
 
 	remove(tree: Tree, key: Uint8Array): boolean {
-		assertKey(key);
-		const store = this.tree(tree);
-		this.#assertNoScan(tree);
-		this.#countRemoved(tree, key);
-		this.#near[tree]?.close();
+		const { near, removed } = this.#toWrite(tree, key);
+		removed.add(key);
+		// Records that go in order share their leaves too.
+		this.#dirtied += removed.ascending > 1 ? PAGE_BYTES / REMOVED_A_LEAF : PAGE_BYTES;
+		near.close();
 		this.#isInOrder = false;
-		return store.removeSync(key);
+		return this.tree(tree).removeSync(key);
 	}
 
 	/** Since the last call of takeDirtied, without what a commit adds. */
@@ -329,50 +343,44 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		return dirtied === 0 ? 0 : dirtied + COMMIT_BYTES;
 	}
 
-	#assertNoScan(tree: Tree): void {
+	/** As find; null: a get has to say. A key behind all others is not there: who writes new keys in their order need not search for each. */
+	#findQuickly(tree: Tree, key: Uint8Array): number | null {
+		assertKey(key);
+		const written = this.#written[tree] ?? null;
+		if (written === null) {
+			return null;
+		}
+		return written.put.isAhead(key) ? -1 : this.#isInOrder ? written.near.find(key) : null;
+	}
+
+	#toWrite(tree: Tree, key: Uint8Array): Written {
+		assertKey(key);
+		const written = this.#written[tree] ?? this.#beginToWrite(tree);
 		assert(this.scans[tree] === 0, () => `tree ${tree} is written inside a scan of it: collect the keys first`);
+		return written;
 	}
 
-	/** Records that go in order share their leaves too. */
-	#countRemoved(tree: Tree, key: Uint8Array): void {
-		this.#dirtied += (this.#removed[tree] as Run).add(key) > 1 ? PAGE_BYTES / REMOVED_A_LEAF : PAGE_BYTES;
-	}
-
-	/** Records behind all others are put without a search for their place, and fill their leaves. */
-	#isBehindAll(tree: Tree, key: Uint8Array): boolean {
-		const greatest = this.#greatest[tree] ?? this.#lastOf(tree);
-		if (compareBytes(key, greatest) <= 0) {
-			return false;
-		}
-		if (greatest.length === key.length) {
-			greatest.set(key);
-		} else {
-			// In bytes of its own, whatever the key is a view of: they are written over.
-			this.#greatest[tree] = copyBytes(key);
-		}
-		return true;
-	}
-
-	#lastOf(tree: Tree): Uint8Array {
-		let last: Uint8Array = EMPTY_BYTES;
+	#beginToWrite(tree: Tree): Written {
+		let greatest: Uint8Array = EMPTY_BYTES;
 		this.scanBack(tree, EMPTY_BYTES, null, (key) => {
-			last = copyBytes(key);
+			greatest = copyBytes(key);
 			return false;
 		});
-		this.#greatest[tree] = last;
-		return last;
+		const direct = new DirectPuts(this.tree(tree));
+		const removed = new KeyOrder(new Uint8Array(ENGINE_KEY_BYTES_MAX), greatest);
+		this.#written[tree] = { direct, near: new NearReads(this.tree(tree)), put: new KeyOrder(direct.key, greatest), removed };
+		return this.#written[tree];
 	}
 
 	/** Appended records share their leaves, so they count by size (history); any other put dirties a leaf of its own (latest), unless many come in order. */
-	#count(tree: Tree, key: Uint8Array, valueBytes: number, isLast: boolean): void {
-		const bytes = key.length + valueBytes + RECORD_OVERHEAD_BYTES;
+	#count(bytes: number, isLast: boolean, ascending: number): void {
 		if (bytes > LEAF_RECORD_BYTES_MAX) {
 			this.#dirtied += PAGE_BYTES + Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
 			this.largeBytes += bytes < LARGE_BYTES_MIN ? 0 : bytes;
 		} else if (isLast) {
 			this.#dirtied += bytes;
 		} else {
-			this.#isInOrder = (this.#put[tree] as Run).add(key) > IN_ORDER_MIN;
+			this.#isInOrder = ascending > IN_ORDER_MIN;
 			this.#dirtied += this.#isInOrder ? Math.max(bytes, PAGE_BYTES / PUT_A_LEAF) : PAGE_BYTES;
 		}
 	}

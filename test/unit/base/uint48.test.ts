@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { readUint32, readUint48, UINT48_MAX, writeUint32, writeUint48 } from '../../../src/base/uint48.ts';
+import { getUint48, readUint32, readUint48, setUint48, UINT48_MAX, writeUint32, writeUint48 } from '../../../src/base/uint48.ts';
 
 test('base: uint48: every 48-bit number comes back', () => {
 	fc.assert(
@@ -32,4 +32,14 @@ test('base: uint32: the greatest comes back unsigned', () => {
 	const bytes = new Uint8Array(4);
 	writeUint32(bytes, 0, 0xffff_fffe);
 	assert.equal(readUint32(bytes, 0), 0xffff_fffe);
+});
+
+test('base: uint48: a DataView writes and reads the same bytes', () => {
+	fc.assert(
+		fc.property(fc.oneof(fc.integer({ min: 0, max: UINT48_MAX }), fc.integer({ min: 2 ** 31 - 2, max: 2 ** 32 + 2 })), (value) => {
+			const words = new DataView(new ArrayBuffer(8));
+			setUint48(words, 1, value);
+			assert.deepEqual([readUint48(new Uint8Array(words.buffer), 1), getUint48(words, 1)], [value, value]);
+		}),
+	);
 });

@@ -59,8 +59,9 @@ test('mvcc: latest record: it comes back as it was, from any offset', () => {
 	fc.assert(
 		fc.property(latest, fc.nat({ max: 5 }), (record, at) => {
 			const bytes = new Uint8Array(at + latestSize(record));
-			assert.equal(writeLatest(bytes, at, record), bytes.length);
-			assert.deepEqual(readLatest(bytes, at), record);
+			const words = new DataView(bytes.buffer);
+			assert.equal(writeLatest(words, at, record), bytes.length);
+			assert.deepEqual(readLatest(words, at), record);
 		}),
 	);
 });
@@ -69,7 +70,7 @@ test('mvcc: latest record: the size of the value stands behind all that versions
 	const SIZED = 4;
 	const bytesOf = (record: LatestRecord): Uint8Array => {
 		const bytes = new Uint8Array(latestSize(record));
-		writeLatest(bytes, 0, record);
+		writeLatest(new DataView(bytes.buffer), 0, record);
 		return bytes;
 	};
 	fc.assert(
