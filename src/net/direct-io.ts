@@ -14,6 +14,8 @@ interface Handle {
 }
 
 const READ_BYTES_MAX = 64 * 2 ** 10;
+/** Less is copied as fast as it is offered. */
+const LENT_BYTES_MIN = 8 * 2 ** 10;
 /** Small, since a call that waits for long keeps the block of its request. */
 const CHUNK_BLOCK_BYTES = 4 * 2 ** 10;
 /** One for all sockets of the thread: each read is copied out before the next. */
@@ -21,8 +23,11 @@ const room = new ArrayBuffer(READ_BYTES_MAX);
 const wholeRoom = new Uint8Array(room);
 const chunks = new ByteArena(CHUNK_BLOCK_BYTES);
 
-/** As a listener of 'data': the chunks are the receiver's, and none comes while the socket is paused. */
-export function readDirectly(socket: Duplex, receive: (chunk: Uint8Array) => void): void {
+/**
+ * As a listener of 'data': the chunks are the receiver's, and none comes while the socket is paused. borrow: is offered large ones first, in memory that is
+ * written over once it returns; true: it has taken the chunk.
+ */
+export function readDirectly(socket: Duplex, receive: (chunk: Uint8Array) => void, borrow?: (lent: Uint8Array) => boolean): void {
 	socket.on('data', receive);
 	const handle = plainHandleOf(socket);
 	// The option `onread` sets these two, but only sockets that dial can be given it.
@@ -32,12 +37,14 @@ export function readDirectly(socket: Duplex, receive: (chunk: Uint8Array) => voi
 		return;
 	}
 	const onRead = (bytes: number): boolean => {
-		const chunk = chunks.copy(new Uint8Array(room, 0, bytes));
+		const lent = new Uint8Array(room, 0, bytes);
 		// What the stream holds is older.
 		if (socket.readableLength > 0 || socket.readableFlowing !== true) {
-			return socket.push(chunk);
+			return socket.push(chunks.copy(lent));
 		}
-		receive(chunk);
+		if (bytes < LENT_BYTES_MIN || borrow?.(lent) !== true) {
+			receive(chunks.copy(lent));
+		}
 		return true;
 	};
 	Object.assign(socket, { [buffer]: wholeRoom, [callback]: onRead });

@@ -96,3 +96,14 @@ test('direct io: a sole writer knows at once that its socket is closed, and writ
 	writer.write(Uint8Array.of(2));
 	assert.deepEqual([isWritable, writer.bytesWritten], [false, 1]);
 });
+
+test('direct io: large chunks are lent first, and those that are not taken are received in their place', async (t) => {
+	const { near, far } = await openPair(t);
+	const chunks: Uint8Array[] = [];
+	let offers = 0;
+	const takeEveryOther = (lent: Uint8Array): boolean => ++offers % 2 === 0 && chunks.push(lent.slice()) > 0;
+	readDirectly(near, (chunk) => chunks.push(chunk), takeEveryOther);
+	far.end(MUCH);
+	await once(near, 'end');
+	assert.deepEqual([offers > 1, Buffer.concat(chunks).equals(MUCH)], [true, true]);
+});

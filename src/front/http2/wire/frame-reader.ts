@@ -2,12 +2,14 @@
  * Cuts what arrives on one connection into frames, in place: a frame that lies whole in a chunk is handed on without a copy, one that is
  * split is put together in a buffer of its own size. It knows lengths, no meaning.
  */
-import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES, H2_ERROR, H2ConnectionError, PREFACE, readUint31 } from './frames.ts';
 
 export interface FrameSink {
-	/** One frame, its payload at [lo, hi) of bytes, which are never written again. */
+	/** One frame, its payload at [lo, hi) of bytes, which are never written again unless it copies that frame. */
 	frame(head: FrameHead, bytes: Uint8Array, lo: number, hi: number): void;
+	/** It would keep no view of this frame. Default: it might of any. */
+	copies?(head: FrameHead): boolean;
 	/** After a frame of so many bytes: the next one has to wait. Default: never. */
 	isTired?(bytes: number): boolean;
 }
@@ -19,6 +21,9 @@ export interface FrameHead {
 	readonly streamId: number;
 }
 
+/** Of a split frame that its sink has copied: each chunk of a large message ends within one. */
+let spare: Uint8Array = EMPTY_BYTES;
+
 export class FrameReader {
 	/** Of the preface, which comes before the first frame. */
 	#prefaceAt = 0;
@@ -29,9 +34,10 @@ export class FrameReader {
 
 	/**
 	 * Gives what it has read of the chunk: all, or up to a frame after which the sink was tired; the rest is to come again before anything else. Throws
-	 * H2ConnectionError for what is no frame of ours, and whatever the sink throws; then the reader is not to be used again.
+	 * H2ConnectionError for what is no frame of ours, and whatever the sink throws; then the reader is not to be used again. isLent: the chunk is written over
+	 * afterwards.
 	 */
-	read(chunk: Uint8Array, sink: FrameSink): number {
+	read(chunk: Uint8Array, sink: FrameSink, isLent = false): number {
 		let at = this.#prefaceAt < PREFACE.length ? this.#skipPreface(chunk) : 0;
 		if (this.#have > 0) {
 			at = this.#finishPartial(chunk, sink);
@@ -45,7 +51,12 @@ export class FrameReader {
 			if (end > chunk.length) {
 				break;
 			}
-			this.#deliver(chunk, at, end, sink);
+			const head = this.#headAt(chunk, at);
+			if (isLent && sink.copies?.(head) !== true) {
+				sink.frame(head, copyBytes(chunk.subarray(at, end)), FRAME_HEAD_BYTES, end - at);
+			} else {
+				sink.frame(head, chunk, at + FRAME_HEAD_BYTES, end);
+			}
 			at = end;
 			if (at < chunk.length && sink.isTired?.(end - start) === true) {
 				return at;
@@ -78,7 +89,7 @@ export class FrameReader {
 		}
 		const size = FRAME_HEAD_BYTES + lengthOf(this.#partial, 0);
 		if (this.#partial.length < size) {
-			const grown = new Uint8Array(size);
+			const grown = roomFor(size);
 			grown.set(this.#partial);
 			this.#partial = grown;
 		}
@@ -89,7 +100,10 @@ export class FrameReader {
 		const whole = this.#partial;
 		this.#partial = EMPTY_BYTES;
 		this.#have = 0;
-		this.#deliver(whole, 0, size, sink);
+		const head = this.#headAt(whole, 0);
+		const isCopied = sink.copies?.(head) === true;
+		sink.frame(head, whole, FRAME_HEAD_BYTES, size);
+		spare = isCopied ? whole : spare;
 		return at;
 	}
 
@@ -103,18 +117,28 @@ export class FrameReader {
 
 	#keep(chunk: Uint8Array, at: number): void {
 		const rest = chunk.length - at;
-		this.#partial = new Uint8Array(rest < FRAME_HEAD_BYTES ? FRAME_HEAD_BYTES : FRAME_HEAD_BYTES + lengthOf(chunk, at));
+		this.#partial = roomFor(rest < FRAME_HEAD_BYTES ? FRAME_HEAD_BYTES : FRAME_HEAD_BYTES + lengthOf(chunk, at));
 		this.#partial.set(chunk.subarray(at));
 		this.#have = rest;
 	}
 
-	#deliver(bytes: Uint8Array, at: number, end: number, sink: FrameSink): void {
+	#headAt(bytes: Uint8Array, at: number): FrameHead {
 		const head = this.#head;
 		head.type = bytes[at + 3] as number;
 		head.flags = bytes[at + 4] as number;
 		head.streamId = readUint31(bytes, at + 5);
-		sink.frame(head, bytes, at + FRAME_HEAD_BYTES, end);
+		return head;
 	}
+}
+
+/** Bytes of any content. */
+function roomFor(size: number): Uint8Array {
+	if (spare.length !== size) {
+		return new Uint8Array(size);
+	}
+	const room = spare;
+	spare = EMPTY_BYTES;
+	return room;
 }
 
 /** Of the frame whose head is here; refused by its head alone if it is larger than what we said that we take. */
