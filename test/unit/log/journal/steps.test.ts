@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import type { Index, Term } from '../../../../src/base/brand.ts';
+import { concatBytes } from '../../../../src/base/bytes.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND } from '../../../../src/log/journal/record.ts';
 import { RecordWriter } from '../../../../src/log/journal/record-writer.ts';
 import { decodeSteps, type JournalStep } from '../../../../src/log/journal/steps.ts';
@@ -48,7 +49,7 @@ function written(work: readonly (LogBatch | number)[]): { readonly body: Uint8Ar
 		}
 		return { kind: 'batch', batch: each, entriesAt: writer.addBatch(each) };
 	});
-	const { record } = writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps });
+	const record = concatBytes(writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps }).parts);
 	return { body: record.slice(RECORD_HEADER_BYTES), steps };
 }
 
