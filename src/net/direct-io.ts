@@ -14,12 +14,15 @@ interface Handle {
 }
 
 const READ_BYTES_MAX = 64 * 2 ** 10;
+/** While chunks are borrowed, and none has to wait: that is a large message, which costs little for each byte and much for each read. */
+const LENT_BYTES_MAX = 256 * 2 ** 10;
 /** Less is copied as fast as it is offered. */
 const LENT_BYTES_MIN = 8 * 2 ** 10;
 /** Small, since a call that waits for long keeps the block of its request. */
 const CHUNK_BLOCK_BYTES = 4 * 2 ** 10;
 /** One for all sockets of the thread: each read is copied out before the next. */
-const room = new ArrayBuffer(READ_BYTES_MAX);
+const room = new ArrayBuffer(LENT_BYTES_MAX);
+const usualRoom = new Uint8Array(room, 0, READ_BYTES_MAX);
 const wholeRoom = new Uint8Array(room);
 const chunks = new ByteArena(CHUNK_BLOCK_BYTES);
 
@@ -30,25 +33,33 @@ const chunks = new ByteArena(CHUNK_BLOCK_BYTES);
 export function readDirectly(socket: Duplex, receive: (chunk: Uint8Array) => void, borrow?: (lent: Uint8Array) => boolean): void {
 	socket.on('data', receive);
 	const handle = plainHandleOf(socket);
-	// The option `onread` sets these two, but only sockets that dial can be given it.
+	// The option `onread` sets these three, but only sockets that dial can be given it.
 	const symbols = Object.getOwnPropertySymbols(socket);
-	const [buffer, callback] = ['kBuffer', 'kBufferCb'].map((name) => symbols.find(({ description }) => description === name));
-	if (handle?.useUserBuffer === undefined || buffer === undefined || callback === undefined) {
+	const [buffer, callback, nextBuffer] = ['kBuffer', 'kBufferCb', 'kBufferGen'].map((name) =>
+		symbols.find(({ description }) => description === name),
+	);
+	if (handle?.useUserBuffer === undefined || buffer === undefined || callback === undefined || nextBuffer === undefined) {
 		return;
 	}
+	let wanted = usualRoom;
 	const onRead = (bytes: number): boolean => {
 		const lent = new Uint8Array(room, 0, bytes);
+		wanted = usualRoom;
 		// What the stream holds is older.
 		if (socket.readableLength > 0 || socket.readableFlowing !== true) {
 			return socket.push(chunks.copy(lent));
 		}
 		if (bytes < LENT_BYTES_MIN || borrow?.(lent) !== true) {
 			receive(chunks.copy(lent));
+		} else if (!socket.isPaused()) {
+			wanted = wholeRoom;
 		}
 		return true;
 	};
-	Object.assign(socket, { [buffer]: wholeRoom, [callback]: onRead });
-	handle.useUserBuffer(wholeRoom);
+	// Not by useUserBuffer again: each call of it adds a listener for good.
+	const roomOfNextRead = (): Uint8Array | null => (wanted === Reflect.get(socket, buffer) ? null : wanted);
+	Object.assign(socket, { [buffer]: usualRoom, [callback]: onRead, [nextBuffer]: roomOfNextRead });
+	handle.useUserBuffer(usualRoom);
 }
 
 /** For a socket that is written to by its stream as well. */

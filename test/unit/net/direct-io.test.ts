@@ -107,3 +107,22 @@ test('direct io: large chunks are lent first, and those that are not taken are r
 	await once(near, 'end');
 	assert.deepEqual([offers > 1, Buffer.concat(chunks).equals(MUCH)], [true, true]);
 });
+
+for (const pauses of [false, true]) {
+	test(`direct io: a borrower who ${pauses ? 'pauses gets no more than 64' : 'goes on gets up to 256'} KiB at a time`, async (t) => {
+		const { near, far } = await openPair(t);
+		let largest = 0;
+		const borrow = ({ length }: Uint8Array): boolean => {
+			largest = Math.max(largest, length);
+			if (pauses) {
+				near.pause();
+				setImmediate(() => near.resume());
+			}
+			return true;
+		};
+		readDirectly(near, () => {}, borrow);
+		far.end(MUCH);
+		await once(near, 'end');
+		assert.equal(largest, (pauses ? 64 : 256) * 2 ** 10);
+	});
+}
