@@ -126,8 +126,8 @@ pre-vote: true
 # Applied entries between two compactions of the log. From 1 to 1000000000 entries.
 snapshot-count: 10000
 
-# Entries that a compaction keeps in the log for slow followers. A large one counts once more for every 8 KiB. From 0 to
-# 1000000000 entries.
+# Entries that a compaction keeps in the log for slow followers. A large one counts once more for every 8 KiB; a member
+# that is alone keeps none of these. From 0 to 1000000000 entries.
 snapshot-catchup-entries: 5000
 
 # ---- Limits ----

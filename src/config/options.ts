@@ -143,7 +143,7 @@ export const OPTIONS = {
 		min: 0,
 		max: 1_000_000_000,
 		default: 5000,
-		help: 'Entries that a compaction keeps in the log for slow followers. A large one counts once more for every 8 KiB.',
+		help: 'Entries that a compaction keeps in the log for slow followers. A large one counts once more for every 8 KiB; a member that is alone keeps none of these.',
 	},
 	...SPACE_OPTIONS,
 	...SECURITY_OPTIONS,

@@ -10,9 +10,17 @@ import type { Replica } from './replica.ts';
 
 /** As soon as large entries that could go count for so many more, they go: 16 MiB. */
 const LARGE_MORE_MAX = 2_048;
+/** Of a member without followers or learners, which keeps none of them behind its checkpoint: 4 MiB. So its journal needs fewer segments. */
+const LARGE_MORE_ALONE_MAX = 512;
 
 export function onCheckpointed(replica: Replica, index: Index): void {
-	const { log, config, state, draft, ledger } = replica;
+	const { log, config, state, ledger } = replica;
+	const checkpointed = Math.min(index, log.applied, ledger.commitTold) as Index;
+	const isAlone = state.role === 'leader' && state.progress.size === 0;
+	if (isAlone && log.large.moreIn(log.before.index, checkpointed) >= LARGE_MORE_ALONE_MAX) {
+		compactTo(replica, checkpointed);
+		return;
+	}
 	let upTo = log.large.behind(Math.min(index, log.applied), config.catchUpEntries);
 	if (state.role === 'leader') {
 		const floor = upTo - SNAPSHOT_HOLD_ENTRIES_MAX;
@@ -24,9 +32,13 @@ export function onCheckpointed(replica: Replica, index: Index): void {
 	}
 	upTo = Math.min(upTo, ledger.commitTold);
 	if (upTo - log.before.index >= config.snapshotCount || log.large.moreIn(log.before.index, upTo) >= LARGE_MORE_MAX) {
-		log.compactTo(upTo as Index);
-		draft.compact = upTo as Index;
+		compactTo(replica, upTo as Index);
 	}
+}
+
+function compactTo({ log, draft }: Replica, index: Index): void {
+	log.compactTo(index);
+	draft.compact = index;
 }
 
 /**

@@ -122,12 +122,13 @@ test('raft: compaction: a member that takes no snapshot is sent the next ones af
 	equal(lost.snapshotTo.length, 1);
 });
 
-test('raft: compaction: of large entries the log keeps fewer, and forgets some sooner', () => {
-	const member = new LoneMember({ size: 1, config: { snapshotCount: 10_000, catchUpEntries: 1_000 } });
+/** How many entries the log keeps at each compaction, while megabytes are put, each with a checkpoint behind it. */
+function keptOfMegabytes(member: LoneMember, confirm: (index: number) => void): number[] {
 	const megabyte = 'x'.repeat(2 ** 20);
 	const kept: number[] = [];
-	for (let i = 2; i <= 50; i++) {
+	for (let i = 3; i <= 50; i++) {
 		member.propose(megabyte);
+		confirm(i);
 		member.flushAll();
 		member.step({ kind: 'applied', upTo: i as Index, membership: null });
 		const upTo = checkpoint(member, i);
@@ -135,5 +136,23 @@ test('raft: compaction: of large entries the log keeps fewer, and forgets some s
 			kept.push(i - upTo);
 		}
 	}
+	return kept;
+}
+
+const MANY_KEPT = { snapshotCount: 10_000, catchUpEntries: 1_000 };
+
+test('raft: compaction: of large entries the log keeps fewer, and forgets some sooner', () => {
+	const member = new LoneMember({ size: 2, config: MANY_KEPT }).lead();
+	member.receive(2, 2, accepted(2));
+	member.step({ kind: 'applied', upTo: 2 as Index, membership: null });
+	const kept = keptOfMegabytes(member, (index) => member.receive(2, 2, accepted(index)));
 	deepEqual(kept, [8, 8]);
+});
+
+test('raft: compaction: a member that is alone keeps only the large entry that its log does not know to be committed', () => {
+	const member = new LoneMember({ size: 1, config: MANY_KEPT });
+	member.propose();
+	member.flushAll();
+	const kept = keptOfMegabytes(member, () => {});
+	deepEqual(kept, Array(11).fill(1));
 });
