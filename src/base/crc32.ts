@@ -58,8 +58,8 @@ export function useCrcOfLong(implementation: Crc32): void {
 }
 
 /**
- * Of a record in memory that is used again and again, so that its DataView is there: half the work of crc32. The sum is signed, as is the seed if one likes:
- * V8 puts half of all unsigned ones into objects.
+ * Of a record in memory that is used again and again, so that its DataView is there: it is read four bytes at a time. The sum is signed, since V8 puts
+ * half of all unsigned ones into objects. The seed may be either.
  */
 export function crc32OfWords(words: DataView, seed: number, lo: number, hi: number): number {
 	let crc = ~seed;

@@ -1,6 +1,6 @@
 /**
- * Build step: assertions and constant numbers of a bundle are written out where they are used, and its other constants become such for V8. The message of an assertion is
- * a closure, made at each call; and in modules that are loaded late the bundler turns constants into variables.
+ * Build step: assertions and constant numbers of a bundle are written out where they are used, and its other constants become such for V8. The
+ * message of an assertion is a closure, made at each call; and in modules that are loaded late the bundler turns constants into variables.
  * It relies on the bundler, which gives no inner variable the name of an outermost one.
  */
 import { parse } from 'acorn';

@@ -41,7 +41,7 @@ export class KeyOrder {
 		return this.#greatest === null;
 	}
 
-	/** Of a key that the tree cannot have. It is asked only while keys come behind all others: else the answer is no, at no cost. */
+	/** True: the tree cannot have the key. That is said only while keys come behind all others, so that it costs no other look-up anything. */
 	isAhead(key: Uint8Array): boolean {
 		return this.#greatest === null && isGreater(key, this.#newest, this.#newestBytes, sharedBytes(key, this.#newest, this.#newestBytes));
 	}
