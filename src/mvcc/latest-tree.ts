@@ -35,7 +35,7 @@ export class LatestTree {
 	}
 
 	get(view: ReadView, key: Uint8Array): LatestRecord | null {
-		if (key.length > this.#limit) {
+		if (!this.hasOwnRecord(key)) {
 			const bucket = this.#bucket(view, this.#bucketKey(key));
 			const place = placeInBucket(bucket, key.subarray(this.#limit));
 			return place.found ? (bucket[place.at]?.record ?? null) : null;
@@ -45,7 +45,7 @@ export class LatestTree {
 	}
 
 	put(view: WriteView, key: Uint8Array, record: LatestRecord): void {
-		if (key.length > this.#limit) {
+		if (!this.hasOwnRecord(key)) {
 			const bucketKey = this.#bucketKey(key);
 			const bucket = this.#bucket(view, bucketKey);
 			const rest = key.subarray(this.#limit);
@@ -65,7 +65,7 @@ export class LatestTree {
 	}
 
 	remove(view: WriteView, key: Uint8Array): void {
-		if (key.length <= this.#limit) {
+		if (this.hasOwnRecord(key)) {
 			view.remove(TREE.latest, key);
 			return;
 		}

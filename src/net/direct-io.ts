@@ -20,7 +20,7 @@ const LENT_BYTES_MAX = 256 * 2 ** 10;
 const LENT_BYTES_MIN = 8 * 2 ** 10;
 /** Small, since a call that waits for long keeps the block of its request. */
 const CHUNK_BLOCK_BYTES = 4 * 2 ** 10;
-/** One for all sockets of the thread: each read is copied out before the next. */
+/** One for all sockets of the thread: each read is copied out, or used up by its borrower, before the next. */
 const room = new ArrayBuffer(LENT_BYTES_MAX);
 const usualRoom = new Uint8Array(room, 0, READ_BYTES_MAX);
 const wholeRoom = new Uint8Array(room);

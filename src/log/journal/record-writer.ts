@@ -65,7 +65,7 @@ export class RecordWriter {
 			end = hi;
 		}
 		if (end < record.length) {
-			parts.push(end === 0 ? record : record.subarray(end));
+			parts.push(record.subarray(end));
 		}
 		return { parts, crc };
 	}
