@@ -11,6 +11,14 @@ const MESSAGE_BYTES_MIN = 64 * 2 ** 10;
 
 /** By memory whose room nobody has taken: where the message begins in it. */
 const messagesAt = new WeakMap<ArrayBufferLike, number>();
+/** By memory whose room was taken: the message in it. */
+const commands = new WeakMap<ArrayBufferLike, Place>();
+
+/** In an ArrayBuffer. */
+export interface Place {
+	readonly lo: number;
+	readonly hi: number;
+}
 
 /** As largeBytes. A message begins behind so many of them, which nobody reads any more once it is given on. */
 export function bytesWithHeadRoom(size: number, prefixBytes: number): Uint8Array {
@@ -28,5 +36,11 @@ export function takeHeadRoom(message: Uint8Array, headBytes: number): Uint8Array
 		return null;
 	}
 	messagesAt.delete(message.buffer);
+	commands.set(message.buffer, { lo: message.byteOffset, hi: message.byteOffset + message.length });
 	return new Uint8Array(message.buffer, message.byteOffset - headBytes, headBytes + message.length);
+}
+
+/** The part of this memory that is never written again, since it is the body of a command; null: nothing is known. */
+export function finalPlaceIn(memory: ArrayBufferLike): Place | null {
+	return commands.get(memory) ?? null;
 }

@@ -9,11 +9,12 @@
 import { assert } from '../base/assert.ts';
 import { crc32, crc32OfWords, NATIVE_CRC_BYTES_MIN } from '../base/crc32.ts';
 import { DESK_VALUE_BYTES_MAX, type Desk, peek, type ReadView, type Sheet, type WriteView } from '../base/engine.ts';
+import { SPARE_BYTES_MIN } from '../base/spare-bytes.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, readUint48, setUint48 } from '../base/uint48.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
 import { scratchSheet } from './scratch.ts';
-import { KEY_VALUE_FRAME_BYTES_MAX, type KeyValue, keyValueSize, writeKeyValue } from './stored-key-value.ts';
+import { KEY_VALUE_FRAME_BYTES_MAX, type KeyValue, keyValueSize, leaseFieldSize, writeKeyValue } from './stored-key-value.ts';
 
 export interface HistoryHeader {
 	readonly tombstone: boolean;
@@ -92,9 +93,18 @@ function writeRecord({ bytes, words }: Sheet, main: number, sub: number, header:
 	setUint48(words, 15, header.jumpMain);
 	words.setUint32(21, header.jumpSub);
 	const end = writeKeyValue(bytes, HEADER_BYTES, kv);
-	words.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfWords(words, 0, HEADER_BYTES, end) : crc32(bytes, 0, HEADER_BYTES, end));
+	words.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfWords(words, 0, HEADER_BYTES, end) : sumOfBody(bytes, end, kv));
 	words.setInt32(0, crc32OfWords(words, sumOfRevision(main, sub), 4, HEADER_BYTES));
 	return end;
+}
+
+/** A large value is summed up where it came from: the log may have done most of that (disk/crc32.ts). */
+function sumOfBody(record: Uint8Array, end: number, { value, lease }: KeyValue): number {
+	if (value.length < SPARE_BYTES_MIN) {
+		return crc32(record, 0, HEADER_BYTES, end);
+	}
+	const valueEnd = end - leaseFieldSize(lease);
+	return crc32(record, crc32(value, crc32(record, 0, HEADER_BYTES, valueEnd - value.length)), valueEnd, end);
 }
 
 /** Whether it was there. */

@@ -33,8 +33,13 @@ export function keyValueSize(kv: KeyValue): number {
 		numberFieldSize(kv.modRevision) +
 		numberFieldSize(kv.version) +
 		bytesFieldSize(kv.value) +
-		(kv.lease === 0n ? 0 : 1 + varint64Size(kv.lease))
+		leaseFieldSize(kv.lease)
 	);
+}
+
+/** All that stands behind the value. */
+export function leaseFieldSize(lease: bigint): number {
+	return lease === 0n ? 0 : 1 + varint64Size(lease);
 }
 
 /** Writes it at an offset and returns the offset behind it. */

@@ -5,12 +5,12 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
+import type { SummedPiece } from '../../base/summed-piece.ts';
 import { readUint32 } from '../../base/uint48.ts';
 import { type Checksum, ENTRY_HEADER_BYTES } from '../layout.ts';
 import type { LogBatch } from '../log-store.ts';
 import { RECORD_HEADER_BYTES, type RecordHeader, sealRecord } from './record.ts';
 import { batchBytesMax, COMPACTION_BYTES, ENTRY_LENGTH_BYTES, writeBatch, writeCompaction } from './steps.ts';
-import type { SummedPiece } from './summed-piece.ts';
 
 const BUFFER_BYTES_MIN = 64 * 2 ** 10;
 /** A larger buffer, which one great turn needed, is not kept. */

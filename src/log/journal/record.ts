@@ -7,9 +7,9 @@
  * that a length is believed before its body is read; the second covers everything, the body included. Not here: the body (steps.ts).
  */
 import { assert } from '../../base/assert.ts';
+import { type SummedPiece, sumAround } from '../../base/summed-piece.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import type { Checksum } from '../layout.ts';
-import { type SummedPiece, sumAround } from './summed-piece.ts';
 
 export const RECORD_HEADER_BYTES = 32;
 export const RECORD_ALIGNMENT = 64;

@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import type { Tree } from '../../../src/base/engine.ts';
 import { FatalError } from '../../../src/base/exit-codes.ts';
 import { TREE } from '../../../src/base/store-trees.ts';
+import { putHistory, readBody } from '../../../src/mvcc/history.ts';
 import { type LatestRecord, latestSize, readLatest, UNKNOWN_BYTES, writeLatest } from '../../../src/mvcc/latest-record.ts';
 import type { RangeOperation } from '../../../src/mvcc/operations.ts';
 import { decodeKeyValue, encodeKeyValue } from '../../../src/mvcc/stored-key-value.ts';
@@ -30,6 +31,17 @@ test('mvcc: stored key-value: it is what the generated module marshals, byte for
 			assert.deepEqual(Buffer.from(encodeKeyValue(kv)), Buffer.from(expected));
 		}),
 	);
+});
+
+test('mvcc: history: a record of a large value passes its checksums, with a lease and without', () => {
+	const header = { tombstone: false, previousIsTombstone: false, previousMain: 0, previousSub: 0, jumpMain: 0, jumpSub: 0 };
+	const value = Uint8Array.from({ length: 100_000 }, (_, i) => i % 251);
+	for (const lease of [0n, 7n, -1n]) {
+		const kv = { key: Uint8Array.of(1), createRevision: 2, modRevision: 2, version: 1, value, lease };
+		const records: Uint8Array[] = [];
+		putHistory({ put: (_tree, _key, record) => records.push(record) } as never, 2, 0, header, kv);
+		assert.deepEqual(readBody(2, 0, records[0]), encodeKeyValue(kv));
+	}
 });
 
 test('mvcc: stored key-value: it comes back as it was', () => {

@@ -2,7 +2,7 @@
  * A piece of a record that was summed before, from another seed: its part in the record's own sum follows from that, without reading it again. A sum
  * is linear: two of the same bytes differ by what is left of the difference of their seeds that many bytes further on.
  */
-import type { Checksum } from '../layout.ts';
+import type { Crc32 } from './crc32.ts';
 
 /** The bytes [lo, hi) of a record, which sum up to `sum` from `seed` on. */
 export interface SummedPiece {
@@ -26,7 +26,7 @@ for (let bit = 1; bit < LENGTH_BITS; bit++) {
 }
 
 /** The sum, going on from seed, of a record's bytes from `at` on, in which these pieces lie in order. */
-export function sumAround(record: Uint8Array, at: number, seed: number, checksum: Checksum, pieces: readonly SummedPiece[]): number {
+export function sumAround(record: Uint8Array, at: number, seed: number, checksum: Crc32, pieces: readonly SummedPiece[]): number {
 	let sum = seed;
 	let end = at;
 	for (const piece of pieces) {
