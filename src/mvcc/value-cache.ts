@@ -54,6 +54,8 @@ export class ValueCache {
 	readonly #entries = new Map<string, Entry>();
 	#bytes = 0;
 	#isUsed = false;
+	/** Of values that were put since anybody asked for one. */
+	#unaskedBytes = 0;
 
 	constructor(bytesMax: number, spare = spareBytes) {
 		this.#bytesMax = bytesMax;
@@ -67,6 +69,7 @@ export class ValueCache {
 	/** What that record of the key has, held for the caller; or null. */
 	find(key: Uint8Array, point: RevisionPoint): HeldValue | null {
 		this.#isUsed = true;
+		this.#unaskedBytes = 0;
 		const text = keyText(key);
 		const entry = this.#at(text, point);
 		if (entry !== null) {
@@ -86,11 +89,12 @@ export class ValueCache {
 		return value;
 	}
 
-	/** The value was put there. It is copied. */
+	/** The value was put there. It is copied, unless a whole cache of others was and nobody has asked: this lane has only writers. */
 	learn(key: Uint8Array, point: RevisionPoint, bytes: Uint8Array): void {
 		const text = keyText(key);
 		this.#remove(text);
-		if (this.#fits(bytes)) {
+		if (this.#fits(bytes) && this.#unaskedBytes < this.#bytesMax) {
+			this.#unaskedBytes += bytes.length;
 			const copy = this.#spare.borrow(bytes.length);
 			copy.set(bytes);
 			this.#add(text, point, new HeldValue(copy, this.#spare));

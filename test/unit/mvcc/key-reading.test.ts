@@ -125,3 +125,14 @@ test('mvcc: value cache: it is emptied when nobody has asked for a whole period'
 	values.age();
 	assert.deepEqual([afterUse > LARGE, values.bytes], [true, 0]);
 });
+
+test('mvcc: value cache: puts that nobody asks for are copied until they have filled it, and again once somebody asks', () => {
+	const values = new ValueCache(8 * LARGE, new SpareBytes());
+	const isKept = (main) => {
+		values.learn(keyOf(1), at(main), new Uint8Array(LARGE));
+		return values.bytes > 0;
+	};
+	const unasked = Array.from({ length: 10 }, (_, main) => isKept(main));
+	values.find(keyOf(2), at(1));
+	assert.deepEqual([unasked.indexOf(false), unasked.at(-1), isKept(10)], [8, false, true]);
+});
