@@ -49,6 +49,9 @@ export class SocketTurns {
 	#waiting: ReadAddress[] = [];
 	/** When somebody was last read who asks for little. */
 	#lightAt = Number.NEGATIVE_INFINITY;
+	/** Who that was, and when it was another. Everybody begins with little, and is not to make way for himself. */
+	#lightReads: ConnectionReads | null = null;
+	#otherLightAt = Number.NEGATIVE_INFINITY;
 	#isNext = false;
 	#isLater = false;
 
@@ -122,7 +125,13 @@ export class SocketTurns {
 		reads.use.add(end - now, end);
 		reads.address.use.add(end - now, end);
 		if (!this.#isHeavy(reads, end)) {
+			if (reads !== this.#lightReads) {
+				this.#lightReads = reads;
+				this.#otherLightAt = this.#lightAt;
+			}
 			this.#lightAt = end;
+		} else if (reads === this.#lightReads) {
+			this.#lightAt = this.#otherLightAt;
 		}
 		return isMore;
 	}

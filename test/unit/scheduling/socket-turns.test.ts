@@ -78,6 +78,23 @@ test('read turns: who floods has short turns while others are served who ask for
 	assert.match(loop.run(), /^\| flood:100 \|/);
 });
 
+test('read turns: who asked for little before he floods does not make way for himself', () => {
+	const loop = new Loop();
+	const flood = loop.open('192.0.2.1', 'flood');
+	flood(0.05, 100);
+	flood(4);
+	assert.equal(loop.run(), 'flood:5 flood:100 | flood:100 | flood:100 | flood:100');
+});
+
+test('read turns: but he does for another who asked for little before him', () => {
+	const loop = new Loop();
+	const [flood, light] = [loop.open('192.0.2.1', 'flood'), loop.open('192.0.2.2', 'light')];
+	light(0.05, 100);
+	flood(0.05, 100);
+	flood(4);
+	assert.match(loop.run(), /flood:25 \| flood:25$/);
+});
+
 test('read turns: who makes others work has a tenth of the time while somebody asks for little, and all of it once he is gone', () => {
 	const loop = new Loop();
 	const [maker, light] = [loop.open('192.0.2.1', 'maker', 4), loop.open('192.0.2.2', 'light')];
