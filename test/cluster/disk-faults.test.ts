@@ -25,6 +25,7 @@ interface Refusal {
 	readonly what: string;
 	readonly fault: Omit<Fault, 'kind'>;
 	readonly code: number;
+	readonly valueBytes?: number;
 	/** In the short form too. */
 	readonly short?: boolean;
 }
@@ -35,6 +36,8 @@ const REFUSALS: readonly Refusal[] = [
 	{ what: "a flush of the journal's record", fault: { calls: ['flush'], part: '/journal/', argument: EIO }, code: disk_failed, short: true },
 	{ what: "a write of the journal's record", fault: { calls: ['write'], part: '/journal/', argument: EIO }, code: disk_failed },
 	{ what: 'no room for the journal', fault: { calls: ['write'], part: '/journal/', argument: ENOSPC }, code: disk_full },
+	{ what: 'a large record', fault: { calls: ['flush'], part: '/journal/', argument: EIO }, code: disk_failed, valueBytes: 100_000, short: true },
+	{ what: 'no room for a large record', fault: { calls: ['write'], part: '/journal/', argument: ENOSPC }, code: disk_full, valueBytes: 100_000 },
 	{ what: 'a flush while a segment is prepared', fault: { calls: ['flush'], part: '.tmp', argument: EIO }, code: disk_failed },
 	{ what: 'the name of a new segment', fault: { calls: ['rename'], part: '/journal/', argument: EIO }, code: disk_failed },
 	{ what: 'a commit of the store', fault: { calls: ['write'], part: '/store/1/data.mdb', argument: EIO }, code: disk_failed, short: true },
@@ -54,12 +57,12 @@ const REFUSALS: readonly Refusal[] = [
 ];
 
 /** Under load until it ends by the fault; then started on a sound disk, with all that was acknowledged. */
-async function refuse(member: Member, faults: DiskFaults, { what, fault, code }: Refusal): Promise<void> {
+async function refuse(member: Member, faults: DiskFaults, { what, fault, code, valueBytes = 20_000 }: Refusal): Promise<void> {
 	// Large values, so that segments are filled and folded soon.
 	const workload = new PutWorkload({
 		endpoints: [member.clientUrl],
 		writers: WRITERS,
-		valueBytes: 20_000,
+		valueBytes,
 		prefix: what.replaceAll(' ', '-'),
 		deadlineMs: 1_000,
 	});

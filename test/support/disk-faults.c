@@ -65,8 +65,14 @@ static int judge(const char *path) {
 	return control->mode;
 }
 
+/* Each write to it is a flush too. */
+static int writes_through(int fd) {
+	int flags = fcntl(fd, F_GETFL);
+	return flags >= 0 && (flags & O_DSYNC);
+}
+
 static int judge_descriptor(int call, int fd) {
-	if (!control || control->mode == NOTHING || !(control->calls & call))
+	if (!control || control->mode == NOTHING || !(control->calls & (call == WRITE && writes_through(fd) ? WRITE | FLUSH : call)))
 		return NOTHING;
 	char link[64], path[PATH_MAX];
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);

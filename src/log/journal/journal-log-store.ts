@@ -22,7 +22,7 @@ import { type JournalMark, markBehind } from './mark.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND, type RecordHeader, type RecordKind, spanOf } from './record.ts';
 import { RecordWriter } from './record-writer.ts';
 import { ALL_JOURNAL_RULES, type FoundRecord, type JournalRules, recoverJournal } from './recovery.ts';
-import type { Segment, SegmentFiles } from './segment-files.ts';
+import { type Segment, type SegmentFiles, writeParts } from './segment-files.ts';
 import { prepareFirst, type RingOptions, SegmentRing } from './segment-ring.ts';
 
 export interface JournalOptions extends RingOptions, LateFlushOptions {
@@ -242,21 +242,19 @@ export class JournalLogStore implements LogStore {
 		this.#makeRoom(RECORD_HEADER_BYTES + this.#writer.length);
 		const { id, generation, end: at } = this.#ring.active;
 		const { parts, crc } = this.#writer.seal({ generation, sequence: this.#sequence + 1, previous: this.#chain, kind });
-		let end = at;
-		for (const part of parts) {
-			files.write(id, end, part);
-			end += part.length;
-		}
 		// A segment's first record is flushed at once: a fold of all before it would have the engine's mark count on that record (mark.ts).
 		if (late !== null && at > 0 && this.#rules.flushEachRecord) {
-			this.#lateFlush.begin(id, late);
-		} else if (this.#rules.flushEachRecord) {
-			files.flush(id);
+			this.#lateFlush.begin({ id, at, parts }, late);
+		} else {
+			writeParts(files, { id, at, parts });
+			if (this.#rules.flushEachRecord) {
+				files.flush(id);
+			}
 		}
 		this.#sequence++;
 		this.#chain = crc;
 		this.#ring.advance(spanOf(this.#writer.length));
-		this.#appended.bytes += end - at;
+		this.#appended.bytes += RECORD_HEADER_BYTES + this.#writer.length;
 		this.#writer.clear();
 		return at;
 	}

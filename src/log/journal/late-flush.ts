@@ -6,7 +6,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { LogBatch } from '../log-store.ts';
-import type { SegmentFiles } from './segment-files.ts';
+import { type PlacedRecord, type SegmentFiles, writeParts } from './segment-files.ts';
 
 export interface LateFlushOptions {
 	/** A turn of so many entries, or of so many bytes of payloads, is a large one. */
@@ -27,17 +27,22 @@ export class LateFlush {
 		return this.#isUnderWay;
 	}
 
-	/** If it fails, done is never called, and it is under way for ever: nothing is written any more. */
-	begin(segment: number, done: () => void): void {
+	/** Writes the record too. If it fails, done is never called, and it is under way for ever: nothing is written any more. */
+	begin(record: PlacedRecord, done: () => void): void {
 		assert(!this.#isUnderWay, 'one flush is under way at a time');
 		this.#isUnderWay = true;
-		this.#files.flushOff(segment, () => {
+		const end = (): void => {
 			this.#isUnderWay = false;
 			done();
 			const work = this.#whenOver;
 			this.#whenOver = null;
 			work?.();
-		});
+		};
+		// A record has several parts if it has a large payload.
+		if (record.parts.length === 1 || this.#files.writeOff?.(record, end) !== true) {
+			writeParts(this.#files, record);
+			this.#files.flushOff(record.id, end);
+		}
 	}
 
 	/** Does the work when none is under way: at once, or at the end of the one that is. */
