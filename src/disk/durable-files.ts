@@ -97,6 +97,22 @@ export async function writeTemporaryOff(file: string, bytes: Uint8Array): Promis
 	return temporary;
 }
 
+/**
+ * The blocks of the file that is replaced are freed by another thread, which closes it last: a disk that is told of each (discard) makes that wait behind
+ * all that is being flushed. Windows replaces no file that is open.
+ */
+export function renameOver(temporary: string, file: string): void {
+	const former = process.platform !== 'win32' && fs.existsSync(file) ? fs.openSync(file, 'r') : null;
+	try {
+		fs.renameSync(temporary, file);
+	} finally {
+		if (former !== null) {
+			// It was only held: nothing can be lost.
+			fs.close(former, () => {});
+		}
+	}
+}
+
 /** Removes a file or a directory off the thread, since it may be large; what stays is removed at the next opening. */
 export function removeOff(file: string, logger: Logger): void {
 	fs.rm(file, { recursive: true, force: true }, (error) => {

@@ -140,6 +140,12 @@ export class StoreActor implements Actor<'store'> {
 		this.#ports.outbox.post('raft', { kind: 'store_opened', applied: this.#applied.index, appliedTerm: this.#applied.term, membership });
 		this.#tellAll();
 		this.#ports.environment.dropOlderGenerations();
+		// The flushes of the log stand behind a checkpoint's: now nobody waits for those.
+		this.#ports.environment.afterEachBurst?.(() => {
+			if (this.#mayWorkAhead()) {
+				this.#startCheckpoint();
+			}
+		});
 	}
 
 	receive(message: Inbox<'store'>): void {
@@ -201,10 +207,13 @@ export class StoreActor implements Actor<'store'> {
 	}
 
 	#maybeCheckpoint(): void {
-		const { environment, outbox } = this.#ports;
-		if (this.#snapshots.isInstalling || !environment.isCheckpointDue()) {
-			return;
+		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue()) {
+			this.#startCheckpoint();
 		}
+	}
+
+	#startCheckpoint(): void {
+		const { environment, outbox } = this.#ports;
 		environment.startCheckpoint(this.#applied, (point) => {
 			outbox.post('raft', { kind: 'checkpointed', index: point.index, term: point.term });
 		});

@@ -16,6 +16,7 @@ import { crc32 } from '../crc32.ts';
 import { flushDirectory } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
+import { Bursts } from './bursts.ts';
 import { FileGrowth } from './file-growth.ts';
 import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
@@ -47,6 +48,8 @@ export interface LmdbEngineOptions extends LmdbReaderOptions {
 	 * Sharing.join (lmdb/shared-reader.ts), and sees what is in it.
 	 */
 	readonly defersCommits?: boolean;
+	/** Of a checkpointed one: megabytes of large values were written, and now the thread has little to do. */
+	readonly burstIsOver?: () => void;
 }
 
 type Root = RootDatabase<Uint8Array, Uint8Array>;
@@ -242,6 +245,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	readonly #sharing: Sharing | null;
 	/** Only of the store, and where holes are known to cost nothing. */
 	readonly #growth: FileGrowth | null;
+	readonly #bursts: Bursts | null;
 	/** Of its own handle: one that writes reads in its open transaction, whatever other it is told. */
 	#pinner: LmdbReader | null = null;
 	/** Seconds of commits: from the end of the work to when it is visible, and flushed where it is. */
@@ -255,6 +259,11 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		this.#writer = new LmdbWriteView(trees);
 		this.#openingPin = openingPin;
 		this.#growth = options.mode === 'checkpointed' && process.platform === 'linux' ? new FileGrowth(join(options.path, 'data.mdb')) : null;
+		const burstIsOver = (bytes: number): void => {
+			this.#growth?.burstIsOver(bytes);
+			options.burstIsOver?.();
+		};
+		this.#bursts = options.mode === 'checkpointed' ? new Bursts(burstIsOver) : null;
 	}
 
 	write<T>(work: (view: WriteView) => T): T {
@@ -275,7 +284,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 				done = performance.now();
 			});
 			this.#committed(done);
-			this.#growth?.written(this.#writer.largeBytes);
+			this.#noteWritten();
 			return outcome.value as T;
 		} catch (error) {
 			const thrown = asFatal(error, 'a commit', this.#options);
@@ -295,8 +304,13 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		if (this.isCommitDue) {
 			this.#commitOpen(open);
 		}
-		this.#growth?.written(this.#writer.largeBytes);
+		this.#noteWritten();
 		return value;
+	}
+
+	#noteWritten(): void {
+		this.#growth?.written(this.#writer.largeBytes);
+		this.#bursts?.written(this.#writer.largeBytes);
 	}
 
 	get deferral(): Deferral | null {
@@ -407,6 +421,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		if (this.state !== 'closed') {
 			this.commit();
 			this.#growth?.close();
+			this.#bursts?.close();
 			this.#sharing?.end();
 			this.#pinner?.close();
 			this.releaseOpeningPin();

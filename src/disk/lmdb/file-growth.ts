@@ -16,6 +16,7 @@ export type GrowthSystem = Pick<typeof fs, 'ftruncateSync'> & {
 const STEP_BYTES = 2 ** 19;
 /** Beyond what is committed: the next values come before a thread could begin. */
 const AHEAD_BYTES = 8 * 2 ** 20;
+const AHEAD_BYTES_MAX = 32 * 2 ** 20;
 const READ_BYTES = 2 ** 20;
 
 export class FileGrowth {
@@ -40,12 +41,14 @@ export class FileGrowth {
 	written(largeBytes: number): void {
 		if (largeBytes - this.#lookedAt >= STEP_BYTES && !this.#isOver) {
 			this.#lookedAt = largeBytes;
-			try {
-				this.#extend();
-			} catch {
-				// A limit of the file's size, say. The commit meets it too, and says so.
-				this.close();
-			}
+			this.#tryToExtend(AHEAD_BYTES);
+		}
+	}
+
+	/** Reading needs a core too, which a burst has use for: so what another one of this size needs is read now. On the writer's thread. */
+	burstIsOver(bytes: number): void {
+		if (!this.#isOver) {
+			this.#tryToExtend(Math.min(AHEAD_BYTES + bytes, AHEAD_BYTES_MAX));
 		}
 	}
 
@@ -57,12 +60,21 @@ export class FileGrowth {
 		}
 	}
 
-	#extend(): void {
+	#tryToExtend(aheadBytes: number): void {
+		try {
+			this.#extend(aheadBytes);
+		} catch {
+			// A limit of the file's size, say. The commit meets it too, and says so.
+			this.close();
+		}
+	}
+
+	#extend(aheadBytes: number): void {
 		this.#descriptor ??= fs.openSync(this.#file, 'r+');
 		const descriptor = this.#descriptor;
 		const end = (treeRecordsOf(readNewerMetaPage(descriptor, this.#file)).lastPage + 1) * PAGE_BYTES;
 		this.#readTo = Math.max(this.#readTo, end);
-		this.#wantedTo = end + AHEAD_BYTES;
+		this.#wantedTo = end + aheadBytes;
 		// Invariant: the file never becomes shorter.
 		if (fs.fstatSync(descriptor).size < this.#wantedTo) {
 			this.#system.ftruncateSync(descriptor, this.#wantedTo);

@@ -17,7 +17,16 @@ import { REBUILD } from '../../base/rebuild.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { AppliedPoint } from '../../ports/store-environment.ts';
 import type { Turn } from '../../ports/turn.ts';
-import { asDiskFault, flushDirectory, flushDirectoryOff, flushFile, isTemporary, replaceFile, writeTemporaryOff } from '../durable-files.ts';
+import {
+	asDiskFault,
+	flushDirectory,
+	flushDirectoryOff,
+	flushFile,
+	isTemporary,
+	renameOver,
+	replaceFile,
+	writeTemporaryOff,
+} from '../durable-files.ts';
 import { fdatasyncLater, fdatasyncNow } from '../flushes.ts';
 import { type LmdbEngine, openLmdbEngine } from '../lmdb/engine.ts';
 import { readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
@@ -45,6 +54,8 @@ export interface GenerationOptions {
 	readonly logger: Logger;
 	/** Everybody who reads the store is on its thread (lmdb/engine.ts). */
 	readonly defersCommits: boolean;
+	/** As the engine has it. */
+	readonly burstIsOver?: () => void;
 	/** Verifies a record that is read at opening; default: none is. */
 	readonly checkRecord?: VisitRecord;
 }
@@ -257,7 +268,7 @@ export class StoreGeneration {
 			if (flush.superseded || this.#closed) {
 				fs.rmSync(temporary, { force: true });
 			} else {
-				fs.renameSync(temporary, this.#sideFile);
+				renameOver(temporary, this.#sideFile);
 				await flushDirectoryOff(directory);
 			}
 			turn.run(() => this.#finish(flush, done));

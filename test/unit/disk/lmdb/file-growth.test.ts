@@ -35,6 +35,18 @@ test('lmdb: file growth: what large values will need is read behind the last pag
 	assert.deepEqual([places, fs.statSync(file).size], [[0, 1, 2, 3, 4, 5, 6, 7], end + 8 * MEBIBYTE]);
 });
 
+test('lmdb: file growth: when a burst is over there is room for another of its size, up to a bound', () => {
+	const ahead = [10, 1_000].map((mebibytes) => {
+		const { file, reads, system, end } = makeFile();
+		const growth = new FileGrowth(file, system);
+		growth.burstIsOver(mebibytes * MEBIBYTE);
+		growth.close();
+		reads.shift()?.done(null);
+		return (fs.statSync(file).size - end) / MEBIBYTE;
+	});
+	assert.deepEqual(ahead, [18, 32]);
+});
+
 test('lmdb: file growth: a file that is longer already keeps its length', () => {
 	const { file, reads, system } = makeFile();
 	fs.truncateSync(file, 100 * MEBIBYTE);

@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import type { StoreDirectory, StoreDirectoryOptions } from '../../../../src/disk/store/directory.ts';
 import type { AppliedPoint } from '../../../../src/ports/store-environment.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { digest, HISTORY, key, LATEST, openStore, pointAt, TestClock, temporaryDirectory } from '../../../support/store-fixture.ts';
 
 let base = '';
@@ -253,4 +254,22 @@ it('store: checkpoint: is due after 4 MB, though not within 40 ms of the last, a
 	const waits = store.mustWait;
 	await running;
 	assert.deepEqual([before, tooSoon, due, waitsWithout, waitsAtOnce, waits, store.mustWait], [false, false, true, false, false, true, false]);
+});
+
+it('store: checkpoint: the file that it replaces is not kept open', async () => {
+	const store = open();
+	put(store, 'a');
+	await checkpoint(store, pointAt(1));
+	// The descriptor of the listing itself is gone by then.
+	const targetOf = (name: string): string => (fs.existsSync(`/proc/self/fd/${name}`) ? fs.readlinkSync(`/proc/self/fd/${name}`) : '');
+	const isClosed = (): boolean => !fs.readdirSync('/proc/self/fd').some((name) => targetOf(name).includes(path.join(store.path, 'checkpoint')));
+	await eventually(isClosed, { what: 'the old side file to be closed' });
+});
+
+it('store: bursts: the end of one is told', async () => {
+	const store = open();
+	let told = 0;
+	store.afterEachBurst(() => told++);
+	put(store, 'a', 5 * 2 ** 20);
+	await eventually(() => told === 1, { what: 'the end of the burst' });
 });
