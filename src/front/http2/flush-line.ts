@@ -7,7 +7,8 @@ import { H2_STREAM_WRITES_A_TURN } from '../../base/limits.ts';
 import type { HeavyWork } from '../../scheduling/heavy-turns.ts';
 
 export interface Flushed {
-	flush(): void;
+	/** isAlone: no other connection has had anything to say during its last writes. */
+	flush(isAlone: boolean): void;
 	/** Its turn in the line has come. */
 	flushInLine(): void;
 	/** The next piece of its large list may go. isShared: others may have to wait for it. */
@@ -31,6 +32,7 @@ const HEAVY_TURNS_A_ROUND = 16;
 const SHARE = 2;
 /** A request may have to wait for it. */
 const SHARE_MILLISECONDS_MAX = 4;
+const ALONE_WRITES_MIN = 4;
 
 export class FlushLine {
 	readonly #times: FlushTimes;
@@ -39,6 +41,9 @@ export class FlushLine {
 	#line: Flushed[] = [];
 	/** Likewise. */
 	readonly #heavy: Flushed[] = [];
+	/** Who was flushed last at the end of a turn, and how often in a row. */
+	#last: Flushed | null = null;
+	#writesOfLast = 0;
 	#isEndAwaited = false;
 	#isTurnAwaited = false;
 	/** When the line's last turn ended. */
@@ -86,7 +91,9 @@ export class FlushLine {
 		const urgent = this.#urgent;
 		this.#urgent = [];
 		for (const connection of urgent) {
-			connection.flush();
+			this.#writesOfLast = connection === this.#last ? Math.min(this.#writesOfLast + 1, ALONE_WRITES_MIN) : 0;
+			this.#last = connection;
+			connection.flush(this.#writesOfLast === ALONE_WRITES_MIN && urgent.length === 1 && this.#line.length === 0);
 		}
 	}
 

@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
-import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_SHARED, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { H2_SOCKET_BYTES_ALONE, H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_SHARED, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import { SoleWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
@@ -192,8 +192,10 @@ export class H2Outbox implements Flushed {
 		this.#flush(isShared ? H2_SOCKET_BYTES_SHARED : H2_SOCKET_BYTES_MAX, true);
 	}
 
-	flush(): void {
-		this.#flush(H2_SOCKET_BYTES_MAX, false);
+	flush(isAlone = false): void {
+		// Not with TLS, where a byte takes several times as long, and not to who is behind already.
+		const isDirect = isAlone && this.#direct.bytesWritten > 0 && this.#direct.queued === 0;
+		this.#flush(isDirect ? H2_SOCKET_BYTES_ALONE : H2_SOCKET_BYTES_MAX, false);
 	}
 
 	#flush(bytesMax: number, isHeavyTurn: boolean): void {
