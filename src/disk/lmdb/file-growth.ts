@@ -48,7 +48,7 @@ export class FileGrowth {
 	/** Reading needs a core too, which a burst has use for: so what another one of this size needs is read now. On the writer's thread. */
 	burstIsOver(bytes: number): void {
 		if (!this.#isOver) {
-			this.#tryToExtend(Math.min(AHEAD_BYTES + bytes, AHEAD_BYTES_MAX));
+			this.#tryToExtend(Math.min(AHEAD_BYTES + READ_BYTES * Math.ceil(bytes / READ_BYTES), AHEAD_BYTES_MAX));
 		}
 	}
 

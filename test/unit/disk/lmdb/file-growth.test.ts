@@ -36,7 +36,7 @@ test('lmdb: file growth: what large values will need is read behind the last pag
 });
 
 test('lmdb: file growth: when a burst is over there is room for another of its size, up to a bound', () => {
-	const ahead = [10, 1_000].map((mebibytes) => {
+	const ahead = [9.3, 1_000].map((mebibytes) => {
 		const { file, reads, system, end } = makeFile();
 		const growth = new FileGrowth(file, system);
 		growth.burstIsOver(mebibytes * MEBIBYTE);
