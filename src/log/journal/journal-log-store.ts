@@ -17,7 +17,7 @@ import { type LogMoment, LogState } from '../log-state.ts';
 import type { Later, LogBatch, LogColumns, LogContents, LogStore } from '../log-store.ts';
 import { JournalEntries } from './entries.ts';
 import { Fold, partOf, type SegmentEnd, segmentEnd } from './fold.ts';
-import { isLargeTurn, LateFlush, type LateFlushOptions } from './late-flush.ts';
+import { LateFlush, type LateFlushOptions } from './late-flush.ts';
 import { type JournalMark, markBehind } from './mark.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND, type RecordHeader, type RecordKind, spanOf } from './record.ts';
 import { RecordWriter } from './record-writer.ts';
@@ -98,7 +98,7 @@ export class JournalLogStore implements LogStore {
 		this.#ring = new SegmentRing(options, files, { ...found, spares: [...found.spares, ...made] });
 		this.#writer = new RecordWriter(mark.salt, checksum);
 		this.#fold = new Fold(ports, { at: found.foldAt, mark });
-		this.#lateFlush = new LateFlush(files);
+		this.#lateFlush = new LateFlush(options, files);
 		this.#compactedTo = this.#state.before.index;
 		this.#moment = this.#state.moment();
 		this.#salt = mark.salt;
@@ -117,7 +117,7 @@ export class JournalLogStore implements LogStore {
 			for (const batch of batches) {
 				this.#state.take(batch);
 			}
-			const isLate = later !== undefined && (later.always || isLargeTurn(batches, this.#options));
+			const isLate = later !== undefined && (later.always || this.#lateFlush.isLargeTurn(batches));
 			const flushed = (): void => {
 				this.#noteDurable();
 				later?.done();

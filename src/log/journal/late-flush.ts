@@ -14,17 +14,40 @@ export interface LateFlushOptions {
 	readonly flushOffAtBytes: number;
 }
 
+/** For so many turns after one of several entries, others are likely to ask meanwhile. Then a part of the bytes is enough. */
+const SHARED_TURNS = 8;
+const SHARED_BYTES_PART = 1 / 4;
+
 export class LateFlush {
+	readonly #options: LateFlushOptions;
 	readonly #files: SegmentFiles;
+	#sharedTurnsLeft = 0;
 	#isUnderWay = false;
 	#whenOver: (() => void) | null = null;
 
-	constructor(files: SegmentFiles) {
+	constructor(options: LateFlushOptions, files: SegmentFiles) {
+		this.#options = options;
 		this.#files = files;
 	}
 
 	get isUnderWay(): boolean {
 		return this.#isUnderWay;
+	}
+
+	/** To be asked once of each turn. */
+	isLargeTurn(batches: readonly LogBatch[]): boolean {
+		const { flushOffAtEntries, flushOffAtBytes } = this.#options;
+		let entries = 0;
+		let bytes = 0;
+		for (const { entries: columns } of batches) {
+			entries += columns.terms.length;
+			for (const payload of columns.payloads) {
+				bytes += payload.length;
+			}
+		}
+		const isShared = this.#sharedTurnsLeft > 0;
+		this.#sharedTurnsLeft = entries > 1 ? SHARED_TURNS : Math.max(0, this.#sharedTurnsLeft - 1);
+		return entries >= flushOffAtEntries || bytes >= (isShared ? SHARED_BYTES_PART : 1) * flushOffAtBytes;
 	}
 
 	/** Writes the record too. If it fails, done is never called, and it is under way for ever: nothing is written any more. */
@@ -54,19 +77,4 @@ export class LateFlush {
 			work();
 		}
 	}
-}
-
-export function isLargeTurn(batches: readonly LogBatch[], { flushOffAtEntries, flushOffAtBytes }: LateFlushOptions): boolean {
-	let entries = 0;
-	let bytes = 0;
-	for (const { entries: columns } of batches) {
-		entries += columns.terms.length;
-		if (entries >= flushOffAtEntries) {
-			return true;
-		}
-		for (const payload of columns.payloads) {
-			bytes += payload.length;
-		}
-	}
-	return bytes >= flushOffAtBytes;
 }

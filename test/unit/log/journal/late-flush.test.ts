@@ -82,6 +82,23 @@ test('journal: late flush: a few entries of many bytes are a large turn too', ()
 	assert.equal(log.append([batch({ first: 2, terms: [1], label: '.'.repeat(medium.options.flushOffAtBytes) })], IGNORED), false);
 });
 
+test('journal: late flush: fewer bytes are enough for some turns after one that was shared, and never for a lone writer', () => {
+	const medium = new JournalMedium();
+	const log = medium.open();
+	const isLate = (terms: number[], bytes: number): boolean => {
+		const isDurable = log.append([batch({ first: log.contents().last + 1, terms, label: '.'.repeat(bytes) })], IGNORED);
+		if (!isDurable) {
+			medium.disk.endFlush();
+		}
+		return !isDurable;
+	};
+	const middling = (): boolean => isLate([1], medium.options.flushOffAtBytes / 2);
+	const alone = [middling(), middling(), middling()];
+	isLate([1, 1], 0);
+	const shared = Array.from({ length: 9 }, middling);
+	assert.deepEqual([alone.includes(true), shared[0], shared.at(-1)], [false, true, false]);
+});
+
 test('journal: late flush: of several records of a turn all but the last are flushed before the next is written', () => {
 	const medium = new JournalMedium({ recordBytesMax: 64 });
 	const log = medium.open();
