@@ -6,7 +6,7 @@ const FILES_MAX = 16;
 const SHARING = /^test\/(unit|paper|transcripts|robustness)\//;
 /** Tests at the top of the file. What is done to the process, its timers and threads, would be done to all, and so would be a server of the file's. */
 const HAS_TESTS = /^(test|it|describe)\(/m;
-const KEEPS_TO_ITSELF = /\bprocess\.|\bmock\.|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
+const KEEPS_TO_ITSELF = /\bprocess\.|\bmock\.|\bturnFlushesOff\(|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
 /** What they look at is the process as a whole. */
 const ALONE = /\/large-bytes\.test\.ts$/;
 /** They load all of the product and of the simulator, and are quicker where another has run it before. */
