@@ -41,6 +41,9 @@ export class LateFlush {
 		let bytes = 0;
 		for (const { entries: columns } of batches) {
 			entries += columns.terms.length;
+			if (entries >= flushOffAtEntries) {
+				break;
+			}
 			for (const payload of columns.payloads) {
 				bytes += payload.length;
 			}
