@@ -1,5 +1,5 @@
 /**
- * CRC-32 (the one of zlib), eight bytes a step, and the step itself for other polynomials (crc32c.ts). Every record that quorate
+ * CRC-32 (the one of zlib), eight bytes a step, and the step and the shift of a sum for other polynomials (crc32c.ts). Every record that quorate
  * stores carries one, verified on each read. A thread's entry may give it zlib's for long inputs: the same sums, several times as fast.
  */
 
@@ -45,7 +45,46 @@ export function updateCrc(tables: CrcTables, seed: number, bytes: Uint8Array, lo
 	return ~crc >>> 0;
 }
 
-const TABLES = makeCrcTables(0xedb88320);
+/** What a sum, or a difference between two, contributes so many bytes further on (signed). */
+export type CrcShift = (sum: number, bytes: number) => number;
+
+/** Of polynomials as the sum has them, the highest bit being the constant term: 1, and x to the 8th, which is one more byte. */
+const ONE = 0x80000000;
+const BYTE = 0x00800000;
+
+/** polynomial: reversed. */
+export function makeCrcShift(polynomial: number): CrcShift {
+	/** What shifts by 1, 2, 4, ... bytes, as far as it was needed. Each is the square of the one before. */
+	const powers = [BYTE];
+	return (sum, bytes) => {
+		let shifted = sum;
+		for (let bit = 0, left = bytes; left > 0; bit++, left = Math.floor(left / 2)) {
+			const power = powers[bit] as number;
+			powers[bit + 1] ??= multiply(polynomial, power, power);
+			if (left % 2 === 1) {
+				shifted = multiply(polynomial, power, shifted);
+			}
+		}
+		return shifted | 0;
+	};
+}
+
+/** Of two polynomials over GF(2), modulo that of the sum. */
+function multiply(polynomial: number, a: number, b: number): number {
+	let product = 0;
+	let factor = b;
+	for (let bit = ONE; bit !== 0; bit >>>= 1) {
+		if ((a & bit) !== 0) {
+			product ^= factor;
+		}
+		factor = (factor & 1) === 1 ? (factor >>> 1) ^ polynomial : factor >>> 1;
+	}
+	return product;
+}
+
+const POLYNOMIAL = 0xedb88320;
+const TABLES = makeCrcTables(POLYNOMIAL);
+export const shiftCrc32 = makeCrcShift(POLYNOMIAL);
 /** From here on a call into zlib costs less than the loop. */
 export const NATIVE_CRC_BYTES_MIN = 256;
 
