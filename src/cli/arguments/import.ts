@@ -145,7 +145,7 @@ function sortWords(argv: readonly string[]): Words {
 	let stranger: string | null = null;
 	for (let i = 0; i < argv.length; i++) {
 		const word = argv[i] as string;
-		const [, name = '', value] = /^--?([a-z][a-z-]*)(?:=([\s\S]*))?$/.exec(word) ?? [];
+		const [, name = '', value] = /^--?([a-z][a-z0-9-]*)(?:=([\s\S]*))?$/.exec(word) ?? [];
 		if (name === '') {
 			files.push(word);
 		} else if (SHARED.includes(name) || OF_PLACES.includes(name) || Object.hasOwn(FROM, name)) {

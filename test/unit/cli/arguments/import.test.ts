@@ -20,3 +20,9 @@ test('cli: import: help says that users and roles come along', () => {
 	const help = readImportArguments(['--help']);
 	assert.ok(help.kind === 'help' && help.text.includes('users and roles, with authentication on if it was on'));
 });
+
+test('cli: import: flags with a digit in their name are flags, not files', () => {
+	const bucket = ['--backup-target', 's3://bucket/a', '--backup-s3-endpoint', 'http://127.0.0.1:9000', '--backup-s3-region=us-east-1'];
+	const read = readImportArguments(['latest', ...bucket]);
+	assert.deepEqual(read.kind === 'import' && [read.file, read.config.backups?.s3Region], ['latest', 'us-east-1']);
+});
