@@ -13,6 +13,7 @@ import type { Configured } from '../config/load.ts';
 import { fingerprintOf, type JoinBundle, type JoinToken, proofOf, readToken, unseal } from '../ctl/members/join-token.ts';
 import { certificateFiles, hasJoined, writeJoined } from '../disk/directory/joined-file.ts';
 import { IDENTITY_FILE } from '../disk/directory/member-identity.ts';
+import { systemCas } from '../net/trust/system-cas.ts';
 import { directoryOf, textOf, withJoined } from './machine/joined.ts';
 
 const ASK_MILLISECONDS = 10_000;
@@ -117,7 +118,8 @@ function urlOf(address: string, { fingerprint }: JoinToken): URL {
 async function redeem(url: URL, token: JoinToken): Promise<Admission> {
 	const { proof, id } = proofOf(token);
 	const at = new URL(`${JOIN_PATH}${id}`, url);
-	const trust = token.fingerprint === null ? {} : { ca: await askAuthority(at, token.fingerprint) };
+	const bySystem = at.protocol === 'https:' ? { ca: systemCas() } : {};
+	const trust = token.fingerprint === null ? bySystem : { ca: await askAuthority(at, token.fingerprint) };
 	return (await ask(at, { ...trust, method: 'POST' }, proof)) as Admission;
 }
 

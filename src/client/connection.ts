@@ -12,6 +12,7 @@ import {
 } from 'node:http2';
 import { connect as connectPlain } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import { withSystemCas } from '../net/trust/system-cas.ts';
 import { GRPC, type Outcome, RpcError } from './rpc-error.ts';
 
 export interface CallOptions {
@@ -54,8 +55,9 @@ export class Connection {
 	#pings: NodeJS.Timeout | null = null;
 
 	/** endpoint: http://host:port or https://host:port, unix://path or unixs://path. */
-	constructor(endpoint: string, tls: ConnectionOptions, connectMs: number) {
+	constructor(endpoint: string, given: ConnectionOptions, connectMs: number) {
 		this.endpoint = endpoint;
+		const tls = /^(https|unixs):/i.test(endpoint) ? withSystemCas(given) : given;
 		const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
 		this.#session = connect(authorityOf(endpoint), { ...tls, settings, maxSessionMemory: SESSION_MEGABYTES_MAX, ...socketOf(endpoint, tls) });
 		const late = setTimeout(() => this.#session.destroy(new Error(`no answer within ${connectMs} ms`)), connectMs);

@@ -10,6 +10,7 @@ import { reasonOf } from '../base/reason.ts';
 import { QUORATE_VERSION } from '../base/version.ts';
 import type { Channel } from '../client/channel.ts';
 import { GRPC, RpcError } from '../client/rpc-error.ts';
+import { withSystemCas } from '../net/trust/system-cas.ts';
 import { etcdserverpb } from '../rpc/generated/messages.js';
 
 export interface PagesPorts {
@@ -99,7 +100,7 @@ function getPage(
 			});
 			response.on('end', () => resolve({ status: response.statusCode ?? BAD_GATEWAY, text })).on('error', reject);
 		};
-		const asked = url.protocol === 'https:' ? getSecure(url, { ...options, ...tls }, take) : getPlain(url, options, take);
+		const asked = url.protocol === 'https:' ? getSecure(url, { ...options, ...withSystemCas({ ...tls }) }, take) : getPlain(url, options, take);
 		asked.on('timeout', () => asked.destroy(new Error(`no answer within ${PAGE_MILLISECONDS} ms`))).on('error', reject);
 	});
 }

@@ -2,9 +2,9 @@
  * A discovery token in the v2 keys of some service: `URL/_config/size`, and `URL/<member id>` for each member.
  * The service may be etcd's of any version, quorate's, or something in front of either.
  */
-import { getCACertificates } from 'node:tls';
 import type { Dispatcher } from 'undici';
 import { encodingOf } from '../../base/written-text.ts';
+import { systemCas } from '../../net/trust/system-cas.ts';
 import { outsideDispatcher } from '../../peers/http-client.ts';
 import { type Entry, type Listing, type Registry, RegistryUnavailable } from './registry.ts';
 
@@ -43,7 +43,7 @@ export class V2Registry implements Registry {
 	/** url: of the token, without a slash at its end. */
 	constructor({ url, proxy }: { readonly url: string; readonly proxy: string }, pause: (milliseconds: number) => Promise<void>) {
 		this.place = url;
-		const ca = url.startsWith('https:') ? [...new Set([...getCACertificates('default'), ...getCACertificates('system')])] : null;
+		const ca = url.startsWith('https:') ? systemCas() : null;
 		this.#dispatcher = outsideDispatcher({ proxy, ca });
 		this.#pause = pause;
 	}

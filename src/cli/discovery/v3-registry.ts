@@ -3,11 +3,11 @@
  * not worth a stream that may break.
  */
 import { readFileSync } from 'node:fs';
-import { getCACertificates } from 'node:tls';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { V3Discovery } from '../../config/discovery-config.ts';
 import { cleanPem } from '../../net/tls/written-pem.ts';
+import { systemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb } from '../../rpc/generated/messages.js';
 import { longFromNumber } from '../../rpc/long-id.ts';
 import { callUnary, type GrpcAnswer, type GrpcTls } from './grpc-caller.ts';
@@ -35,7 +35,7 @@ export class V3Registry implements Registry {
 		this.#prefix = `/_etcd/registry/${discovery.token}`;
 		this.#pause = pause;
 		const isSecure = discovery.endpoints.some((endpoint) => endpoint.startsWith('https:'));
-		const system = isSecure ? [...getCACertificates('default'), ...getCACertificates('system')] : [];
+		const system = isSecure ? systemCas() : [];
 		const ca = readPem('--discovery-cacert', discovery.ca);
 		this.#tls = {
 			cert: readPem('--discovery-cert', discovery.cert),

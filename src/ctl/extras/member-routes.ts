@@ -4,6 +4,7 @@
 import { request as askPlain, type IncomingMessage } from 'node:http';
 import { request as askSecure } from 'node:https';
 import { reasonOf } from '../../base/reason.ts';
+import { withSystemCas } from '../../net/trust/system-cas.ts';
 import type { ClusterEvent } from '../../ports/dashboard-state.ts';
 import { EXIT, Failure } from '../command.ts';
 import type { Session } from '../session.ts';
@@ -103,7 +104,7 @@ async function ask(session: Session, endpoint: string, question: MemberQuestion)
 	const basic = user === undefined ? null : `Basic ${Buffer.from(`${user.name}:${user.password}`).toString('base64')}`;
 	const authorization = token === undefined ? basic : `Bearer ${token}`;
 	const headers = authorization === null ? BY_CERTIFICATE : { authorization };
-	const options = { ...tls, method, headers, timeout: silentMilliseconds, agent: false as const };
+	const options = { ...(url.protocol === 'https:' ? withSystemCas(tls) : {}), method, headers, timeout: silentMilliseconds, agent: false as const };
 	return new Promise((resolve, reject) => {
 		const asked = (url.protocol === 'https:' ? askSecure : askPlain)(url, options, resolve);
 		asked.on('timeout', () => asked.destroy(new Error(`nothing heard for ${silentMilliseconds / 1_000} s`)));

@@ -2,6 +2,7 @@
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 
 const LINE = /^process_resident_memory_bytes ([\d.e+]+)$/m;
@@ -14,7 +15,7 @@ export async function residentBytes({ session }: Context, when: 'before' | 'afte
 	const problem = (why: string): Failure =>
 		new Failure(EXIT.error, `Could not read process_resident_memory_bytes ${when} the put operations: ${url}: ${why}`);
 	const page = await new Promise<string>((resolve, reject) => {
-		const request = url.protocol === 'https:' ? requestHttps(url, { ...tls }) : requestHttp(url);
+		const request = url.protocol === 'https:' ? requestHttps(url, withSystemCas({ ...tls })) : requestHttp(url);
 		request.once('error', (error) => reject(problem(error.message)));
 		request.once('response', (response) => {
 			if (response.statusCode === 200) {

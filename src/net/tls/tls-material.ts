@@ -19,6 +19,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
 import type { Logger } from '../../ports/logger.ts';
+import { withSystemCas } from '../trust/system-cas.ts';
 import { refusalOfChain } from './certificate-rules.ts';
 import { cleanPem, type PemBlock, readPem } from './written-pem.ts';
 
@@ -176,13 +177,14 @@ function contextRules({ requiresCertificate, minVersion, maxVersion, ciphers }: 
 }
 
 function dialContext(settings: TlsSettings, server: SecureContextOptions): SecureContext {
-	const { prefix, dialCertFile, dialKeyFile } = settings;
+	const { prefix, dialCertFile, dialKeyFile, isSelfSigned } = settings;
+	const trusting = isSelfSigned ? server : withSystemCas(server);
 	if (dialCertFile === '') {
-		return createSecureContext(server);
+		return createSecureContext(trusting);
 	}
 	const cert = readOption(`--${prefix}client-cert-file`, dialCertFile);
 	const key = readKey(`--${prefix}client-key-file`, dialKeyFile);
-	return checkPair(`--${prefix}client-cert-file and --${prefix}client-key-file`, dialCertFile, { ...server, cert, key });
+	return checkPair(`--${prefix}client-cert-file and --${prefix}client-key-file`, dialCertFile, { ...trusting, cert, key });
 }
 
 function checkPair(options: string, path: string, context: SecureContextOptions): SecureContext {

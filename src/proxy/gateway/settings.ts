@@ -6,6 +6,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { findEndpoints } from '../../ctl/discover.ts';
 import type { FlagValues } from '../../ctl/flag-values.ts';
+import { systemCas } from '../../net/trust/system-cas.ts';
 import type { Logger } from '../../ports/logger.ts';
 import { nameOf, type Place } from '../place.ts';
 import type { GatewayOptions } from './gateway.ts';
@@ -61,15 +62,15 @@ async function discovered(flags: FlagValues, { domain, resolver, logger }: Disco
 	});
 }
 
-function readAuthorities(file: string): { readonly ca?: Buffer } {
+function readAuthorities(file: string): { readonly ca: Buffer | string[] } {
 	try {
-		return file === '' ? {} : { ca: readFileSync(file) };
+		return { ca: file === '' ? systemCas() : readFileSync(file) };
 	} catch (error) {
 		throw new FatalError('bad_config', `--trusted-ca-file=${file}: ${reasonOf(error)}`);
 	}
 }
 
-function refusalOf({ host, port }: Target, options: { readonly ca?: Buffer; readonly servername: string }): Promise<string | null> {
+function refusalOf({ host, port }: Target, options: { readonly ca: Buffer | string[]; readonly servername: string }): Promise<string | null> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port, ...options, timeout: HANDSHAKE_MILLISECONDS });
 		const end = (refusal: string | null): void => {

@@ -26,6 +26,7 @@ import { HeaderAssembly } from '../../front/http2/wire/header-assembly.ts';
 import { HpackDecoder } from '../../front/http2/wire/hpack-decoder.ts';
 import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../front/http2/wire/peer-settings.ts';
 import { placeOf } from '../../net/bind-url.ts';
+import { withSystemCas } from '../../net/trust/system-cas.ts';
 
 export interface FastLinkEvents {
 	/** There is no connection any more, or it takes no new calls. Once. */
@@ -88,7 +89,12 @@ export class FastLink implements FrameSink {
 		const place = placeOf(endpoint);
 		this.#socket =
 			endpoint.protocol === 'https:'
-				? connectSecure({ ...tls, ...place, ...(isIP(place.host) === 0 ? { servername: place.host } : {}), ALPNProtocols: ['h2'] })
+				? connectSecure({
+						...withSystemCas({ ...tls }),
+						...place,
+						...(isIP(place.host) === 0 ? { servername: place.host } : {}),
+						ALPNProtocols: ['h2'],
+					})
 				: connect(place);
 		this.#socket.setNoDelay(true);
 		this.#socket.on('error', () => this.#socket.destroy());
