@@ -31,16 +31,29 @@ export interface PrefixCounts {
 /** In the order of their names. */
 export function listTenants(view: ReadView): readonly KnownTenant[] {
 	const tenants: KnownTenant[] = [];
-	view.scan(TREE.meta, LO, HI, (key, bytes) => {
-		const isWhole = bytes.length > CRC_BYTES && readUint32(bytes, 0) === crc32(bytes, crc32(key), CRC_BYTES);
-		const tenant = isWhole ? decodeTenant(copyBytes(bytes.subarray(CRC_BYTES))) : null;
+	scanTenantRecords(view, (key, bytes) => {
+		const tenant = decodeTenantRecord(key, bytes);
 		if (tenant === null) {
 			throw new FatalError('store_damaged', `store: tree meta, key ${new TextDecoder().decode(key)}: its bytes are no tenant; ${REBUILD}`);
 		}
 		tenants.push(tenant);
-		return true;
 	});
 	return tenants;
+}
+
+/** The stored records, in key order. The bytes are valid only during the call. */
+export function scanTenantRecords(view: ReadView, visit: (key: Uint8Array, bytes: Uint8Array) => void): void {
+	view.scan(TREE.meta, LO, HI, (key, bytes) => {
+		visit(key, bytes);
+		return true;
+	});
+}
+
+/** null: the record is damaged, or the key is not that of its tenant. */
+export function decodeTenantRecord(key: Uint8Array, bytes: Uint8Array): KnownTenant | null {
+	const isWhole = bytes.length > CRC_BYTES && readUint32(bytes, 0) === crc32(bytes, crc32(key), CRC_BYTES);
+	const tenant = isWhole ? decodeTenant(copyBytes(bytes.subarray(CRC_BYTES))) : null;
+	return tenant !== null && equalBytes(key, keyOf(tenant.name)) ? tenant : null;
 }
 
 /** 0, or the code of the refusal; null: the body is none. counts: null: nothing counts. A smaller tenantsMax is for tests. */

@@ -32,6 +32,7 @@ import { readStoreState, type StoreState } from '../../mvcc/store-state.ts';
 import { decodeKeyValue } from '../../mvcc/stored-key-value.ts';
 import { findVisible } from '../../mvcc/visible.ts';
 import { authRecords, roleRecords, userRecords } from './auth.ts';
+import { putTenants } from './tenant-bucket.ts';
 import { putV2 } from './v2-buckets.ts';
 
 const BUFFER_BYTES = 256 * 2 ** 10;
@@ -125,6 +126,7 @@ function writeBuckets(source: Source, writer: BboltFileWriter): Uint8Array | nul
 				break;
 		}
 	}
+	putTenants(view, writer);
 	return putV2(view, writer, nowAndThen(isWanted)) ? writer.finish() : null;
 }
 

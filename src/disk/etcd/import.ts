@@ -25,6 +25,7 @@ import { type ImportedAuth, importAuth, readEtcdAuth } from './auth.ts';
 import { beginLog } from './new-log.ts';
 import { toBumpedRevision, toCompactRevision, toLease, toRecord } from './records.ts';
 import type { Steps } from './steps.ts';
+import { checkTenant, importTenants } from './tenant-bucket.ts';
 import { checkV2, v2Entries } from './v2-buckets.ts';
 
 /** What `etcdctl snapshot status` says of a file, and what an import is of it. */
@@ -92,6 +93,7 @@ export function* inspectSnapshot(reader: BboltFileReader, progress: Progress): S
 				counts.lease++;
 			} else {
 				checkV2(bucket, entry);
+				checkTenant(bucket, entry);
 			}
 			if (totalKeys % INSPECTED_RECORDS === 0) {
 				progress(totalKeys, 0);
@@ -132,6 +134,7 @@ export function* importSnapshot(
 			beginCompaction(state, state.revision);
 		}
 		bootstrap(view, founding, FOUNDED.index);
+		importTenants(view, reader);
 		if (auth !== null) {
 			importAuth(view, auth);
 		}
