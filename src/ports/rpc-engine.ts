@@ -35,7 +35,10 @@ export interface RpcCall extends RpcPeer {
 
 /** One streaming call, in whichever directions. */
 export interface RpcStream extends RpcPeer {
-	/** False: the caller does not keep up; wait for `drained` before sending more. The bytes are taken over. */
+	/**
+	 * False: the client does not keep up; wait for `drained` before sending more. The bytes are taken over.
+	 * Invariant: `drained` follows every false once the client reads again, whatever is sent meanwhile.
+	 */
 	send(message: Uint8Array): boolean;
 	/** Of the messages sent, so many of the last bytes are still read; what is before them may be written over. Left out: nothing may, ever. */
 	readonly response?: { readonly unsent: number };

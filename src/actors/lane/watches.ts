@@ -136,9 +136,8 @@ class OpenStream implements WatchStream {
 	/** Bytes that the connection has taken and the watch actor has not been told of. */
 	#owed = 0;
 	#isOwing = false;
-	/** Bytes given to a connection that has said stop, and not yet that there is room. */
+	/** Bytes sent while the connection was blocked. Only the connection tracks whether it still is: any sign of capacity releases them. */
 	#untaken = 0;
-	#isHeldUp = false;
 
 	constructor(id: WatchStreamId, listener: WatchListener, watches: LaneWatches) {
 		this.id = id;
@@ -178,22 +177,15 @@ class OpenStream implements WatchStream {
 			this.#creating -= 1;
 			this.#watches.created(1);
 		}
-		const isTaken = this.#listener.response(response) && !this.#isHeldUp;
-		if (!isTaken) {
-			this.#untaken += response.length;
-			this.#isHeldUp = true;
-		} else {
-			this.#owe(response.length);
+		this.#untaken += response.length;
+		if (this.#listener.response(response)) {
+			this.drained();
 		}
 	}
 
 	drained(): void {
-		if (this.#isOpen && this.#isHeldUp) {
-			this.#isHeldUp = false;
-			const untaken = this.#untaken;
-			this.#untaken = 0;
-			this.#owe(untaken);
-		}
+		this.#owe(this.#untaken);
+		this.#untaken = 0;
 	}
 
 	close(): void {

@@ -60,7 +60,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isReading = true;
 	#isAnswered = false;
 	#isOver = false;
-	#isHeldUp = false;
+	/** `send` has returned false, and `drained` is owed. Invariant: only `written` clears it, and calls `drained` when it does. */
+	#isBlocked = false;
 	/** Whole messages are left in the reader. */
 	#isBehind = false;
 	/** Not among what waits in the response yet. */
@@ -167,8 +168,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 		this.#push(message);
 		this.#ports.outbox.enqueueInLine(this);
-		this.#isHeldUp = this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX;
-		return !this.#isHeldUp;
+		this.#isBlocked ||= this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX;
+		return !this.#isBlocked;
 	}
 
 	end(status: number, message: string): void {
@@ -272,8 +273,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (this.#pieces !== null) {
 			this.#feed(this.#pieces);
 		}
-		if (this.#isHeldUp && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
-			this.#isHeldUp = false;
+		if (this.#isBlocked && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
+			this.#isBlocked = false;
 			if (!this.isOver) {
 				this.#events?.drained();
 			}

@@ -106,12 +106,22 @@ test('api: watches: what a slow connection has not taken is not said before it d
 	const { stream, listener } = stage.open();
 	listener.hasRoom = false;
 	stage.says([1], LARGE);
-	listener.hasRoom = true;
 	stage.says([1], LARGE);
 	stage.watches.flush();
 	assert.deepEqual(stage.posted, []);
 	stream.drained();
 	assert.equal(stage.wakes, 1);
+	stage.watches.flush();
+	assert.deepEqual(stage.posted, [{ kind: 'watch_taken', lane: 3, streams: [1], bytes: [2 * LARGE.length] }]);
+});
+
+test('api: watches: a connection that accepts a response again releases the credit of earlier ones, even without a drain', () => {
+	const stage = new Stage();
+	const { listener } = stage.open();
+	listener.hasRoom = false;
+	stage.says([1], LARGE);
+	listener.hasRoom = true;
+	stage.says([1], LARGE);
 	stage.watches.flush();
 	assert.deepEqual(stage.posted, [{ kind: 'watch_taken', lane: 3, streams: [1], bytes: [2 * LARGE.length] }]);
 });
