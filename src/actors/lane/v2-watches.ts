@@ -225,7 +225,11 @@ export class LaneV2Watches implements V2Watches {
 			const end = Math.min(watchers.length, delivery.told + left);
 			left -= end - delivery.told;
 			for (; delivery.told < end; delivery.told++) {
-				watchers[delivery.told]?.tell(event);
+				const watcher = watchers[delivery.told] as V2Watcher;
+				// One that was blocked since this delivery was queued has skipped earlier ones, and must read them from the history first.
+				if (!this.#behind.has(watcher)) {
+					watcher.tell(event);
+				}
 			}
 			if (end === watchers.length) {
 				this.#deliveries.shift();

@@ -115,6 +115,21 @@ test('actors: v2 watches: a stream that is held up hears all that it missed, in 
 	assert.deepEqual(slow.indexes, range(4, 51));
 });
 
+test('actors: v2 watches: a stream that drains while events are still queued for other watchers skips none', () => {
+	const lane = new Lane();
+	const slow = lane.open('/k', { stream: true });
+	for (let i = 0; i < V2_WATCH_DELIVERIES_A_TURN / 4; i++) {
+		lane.open('/k', { stream: true });
+	}
+	slow.hasRoom = false;
+	lane.set('/k', 20);
+	lane.watches.flush();
+	slow.hasRoom = true;
+	slow.watch?.drained();
+	lane.turns();
+	assert.deepEqual(slow.indexes, range(4, 20));
+});
+
 test('actors: v2 watches: a stream that is held up for longer than the history lasts is ended', () => {
 	const lane = new Lane();
 	const slow = lane.open('/k', { stream: true });
