@@ -48,6 +48,8 @@ export class WatchLink {
 	isAsked = false;
 	/** And was asked once more since: the answer that is on its way may be older than that question. */
 	#isAskedAgain = false;
+	/** Sources added since the last progress request, which its response need not cover. */
+	readonly #added = new Set<Source>();
 	readonly #options: LinkOptions;
 	readonly #events: LinkEvents;
 	/** Asked for on this stream, and not answered. */
@@ -68,11 +70,13 @@ export class WatchLink {
 
 	add(source: Source): void {
 		this.sources.set(source.id, source);
+		this.#added.add(source);
 		this.#create(source);
 	}
 
 	remove(source: Source): void {
 		this.#creating.delete(source);
+		this.#added.delete(source);
 		if (this.sources.delete(source.id)) {
 			this.#call?.write(WatchRequest.encode({ cancel_request: { watch_id: source.id } } as never).finish());
 		}
@@ -83,6 +87,7 @@ export class WatchLink {
 		this.#isAskedAgain = this.isAsked;
 		if (!this.isAsked) {
 			this.isAsked = true;
+			this.#added.clear();
 			this.askAgain();
 		}
 	}
@@ -94,10 +99,17 @@ export class WatchLink {
 		}
 	}
 
-	/** All its sources have heard everything up to this revision. */
+	/**
+	 * The sources that the member knew when it responded have received everything up to this revision. A newer source may still be waiting for older
+	 * events, and its watchers would skip them if it advanced too.
+	 */
 	progressed(revision: number): void {
 		for (const source of this.sources.values()) {
-			source.position = Math.max(source.position, revision);
+			if (!this.#added.has(source) && !this.#creating.has(source)) {
+				source.position = Math.max(source.position, revision);
+			} else if (this.isAsked) {
+				this.#isAskedAgain = true;
+			}
 		}
 		this.floor = this.floor === Number.POSITIVE_INFINITY ? revision : Math.max(this.floor, revision);
 		this.isAsked = false;

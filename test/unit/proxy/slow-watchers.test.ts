@@ -18,7 +18,7 @@ class Client {
 	isTaking: boolean;
 	readonly stream: WatchStream;
 
-	constructor(watches: ProxyWatches, isTaking: boolean) {
+	constructor(watches: ProxyWatches, isTaking: boolean, startRevision = 2) {
 		this.isTaking = isTaking;
 		const listener = {
 			response: (bytes: Uint8Array) => {
@@ -31,7 +31,7 @@ class Client {
 		assert.ok(typeof stream !== 'number');
 		this.stream = stream;
 		const flags = { noPut: false, noDelete: false, prevKv: false, fragment: false, progressNotify: false };
-		const request = { watchId: 0n, key: Buffer.from('k'), rangeEnd: new Uint8Array(0), startRevision: 2, ...flags };
+		const request = { watchId: 0n, key: Buffer.from('k'), rangeEnd: new Uint8Array(0), startRevision, ...flags };
 		watches.create(stream, request, { ids: makeHeaderIds(1n, 2n), revision: 1, term: 1 }, { token: '', listener });
 	}
 
@@ -61,3 +61,24 @@ for (const count of EVENTS) {
 		watches.close();
 	});
 }
+
+test('proxy: watches: a watcher of old revisions skips none when it is created while a progress request is in flight', async () => {
+	const cluster = new FakeCluster();
+	for (let i = 0; i < 3; i++) {
+		cluster.write('k', false);
+	}
+	const watches = new ProxyWatches({ channel: cluster.channel, keyspace: makeKeyspace(new Uint8Array(0)), broken: () => {} });
+	try {
+		const live = new Client(watches, true, 4);
+		await eventually(() => live.revisions.length === 1, { what: 'the last event at the live watcher', everyMs: 5 });
+		live.stream.progress();
+		const late = new Client(watches, true, 2);
+		cluster.write('k', false);
+		await new Promise((resolve) => setImmediate(resolve));
+		cluster.write('k', false);
+		await eventually(() => late.revisions.includes(6), { what: 'the last event at the new watcher', everyMs: 5 });
+		assert.deepEqual(late.revisions, [2, 3, 4, 5, 6]);
+	} finally {
+		watches.close();
+	}
+});
