@@ -11,10 +11,10 @@ const LOOK_MILLISECONDS = 100;
 
 export default async function run(task: ArchiveTask): Promise<void> {
 	const { LogArchive } = await import('../src/backups/moments/log-archive.ts');
-	const { openPlace } = await import('../src/backups/places/open.ts');
+	const { placeOf } = await import('../src/backups/places/open.ts');
 	const { openJsonLogger } = await import('../src/logs/json-logger.ts');
 	const { port, beatMilliseconds } = task;
-	const { target } = await openPlace(task.place);
+	const { target } = placeOf(task.place);
 	const logger = openJsonLogger(task.logLevel, 'moments', task.logging);
 	const archive = new LogArchive(task, { target, logger, now: () => Date.now(), chance: () => randomInt(2 ** 32) });
 	const looks = setInterval(() => archive.look(), LOOK_MILLISECONDS);

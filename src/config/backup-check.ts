@@ -5,7 +5,11 @@ import type { Values } from './values.ts';
 
 const LOG_MILLISECONDS_MIN = 1_000;
 const OF_BUCKETS = ['backup-s3-endpoint', 'backup-s3-region'] as const;
-const BUCKET = /^s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*\/?$/;
+const BUCKET_URL = /^s3:\/\/([^/]+)(.*)$/s;
+const BUCKET_NAME = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+const FOLDER = /^(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*\/?$/;
+/** As the URL parser normalizes them. */
+const IP_ADDRESS = /^(\[.*\]|[\d.]+)$/;
 
 export function brokenBackups(values: Values): BrokenRule | null {
 	const target = values['backup-target'];
@@ -20,16 +24,34 @@ export function brokenBackups(values: Values): BrokenRule | null {
 		}
 		return /^[a-z0-9]+:\/\//i.test(target) ? { option: 'backup-target', rule: 'must be a directory, or s3://BUCKET/FOLDER' } : null;
 	}
-	if (!BUCKET.test(target)) {
-		return { option: 'backup-target', rule: 'must be s3://BUCKET or s3://BUCKET/FOLDER, the folder of A-Z a-z 0-9 . _ - and /' };
+	const rule = brokenBucketUrl(target);
+	return rule === null ? brokenService(values) : { option: 'backup-target', rule };
+}
+
+function brokenBucketUrl(target: string): string | null {
+	const [, bucket, folder = ''] = BUCKET_URL.exec(target) ?? [];
+	if (bucket === undefined) {
+		return 'must be s3://BUCKET or s3://BUCKET/FOLDER';
 	}
+	if (!BUCKET_NAME.test(bucket)) {
+		return `the bucket name ${JSON.stringify(bucket)} must have 3 to 63 characters of a-z 0-9 . -, and begin and end with a letter or digit`;
+	}
+	return FOLDER.test(folder) ? null : 'the folder must consist of A-Z a-z 0-9 . _ - and /, and no part of it may be empty or begin with a dot';
+}
+
+function brokenService(values: Values): BrokenRule | null {
 	const missing = OF_BUCKETS.find((option) => values[option] === '');
 	if (missing !== undefined) {
 		return { option: 'backup-target', rule: `needs --${missing}: no service and no region is guessed` };
 	}
-	return isOrigin(values['backup-s3-endpoint'])
-		? null
-		: { option: 'backup-s3-endpoint', rule: 'must be http://HOST:PORT or https://HOST, without a path, a user or a password' };
+	const endpoint = values['backup-s3-endpoint'];
+	if (!isOrigin(endpoint)) {
+		return { option: 'backup-s3-endpoint', rule: 'must be http://HOST:PORT or https://HOST, without a path, a user or a password' };
+	}
+	if (values['backup-s3-url-style'] === 'virtual-host' && IP_ADDRESS.test(new URL(endpoint).hostname)) {
+		return { option: 'backup-s3-url-style', rule: 'needs a host name in --backup-s3-endpoint, not an IP address' };
+	}
+	return null;
 }
 
 function isOrigin(text: string): boolean {
@@ -53,5 +75,6 @@ export function backupsOf(values: Values): BackupSettings | null {
 				s3Endpoint: values['backup-s3-endpoint'],
 				s3Region: values['backup-s3-region'],
 				s3CredentialsFile: values['backup-s3-credentials-file'],
+				s3UrlStyle: values['backup-s3-url-style'],
 			};
 }

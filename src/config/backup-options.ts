@@ -80,10 +80,17 @@ export const BACKUP_OPTIONS = {
 		default: '',
 		help: 'Region of the bucket. Services without regions take us-east-1.',
 	},
+	'backup-s3-url-style': {
+		group: 'quorate',
+		type: 'choice',
+		choices: ['path', 'virtual-host'],
+		default: 'path',
+		help: 'Where requests name the bucket: in the path (HOST/BUCKET) or in the host name (BUCKET.HOST), as Alibaba OSS and Tencent COS require.',
+	},
 	'backup-s3-credentials-file': {
 		group: 'quorate',
 		type: 'text',
 		default: '',
-		help: 'File with the lines aws_access_key_id = ID and aws_secret_access_key = KEY. Without it AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY count.',
+		help: 'File with the lines aws_access_key_id = ID and aws_secret_access_key = KEY; of several sections [default] counts. Without it AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY count.',
 	},
 } as const satisfies Record<string, OptionSpec>;

@@ -3,6 +3,7 @@
  * logs/rotation.ts. Several threads append to one file, a line a write, so that lines stay whole.
  */
 import { FatalError } from '../base/exit-codes.ts';
+import { readOnlyHint } from '../base/reason.ts';
 import type { LogSettings } from '../config/settings/log.ts';
 import { LineOutput } from './line-output.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT } from './unblocked.ts';
@@ -68,7 +69,7 @@ function openFile(file: string, tellLost: TellLost): LineOutput {
 		const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
 		throw new FatalError(
 			'bad_config',
-			`--log-outputs: ${JSON.stringify(file)} cannot be opened (${code}): it must be a file in a directory that is there`,
+			`--log-outputs: ${JSON.stringify(file)} cannot be opened (${code}): it must be a file in a directory that is there${readOnlyHint(error)}`,
 		);
 	}
 }

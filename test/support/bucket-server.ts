@@ -12,6 +12,8 @@ import { ServerProcess } from './server-process.ts';
 const HOST = '127.0.0.1';
 export const CREDENTIALS = { accessKeyId: 'quorate-test', secretAccessKey: 'not-a-secret' };
 export const REGION = 'us-east-1';
+/** The server also takes a bucket from host names below this one. */
+export const BUCKET_DOMAIN = 's3.localhost';
 
 export interface BucketServer {
 	readonly process: ServerProcess;
@@ -41,7 +43,7 @@ export async function startBucketServer(buckets: readonly string[], directory = 
 		command: installBucketServer(),
 		args: [
 			...['server', `-dir=${directory}`, `-ip=${HOST}`, `-ip.bind=${HOST}`, '-master.telemetry=false', '-master.volumeSizeLimitMB=64'],
-			...['-volume.max=100', '-filer', '-s3', `-s3.config=${users}`, '-s3.port.iceberg=0', '-s3.iam=false'],
+			...['-volume.max=100', '-filer', '-s3', `-s3.config=${users}`, '-s3.port.iceberg=0', '-s3.iam=false', `-s3.domainName=${BUCKET_DOMAIN}`],
 			...names.map((name, i) => `-${name}=${ports[i]}`),
 		],
 		env: { HOME: files },

@@ -4,6 +4,7 @@
 import { createReadStream, type Dirent } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
+import { readOnlyHint } from '../../base/reason.ts';
 import { flushDirectoryOff, isMissing, isTemporary, temporaryName } from '../../disk/durable-files.ts';
 import { fdatasyncLater, fsyncLater } from '../../disk/flushes.ts';
 import { isDiskFull } from '../../disk/full-disk.ts';
@@ -116,8 +117,8 @@ export class DirectoryPlace implements BackupTarget {
 		if (isMissing(error) && error.syscall === 'open') {
 			return new PlaceFault('missing', `${name} is not in ${this.place}`, { cause: error });
 		}
-		const rule = isMissing(error) ? `${this.place} must be there, and is not: is it mounted?` : `${this.place} cannot be used`;
-		return new PlaceFault('away', `${rule} ${reasonWithCause(error)}`, { cause: error });
+		const rule = isMissing(error) ? `${this.place} must be there, and is not: is it mounted?` : `${this.place} cannot be used:`;
+		return new PlaceFault('away', `${rule} ${reasonWithCause(error)}${readOnlyHint(error)}`, { cause: error });
 	}
 }
 

@@ -1,6 +1,6 @@
 /**
  * Encrypted backups: each is a file of age (https://age-encryption.org/v1), which the command `age` opens too. They have the suffix .age, and with a key
- * nothing else is seen: whoever can write to the place cannot slip in a backup that is not encrypted.
+ * unencrypted files are ignored. age does not authenticate the sender: the public key is enough to make a file that decrypts.
  */
 import { readFile } from 'node:fs/promises';
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
@@ -41,9 +41,10 @@ export async function readKeys(path: string): Promise<readonly string[]> {
 
 export class EncryptedPlace implements BackupTarget {
 	readonly #place: BackupTarget;
-	readonly #keys: readonly string[];
+	readonly #keys: () => Promise<readonly string[]>;
 
-	constructor(place: BackupTarget, keys: readonly string[]) {
+	/** keys: called for every file. */
+	constructor(place: BackupTarget, keys: () => Promise<readonly string[]>) {
 		this.#place = place;
 		this.#keys = keys;
 	}
@@ -54,13 +55,14 @@ export class EncryptedPlace implements BackupTarget {
 
 	async put(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
 		const encrypter = new Encrypter();
-		encrypter.addRecipient(await identityToRecipient(this.#keys[0] ?? ''));
+		const [key = ''] = await this.#keys();
+		encrypter.addRecipient(await identityToRecipient(key));
 		await this.#place.put(name + ENCRYPTED, await encrypter.encrypt(streamOf(content)));
 	}
 
 	async *get(name: string): AsyncGenerator<Uint8Array, void, undefined> {
 		const decrypter = new Decrypter();
-		for (const key of this.#keys) {
+		for (const key of await this.#keys()) {
 			decrypter.addIdentity(key);
 		}
 		try {

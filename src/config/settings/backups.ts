@@ -10,6 +10,8 @@ export interface BackupPlace {
 	readonly s3Region: string;
 	/** Empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. */
 	readonly s3CredentialsFile: string;
+	/** Where a request names the bucket: HOST/BUCKET or BUCKET.HOST. */
+	readonly s3UrlStyle: 'path' | 'virtual-host';
 }
 
 export interface BackupSettings extends BackupPlace {

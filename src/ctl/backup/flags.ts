@@ -7,6 +7,7 @@ export const WHERE_FLAGS: readonly Flag[] = [
 	{ name: 'backup-s3-credentials-file', type: 'string', help: 'as the members have it' },
 	{ name: 'backup-s3-endpoint', type: 'string', help: 'as the members have it' },
 	{ name: 'backup-s3-region', type: 'string', help: 'as the members have it' },
+	{ name: 'backup-s3-url-style', type: 'string', help: 'as the members have it' },
 	{ name: 'backup-target', type: 'string', help: 'look there, and not through a member: a directory, or s3://BUCKET/FOLDER' },
 	{ name: 'config-file', type: 'string', help: 'the file of a member, which has all of these' },
 ];

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Audit, AuditEntry } from '../../api/access/audit.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { counter, type Metric } from '../../base/metric.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { readOnlyHint, reasonOf } from '../../base/reason.ts';
 import { STANDARD_ERROR, unblocked } from '../../logs/unblocked.ts';
 import type { Logger } from '../../ports/logger.ts';
 
@@ -55,7 +55,7 @@ export class AuditLog implements Audit {
 		try {
 			return new AuditLog(fileTarget(await open(path, FOR_APPENDING, OWNER_ONLY)), logger);
 		} catch (error) {
-			throw new FatalError('bad_config', `--audit-log: ${path} cannot be opened: ${reasonOf(error)}`, { cause: error });
+			throw new FatalError('bad_config', `--audit-log: ${path} cannot be opened: ${reasonOf(error)}${readOnlyHint(error)}`, { cause: error });
 		}
 	}
 

@@ -1,7 +1,9 @@
 /** Directories and buckets, encrypted and not, keep the same promises (src/backups/target.ts). The bucket is of a real server. */
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, promises, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -9,7 +11,7 @@ import { generateX25519Identity } from 'age-encryption';
 import { openPlace } from '../../../src/backups/places/open.ts';
 import type { BackupTarget } from '../../../src/backups/target.ts';
 import type { BackupPlace } from '../../../src/config/settings/backups.ts';
-import { REGION, startBucketServer } from '../../support/bucket-server.ts';
+import { BUCKET_DOMAIN, REGION, startBucketServer } from '../../support/bucket-server.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 const MIB = 2 ** 20;
@@ -26,6 +28,7 @@ function settingsOf(target: string, keyFile = ''): BackupPlace {
 		s3Endpoint: isBucket ? server.endpoint : '',
 		s3Region: isBucket ? REGION : '',
 		s3CredentialsFile: isBucket ? server.credentialsFile : '',
+		s3UrlStyle: 'path',
 	};
 }
 
@@ -113,6 +116,46 @@ for (const [what, settings] of Object.entries(PLACES)) {
 	});
 }
 
+test('backups: places: with the bucket in the host name, requests reach the same objects', async (t) => {
+	const asked = new Set<string>();
+	t.mock.method(dns, 'lookup', (host: string, _: unknown, done: (error: null, found: readonly dns.LookupAddress[]) => void) => {
+		asked.add(host);
+		setImmediate(done, null, [{ address: '127.0.0.1', family: 4 }]);
+	});
+	const byPath = settingsOf('s3://backups/hosted');
+	const { target } = await openPlace({ ...byPath, s3Endpoint: server.endpoint.replace('127.0.0.1', BUCKET_DOMAIN), s3UrlStyle: 'virtual-host' });
+	await target.put('a/kept', pieces('kept'));
+	await target.put('a/removed', pieces('removed'));
+	await target.remove('a/removed');
+	assert.deepEqual([...asked], [`backups.${BUCKET_DOMAIN}`]);
+	assert.equal(String(await read(target, 'a/kept')), 'kept');
+	assert.deepEqual(await target.list('a'), await (await openPlace(byPath)).target.list('a'));
+	assert.equal((await target.list('a')).length, 1);
+});
+
+test('backups: places: a place that is open encrypts with the key that the file has now', async () => {
+	const directory = makeTempDirectory('place');
+	const [rotated, next] = [await keyFile('rotated.key'), await keyFile('next.key')];
+	const { target } = await openPlace(settingsOf(directory, rotated));
+	await target.put('before', pieces('old'));
+	writeFileSync(rotated, `${readFileSync(next, 'utf8')}${readFileSync(rotated, 'utf8')}`);
+	await target.put('after', pieces('new'));
+	assert.equal(String(await read((await openPlace(settingsOf(directory, next))).target, 'after')), 'new');
+	assert.equal(String(await read(target, 'before')), 'old');
+});
+
+test('backups: places: a read-only directory is reported with the remedy under systemd', async (t) => {
+	const { target } = await openPlace(settingsOf(makeTempDirectory('place')));
+	const refusal = Object.assign(new Error('EROFS: read-only file system'), { code: 'EROFS', syscall: 'mkdir' });
+	const mocked = t.mock.method(promises, 'mkdir', () => Promise.reject(refusal));
+	syncBuiltinESMExports();
+	t.after(() => {
+		mocked.mock.restore();
+		syncBuiltinESMExports();
+	});
+	await assert.rejects(target.put('a/name', pieces('x')), { kind: 'away', message: /EROFS.*ReadWritePaths=/ });
+});
+
 test('backups: places: what a killed process left of a file goes with the next one', async () => {
 	const directory = makeTempDirectory('place');
 	const { target } = await openPlace(settingsOf(directory));
@@ -168,7 +211,7 @@ test('backups: places: another key, and a changed byte, are found when an encryp
 	await assert.rejects(read(target, 'name'), { kind: 'damaged' });
 });
 
-test('backups: places: with a key nobody can slip in a backup that is not encrypted', async () => {
+test('backups: places: with a key, a backup that is not encrypted is not accepted', async () => {
 	const directory = makeTempDirectory('place');
 	const { target } = await openPlace(settingsOf(directory, await keyFile('only.key')));
 	writeFileSync(join(directory, 'forged'), 'plain');

@@ -1,0 +1,86 @@
+/** The access key of a bucket: from a file in the format of ~/.aws/credentials, or from the variables that all S3 clients know. */
+import { readFile } from 'node:fs/promises';
+import { PlaceFault, reasonWithCause } from './fault.ts';
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface Credentials {
+	readonly accessKeyId: string;
+	readonly secretAccessKey: string;
+}
+
+type Section = Map<string, string>;
+
+const KEY_ID = 'aws_access_key_id';
+const SECRET = 'aws_secret_access_key';
+const TOKEN = 'aws_session_token';
+const DEFAULT_SECTION = 'default';
+/** The lines before the first section header. */
+const NO_SECTION = '';
+const RULE = `must be a file with the lines ${KEY_ID} = ... and ${SECRET} = ...`;
+const HEADER = /^\[\s*(?:profile\s+)?(.*?)\s*\]/;
+const SETTING = /^(\w+)\s*[=:]\s*(?:"([^"]*)"|'([^']*)'|(.*?))(?:\s+[#;].*)?$/;
+/** AWS gives temporary keys ids that begin so. */
+const TEMPORARY_ID = 'ASIA';
+
+/** An empty path stands for the environment. */
+export async function readCredentials(path: string, environment: Environment): Promise<Credentials> {
+	if (path === '') {
+		return fromEnvironment(environment);
+	}
+	const text = await readFile(path, 'utf8').catch((error: unknown) => {
+		throw new PlaceFault('settings', `--backup-s3-credentials-file: ${path} ${RULE}: ${reasonWithCause(error)}`, { cause: error });
+	});
+	const found = fromText(text);
+	if (typeof found === 'string') {
+		throw new PlaceFault('settings', `--backup-s3-credentials-file: ${path} ${found}`);
+	}
+	return found;
+}
+
+function fromEnvironment(environment: Environment): Credentials {
+	const { AWS_ACCESS_KEY_ID: accessKeyId = '', AWS_SECRET_ACCESS_KEY: secretAccessKey = '', AWS_SESSION_TOKEN: token = '' } = environment;
+	if (accessKeyId === '' || secretAccessKey === '') {
+		const rule = 'needs --backup-s3-credentials-file, or both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment';
+		throw new PlaceFault('settings', `--backup-target: a bucket ${rule}`);
+	}
+	// A token that is left over in a shell does not affect a permanent key.
+	if (token !== '' && accessKeyId.startsWith(TEMPORARY_ID)) {
+		throw new PlaceFault('settings', 'AWS_ACCESS_KEY_ID is a temporary key: it must be a permanent one, since AWS_SESSION_TOKEN is not supported');
+	}
+	return { accessKeyId, secretAccessKey };
+}
+
+/** Or the rule that the file breaks, which never quotes a value. */
+function fromText(text: string): Credentials | string {
+	const sections = new Map([...sectionsOf(text)].filter(([, section]) => section.has(KEY_ID) || section.has(SECRET)));
+	const names = [...sections.keys()];
+	const name = [DEFAULT_SECTION, NO_SECTION].find((each) => sections.has(each)) ?? (names.length === 1 ? names[0] : undefined);
+	if (name === undefined) {
+		return names.length === 0 ? RULE : `has keys in ${names.map((each) => `[${each}]`).join(', ')}: the section to use must be [${DEFAULT_SECTION}]`;
+	}
+	const setting = (key: string): string => sections.get(name)?.get(key) ?? '';
+	const where = name === NO_SECTION ? '' : ` in [${name}]`;
+	if (setting(KEY_ID) === '' || setting(SECRET) === '') {
+		return `${RULE}${where}`;
+	}
+	if (setting(TOKEN) !== '') {
+		return `has an ${TOKEN}${where}: it must have a permanent key, since temporary keys are not supported`;
+	}
+	return { accessKeyId: setting(KEY_ID), secretAccessKey: setting(SECRET) };
+}
+
+/** Comments and other lines are skipped. Of a repeated setting the last one counts. */
+function sectionsOf(text: string): ReadonlyMap<string, Section> {
+	const sections = new Map<string, Section>();
+	let name = NO_SECTION;
+	for (const line of text.split('\n').map((each) => each.trim())) {
+		name = HEADER.exec(line)?.[1] ?? name;
+		const [, key, doubleQuoted, singleQuoted, plain] = SETTING.exec(line) ?? [];
+		if (key !== undefined) {
+			const section = sections.get(name) ?? new Map<string, string>();
+			sections.set(name, section.set(key.toLowerCase(), doubleQuoted ?? singleQuoted ?? plain ?? ''));
+		}
+	}
+	return sections;
+}

@@ -1,0 +1,29 @@
+/** The rules for a bucket as backup target: each message names the part that is wrong. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { loadConfig } from '../../../src/config/load.ts';
+
+function refusalOf(target: string, endpoint = 'https://s3.example.com', urlStyle = 'path'): string {
+	const flags = [`--backup-target=${target}`, `--backup-s3-endpoint=${endpoint}`, '--backup-s3-region=eu', `--backup-s3-url-style=${urlStyle}`];
+	const loaded = loadConfig(flags, {}, () => ({ ok: false, problem: 'there is no file' }));
+	return loaded.kind === 'error' ? loaded.line : '';
+}
+
+test('config: backups: a bad bucket name is reported as that', () => {
+	for (const name of ['bk', 'Backups', 'my_backups', 'backups-', 'b'.repeat(64)]) {
+		assert.match(refusalOf(`s3://${name}/quorate`), new RegExp(`the bucket name "${name}" must have 3 to 63 characters`));
+	}
+});
+
+test('config: backups: a bad folder is reported as that', () => {
+	for (const folder of ['a b', 'a//b', '../b']) {
+		assert.match(refusalOf(`s3://bucket/${folder}`), /the folder must consist of/);
+	}
+});
+
+test('config: backups: the bucket can be in a host name, but not in an IP address', () => {
+	assert.equal(refusalOf('s3://bucket/a/b/', 'https://s3.example.com', 'virtual-host'), '');
+	for (const endpoint of ['http://127.0.0.1:9000', 'http://[::1]:9000']) {
+		assert.match(refusalOf('s3://bucket', endpoint, 'virtual-host'), /--backup-s3-url-style.*needs a host name/);
+	}
+});
