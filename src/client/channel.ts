@@ -1,11 +1,12 @@
 /**
- * Calls to a cluster: one connection at a time, to the first endpoint that can be reached, and the token of a user. A call is sent again only where it is
+ * Calls to a cluster: one connection at a time, to the first endpoint that can be reached and is no learner, and the token of a user. A call is sent again only where it is
  * certain that no server has begun it. What the messages say is the callers' matter.
  */
 import type { ConnectionOptions } from 'node:tls';
 import { etcdserverpb } from '../rpc/generated/messages.js';
 import { type Call, type CallOptions, Connection } from './connection.ts';
-import { GRPC, RpcError } from './rpc-error.ts';
+import { ReplayedCall } from './replayed-call.ts';
+import { GRPC, isFromLearner, isOldAuthRevision, RpcError } from './rpc-error.ts';
 
 const { AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
 
@@ -29,6 +30,17 @@ const WANTS_NEW_TOKEN: ReadonlySet<string> = new Set([
 ]);
 /** So much time without an answer speaks against the endpoint, less against the caller. */
 const SILENT_MILLISECONDS = 500;
+/** Immediate repeats while users or roles change. Callers that have more time go on with pauses. */
+const OLD_REVISION_REPEATS_MAX = 3;
+
+/** What one call has used up so far. */
+interface Attempts {
+	/** By performance.now(). */
+	readonly deadline: number;
+	endpointsLeft: number;
+	loginsLeft: number;
+	oldRevisionsLeft: number;
+}
 
 export class Channel {
 	readonly endpoints: readonly string[];
@@ -51,17 +63,21 @@ export class Channel {
 
 	/** One request, one answer. */
 	async unary(path: string, request: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
-		return this.#attempt(options, (connection, withToken) => connection.unary(path, request, withToken));
+		return this.#attempt(options, this.#attemptsOf(options), (connection, withToken) => connection.unary(path, request, withToken));
 	}
 
 	/**
-	 * A call of many messages. Who goes on after an error, also one that shows when `messages` are read, opens a new one, which goes to the next endpoint.
+	 * A call of many messages. It is repeated like a unary call until its first response. Who goes on after a later error opens a new one, which goes to the
+	 * next endpoint.
 	 */
 	async stream(path: string, options: CallOptions = {}): Promise<Call> {
-		const withToken = await this.#withToken(options);
-		const connection = await this.#answered(options);
-		const call = connection.stream(path, withToken);
-		return { ...call, messages: this.#watched(call.messages, connection) };
+		const attempts = this.#attemptsOf(options);
+		const open = (): Promise<Call> =>
+			this.#attempt(options, attempts, async (connection, withToken) => {
+				const call = connection.stream(path, withToken);
+				return { ...call, messages: this.#watched(call.messages, connection) };
+			});
+		return new ReplayedCall(await open(), (error) => (mayRepeat(error, attempts) ? open() : Promise.reject(error)));
 	}
 
 	/** The next call logs in again: a server may also say inside of a stream that it wants a new token. */
@@ -78,29 +94,29 @@ export class Channel {
 		this.#connection = null;
 	}
 
-	async #attempt<T>(options: CallOptions, send: (connection: Connection, options: CallOptions) => Promise<T>): Promise<T> {
-		const { timeoutMs = Number.POSITIVE_INFINITY } = options;
-		const end = performance.now() + timeoutMs;
-		let renewed = false;
-		for (let unreached = 0; ; ) {
+	#attemptsOf({ timeoutMs = Number.POSITIVE_INFINITY, metadata }: CallOptions): Attempts {
+		const hasUser = this.#options.user !== undefined;
+		// A JWT that the caller has supplied stays old however often it is sent.
+		const hasOwnToken = !hasUser && (metadata?.['token'] ?? metadata?.['authorization']) !== undefined;
+		return {
+			deadline: performance.now() + timeoutMs,
+			endpointsLeft: this.endpoints.length - 1,
+			loginsLeft: hasUser ? 1 : 0,
+			oldRevisionsLeft: hasOwnToken ? 0 : OLD_REVISION_REPEATS_MAX,
+		};
+	}
+
+	async #attempt<T>(options: CallOptions, attempts: Attempts, send: (connection: Connection, options: CallOptions) => Promise<T>): Promise<T> {
+		for (;;) {
 			let connection: Connection | null = null;
 			try {
 				const withToken = await this.#withToken(options);
 				connection = await this.#answered(options);
-				const left = Math.max(1, end - performance.now());
+				const left = Math.max(1, attempts.deadline - performance.now());
 				return await send(connection, left === Number.POSITIVE_INFINITY ? withToken : { ...withToken, timeoutMs: left });
 			} catch (error) {
-				this.#blame(error, connection, timeoutMs);
-				if (wantsNewToken(error) && !renewed && this.#options.user !== undefined) {
-					renewed = true;
-				} else if (
-					error instanceof RpcError &&
-					error.outcome === 'unsent' &&
-					error.code === GRPC.unavailable &&
-					unreached + 1 < this.endpoints.length
-				) {
-					unreached++;
-				} else {
+				this.#blame(error, connection, options.timeoutMs ?? Number.POSITIVE_INFINITY);
+				if (!mayRepeat(error, attempts)) {
 					throw error;
 				}
 			}
@@ -137,7 +153,8 @@ export class Channel {
 			return;
 		}
 		const isSilent = error.code === GRPC.deadlineExceeded && timeoutMs >= SILENT_MILLISECONDS;
-		if (!connection.open || isSilent || error.message === 'etcdserver: no leader') {
+		const isLearner = isFromLearner(error) && this.endpoints.length > 1;
+		if (!connection.open || isSilent || isLearner || error.message === 'etcdserver: no leader') {
 			connection.retire();
 			this.#retired = [...this.#retired.filter(({ ended }) => !ended), connection];
 			this.#connection = null;
@@ -189,6 +206,18 @@ export class Channel {
 			throw error.outcome === 'unknown' ? new RpcError(error.code, error.message, 'unsent') : error;
 		}
 	}
+}
+
+/** Only after errors that certainly had no effect. Counts the repeat. */
+function mayRepeat(error: unknown, attempts: Attempts): boolean {
+	if (isOldAuthRevision(error)) {
+		return attempts.oldRevisionsLeft-- > 0;
+	}
+	if (wantsNewToken(error)) {
+		return attempts.loginsLeft-- > 0;
+	}
+	const isUnreached = error instanceof RpcError && error.outcome === 'unsent' && error.code === GRPC.unavailable;
+	return (isUnreached || isFromLearner(error)) && attempts.endpointsLeft-- > 0;
 }
 
 function wantsNewToken(error: unknown): boolean {

@@ -1,7 +1,7 @@
 /** The way to a cluster from Node: gRPC. */
 import { etcdserverpb as pb } from '../rpc/generated/messages.js';
 import { Channel, type ChannelOptions } from './channel.ts';
-import { GRPC, RpcError } from './rpc-error.ts';
+import { GRPC, isStaleLogin, RpcError } from './rpc-error.ts';
 import type { Transport, TransportOptions } from './transport.ts';
 import type { Method, Methods, WatchCreateRequest, WatchResponse } from './wire.ts';
 
@@ -41,9 +41,9 @@ export class GrpcTransport implements Transport {
 		call.write(pb.WatchRequest.encode({ create_request: request } as never).finish());
 		for await (const message of call.messages) {
 			const response = pb.WatchResponse.decode(message) as WatchResponse;
-			if (response.canceled && response.cancel_reason?.includes('invalid auth token')) {
+			if (response.canceled && isStaleLogin(response.cancel_reason)) {
 				this.#channel.forgetToken();
-				throw new RpcError(GRPC.unauthenticated, 'etcdserver: invalid auth token');
+				throw new RpcError(GRPC.unauthenticated, response.cancel_reason ?? '');
 			}
 			yield response;
 		}

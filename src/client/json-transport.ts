@@ -3,7 +3,7 @@
  * an endpoint is asked for its version before the first request, and again after each failure.
  */
 import { anyFirst, type ClientOptions } from './options.ts';
-import { GRPC, RpcError } from './rpc-error.ts';
+import { GRPC, isFromLearner, RpcError } from './rpc-error.ts';
 import { SocketMessages } from './socket-messages.ts';
 import type { Transport, TransportOptions } from './transport.ts';
 import { jsonOf, type Method, type Methods, type WatchCreateRequest, type WatchResponse } from './wire.ts';
@@ -79,7 +79,7 @@ export class JsonTransport implements Transport {
 			for await (const text of messages) {
 				const { result, error } = JSON.parse(text) as { readonly result?: WatchResponse; readonly error?: Failed };
 				if (result === undefined) {
-					throw failureOf(error ?? {}, 0);
+					throw this.#leavingLearner(failureOf(error ?? {}, 0), endpoint);
 				}
 				if (result.canceled && WANTS_NEW_TOKEN.test(result.cancel_reason ?? '')) {
 					this.#token = null;
@@ -127,7 +127,7 @@ export class JsonTransport implements Transport {
 			return answerOf(await response.text(), response.status);
 		} catch (error) {
 			if (error instanceof RpcError) {
-				throw error;
+				throw this.#leavingLearner(error, endpoint);
 			}
 			const isEnded = signal?.aborted || this.#closing.signal.aborted;
 			if (!isEnded) {
@@ -173,6 +173,14 @@ export class JsonTransport implements Transport {
 			this.#at = (this.#at + 1) % this.#endpoints.length;
 			this.#reached = null;
 		}
+	}
+
+	/** Returns the error. If it is a learner's, the next attempt goes to another endpoint. */
+	#leavingLearner(error: RpcError, endpoint: string): RpcError {
+		if (isFromLearner(error)) {
+			this.#blame(endpoint);
+		}
+		return error;
 	}
 
 	async #check(endpoint: string, { key }: WatchCreateRequest, messages: SocketMessages): Promise<void> {

@@ -32,12 +32,17 @@ const WITHOUT_EFFECT: ReadonlySet<number> = new Set([
 	GRPC.unauthenticated,
 ]);
 
+const FROM_LEARNER = 'etcdserver: rpc not supported for learner';
+const OLD_AUTH_REVISION = 'etcdserver: revision of auth store is old';
+
 /** With these too, whatever the status: who asked may ask again. */
 const NOT_BEGUN: ReadonlySet<string> = new Set([
 	'etcdserver: no leader',
 	'etcdserver: leader changed',
 	'etcdserver: not leader',
 	'etcdserver: too many requests',
+	FROM_LEARNER,
+	OLD_AUTH_REVISION,
 ]);
 
 /** unsent: no server has seen the request. refused: a server has, and did nothing. unknown: it may have happened, or may yet. */
@@ -59,4 +64,19 @@ export class RpcError extends Error {
 /** Whether the same request may succeed a moment later. Whether it may be sent again, its outcome says. */
 export function isTemporary(error: RpcError): boolean {
 	return error.code === GRPC.unavailable || NOT_BEGUN.has(error.message);
+}
+
+/** A learner rejects a request before it does anything with it: another endpoint may serve it, even if it is a write. */
+export function isFromLearner(error: unknown): boolean {
+	return error instanceof RpcError && error.message === FROM_LEARNER;
+}
+
+/** Users or roles changed between the check of the credentials and the execution, and the request was not executed. */
+export function isOldAuthRevision(error: unknown): boolean {
+	return error instanceof RpcError && error.message === OLD_AUTH_REVISION;
+}
+
+/** Of a watch that the server cancelled: whether creating it again with fresh credentials may succeed. */
+export function isStaleLogin(cancelReason: string | null | undefined): boolean {
+	return /invalid auth token|revision of auth store is old/.test(cancelReason ?? '');
 }

@@ -1,7 +1,7 @@
 /** Keeps a lease alive. A lost connection does no harm while the lease still has time. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type Long from 'long';
-import { GRPC, RpcError } from '../client/rpc-error.ts';
+import { GRPC, isTemporary, RpcError } from '../client/rpc-error.ts';
 import type { etcdserverpb as pb } from '../rpc/generated/messages.js';
 import { LEASE } from './methods.ts';
 import type { Answer, Session } from './session.ts';
@@ -11,7 +11,6 @@ type Renewed = Answer<pb.LeaseKeepAliveResponse.$Shape>;
 /** Of its time to live: two renewals may be lost. */
 const PART = 1 / 3;
 const AGAIN_MILLISECONDS = 500;
-const TRANSIENT: ReadonlySet<number> = new Set([GRPC.unavailable, GRPC.deadlineExceeded]);
 
 /** A time to live of 0 or less in the answer: there is no such lease any more. */
 export async function renew(session: Session, id: Long, timeoutMs = session.commandMs): Promise<Renewed> {
@@ -42,7 +41,8 @@ export async function* renewals(session: Session, id: Long, signal?: AbortSignal
 			yield answer;
 			await rest(seconds * 1_000 * PART, signal);
 		} catch (error) {
-			if (!(error instanceof RpcError && TRANSIENT.has(error.code)) || performance.now() + AGAIN_MILLISECONDS >= until) {
+			const isTransient = error instanceof RpcError && (isTemporary(error) || error.code === GRPC.deadlineExceeded);
+			if (!isTransient || performance.now() + AGAIN_MILLISECONDS >= until) {
 				throw error;
 			}
 			await rest(AGAIN_MILLISECONDS, signal);

@@ -2,7 +2,7 @@
 import { reasonOf } from '../base/reason.ts';
 import type { Channel, ChannelOptions } from '../client/channel.ts';
 import type { Call, CallOptions } from '../client/connection.ts';
-import { GRPC, RpcError } from '../client/rpc-error.ts';
+import { GRPC, isFromLearner, isOldAuthRevision, RpcError } from '../client/rpc-error.ts';
 import { EXIT, Failure } from './failure.ts';
 import type { Method } from './methods.ts';
 
@@ -151,17 +151,26 @@ export class Session {
 			try {
 				return await channel.unary(path, sent, this.callOptions(Math.max(left, 1)));
 			} catch (error) {
-				const isUnreached =
-					error instanceof RpcError && error.code === GRPC.unavailable && error.outcome === 'unsent' && !OF_CERTIFICATES.test(error.message);
-				if (!isUnreached) {
+				if (!this.#isWorthWaiting(error, channel)) {
 					throw isUncertain(path, error) ? new RpcError(error.code, `${error.message}; whether it has happened is unknown`, 'unknown') : error;
 				}
 				if (until - performance.now() <= AGAIN_MILLISECONDS) {
-					throw new RpcError(GRPC.deadlineExceeded, error.message, 'unsent');
+					throw new RpcError(GRPC.deadlineExceeded, reasonOf(error), 'unsent');
 				}
 				await new Promise((resolve) => setTimeout(resolve, AGAIN_MILLISECONDS));
 			}
 		}
+	}
+
+	/** The request had no effect, and a later one may succeed: a voter may come back, and changes of users and roles come to an end. */
+	#isWorthWaiting(error: unknown, { endpoints }: Channel): boolean {
+		if (isFromLearner(error)) {
+			return endpoints.length > 1;
+		}
+		if (isOldAuthRevision(error)) {
+			return this.#options.token === '';
+		}
+		return error instanceof RpcError && error.code === GRPC.unavailable && error.outcome === 'unsent' && !OF_CERTIFICATES.test(error.message);
 	}
 }
 

@@ -1,7 +1,7 @@
 /** A watch that goes on where it was when the connection is lost. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type Long from 'long';
-import { GRPC, RpcError } from '../client/rpc-error.ts';
+import { GRPC, isFromLearner, isStaleLogin, RpcError } from '../client/rpc-error.ts';
 import { mvccpb, type etcdserverpb as pb } from '../rpc/generated/messages.js';
 import { longFromNumber } from '../rpc/long-id.ts';
 import { WATCH } from './methods.ts';
@@ -10,6 +10,8 @@ import type { Answer, Session, Stream } from './session.ts';
 export type Watched = Answer<pb.WatchResponse.$Shape>;
 
 const AGAIN_MILLISECONDS = 500;
+/** In a row: a token given by --auth-jwt-token never becomes valid again. */
+const STALE_LOGINS_MAX = 3;
 
 export class Watching {
 	readonly #session: Session;
@@ -19,6 +21,7 @@ export class Watching {
 	#next: Long;
 	#stream: Stream<pb.WatchRequest.$Properties, pb.WatchResponse.$Shape> | null = null;
 	#ended = false;
+	#staleLogins = 0;
 
 	/** lost: told once for each time that the server is gone. */
 	constructor(session: Session, request: pb.WatchCreateRequest.$Properties, lost: (error: RpcError) => void = () => {}) {
@@ -36,6 +39,9 @@ export class Watching {
 				this.#stream.send({ create_request: { ...this.#request, start_revision: this.#next } });
 				for await (const answer of this.#stream.answers) {
 					const { created, canceled, events } = answer.message;
+					if (await this.#logsInAgain(answer)) {
+						break;
+					}
 					isLost = false;
 					this.#next = nextAfter(answer, this.#next);
 					if (canceled || !created || (events ?? []).length > 0) {
@@ -49,7 +55,7 @@ export class Watching {
 				if (this.#ended) {
 					return;
 				}
-				if (!(error instanceof RpcError && error.code === GRPC.unavailable)) {
+				if (!(error instanceof RpcError && (await this.#mayGoOn(error)))) {
 					throw error;
 				}
 				if (!isLost) {
@@ -68,6 +74,21 @@ export class Watching {
 	end(): void {
 		this.#ended = true;
 		this.#stream?.cancel();
+	}
+
+	/** True: the server cancelled the watch for credentials that are out of date, and the next stream gets new ones. */
+	async #logsInAgain({ message: { canceled, cancel_reason } }: Watched): Promise<boolean> {
+		this.#staleLogins = canceled && isStaleLogin(cancel_reason) ? this.#staleLogins + 1 : 0;
+		if (this.#staleLogins === 0 || this.#staleLogins > STALE_LOGINS_MAX) {
+			return false;
+		}
+		(await this.#session.channel()).forgetToken();
+		return true;
+	}
+
+	/** If only a learner answers, the voters among the endpoints may come back. */
+	async #mayGoOn(error: RpcError): Promise<boolean> {
+		return error.code === GRPC.unavailable || (isFromLearner(error) && (await this.#session.endpoints()).length > 1);
 	}
 }
 

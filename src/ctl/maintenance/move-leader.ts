@@ -1,4 +1,6 @@
 /** move-leader: another member is to lead. Only the leader can be asked for it, so that it is looked for among the endpoints. */
+
+import { isFromLearner } from '../../client/rpc-error.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { Fields } from '../fields.ts';
 import { memberText, parseId } from '../ids.ts';
@@ -24,6 +26,11 @@ export async function moveLeader(context: Context): Promise<void> {
 					simple: () => out.line(`Leadership transferred from ${leader} to ${memberText(targetID)}`),
 					fields: () => new Fields(context).header(answer.message.header),
 				});
+			}
+		} catch (error) {
+			// A learner rejects the login, and is never the leader.
+			if (!isFromLearner(error)) {
+				throw error;
 			}
 		} finally {
 			await member.close();

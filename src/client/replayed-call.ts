@@ -1,0 +1,86 @@
+/**
+ * A streaming call that is opened again, with the messages sent so far, when a server rejects it before its first response. Which errors allow that, and
+ * where the next attempt goes, is the channel's decision.
+ */
+import type { Call } from './connection.ts';
+
+/** Once more has been sent without a response, the messages are dropped and an error reaches the caller. */
+const KEPT_MESSAGES_MAX = 4_096;
+const KEPT_BYTES_MAX = 4 * 2 ** 20;
+
+/** Rejects with the error if the call must not be repeated. */
+export type Reopen = (error: unknown) => Promise<Call>;
+
+export class ReplayedCall implements Call {
+	readonly messages: AsyncIterable<Uint8Array>;
+	#call: Call;
+	/** Null: the call can no longer be repeated. */
+	#kept: Uint8Array[] | null = [];
+	#keptBytes = 0;
+	#isEnded = false;
+	#isCancelled = false;
+
+	constructor(first: Call, reopen: Reopen) {
+		this.#call = first;
+		this.messages = this.#read(reopen);
+	}
+
+	write(message: Uint8Array): boolean {
+		if (this.#kept !== null) {
+			this.#keptBytes += message.length;
+			if (this.#kept.length < KEPT_MESSAGES_MAX && this.#keptBytes <= KEPT_BYTES_MAX) {
+				// The caller may reuse its buffer.
+				this.#kept.push(new Uint8Array(message));
+			} else {
+				this.#kept = null;
+			}
+		}
+		return this.#call.write(message);
+	}
+
+	drained(): Promise<void> {
+		return this.#call.drained();
+	}
+
+	end(): void {
+		this.#isEnded = true;
+		this.#call.end();
+	}
+
+	cancel(): void {
+		this.#isCancelled = true;
+		this.#call.cancel();
+	}
+
+	async *#read(reopen: Reopen): AsyncGenerator<Uint8Array, void, undefined> {
+		for (;;) {
+			try {
+				for await (const message of this.#call.messages) {
+					this.#kept = null;
+					yield message;
+				}
+				return;
+			} catch (error) {
+				if (this.#kept === null || this.#isCancelled) {
+					throw error;
+				}
+				this.#replay(await reopen(error), error);
+			}
+		}
+	}
+
+	/** The caller may have written, ended or cancelled while the new call was being opened. */
+	#replay(call: Call, error: unknown): void {
+		if (this.#kept === null || this.#isCancelled) {
+			call.cancel();
+			throw error;
+		}
+		this.#call = call;
+		for (const message of this.#kept) {
+			call.write(message);
+		}
+		if (this.#isEnded) {
+			call.end();
+		}
+	}
+}
