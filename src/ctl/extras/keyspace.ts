@@ -64,7 +64,11 @@ export async function* readKeys(
 	}
 }
 
-async function* readPages(session: Session, request: etcdserverpb.RangeRequest.$Properties): AsyncGenerator<readonly KeyValue[], void, undefined> {
+/** Holds no stream open between the pages, however slowly they are consumed. */
+export async function* readPages(
+	session: Session,
+	request: etcdserverpb.RangeRequest.$Properties,
+): AsyncGenerator<readonly KeyValue[], void, undefined> {
 	let limit = PAGE_KEYS_FIRST;
 	for (let key = request.key ?? null; key !== null; ) {
 		const { message, bytes } = await session.call(KV.range, { ...request, key, limit: longFromNumber(limit) });

@@ -1,8 +1,11 @@
 /** make-mirror: copies the keys below a prefix to another cluster, and then each change of them. */
+
+import { GRPC, RpcError } from '../../client/rpc-error.ts';
 import type { mvccpb, etcdserverpb as pb } from '../../rpc/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../rpc/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { prefixRange } from '../kv/range.ts';
+import { newestRevision, readPages } from '../extras/keyspace.ts';
+import { type KeyRange, prefixRange } from '../kv/range.ts';
 import { KV } from '../methods.ts';
 import { destinationOf, prefixesOf, renamed } from '../mirror/destination.ts';
 import type { Session } from '../session.ts';
@@ -19,7 +22,10 @@ interface Mirror {
 }
 
 const TOLD_MILLISECONDS = 30_000;
-const PAGE_KEYS = 1_000;
+/** Of a transaction of the first copy, unless one key alone is larger. The default limit of a request is 1.5 MiB. */
+const BATCH_BYTES = 2 ** 20;
+/** How servers, proxies and this client reject a request for its size, before they execute any of it. */
+const TOO_LARGE = /request is too large|too many operations in txn|message larger than max|--max-request-bytes is/;
 
 export async function makeMirror(context: Context): Promise<void> {
 	const { args, flags, session, out, warn } = context;
@@ -57,28 +63,27 @@ export async function makeMirror(context: Context): Promise<void> {
 }
 
 /** All keys as they are at one revision, which is given back. */
-async function copyAll(mirror: Mirror, range: { readonly key: Uint8Array; readonly end: Uint8Array }): Promise<Long> {
+async function copyAll(mirror: Mirror, range: KeyRange): Promise<Long> {
 	const { session } = mirror.context;
-	let revision = longFromNumber(0);
-	for (let key = range.key; ; ) {
-		const { message } = await session.call(KV.range, { key, range_end: range.end, limit: longFromNumber(PAGE_KEYS), revision });
-		const kvs = message.kvs ?? [];
-		revision = revision.isZero() ? (message.header?.revision ?? revision) : revision;
-		for (let at = 0; at < kvs.length; at += mirror.operationsMax) {
-			await write(
-				mirror,
-				kvs.slice(at, at + mirror.operationsMax).map((kv) => putOf(mirror, kv)),
-			);
+	const revision = longFromNumber(await newestRevision(session, range));
+	let operations: Operation[] = [];
+	let bytes = 0;
+	for await (const kvs of readPages(session, { key: range.key, range_end: range.end, revision })) {
+		for (const kv of kvs) {
+			const size = (kv.key?.length ?? 0) + (kv.value?.length ?? 0);
+			if (operations.length === mirror.operationsMax || bytes + size > BATCH_BYTES) {
+				await write(mirror, operations);
+				[operations, bytes] = [[], 0];
+			}
+			operations.push(putOf(mirror, kv));
+			bytes += size;
 		}
-		const last = kvs.at(-1)?.key;
-		if (!message.more || !last) {
-			return revision;
-		}
-		key = Buffer.concat([last, Buffer.from([0])]);
 	}
+	await write(mirror, operations);
+	return revision;
 }
 
-/** What happened at once happens at once there, as far as --max-txn-ops lets it. */
+/** What happened at once happens at once there, as far as --max-txn-ops and the limits of the destination let it. */
 async function copyChanges(mirror: Mirror, events: readonly mvccpb.Event.$Properties[]): Promise<void> {
 	let operations: Operation[] = [];
 	let revision: Long | null = null;
@@ -92,16 +97,38 @@ async function copyChanges(mirror: Mirror, events: readonly mvccpb.Event.$Proper
 		revision = own;
 		operations.push(isDeletion(event) ? { request_delete_range: { key: mirror.rename(kv?.key ?? new Uint8Array()) } } : putOf(mirror, kv ?? {}));
 	}
-	if (operations.length > 0) {
-		await write(mirror, operations);
-	}
+	await write(mirror, operations);
 }
 
 function putOf({ rename }: Mirror, { key, value }: mvccpb.KeyValue.$Properties): Operation {
 	return { request_put: { key: rename(key ?? new Uint8Array()), value: value ?? new Uint8Array() } };
 }
 
+/** The destination's limits on bytes and operations are unknown: a transaction that it rejects for its size is sent in halves. */
 async function write(mirror: Mirror, success: Operation[]): Promise<void> {
-	await mirror.destination.call(KV.txn, { success });
-	mirror.total += success.length;
+	if (success.length === 0) {
+		return;
+	}
+	try {
+		await send(mirror.destination, success);
+		mirror.total += success.length;
+	} catch (error) {
+		if (success.length === 1 || !isTooLarge(error)) {
+			throw error;
+		}
+		const half = Math.ceil(success.length / 2);
+		await write(mirror, success.slice(0, half));
+		await write(mirror, success.slice(half));
+	}
+}
+
+/** A single put goes without a transaction, whose few bytes may take the largest value over the limit. */
+function send(destination: Session, success: Operation[]): Promise<unknown> {
+	const put = success.length === 1 ? success[0]?.request_put : null;
+	return put ? destination.call(KV.put, put) : destination.call(KV.txn, { success });
+}
+
+function isTooLarge(error: unknown): boolean {
+	const isRejected = error instanceof RpcError && (error.code === GRPC.invalidArgument || error.code === GRPC.resourceExhausted);
+	return isRejected && error.outcome !== 'unknown' && TOO_LARGE.test(error.message);
 }
