@@ -27,6 +27,23 @@ const MILLISECONDS_A_SECOND = 1_000;
 const SUCCESS = 0;
 /** In the order in which a write passes them. */
 const STAGES = ['queue', 'flush', 'quorum', 'apply', 'answer'] as const satisfies readonly (keyof StageTimes)[];
+/** gRPC's status codes in the order of their numbers, as OpenTelemetry spells them. */
+const STATUS_NAMES = [
+	...[
+		'OK',
+		'CANCELLED',
+		'UNKNOWN',
+		'INVALID_ARGUMENT',
+		'DEADLINE_EXCEEDED',
+		'NOT_FOUND',
+		'ALREADY_EXISTS',
+		'PERMISSION_DENIED',
+		'RESOURCE_EXHAUSTED',
+	],
+	...['FAILED_PRECONDITION', 'ABORTED', 'OUT_OF_RANGE', 'UNIMPLEMENTED', 'INTERNAL', 'UNAVAILABLE', 'DATA_LOSS', 'UNAUTHENTICATED'],
+];
+/** Only these mark a span as failed, as in etcd. The others, such as a missing lease or a denied permission, are the caller's errors. */
+const SERVER_ERRORS: ReadonlySet<string> = new Set(['UNKNOWN', 'DEADLINE_EXCEEDED', 'UNIMPLEMENTED', 'INTERNAL', 'UNAVAILABLE', 'DATA_LOSS']);
 
 export interface TracedMember {
 	readonly version: string;
@@ -60,6 +77,9 @@ export function openTraces({ address, serviceName, instanceId, samplingRate }: T
 function beginSpan(tracer: Tracer, { path, parent, began, requestBytes, responseBytes, remoteAddress, status }: TracedCall): Span {
 	const [, service = '', method = ''] = path.split('/');
 	const attributes = {
+		// The names of etcd 3.7, then those of 3.5 and 3.6.
+		'rpc.system.name': 'grpc',
+		'rpc.response.status_code': statusName(status),
 		'rpc.system': 'grpc',
 		'rpc.service': service,
 		'rpc.method': method,
@@ -69,6 +89,10 @@ function beginSpan(tracer: Tracer, { path, parent, began, requestBytes, response
 		'rpc.response.size': responseBytes,
 	};
 	return tracer.startSpan(path.slice(1), { kind: SpanKind.SERVER, startTime: began, attributes }, contextOf(parent));
+}
+
+function statusName(status: number): string {
+	return STATUS_NAMES[status] ?? 'UNKNOWN';
 }
 
 function contextOf(parent: Traceparent | null) {
@@ -85,7 +109,7 @@ function endSpan(tracer: Tracer, span: Span, { call, stages }: { readonly call: 
 		tracer.startSpan(`write.${stage}`, { startTime: at }, context).end(next);
 		at = next;
 	}
-	if (call.status !== 0) {
+	if (SERVER_ERRORS.has(statusName(call.status))) {
 		span.setStatus({ code: SpanStatusCode.ERROR });
 	}
 	span.end(call.ended);
