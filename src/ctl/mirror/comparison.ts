@@ -23,11 +23,15 @@ export interface Clusters {
 
 const EMPTY = new Uint8Array();
 
-/** revision: of the source. */
-export async function* differences({ source, destination, prefixes }: Clusters, revision: number): AsyncGenerator<Difference, void, undefined> {
+/** revision: of the source. heldAt: of the destination; default: its newest. */
+export async function* differences(
+	{ source, destination, prefixes }: Clusters,
+	revision: number,
+	heldAt?: number,
+): AsyncGenerator<Difference, void, undefined> {
 	const there = rangeOf(prefixes.to);
 	const wanted = new Cursor(read(source, rangeOf(prefixes.from), revision, (key) => renamed(prefixes, key)));
-	const held = new Cursor(read(destination, there, await newestRevision(destination, there), (key) => key));
+	const held = new Cursor(read(destination, there, heldAt ?? (await newestRevision(destination, there)), (key) => key));
 	try {
 		for (;;) {
 			const a = wanted.current ?? (await wanted.fill());

@@ -37,11 +37,6 @@ export function isReached({ revision, number }: Pick<Change, 'revision' | 'numbe
 	return revision < reached.revision || (revision === reached.revision && (reached.changes === null || number <= reached.changes));
 }
 
-/** Where a watch has to begin: with the revision itself if some of its changes are missing. */
-export function nextRevision({ revision, changes }: Reached): number {
-	return changes === null ? revision + 1 : revision;
-}
-
 /** isOpen: more changes of the last revision may follow. What waits for them is given back as the rest. */
 export function groupChanges(
 	changes: readonly Change[],

@@ -13,7 +13,7 @@ const ROWS: readonly Row[] = [
 	[
 		'quorate_mirror_following',
 		'gauge',
-		'Whether the source tells its changes: 1, or 0 during comparisons and lost connections.',
+		'Whether the source tells its changes: 1, or 0 during verifications, comparisons and lost connections.',
 		({ isFollowing }) => Number(isFollowing),
 	],
 	['quorate_mirror_changes_total', 'counter', 'Keys put and deleted in the destination.', ({ changes }) => changes],

@@ -1,18 +1,20 @@
 /** mirror: keeps the keys below a prefix in another cluster as they are here, and goes on where it was, however it was ended. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { GRPC, RpcError } from '../../client/rpc-error.ts';
-import type { mvccpb, etcdserverpb as pb } from '../../rpc/generated/messages.js';
-import { hexFromLong, longFromNumber } from '../../rpc/long-id.ts';
+import { type mvccpb, etcdserverpb as pb } from '../../rpc/generated/messages.js';
+import { longFromNumber } from '../../rpc/long-id.ts';
 import { EXIT, Failure } from '../failure.ts';
 import { KV, WATCH } from '../methods.ts';
 import type { Stream } from '../session.ts';
 import { isDeletion } from '../watching.ts';
 import { type Clusters, type Difference, deletionOf, differences, isOwn, putOf, rangeOf } from './comparison.ts';
 import { renamed } from './destination.ts';
-import { type Change, type GroupLimits, groupChanges, isReached, nextRevision, type Reached } from './groups.ts';
+import { type Change, type GroupLimits, groupChanges, isReached, type Reached } from './groups.ts';
 import { type Lag, LagMeter } from './lag.ts';
-import { NOTHING_REACHED, type Place, PlaceKeeper } from './place.ts';
+import { RestoreMonitor } from './monitor.ts';
+import { isTransient, NOTHING_REACHED, type Place, PlaceKeeper } from './place.ts';
 import { QuietProgress } from './quiet-progress.ts';
+import { hasKeys, isCompacted, readHead, type SourceHead, verify } from './verification.ts';
 
 export interface MirrorOptions {
 	readonly clusters: Clusters;
@@ -39,6 +41,11 @@ const AGAIN_MILLISECONDS = 500;
 const LOOK_MILLISECONDS = 1_000;
 const COMPARISONS_MAX = 10;
 const EMPTY = new Uint8Array();
+const NO_EVENTS = [pb.WatchCreateRequest.FilterType.NOPUT, pb.WatchCreateRequest.FilterType.NODELETE];
+const STALE_TOKEN = /invalid auth token|revision of auth store is old/;
+
+/** The watch stream is of no use any more: the mirror opens another, and verifies the destination again. */
+class Interrupted extends Error {}
 
 export class Mirror {
 	readonly #options: MirrorOptions;
@@ -46,8 +53,10 @@ export class Mirror {
 	readonly #lag = new LagMeter();
 	readonly #quiet = new QuietProgress();
 	#source = '';
-	#newest = 0;
 	#stream: WatchStream | null = null;
+	/** Null: the mirror does not follow. */
+	#monitor: RestoreMonitor | null = null;
+	#isLost = false;
 	#counts = { changes: 0, transactions: 0, comparisons: 0 };
 
 	constructor(options: MirrorOptions) {
@@ -58,33 +67,81 @@ export class Mirror {
 
 	figures(): MirrorFigures {
 		const revision = this.#keeper.place?.revision ?? 0;
-		return { revision, ...this.#lag.at(performance.now()), ...this.#counts, isFollowing: this.#stream !== null };
+		return { revision, ...this.#lag.at(performance.now()), ...this.#counts, isFollowing: this.#monitor !== null };
 	}
 
 	/** Until it is told to stop. */
 	async run(): Promise<void> {
-		const { stop, say } = this.#options;
+		const { stop, warn } = this.#options;
 		stop.addEventListener('abort', () => this.#stream?.cancel());
+		// A cluster that cannot be reached at the start is an error; later it is waited for.
 		await this.#look();
-		let why = await this.#begin();
+		await this.#keeper.load();
 		const looking = this.#lookNowAndThen();
 		try {
 			while (!stop.aborted) {
-				if (why !== null) {
-					say(`${why}: comparing all keys`);
-					await this.#compareAll();
+				try {
+					await this.#connect();
+				} catch (error) {
+					if (!isTransient(error) && !(error instanceof Interrupted)) {
+						throw error;
+					}
+					if (!stop.aborted && isTransient(error) && !this.#isLost) {
+						this.#isLost = true;
+						warn(`Warning: ${error.message}; the mirror goes on when the source and the destination answer`);
+					}
 				}
-				if (stop.aborted) {
-					return;
+				this.#stream?.cancel();
+				if (!stop.aborted) {
+					this.#monitor = null;
+					this.#quiet.interrupt();
+					await pause(AGAIN_MILLISECONDS);
 				}
-				say(`following the changes after revision ${this.#reached.revision}`);
-				const compacted = await this.#follow();
-				why = compacted === null ? null : `the source has compacted revision ${compacted}, and the mirror was at ${this.#reached.revision}`;
 			}
 			await this.#keepProgress(true);
 		} finally {
+			this.#stream?.cancel();
 			clearInterval(looking);
 		}
+	}
+
+	/**
+	 * The life of one watch stream. It is open before the destination is verified or compared, and the events come on the same stream afterwards. So a
+	 * restore in between ends the stream, and events of one history are not applied to the keys of another.
+	 */
+	async #connect(): Promise<void> {
+		const { clusters, stop, say } = this.#options;
+		const { key, end } = rangeOf(clusters.prefixes.from);
+		// Logs in again if the source has forgotten the token, which opening a stream does not.
+		await this.#look();
+		const stream = await clusters.source.stream(WATCH.watch);
+		this.#stream = stream;
+		if (stop.aborted) {
+			return;
+		}
+		// A proxy connects to its cluster only for a stream that has a watcher.
+		stream.send({ create_request: { key, filters: NO_EVENTS } });
+		if ((await this.#next(stream)) === null) {
+			return;
+		}
+		let head = await this.#look();
+		this.#source = head.id;
+		const why = await this.#begin(head);
+		if (why !== null) {
+			say(`${why}: comparing all keys`);
+			head = await this.#compareAll();
+		}
+		if (stop.aborted) {
+			return;
+		}
+		const { revision } = this.#reached;
+		this.#isLost = false;
+		this.#lag.reached(revision);
+		this.#monitor = new RestoreMonitor(clusters, this.#keeper, head, () => stream.cancel());
+		// Not from the next revision: etcd before 3.4.34 and 3.5.16 accepts a watch from the compacted revision, and omits a deletion made at it.
+		stream.send({ create_request: { key, range_end: end, start_revision: longFromNumber(revision), fragment: true } });
+		say(`following the changes after revision ${revision}`);
+		await this.#takeAll(stream);
 	}
 
 	get #reached(): Reached {
@@ -102,35 +159,33 @@ export class Mirror {
 		return setInterval(async () => {
 			if (!isLooking) {
 				isLooking = true;
-				await this.#look().catch(() => {});
+				await (this.#monitor?.poll(() => this.#look()) ?? this.#look().catch(() => {}));
 				isLooking = false;
 			}
 		}, LOOK_MILLISECONDS);
 	}
 
 	/** How far the source is by now; and whether the watch, which is silent about other keys, is there too. */
-	async #look(): Promise<void> {
-		const { source, prefixes } = this.#options.clusters;
-		const { message } = await source.call(KV.range, { key: rangeOf(prefixes.from).key, keys_only: true });
-		this.#newest = Number(message.header?.revision ?? 0);
-		this.#source = message.header?.cluster_id ? hexFromLong(message.header.cluster_id) : '';
-		this.#lag.saw(this.#newest, performance.now());
-		if (this.#lag.at(performance.now()).revisions > 0) {
+	async #look(): Promise<SourceHead> {
+		const head = await readHead(this.#options.clusters);
+		this.#lag.saw(head.revision, performance.now());
+		if (this.#monitor !== null && this.#lag.at(performance.now()).revisions > 0) {
 			this.#stream?.send({ progress_request: {} });
 		}
+		return head;
 	}
 
 	/** Why all keys have to be compared; null: it goes on where it was. Throws where that would change keys that nobody has given up. */
-	async #begin(): Promise<string | null> {
+	async #begin(head: SourceHead): Promise<string | null> {
 		const { clusters, replaces } = this.#options;
-		const place = await this.#keeper.load();
+		const place = await this.#keeper.loadBetweenRevisions();
 		const name = JSON.stringify(this.#keeper.name);
 		const isSame = place?.source === this.#source && place.prefix === clusters.prefixes.from.toString('base64');
 		if (place !== null && !isSame && !replaces) {
 			const found = `the destination is a mirror of other keys, or of the cluster ${place.source}, by its key ${name}`;
 			throw new Failure(EXIT.error, `${found}: use --replace to make it a mirror of these`);
 		}
-		if (place === null && !replaces && (await this.#hasKeys())) {
+		if (place === null && !replaces && (await hasKeys(clusters.destination, clusters.prefixes.to))) {
 			throw new Failure(EXIT.error, 'the destination has keys there already: use --replace to change and delete them, or another --dest-prefix');
 		}
 		if (place === null || !isSame) {
@@ -140,16 +195,39 @@ export class Mirror {
 		if (!place.isWhole) {
 			return 'the last comparison was cut short';
 		}
-		return place.revision > this.#newest
-			? `the source is at revision ${this.#newest}, and the mirror was at ${place.revision}: its history is another`
-			: null;
+		// A second mirror may have come further since the head was read.
+		const newest = place.revision > head.revision ? (await this.#look()).revision : head.revision;
+		if (place.revision > newest) {
+			await this.#refuseLoss();
+			return `the source was restored: it is at revision ${newest}, and the mirror was at ${place.revision}`;
+		}
+		if (place.changes !== null) {
+			return `revision ${place.revision} was written only in part`;
+		}
+		const verdict = await verify(clusters, { source: place.revision, destination: this.#keeper.loadedAt });
+		if (verdict === 'different') {
+			await this.#refuseLoss();
+			return `the destination differs from the source at revision ${place.revision}, as after a restore`;
+		}
+		return verdict === 'compacted' ? `a cluster has compacted revision ${place.revision}, where the mirror was` : null;
 	}
 
-	async #hasKeys(): Promise<boolean> {
-		const { destination, prefixes } = this.#options.clusters;
-		const { key, end } = rangeOf(prefixes.to);
-		const { message } = await destination.call(KV.range, { key, range_end: end, keys_only: true, limit: longFromNumber(2) });
-		return message.kvs.some((kv) => !isOwn(kv.key ?? EMPTY));
+	/** The destination may hold the only copy: of a source that was started without its data, or of what clients wrote after they had switched over. */
+	async #refuseLoss(): Promise<void> {
+		const { clusters, replaces } = this.#options;
+		const { source, destination, prefixes } = clusters;
+		if (replaces) {
+			return;
+		}
+		if (!(await hasKeys(source, prefixes.from)) && (await hasKeys(destination, prefixes.to))) {
+			const found = 'the source has another history than the mirror followed, and no keys below the prefix';
+			throw new Failure(EXIT.error, `${found}: use --replace to delete those of the destination too`);
+		}
+		const { modified } = this.#keeper;
+		// If the position has moved, the newer keys are those of a second mirror.
+		if ((await hasKeys(destination, prefixes.to, modified)) && (await this.#keeper.load()) !== null && this.#keeper.modified === modified) {
+			throw new Failure(EXIT.error, 'another client has written to the mirrored keys of the destination: use --replace to undo its changes');
+		}
 	}
 
 	/** A cluster that mirrors keys into themselves would never end. Ids do not tell: clusters that are founded alike have the same. */
@@ -172,17 +250,17 @@ export class Mirror {
 		}
 	}
 
-	async #compareAll(): Promise<void> {
+	/** Returns the state of the source that the destination now has. */
+	async #compareAll(): Promise<SourceHead> {
 		for (let count = 1; ; count++) {
-			await this.#look();
-			this.#counts.comparisons++;
 			this.#lag.restart();
+			const head = await this.#look();
+			this.#counts.comparisons++;
 			try {
-				await this.#compareAt(this.#newest);
-				return;
+				await this.#compareAt(head.revision);
+				return head;
 			} catch (error) {
-				const isCompacted = error instanceof RpcError && error.message.includes('required revision has been compacted');
-				if (!isCompacted || count === COMPARISONS_MAX) {
+				if (!isCompacted(error) || count === COMPARISONS_MAX) {
 					throw error;
 				}
 				this.#options.say('a cluster was compacted meanwhile: comparing again');
@@ -221,7 +299,11 @@ export class Mirror {
 
 	async #mayCommit(changes: readonly { readonly operation: Difference['operation'] }[], place: Place): Promise<boolean> {
 		const operations = changes.map(({ operation }) => operation);
+		const { modified } = this.#keeper;
 		const isDone = await this.#keeper.commit(operations, place);
+		if (!isDone && this.#keeper.modified < modified) {
+			throw new Interrupted('the destination was restored');
+		}
 		if (isDone) {
 			this.#counts.changes += changes.length;
 			this.#counts.transactions++;
@@ -232,56 +314,26 @@ export class Mirror {
 		return isDone;
 	}
 
-	/** Until it is to stop: null; or the revision up to which the source is compacted, beyond what is needed. */
-	async #follow(): Promise<number | null> {
-		const { clusters, stop, warn } = this.#options;
-		for (let isLost = false; !stop.aborted; await pause(AGAIN_MILLISECONDS)) {
-			try {
-				const { key, end } = rangeOf(clusters.prefixes.from);
-				this.#stream = await clusters.source.stream(WATCH.watch);
-				if (stop.aborted) {
-					// Before there was anything to cancel.
-					return null;
-				}
-				const start = longFromNumber(nextRevision(this.#reached));
-				this.#stream.send({ create_request: { key, range_end: end, start_revision: start, fragment: true } });
-				const compacted = await this.#takeAll(this.#stream, () => {
-					isLost = false;
-				});
-				if (compacted !== null) {
-					return compacted;
-				}
-			} catch (error) {
-				if (stop.aborted) {
-					return null;
-				}
-				if (!(error instanceof RpcError && error.code === GRPC.unavailable)) {
-					throw error;
-				}
-				if (!isLost) {
-					isLost = true;
-					warn(`Warning: source: ${error.message}; the mirror goes on when a server answers`);
-				}
-			} finally {
-				this.#stream?.cancel();
-				this.#stream = null;
+	/** Null: the stream has ended or was cancelled, or the source has compacted the events. The next connection finds out what to do. */
+	async #next(stream: WatchStream): Promise<pb.WatchResponse.$Shape | null> {
+		try {
+			const message = (await stream.answers.next()).value?.message ?? null;
+			if (message?.canceled === true && Number(message.compact_revision ?? 0) === 0) {
+				throw new Failure(EXIT.error, `the source gave the watch up: ${message.cancel_reason}`);
 			}
+			return message?.canceled === true ? null : message;
+		} catch (error) {
+			if ((error instanceof RpcError && error.code === GRPC.cancelled) || (error instanceof Error && STALE_TOKEN.test(error.message))) {
+				return null;
+			}
+			throw error;
 		}
-		return null;
 	}
 
-	async #takeAll(stream: WatchStream, heard: () => void): Promise<number | null> {
+	async #takeAll(stream: WatchStream): Promise<void> {
 		let rest: readonly Change[] = [];
 		const numbering = { revision: 0, number: 0 };
-		for await (const { message } of stream.answers) {
-			heard();
-			if (message.canceled) {
-				const compacted = Number(message.compact_revision ?? 0);
-				if (compacted === 0) {
-					throw new Failure(EXIT.error, `the source gave the watch up: ${message.cancel_reason}`);
-				}
-				return compacted;
-			}
+		for (let message = await this.#next(stream); message !== null; message = await this.#next(stream)) {
 			const events = message.events ?? [];
 			if (events.length > 0) {
 				this.#quiet.interrupt();
@@ -294,7 +346,6 @@ export class Mirror {
 				await this.#keepProgress(false);
 			}
 		}
-		return null;
 	}
 
 	#changeOf(event: mvccpb.Event.$Properties, numbering: { revision: number; number: number }): Change {
@@ -342,7 +393,9 @@ export class Mirror {
 		const revision = this.#quiet.take(performance.now(), isLast);
 		const { place } = this.#keeper;
 		if (revision !== null && place?.isWhole === true && revision > place.revision) {
-			await this.#commit([], this.#placeOf({ revision, changes: null }));
+			if (!(await this.#mayCommit([], this.#placeOf({ revision, changes: null })))) {
+				this.#refuseStranger(place);
+			}
 		}
 	}
 }

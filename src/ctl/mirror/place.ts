@@ -30,6 +30,8 @@ export interface Place extends Reached {
 export const NOTHING_REACHED: Reached = { revision: 0, changes: null };
 const AGAIN_MILLISECONDS = 500;
 const AGAIN_MILLISECONDS_MAX = 10_000;
+const PARTIAL_READS_MAX = 10;
+const PARTIAL_MILLISECONDS = 100;
 const PASSING: readonly number[] = [GRPC.unavailable, GRPC.deadlineExceeded];
 
 interface Around {
@@ -44,6 +46,7 @@ export class PlaceKeeper {
 	readonly #around: Around;
 	#place: Place | null = null;
 	#modified: Long = longFromNumber(0);
+	#loadedAt = 0;
 
 	/** to: what the keys begin with there. */
 	constructor(session: Session, to: Buffer, around: Around) {
@@ -58,6 +61,16 @@ export class PlaceKeeper {
 
 	get place(): Place | null {
 		return this.#place;
+	}
+
+	/** The revision of the destination that wrote the position; 0: there is none. */
+	get modified(): number {
+		return Number(this.#modified);
+	}
+
+	/** The revision of the destination at the last `load`. */
+	get loadedAt(): number {
+		return this.#loadedAt;
 	}
 
 	/** As it stands there. */
@@ -75,9 +88,27 @@ export class PlaceKeeper {
 	async load(): Promise<Place | null> {
 		const { message } = await this.#session.call(KV.range, { key: this.key });
 		const [found] = message.kvs;
+		this.#loadedAt = Number(message.header?.revision ?? 0);
 		this.#modified = found?.mod_revision ?? longFromNumber(0);
 		this.#place = found === undefined ? null : parse(found.value ?? new Uint8Array(), this.name);
 		return this.#place;
+	}
+
+	/** Gives a running mirror a second to complete a revision that takes several transactions. The result can still be partial. */
+	async loadBetweenRevisions(): Promise<Place | null> {
+		let place = await this.load();
+		for (let reads = 1; reads < PARTIAL_READS_MAX && place !== null && place.changes !== null; reads++) {
+			await pause(PARTIAL_MILLISECONDS);
+			place = await this.load();
+		}
+		return place;
+	}
+
+	/** Whether the destination has lost a write of the position, as it does when it is restored. */
+	async isRolledBack(): Promise<boolean> {
+		const known = this.modified;
+		const { message } = await this.#session.call(KV.range, { key: this.key, keys_only: true });
+		return Number(message.kvs[0]?.mod_revision ?? 0) < known;
 	}
 
 	/** Does all of it, once, however often the destination has to be asked. False: another mirror was there first, and `place` is as it has left it. */
@@ -97,7 +128,7 @@ export class PlaceKeeper {
 				await this.load();
 				return this.#isOurs(value);
 			} catch (error) {
-				if (!(error instanceof RpcError && PASSING.includes(error.code)) || this.#around.stop.aborted) {
+				if (!isTransient(error) || this.#around.stop.aborted) {
 					throw error;
 				}
 				if (waitMs === AGAIN_MILLISECONDS) {
@@ -114,6 +145,10 @@ export class PlaceKeeper {
 	#isOurs(value: Buffer): boolean {
 		return this.#place !== null && value.equals(encode(this.#place));
 	}
+}
+
+export function isTransient(error: unknown): error is RpcError {
+	return error instanceof RpcError && PASSING.includes(error.code);
 }
 
 function encode({ source, prefix, revision, changes, isWhole, at }: Place): Buffer {

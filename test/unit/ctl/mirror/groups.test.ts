@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
-import { type Change, type Group, groupChanges, isReached, nextRevision, type Reached } from '../../../../src/ctl/mirror/groups.ts';
+import { type Change, type Group, groupChanges, isReached, type Reached } from '../../../../src/ctl/mirror/groups.ts';
 
 const LIMITS = { changes: 5, bytes: 1_000 };
 const START: Reached = { revision: 0, changes: null };
@@ -65,7 +65,7 @@ test('mirror: groups: random histories in random parts, cut off at random places
 		let reached = START;
 		while (written.length < history.length) {
 			// A watch begins anew at the place, and is lost after some parts.
-			const told = history.filter(({ revision }) => revision >= nextRevision(reached));
+			const told = history.filter(({ revision }) => revision >= reached.revision);
 			let rest: readonly Change[] = [];
 			for (let at = 0; at < told.length && random.below(6) > 0; ) {
 				const end = Math.min(told.length, at + 1 + random.below(12));

@@ -1,0 +1,72 @@
+/**
+ * Watches for a restore while a mirror follows its source. A restore of the source normally ends the watch stream, but etcd's gRPC proxy hides that, and
+ * nothing tells an idle mirror that its destination was restored. So both clusters are polled, and the data is verified in the background.
+ */
+import type { Clusters } from './comparison.ts';
+import { PlaceKeeper } from './place.ts';
+import { type SourceHead, verify } from './verification.ts';
+
+const VERIFY_MILLISECONDS_MIN = 60_000;
+/** The pause after a verification, in multiples of its duration: it takes a hundredth of the time at most. */
+const VERIFY_PAUSE_FACTOR = 100;
+
+export class RestoreMonitor {
+	readonly #clusters: Clusters;
+	readonly #keeper: PlaceKeeper;
+	readonly #suspect: () => void;
+	#head: SourceHead;
+	#verifyAt = performance.now() + VERIFY_MILLISECONDS_MIN;
+	#isVerifying = false;
+
+	/** head: of the source when the destination was verified. suspect: the mirror must verify the destination again before it writes. */
+	constructor(clusters: Clusters, keeper: PlaceKeeper, head: SourceHead, suspect: () => void) {
+		this.#clusters = clusters;
+		this.#keeper = keeper;
+		this.#head = head;
+		this.#suspect = suspect;
+	}
+
+	/** One call at a time. */
+	async poll(read: () => Promise<SourceHead>): Promise<void> {
+		const known = Math.max(this.#head.revision, this.#keeper.place?.revision ?? 0);
+		try {
+			const head = await read();
+			if (head.id !== this.#head.id || head.revision < known || (await this.#keeper.isRolledBack())) {
+				this.#suspect();
+			} else if (performance.now() >= this.#verifyAt && !this.#isVerifying) {
+				void this.#verify();
+			}
+			this.#head = head;
+		} catch {
+			// A cluster that does not answer may be in the middle of a restore.
+			this.#verifyAt = 0;
+		}
+	}
+
+	async #verify(): Promise<void> {
+		const began = performance.now();
+		const { destination, prefixes } = this.#clusters;
+		this.#isVerifying = true;
+		this.#verifyAt = Number.POSITIVE_INFINITY;
+		let isDecided = false;
+		try {
+			// A reader of its own, since the mirror goes on writing meanwhile.
+			const reader = new PlaceKeeper(destination, prefixes.to, { warn: () => {}, stop: AbortSignal.abort() });
+			const place = await reader.loadBetweenRevisions();
+			if (place?.isWhole === true && place.changes === null) {
+				const verdict = await verify(this.#clusters, { source: place.revision, destination: reader.loadedAt });
+				isDecided = verdict !== 'compacted';
+				if (verdict === 'different') {
+					this.#suspect();
+				}
+			}
+		} catch {
+			// Tried again below. The mirror itself reports a cluster that stays away.
+			isDecided = false;
+		}
+		const now = performance.now();
+		const pause = Math.max(isDecided ? VERIFY_MILLISECONDS_MIN : 0, VERIFY_PAUSE_FACTOR * (now - began));
+		this.#verifyAt = Math.min(this.#verifyAt, now + (isDecided ? pause : Math.min(pause, VERIFY_MILLISECONDS_MIN)));
+		this.#isVerifying = false;
+	}
+}

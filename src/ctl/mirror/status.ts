@@ -1,0 +1,54 @@
+/** `mirror --status`: how far the destination is behind, by comparing its keys with the source. The mirror may run elsewhere, or not at all. */
+import { EXIT, Failure } from '../failure.ts';
+import type { Clusters } from './comparison.ts';
+import { type Place, PlaceKeeper } from './place.ts';
+import { readHead, verify } from './verification.ts';
+
+const REPAIR = 'A running mirror repairs this by comparing all keys; otherwise start it';
+
+export function showBehind(revisions: number): string {
+	return `${revisions} ${revisions === 1 ? 'revision' : 'revisions'} behind`;
+}
+
+/** Throws unless the destination has a state that the source has, or had. */
+export async function showStatus(clusters: Clusters, say: (line: string) => void): Promise<void> {
+	const keeper = new PlaceKeeper(clusters.destination, clusters.prefixes.to, { warn: () => {}, stop: AbortSignal.abort() });
+	const place = await keeper.loadBetweenRevisions();
+	if (place === null) {
+		throw new Failure(EXIT.error, 'the destination has no mirror there');
+	}
+	if (!place.isWhole) {
+		say(`comparing all keys; last written ${place.at}`);
+		throw new Failure(EXIT.error, 'the destination is incomplete until the mirror has compared all keys');
+	}
+	say(`at revision ${place.revision}, ${showBehind(await countBehind(clusters, place, keeper.loadedAt))}; last written ${place.at}`);
+}
+
+/** destination: the revision of the destination at which the position was read. */
+async function countBehind(clusters: Clusters, place: Place, destination: number): Promise<number> {
+	const { revision } = place;
+	const head = await readHead(clusters);
+	if (place.source !== head.id || place.prefix !== clusters.prefixes.from.toString('base64')) {
+		const prefix = JSON.stringify(Buffer.from(place.prefix, 'base64').toString());
+		throw new Failure(EXIT.error, `the destination is a mirror of the prefix ${prefix} of the cluster ${place.source}, and not of this source`);
+	}
+	if (head.revision < revision) {
+		throw new Failure(EXIT.error, `the source was restored: it is at revision ${head.revision}, and the mirror at ${revision}. ${REPAIR}`);
+	}
+	if (place.changes !== null) {
+		throw new Failure(EXIT.error, `the destination has only a part of revision ${revision}. A running mirror completes it; otherwise start it`);
+	}
+	// The newer revisions may all be of other keys.
+	if ((await verify(clusters, { source: head.revision, destination })) === 'equal') {
+		return 0;
+	}
+	const verdict = await verify(clusters, { source: revision, destination });
+	if (verdict === 'different') {
+		const why = 'the source was restored, or another client wrote to the destination';
+		throw new Failure(EXIT.error, `the destination differs from the source at the mirror's revision ${revision}: ${why}. ${REPAIR}`);
+	}
+	if (verdict === 'compacted') {
+		throw new Failure(EXIT.error, `the destination cannot be verified: the mirror's revision ${revision} is compacted. ${REPAIR}`);
+	}
+	return head.revision - revision;
+}
