@@ -28,6 +28,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'cluster/ctl-extras': 'clients/ctl-examples',
 	'cluster/dashboard-causes': 'cluster/dashboard',
 	'cluster/discovery-secured': 'cluster/discovery',
+	'cluster/mirror-restore': 'cluster/mirror',
 	'cluster/discovery-srv': 'cluster/discovery',
 	'cluster/follower-snapshot': 'cluster/watch-guarantees',
 	'cluster/force-new-cluster': 'cluster/recover',
