@@ -21,7 +21,7 @@ export function asFatalFault(error: unknown, say: (error: Error) => string): unk
 	if (errno === null || !(error instanceof Error) || error instanceof FatalError) {
 		return error;
 	}
-	return new FatalError(isDiskFull(errno) ? 'disk_full' : 'disk_failed', say(error), { cause: error });
+	return new FatalError(isDiskFull(error) ? 'disk_full' : 'disk_failed', say(error), { cause: error });
 }
 
 export function asDiskFault(error: unknown, what: string): unknown {
@@ -73,7 +73,7 @@ export function isTemporary(name: string): boolean {
 /** Replaces a small file as a whole: after a crash it is the old one or the new one, and after the return the new one. */
 export function replaceFile(file: string, bytes: Uint8Array): void {
 	const temporary = temporaryName(file);
-	const descriptor = fs.openSync(temporary, 'wx');
+	const descriptor = fs.openSync(temporary, 'wx', 0o600);
 	try {
 		fs.writeFileSync(descriptor, bytes);
 		fsyncNow(descriptor);
@@ -87,7 +87,7 @@ export function replaceFile(file: string, bytes: Uint8Array): void {
 /** The first half of the same, off the thread: returns the name of a flushed temporary file, which the caller renames. */
 export async function writeTemporaryOff(file: string, bytes: Uint8Array): Promise<string> {
 	const temporary = temporaryName(file);
-	const handle = await fs.promises.open(temporary, 'wx');
+	const handle = await fs.promises.open(temporary, 'wx', 0o600);
 	try {
 		await handle.writeFile(bytes);
 		await fsyncLater(handle.fd);

@@ -78,7 +78,7 @@ export class SnapshotReceiver {
 			}
 		} catch (error) {
 			const reason = reasonOf(error);
-			this.#refusedForRoom += error instanceof Error && 'code' in error && isDiskFull(error.code) ? 1 : 0;
+			this.#refusedForRoom += isDiskFull(error) ? 1 : 0;
 			this.#options.logger.log('warn', 'lost a snapshot on its way', { from, reason });
 			refuse(request, response, 500, reason);
 		} finally {

@@ -73,6 +73,10 @@ class Writer {
 		return this.#readers().filter((id) => id !== process.pid);
 	}
 
+	releaseLostReaders(): number {
+		return (this.#store.engine as LmdbEngine).releaseLostReaders();
+	}
+
 	#readers(): number[] {
 		return (this.#store.engine as LmdbEngine).reads().map(({ processId }) => processId);
 	}
@@ -138,5 +142,13 @@ it('store: readers: a thread that is ended while it reads lets go of its pages',
 	const during = writer.reads();
 	await thread.terminate();
 	assert.deepEqual([during > before, writer.reads()], [true, before]);
+	writer.close();
+});
+
+it('store: readers: a background check that ran to its end is not reported as a lost read', async () => {
+	const writer = new Writer();
+	await writer.put(PUTS_A_COMMIT);
+	assert.notEqual(await scanData(writer.directory).done, null);
+	assert.equal(writer.releaseLostReaders(), 0);
 	writer.close();
 });

@@ -23,7 +23,7 @@ export async function fetchBackup(content: AsyncIterable<Uint8Array>, file: stri
 		if (error instanceof PlaceFault) {
 			throw error;
 		}
-		const isFull = error instanceof Error && 'code' in error && isDiskFull(error.code);
+		const isFull = isDiskFull(error);
 		throw new PlaceFault('settings', `${file} cannot be written${isFull ? ': its disk is full' : ''}: ${reasonWithCause(error)}`, { cause: error });
 	}
 }

@@ -13,7 +13,7 @@ import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { REBUILD } from '../../base/rebuild.ts';
 import { crc32 } from '../crc32.ts';
-import { flushDirectory } from '../durable-files.ts';
+import { asFatalFault, flushDirectory, flushFile } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
 import { Bursts } from './bursts.ts';
@@ -48,6 +48,11 @@ export interface LmdbEngineOptions extends LmdbReaderOptions {
 	 * Sharing.join (lmdb/shared-reader.ts), and sees what is in it.
 	 */
 	readonly defersCommits?: boolean;
+	/**
+	 * Of a synced one: fsync the file after each commit. LMDB writes the meta page with O_DSYNC, which on macOS leaves it in the drive's cache, while
+	 * Node's fsync is F_FULLFSYNC there. Default: on macOS.
+	 */
+	readonly flushesMetaPage?: boolean;
 	/** Of a checkpointed one: megabytes of large values were written, and now the thread has little to do. */
 	readonly burstIsOver?: () => void;
 }
@@ -283,6 +288,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 				outcome.value = work(this.#writer);
 				done = performance.now();
 			});
+			this.#maybeFlushMetaPage();
 			this.#committed(done);
 			this.#noteWritten();
 			return outcome.value as T;
@@ -295,6 +301,18 @@ export class LmdbEngine extends LmdbReader implements Engine {
 			throw thrown;
 		} finally {
 			this.state = 'idle';
+		}
+	}
+
+	#maybeFlushMetaPage(): void {
+		const { mode, flushesMetaPage = process.platform === 'darwin' } = this.#options;
+		if (mode !== 'synced' || !flushesMetaPage) {
+			return;
+		}
+		try {
+			flushFile(join(this.path, 'data.mdb'));
+		} catch (error) {
+			throw asFatalFault(error, ({ message }) => `lmdb: flushing a commit failed in ${this.path}: ${message}`);
 		}
 	}
 
@@ -406,10 +424,14 @@ export class LmdbEngine extends LmdbReader implements Engine {
 
 	/**
 	 * Lets go of what processes read that have ended meanwhile, and says how many reads it was: no page of theirs would be used again, and the file would
-	 * grow with every commit. LMDB looks only when an environment is opened. A thread's reads end with the thread.
+	 * grow with every commit. LMDB looks only when an environment is opened. A thread's reads end with the thread. A process that
+	 * ended between two reads leaves a slot that holds no page: it is freed too, and not counted.
 	 */
 	releaseLostReaders(): number {
-		return this.root.readerCheck();
+		const foreign = (): number => this.reads().filter(({ processId }) => processId !== process.pid).length;
+		const before = foreign();
+		const slots = this.root.readerCheck();
+		return slots === 0 ? 0 : Math.max(0, Math.min(slots, before - foreign()));
 	}
 
 	releaseOpeningPin(): void {

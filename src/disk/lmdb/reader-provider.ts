@@ -4,7 +4,7 @@ import { must } from '../../base/assert.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
-import { roomBytesAt } from '../full-disk.ts';
+import { storeRoomBytesAt } from '../full-disk.ts';
 import { openLmdbReader } from './engine.ts';
 import { Sharing, type StoreReader } from './shared-reader.ts';
 
@@ -29,10 +29,9 @@ export class LmdbReaders implements ReaderProvider {
 		return reader.path;
 	}
 
-	/** Of the generation opened last. Its free pages are room too. */
+	/** Of the generation opened last. */
 	sizes(): { readonly fileBytes: number; readonly usedBytes: number; readonly roomBytes: number | null } {
 		const sizes = must(this.#newest, 'an open generation').sizes();
-		const room = roomBytesAt(this.#storeDirectory);
-		return { ...sizes, roomBytes: room === null ? null : room + sizes.fileBytes - sizes.usedBytes };
+		return { ...sizes, roomBytes: storeRoomBytesAt(this.#storeDirectory, sizes) };
 	}
 }

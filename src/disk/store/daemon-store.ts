@@ -6,15 +6,15 @@ import { REBUILD } from '../../base/rebuild.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import { checkStoreRecord } from '../../mvcc/check-record.ts';
 import { appliedPoint } from '../../mvcc/store-state.ts';
-import { StoreDirectory, type StoreDirectoryPorts } from './directory.ts';
+import { StoreDirectory, type StoreDirectoryOptions, type StoreDirectoryPorts } from './directory.ts';
 
 export function openDaemonStore(
 	dataDirectory: string,
 	isLogEmpty: boolean,
 	ports: StoreDirectoryPorts,
-	{ mapBytes = STORE_MAP_BYTES, defersCommits = false }: { readonly mapBytes?: number; readonly defersCommits?: boolean } = {},
+	tuning: Partial<Pick<StoreDirectoryOptions, 'mapBytes' | 'defersCommits' | 'locksInMemory'>> = {},
 ): StoreDirectory {
-	const options = { dataDirectory, trees: STORE_TREE_NAMES, mapBytes, defersCommits, isLogEmpty, checkRecord: checkStoreRecord };
+	const options = { dataDirectory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES, ...tuning, isLogEmpty, checkRecord: checkStoreRecord };
 	const environment = StoreDirectory.open(options, ports);
 	const applied = environment.engine.read(appliedPoint);
 	const { index, term } = environment.checkpointed;

@@ -21,7 +21,7 @@ import type { Logger } from '../../ports/logger.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../ports/store-environment.ts';
 import type { Turn } from '../../ports/turn.ts';
 import { asDiskFault, flushDirectory, isMissing, isSystemError, removeOff } from '../durable-files.ts';
-import { roomBytesAt } from '../full-disk.ts';
+import { storeRoomBytesAt } from '../full-disk.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
 import { ALL_RULES, type CheckpointRules, type GenerationOptions, StoreGeneration } from './generation.ts';
@@ -41,6 +41,8 @@ export interface StoreDirectoryOptions {
 	readonly checkRecord?: VisitRecord;
 	/** Everybody who reads the store is on its thread (lmdb/engine.ts). Default: no. */
 	readonly defersCommits?: boolean;
+	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). Default: no. */
+	readonly locksInMemory?: boolean;
 	/** Broken only by the controls of test/crash. */
 	readonly rules?: CheckpointRules;
 }
@@ -136,11 +138,9 @@ export class StoreDirectory implements StoreEnvironment {
 		return this.#current.engine.sizes().usedBytes;
 	}
 
-	/** What the disk still has for it, a margin kept, its own free pages included; null: the disk does not say. */
+	/** What the disk still has for it, a margin kept; null: the disk does not say. */
 	roomBytes(): number | null {
-		const room = roomBytesAt(this.path);
-		const { fileBytes, usedBytes } = this.#current.engine.sizes();
-		return room === null ? null : room + fileBytes - usedBytes;
+		return storeRoomBytesAt(this.path, this.#current.engine.sizes());
 	}
 
 	/** Sizes and commits of the current generation, under etcd's names. */
@@ -272,12 +272,13 @@ export class StoreDirectory implements StoreEnvironment {
 	}
 
 	#generationOptions(generation: number): GenerationOptions {
-		const { trees, mapBytes, rules, checkRecord, defersCommits = false } = this.#options;
+		const { trees, mapBytes, rules, checkRecord, defersCommits = false, locksInMemory = false } = this.#options;
 		return {
 			directory: this.#currentFile.pathOf(generation),
 			trees,
 			mapBytes,
 			defersCommits,
+			locksInMemory,
 			rules: rules ?? ALL_RULES,
 			turn: this.#ports.turn,
 			now: this.#ports.now,

@@ -29,6 +29,7 @@ import {
 } from '../durable-files.ts';
 import { fdatasyncLater, fdatasyncNow } from '../flushes.ts';
 import { type LmdbEngine, openLmdbEngine } from '../lmdb/engine.ts';
+import { moveLockTableToMemory, removeLockTable } from '../lmdb/lock-table.ts';
 import { readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
 import { listTrees, noteOddities, type VisitRecord } from '../lmdb/walk.ts';
 import { checkStore } from './check.ts';
@@ -54,6 +55,8 @@ export interface GenerationOptions {
 	readonly logger: Logger;
 	/** Everybody who reads the store is on its thread (lmdb/engine.ts). */
 	readonly defersCommits: boolean;
+	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). Default: no. */
+	readonly locksInMemory?: boolean;
 	/** As the engine has it. */
 	readonly burstIsOver?: () => void;
 	/** Verifies a record that is read at opening; default: none is. */
@@ -73,7 +76,6 @@ const BEYOND_CHECKPOINT_BYTES_MAX = 256 * 2 ** 20;
 
 const EMPTY: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 const DATA_FILE = 'data.mdb';
-const LOCK_FILE = 'lock.mdb';
 const SIDE_FILE = 'checkpoint';
 
 /** A commit that is held, with its meta page: a checkpoint that is not durable yet, or the last one that is. */
@@ -113,7 +115,7 @@ export class StoreGeneration {
 	static create(options: GenerationOptions): StoreGeneration {
 		const { directory } = options;
 		fs.mkdirSync(directory, { mode: 0o700 });
-		const engine = openLmdbEngine({ ...options, path: directory, mode: 'checkpointed' });
+		const engine = openEngine(options, false);
 		return new StoreGeneration(options, fs.openSync(path.join(directory, DATA_FILE), 'r+'), engine, null);
 	}
 
@@ -128,11 +130,10 @@ export class StoreGeneration {
 		// A rename that only a kill left behind may still vanish in a power cut, and the state before it is no longer held.
 		flushFile(sideFile);
 		flushDirectory(directory);
-		for (const name of fs.readdirSync(directory)) {
-			if (isTemporary(name) || name === LOCK_FILE) {
-				fs.rmSync(path.join(directory, name));
-			}
+		for (const name of fs.readdirSync(directory).filter(isTemporary)) {
+			fs.rmSync(path.join(directory, name));
 		}
+		removeLockTable(directory);
 		const dataFile = path.join(directory, DATA_FILE);
 		if (!fs.existsSync(dataFile)) {
 			throw new FatalError('store_damaged', `store: ${directory} has a checkpoint but no ${DATA_FILE}; ${REBUILD}`);
@@ -144,7 +145,7 @@ export class StoreGeneration {
 			noteOddities(options.logger, dataFile, oddities);
 			writeBothMetaPages(descriptor, checkpoint.meta);
 		}
-		const engine = openLmdbEngine({ ...options, path: directory, mode: 'checkpointed', pinAtOpening: rules.holdOpening });
+		const engine = openEngine(options, rules.holdOpening);
 		if (rules.holdOpening && rules.restoreMetaPage) {
 			const { transactionId } = checkpoint.meta;
 			assert(
@@ -212,6 +213,9 @@ export class StoreGeneration {
 		assert(!this.#closed, 'a generation is closed twice');
 		this.#closed = true;
 		this.engine.close();
+		if (this.#options.locksInMemory === true) {
+			removeLockTable(this.#options.directory);
+		}
 		// A flush that is under way off the thread still uses the descriptor, and closes it when it ends.
 		if (this.#running === null) {
 			fs.closeSync(this.#descriptor);
@@ -298,4 +302,12 @@ export class StoreGeneration {
 		this.#durable?.release();
 		this.#durable = held;
 	}
+}
+
+function openEngine(options: GenerationOptions, pinAtOpening: boolean): LmdbEngine {
+	const error = options.locksInMemory === true ? moveLockTableToMemory(options.directory) : null;
+	if (error !== null) {
+		options.logger.log('warn', 'the lock table of the store stays on its disk: requests will not time out while that disk hangs', { error });
+	}
+	return openLmdbEngine({ ...options, path: options.directory, mode: 'checkpointed', pinAtOpening });
 }

@@ -53,6 +53,7 @@ export async function scanStore(dataDirectory: string, say: (line: { readonly at
 		}
 		await delay(Math.max(PAUSE_MILLISECONDS_MIN, PAUSE_SHARE * (performance.now() - began)));
 	}
+	reader.close();
 	say({ records });
 }
 

@@ -3,7 +3,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { constants } from 'node:os';
 import { test } from 'node:test';
-import { freeBytesAt, freeBytesOf, isOutOfQuota, roomBytesAt, roomBytesOf, saysDiskFull } from '../../../src/disk/full-disk.ts';
+import { asDiskFault } from '../../../src/disk/durable-files.ts';
+import { freeBytesAt, freeBytesOf, isOutOfQuota, roomBytesAt, roomBytesOf, saysDiskFull, storeRoomBytesOf } from '../../../src/disk/full-disk.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 const EIO = 5;
@@ -64,4 +65,30 @@ test('disk full: a quota is used up where a file cannot be written for it, and n
 		syncBuiltinESMExports();
 	}
 	assert.deepEqual(fs.readdirSync(directory), []);
+});
+
+test('disk full: EDQUOT is recognized by its number, under both names that Node gives it', () => {
+	for (const code of ['UNKNOWN', `Unknown system error -${EDQUOT}`]) {
+		const reasonOf = (errno: number): unknown =>
+			Reflect.get(Object(asDiskFault(Object.assign(new Error(code), { code, errno }), 'a write')), 'reason');
+		assert.deepEqual([reasonOf(-EDQUOT), reasonOf(-EIO)], ['disk_full', 'disk_failed'], code);
+	}
+});
+
+const MIB = 2 ** 20;
+const EXT4 = 0xef53;
+
+function roomMebibytes(type: number, freeMebibytes: number): number {
+	return storeRoomBytesOf({ type, bavail: freeMebibytes, blocks: 4_096, bsize: MIB }, { fileBytes: 701 * MIB, usedBytes: MIB }) / MIB;
+}
+
+test('disk full: free pages of the store are room on ext4, and not on btrfs or ZFS', () => {
+	assert.deepEqual(
+		[EXT4, 0x9123683e, 0x9123683e | 0, 0x2fc12fc1].map((type) => roomMebibytes(type, 300)),
+		[744, 44, 44, 44],
+	);
+});
+
+test('disk full: free pages of the store are no room once less than a quarter of the margin is free', () => {
+	assert.deepEqual([roomMebibytes(EXT4, 64), roomMebibytes(EXT4, 63)], [508, -193]);
 });

@@ -303,3 +303,12 @@ it('lmdb: keys of every length come back with their values, on both sides of the
 		records,
 	);
 });
+
+it('lmdb: synced: where O_DSYNC is not enough the file is flushed after each commit, and a failed flush is fatal', (t) => {
+	const engine = openLmdbEngine({ path: path.join(base, 'meta'), trees: ['one'], mode: 'synced', mapBytes: 2 ** 28, flushesMetaPage: true });
+	opened.push(engine);
+	t.mock.method(fs, 'fsyncSync', () => {
+		throw Object.assign(new Error('EIO'), { code: 'EIO' });
+	});
+	assert.throws(() => engine.write((view) => view.put(0, key(1), key(2))), { reason: 'disk_failed' });
+});
