@@ -27,6 +27,7 @@ import { QUORATE_VERSION } from '../src/base/version.ts';
 import { withoutSecrets } from '../src/config/command-line.ts';
 import type { Config } from '../src/config/config.ts';
 import { optionsOfAll } from '../src/config/options-of-all.ts';
+import { securityOfAll } from '../src/config/security-of-all.ts';
 import { electionTicks } from '../src/config/ticks.ts';
 import { LaneSnapshotExports } from '../src/disk/etcd/snapshot-exports.ts';
 import { LmdbReaders } from '../src/disk/lmdb/reader-provider.ts';
@@ -41,6 +42,7 @@ import { openJsonLogger, setLogLevel } from '../src/logs/json-logger.ts';
 import { list } from '../src/members/table.ts';
 import { isSecureUrl } from '../src/net/bind-url.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
+import { readTrust } from '../src/net/tls/trust-files.ts';
 import { KeptConnections } from '../src/peers/http-client.ts';
 import { checkBeforeServing } from '../src/peers/initial-corrupt-check.ts';
 import { type Addressee, ask, BACKUPS, introduce, LEASES, PAST, PROGRESS, STATE, TRANSFER } from '../src/peers/questions.ts';
@@ -326,6 +328,7 @@ function frontEndOptions(config: Config, { memberId, clusterId }: Self, lane: nu
 		memberId,
 		clusterId,
 		optionsOfAll: optionsOfAll(config),
+		joinSecurity: () => ({ options: securityOfAll(config), client: readTrust(config.clientTls), peer: readTrust(config.peerTls) }),
 		listenUrls: ours(config.listenClientUrls),
 		listenHttpUrls: ours(config.listenClientHttpUrls),
 		listenMetricsUrls: lane === 0 ? config.listenMetricsUrls : [],

@@ -6,9 +6,8 @@ export interface ExitCodeHelp {
 	readonly remedy: string;
 }
 
-const REBUILD =
-	'Keep the data directory. If most of the other members run, rebuild this one from them: `etcdctl member remove ID`, move the data directory away, ' +
-	'`etcdctl member add NAME --peer-urls=URL`, and start it with `--initial-cluster-state existing`. Otherwise import the last snapshot into a new directory.';
+const REPLACE = 'run `quorate member replace NAME` against the other members, and start this one with the command that it prints';
+const REBUILD = `If most of the other members run, move the data directory away (do not delete it), ${REPLACE}. Otherwise restore the last backup into a new directory.`;
 const REPORT = 'Start it again. Report the line and the stack: this is a fault of quorate.';
 
 export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
@@ -39,7 +38,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 	},
 	member_known: {
 		meaning: 'A member with this id has run before, on another data directory',
-		remedy: 'Remove the old member, add this one as a new one, and start it with `--initial-cluster-state existing`.',
+		remedy: `Check that its disk is mounted. If its data is lost, ${REPLACE}.`,
 	},
 	member_removed: {
 		meaning: 'This member was removed from its cluster',
@@ -47,7 +46,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 	},
 	disk_failed: {
 		meaning: 'A write or flush failed, so the state of the disk is unknown',
-		remedy: 'Suspect the disk, and replace it before the next start.',
+		remedy: `Suspect the disk, and replace it before the next start. If the data is lost with it, ${REPLACE}.`,
 	},
 	disk_full: { meaning: 'The disk is full', remedy: 'Free some space and start the member again.' },
 	log_damaged: { meaning: 'The log is damaged: the line says where', remedy: REBUILD },

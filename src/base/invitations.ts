@@ -5,6 +5,8 @@
 
 export const INVITATIONS = '/_quorate/join/';
 export const JOIN_PATH = '/join/';
+/** The query by which a new member asks for Admission.security. Version 0.1.0 does not, and could not read an answer with large revocation lists. */
+export const WITH_SECURITY = '?security=true';
 
 /** In the data directory of a member that joined so: its options (disk/directory/joined-file.ts). */
 export const JOINED_FILE = 'joined.json';
@@ -21,4 +23,20 @@ export interface Invitation {
 export interface Admission extends Invitation {
 	/** Options that all members of the cluster should have alike, as the member that answers has them. */
 	readonly options: Readonly<Record<string, string>>;
+	/** Absent in answers of version 0.1.0. */
+	readonly security?: JoinSecurity;
+}
+
+/** The security settings of the member that answers. */
+export interface JoinSecurity {
+	/** By option name. */
+	readonly options: Readonly<Record<string, string>>;
+	readonly client: PortTrust;
+	readonly peer: PortTrust;
+}
+
+/** The contents of a port's CA file and revocation list, as PEM; null: it has no such file. */
+export interface PortTrust {
+	readonly authorities: string | null;
+	readonly revocations: string | null;
 }

@@ -7,17 +7,19 @@ import { request as askPlain, type IncomingMessage } from 'node:http';
 import { request as askSecure, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
-import { type Admission, JOIN_PATH } from '../base/invitations.ts';
+import { type Admission, JOIN_PATH, JOINED_FILE, WITH_SECURITY } from '../base/invitations.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Configured } from '../config/load.ts';
-import { fingerprintOf, type JoinBundle, type JoinToken, proofOf, readToken, unseal } from '../ctl/members/join-token.ts';
-import { certificateFiles, hasJoined, writeJoined } from '../disk/directory/joined-file.ts';
+import { fingerprintOf, type JoinToken, proofOf, readToken, unseal } from '../ctl/members/join-token.ts';
+import { hasJoined, JOINED_CERTIFICATES, writeJoined } from '../disk/directory/joined-file.ts';
 import { IDENTITY_FILE } from '../disk/directory/member-identity.ts';
 import { systemCas } from '../net/trust/system-cas.ts';
+import { settleSecurity } from './machine/join-security.ts';
 import { directoryOf, textOf, withJoined } from './machine/joined.ts';
 
 const ASK_MILLISECONDS = 10_000;
-const ANSWER_CHARACTERS_MAX = 256 * 1024;
+/** Two CA files and two revocation lists of 4 MiB each, as PEM. */
+const ANSWER_CHARACTERS_MAX = 24 * 2 ** 20;
 const ADDRESSES_MAX = 32;
 
 /** The same, unless it is for a member that joins, or has joined, by a token. */
@@ -34,6 +36,14 @@ export async function settleJoin(configured: Configured): Promise<Configured> {
 	const directory = directoryOf(configured);
 	if (!hasJoined(directory)) {
 		if (existsSync(join(directory, IDENTITY_FILE))) {
+			if (token !== null && given === '') {
+				// With its defaults it would serve this data without the certificates and rules that it joined with.
+				const remedy = `after a restore, copy ${JOINED_FILE} and the folder ${JOINED_CERTIFICATES} from the old data directory into it`;
+				throw new FatalError(
+					'data_dir_foreign',
+					`--data-dir=${directory}: it holds data, but not the settings that came with --join-token: ${remedy}`,
+				);
+			}
 			// A member that was started otherwise: as for --initial-cluster, this is for the first start.
 			return configured;
 		}
@@ -57,7 +67,7 @@ async function pickUp(addresses: string, token: JoinToken, directory: string): P
 			return null;
 		});
 		if (admission !== null) {
-			keep(admission, token, directory);
+			keep(admission, token, { directory, isVerified: url.protocol === 'https:' });
 			return;
 		}
 	}
@@ -66,40 +76,16 @@ async function pickUp(addresses: string, token: JoinToken, directory: string): P
 	throw new FatalError('join_failed', `--join: no member could be asked: ${problems.join('; ')}${hint}`);
 }
 
-function keep({ sealed, options }: Admission, token: JoinToken, directory: string): void {
-	const bundle = unseal(sealed, token);
+function keep(admission: Admission, token: JoinToken, { directory, isVerified }: { readonly directory: string; readonly isVerified: boolean }): void {
+	const bundle = unseal(admission.sealed, token);
 	if (bundle === null) {
 		throw new FatalError(
 			'join_failed',
 			'--join-token: what the cluster keeps for it was not made with it: make another by `quorate member add --join`',
 		);
 	}
-	const { certificates } = bundle;
-	writeJoined(directory, { options: { ...withoutTls(options), ...bundle.options, ...tlsOptions(bundle, options, directory) } }, certificates);
-}
-
-function withoutTls(options: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-	return Object.fromEntries(Object.entries(options).filter(([name]) => !name.endsWith('client-cert-auth') && name !== 'renew-certificates'));
-}
-
-/** Members always know each other by their certificates; whether clients must have one is as on the others. */
-function tlsOptions(
-	{ certificates, options }: JoinBundle,
-	others: Readonly<Record<string, string>>,
-	directory: string,
-): Readonly<Record<string, string>> {
-	const files = certificateFiles(directory);
-	const isSecure = (name: string): boolean => certificates !== null && options[name]?.startsWith('https:') === true;
-	const sideOf = (prefix: '' | 'peer-', asksClients: boolean): Readonly<Record<string, string>> => ({
-		[`${prefix}cert-file`]: files.certificate,
-		[`${prefix}key-file`]: files.key,
-		...(asksClients ? { [`${prefix}trusted-ca-file`]: files.authority, [`${prefix}client-cert-auth`]: 'true' } : {}),
-	});
-	return {
-		...(certificates === null ? {} : { 'renew-certificates': others['renew-certificates'] ?? 'false' }),
-		...(isSecure('advertise-client-urls') ? sideOf('', others['client-cert-auth'] === 'true') : {}),
-		...(isSecure('initial-advertise-peer-urls') ? sideOf('peer-', true) : {}),
-	};
+	const { options, files } = settleSecurity({ admission, ...bundle, isVerified });
+	writeJoined(directory, { options }, files);
 }
 
 function urlOf(address: string, { fingerprint }: JoinToken): URL {
@@ -120,7 +106,7 @@ async function redeem(url: URL, token: JoinToken): Promise<Admission> {
 	const at = new URL(`${JOIN_PATH}${id}`, url);
 	const bySystem = at.protocol === 'https:' ? { ca: systemCas() } : {};
 	const trust = token.fingerprint === null ? bySystem : { ca: await askAuthority(at, token.fingerprint) };
-	return (await ask(at, { ...trust, method: 'POST' }, proof)) as Admission;
+	return (await ask(new URL(WITH_SECURITY, at), { ...trust, method: 'POST' }, proof)) as Admission;
 }
 
 async function askAuthority(url: URL, fingerprint: string): Promise<string> {

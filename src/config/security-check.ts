@@ -173,6 +173,11 @@ export function tlsSettingsOf(values: Values, use: Use): TlsSettings {
 	};
 }
 
+/** As --cipher-suites spells a cipher of TlsSettings. */
+export function goNameOfCipher(cipher: string): string {
+	return [...OPENSSL_NAMES].find(([, name]) => name === cipher)?.[0] ?? cipher;
+}
+
 /** OpenSSL's names, or the first name that is in no row. */
 function readCipherSuites(
 	names: readonly string[],

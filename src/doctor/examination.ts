@@ -4,6 +4,7 @@ import type { Diagnosis } from './finding.ts';
 
 export { examineCluster } from './cluster/examine.ts';
 export { exitCodeOf } from './finding.ts';
+export { examineAuthority } from './member/authority.ts';
 export { diagnosisJson, diagnosisLines } from './page.ts';
 export { checkClusterUpgrade } from './upgrade/cluster.ts';
 

@@ -85,6 +85,7 @@ export interface FrontEndOptions {
 	readonly clusterId: string;
 	/** What a new member is told of this one's options (base/invitations.ts). Default: nothing. */
 	readonly optionsOfAll?: Readonly<Record<string, string>>;
+	readonly joinSecurity?: JoinPorts['security'];
 }
 
 export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'joined' | 'randomId' | 'clock'> {
@@ -152,7 +153,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const shown = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
 	const gateway = openGateway({ enabled: options.gateway ?? true, messageBytesMax }, { services, loadOf: (socket) => largeAnswers.of(socket) }, lane);
-	const joining = openJoining(opener, context, { options: options.optionsOfAll ?? {}, logger: ports.logger });
+	const joining = openJoining(opener, context, { options: options.optionsOfAll ?? {}, security: options.joinSecurity ?? null, logger: ports.logger });
 	const http1 = openHttp1(opener, guard([versionRoute, ...shown, ...ports.routes, joining.route, ...gateway.routes]), gateway.takeUpgrade);
 	const metrics = openHttp1({ ...opener, origins: new OriginRules(accessOfMetrics(options.access), hostname()) }, guard(shown), null);
 	const faces = facesOf(options, { engine, http1, metrics, gate });

@@ -33,7 +33,7 @@ export class AppendMeter {
 }
 
 /** Since the start. */
-type LatencyTotals = Omit<LatencyFigures, 'id' | 'losses' | 'recent' | 'hour' | 'unanswered' | 'isUp'>;
+type LatencyTotals = Omit<LatencyFigures, 'id' | 'losses' | 'recent' | 'hour' | 'unanswered' | 'isUp' | 'lastError'>;
 
 export class LatencyMeter {
 	#current = 0;

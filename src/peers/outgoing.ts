@@ -99,6 +99,7 @@ export class OutgoingPeer {
 			hour: this.#hour.figures(performance.now()),
 			unanswered: this.#control.unansweredMilliseconds,
 			isUp: this.#control.isUp,
+			lastError: this.#logged.get(CHANNEL.control) ?? null,
 		};
 	}
 

@@ -30,6 +30,8 @@ export interface LinkState {
 	/** Longer than it should: two heartbeats, and three times the p99. */
 	readonly isLate: boolean;
 	readonly isUp: boolean;
+	/** Why the connection was lost or could not be made; null: it is up. Members of version 0.1.0 do not report it. */
+	readonly lastError?: string | null;
 	/** How often the member was lost that had been reached, since the start. */
 	readonly losses: number;
 }

@@ -480,6 +480,8 @@ export interface LatencyFigures {
 	readonly unanswered: number | null;
 	/** The connection for heartbeats stands. */
 	readonly isUp: boolean;
+	/** Why it was lost or could not be made; null: it stands, or the first dial is still open. */
+	readonly lastError: string | null;
 }
 
 /** Round trips of a span of time, in milliseconds, a figure for each step, the oldest first; null: none came back. */

@@ -6,7 +6,9 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { assert, must } from '../base/assert.ts';
 import { idToHex } from '../base/bytes.ts';
+import { FatalError } from '../base/exit-codes.ts';
 import { forceNewCluster } from '../disk/directory/forced-cluster.ts';
+import { readJoined } from '../disk/directory/joined-file.ts';
 import { encodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../disk/directory/member-identity.ts';
 import { replaceFile } from '../disk/durable-files.ts';
 import { markCleanStop } from '../disk/run-marks.ts';
@@ -49,10 +51,15 @@ export interface MadeMember {
 	readonly kept: string | null;
 }
 
+export interface MadeLearner extends MadeMember {
+	/** It joined by a token, and asks for its vote itself once it has caught up. */
+	readonly promotesItself: boolean;
+}
+
 export interface Made {
 	readonly end: Moment;
 	readonly voter: MadeMember;
-	readonly learners: readonly MadeMember[];
+	readonly learners: readonly MadeLearner[];
 }
 
 const MILLISECONDS_A_SECOND = 1_000;
@@ -96,12 +103,24 @@ function makeCluster({ best, replayed, learners, bumpRevision }: Extract<Plan, {
 }
 
 /** A directory without data of a member that the new cluster knows. */
-function makeLearner({ survivor, place }: Placed, record: MemberRecord): MadeMember {
+function makeLearner({ survivor, place }: Placed, record: MemberRecord): MadeLearner {
 	const directory = copyDirectory(survivor.directory, place, 'without data');
 	const identity: MemberIdentity = { ...survivor.identity, memberId: record.id, slot: record.slot };
 	replaceFile(join(directory, IDENTITY_FILE), encodeIdentity(identity));
 	finishDirectory(directory, survivor.directory);
-	return { ...nameAndId(identity), place, kept: takePlace(place) };
+	return { ...nameAndId(identity), place, promotesItself: promotesItself(directory), kept: takePlace(place) };
+}
+
+function promotesItself(directory: string): boolean {
+	try {
+		return readJoined(directory)?.options['join-as'] === 'voter';
+	} catch (error) {
+		// A damaged joined.json is reported when that member starts, and must not stop the recovery of the others.
+		if (error instanceof FatalError) {
+			return false;
+		}
+		throw error;
+	}
 }
 
 function nameAndId({ name, memberId }: MemberIdentity): Pick<MadeMember, 'name' | 'memberId'> {

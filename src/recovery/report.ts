@@ -65,12 +65,16 @@ export function describeMade({ end, voter, learners }: Made, { missing }: Pick<F
 	const old = [voter, ...learners].flatMap(({ kept }) => (kept === null ? [] : [kept]));
 	const steps = [
 		`Start ${voter.name} on ${voter.place}, with its usual flags.`,
-		...learners.map(
-			({ name, place, memberId }) => `Start ${name} on ${place}, with its usual flags. Once it has caught up: etcdctl member promote ${memberId}`,
-		),
-		...missing.map(
-			({ id, name, peerUrls }) => `Add ${name || id} anew, without its old data: etcdctl member add ${name || 'NAME'} --peer-urls ${peerUrls.join()}`,
-		),
+		...learners.map(({ name, place, memberId, promotesItself }) => {
+			const vote = promotesItself
+				? 'It gets its vote automatically once it has caught up.'
+				: `Once it has caught up: etcdctl member promote ${memberId}`;
+			return `Start ${name} on ${place}, with its usual flags. ${vote}`;
+		}),
+		...missing.map(({ id, name, peerUrls }) => {
+			const pki = peerUrls.some((url) => url.startsWith('https:')) ? ' (with certificates of quorate pki, add --pki DIRECTORY)' : '';
+			return `Add ${name || id} again, without its old data${pki}: quorate member add ${name || 'NAME'} --join --peer-urls ${peerUrls.join()}`;
+		}),
 	];
 	const kept = old.length === 0 ? '' : `The old directories are kept: ${old.join(', ')}\n`;
 	return `The new cluster is made, at revision ${end.revision}.\n${steps.map((step, i) => `${i + 1}. ${step}\n`).join('')}${kept}`;

@@ -113,7 +113,7 @@ function alarms(states: readonly MemberState[], members: readonly MemberRow[], n
 		const about = { name: kind, severity: 'critical', member } as const;
 		if (kind === 'CORRUPT') {
 			const cause = 'The cluster refuses reads and writes of keys until the alarm is disarmed.';
-			const remedy = 'stop that member, remove its data directory and let it join anew; then disarm the alarm';
+			const remedy = `stop that member, move its data directory away and run quorate member replace ${nameOf(member)}; then disarm the alarm`;
 			return { ...about, what: `The store of ${nameOf(member)} differs from the others`, cause, remedy };
 		}
 		const state = members.find(({ id }) => id === member)?.state ?? null;
@@ -140,7 +140,7 @@ function down(members: readonly MemberRow[], silent: readonly MemberRow[]): read
 		member: member.id,
 		what: `${titleOf(member)} is down`,
 		cause: `${member.state === null ? 'It does not answer.' : `No answer for ${Math.round(member.ageMs / MILLISECONDS_A_SECOND)} s.`}${effect}`,
-		remedy: 'start it again; if it still does not answer, run quorate doctor on its machine',
+		remedy: `start it again; if it does not start, run quorate doctor on its machine; if its disk is lost, quorate member replace ${titleOf(member)}`,
 	}));
 }
 

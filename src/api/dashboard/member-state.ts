@@ -211,9 +211,9 @@ interface Told {
 	readonly metrics: readonly string[];
 }
 
-function toLink({ id, current, recent, hour, unanswered, isUp, losses }: LatencyFigures, heartbeatMs: number): LinkState {
+function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses }: LatencyFigures, heartbeatMs: number): LinkState {
 	const patience = Math.min(LATE_TRIPS * recent.p99, Math.max(LATE_MILLISECONDS, LATE_TRIPS_FAR * recent.p99));
 	const lateAfter = Math.max(LATE_HEARTBEATS * heartbeatMs, patience);
 	const isLate = !isUp || (unanswered !== null && unanswered > lateAfter);
-	return { id, current, ...recent, hour, unanswered, isLate, isUp, losses };
+	return { id, current, ...recent, hour, unanswered, isLate, isUp, lastError, losses };
 }

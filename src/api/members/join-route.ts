@@ -7,7 +7,8 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { THE_MEMBER } from '../../auth/identity.ts';
 import { must } from '../../base/assert.ts';
-import { type Admission, INVITATIONS, type Invitation, JOIN_PATH } from '../../base/invitations.ts';
+import { type Admission, INVITATIONS, type Invitation, JOIN_PATH, type JoinSecurity, WITH_SECURITY } from '../../base/invitations.ts';
+import { reasonOf } from '../../base/reason.ts';
 import type { RangeOperation } from '../../mvcc/operations.ts';
 import { readRange } from '../../mvcc/range.ts';
 import { decodeKeyValue } from '../../mvcc/stored-key-value.ts';
@@ -29,6 +30,8 @@ const GONE = 'there is no such invitation: it was used, or its time is over. `qu
 export interface JoinPorts {
 	/** See Admission. */
 	readonly options: Admission['options'];
+	/** Reads the files as they are now. Throws if one is unusable. */
+	readonly security: (() => JoinSecurity) | null;
 	readonly logger: Logger;
 }
 
@@ -75,11 +78,18 @@ interface Guest extends JoinPorts {
 	readonly id: string;
 }
 
-function admit(keys: LaneKeys, { id, options, logger }: Guest, request: IncomingMessage, response: ServerResponse): void {
+function admit(keys: LaneKeys, guest: Guest, request: IncomingMessage, response: ServerResponse): void {
+	const { id, logger } = guest;
 	readBody(request, BODY_BYTES_MAX, (body) => {
 		const proof = body?.toString('latin1') ?? '';
 		if (!HASH.test(proof) || createHash('sha256').update(Buffer.from(proof, 'hex')).digest('hex') !== id) {
 			sendText(response, 403, 'the token does not fit\n');
+			return;
+		}
+		// Before the token is spent, so that the new member can ask another member.
+		const settings = settingsFor(guest, request);
+		if (settings === null) {
+			sendText(response, 503, 'this member cannot read its CA files or revocation lists: see its log\n');
 			return;
 		}
 		keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, (outcome) => {
@@ -88,12 +98,24 @@ function admit(keys: LaneKeys, { id, options, logger }: Guest, request: Incoming
 				logger.log('info', taken === undefined ? 'a join token that is no longer good was shown' : 'a join token was used', {
 					'remote-addr': addressOf(request.socket),
 				});
-				answer(response, taken?.value ?? null, (invitation) => ({ ...invitation, options }));
+				answer(response, taken?.value ?? null, (invitation) => ({ ...invitation, ...settings }));
 			} else {
 				sendText(response, 503, `${outcome.failure.text}\n`);
 			}
 		});
 	});
+}
+
+function settingsFor({ options, security, logger }: Guest, request: IncomingMessage): Pick<Admission, 'options' | 'security'> | null {
+	if (security === null || !request.url?.endsWith(WITH_SECURITY)) {
+		return { options };
+	}
+	try {
+		return { options, security: security() };
+	} catch (error) {
+		logger.log('error', 'the CA files or revocation lists cannot be read for a new member', { error: reasonOf(error) });
+		return null;
+	}
 }
 
 function answer(response: ServerResponse, value: Uint8Array | null, tell: (invitation: Invitation) => Partial<Admission>): void {

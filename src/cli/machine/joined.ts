@@ -10,8 +10,15 @@ import type { Setting } from '../../config/setting.ts';
 import { hasJoined, readJoined } from '../../disk/directory/joined-file.ts';
 
 const LABEL = '--join';
-/** Who configures one of these wants no certificates of ours on that port. */
-const CERTIFICATE_OPTIONS = { '': ['cert-file', 'key-file', 'auto-tls'], 'peer-': ['peer-cert-file', 'peer-key-file', 'peer-auto-tls'] } as const;
+/** Groups of options that depend on or exclude each other: if one is configured here, none of its group is taken from the cluster. */
+const GROUPS: readonly (readonly OptionName[])[] = [
+	['cert-file', 'key-file', 'auto-tls'],
+	['peer-cert-file', 'peer-key-file', 'peer-auto-tls'],
+	['client-cert-allowed-cn', 'client-cert-allowed-hostname'],
+	['peer-cert-allowed-cn', 'peer-cert-allowed-hostname'],
+];
+/** They contradict --tls-min-version=TLS1.3. */
+const OF_TLS_12: readonly OptionName[] = ['cipher-suites', 'tls-max-version'];
 
 /** As it was given; empty: it was not. */
 export function textOf({ settings }: Pick<Configured, 'settings'>, name: OptionName): string {
@@ -34,7 +41,10 @@ export function withJoined(configured: Configured, directory: string): Configure
 	const { settings, warnings } = configured;
 	const options = { ...readJoined(directory)?.options, 'data-dir': directory };
 	const given = new Set<string>(settings.filter(({ text }) => text !== '').map(({ name }) => name));
-	const own = Object.values(CERTIFICATE_OPTIONS).flatMap((names) => (names.some((name) => given.has(name)) ? names : []));
+	const own = [
+		...GROUPS.filter((names) => names.some((name) => given.has(name))).flat(),
+		...(textOf(configured, 'tls-min-version') === 'TLS1.3' ? OF_TLS_12 : []),
+	];
 	const more = Object.entries(options)
 		.filter(([name]) => !given.has(name) && !own.some((each) => each === name))
 		.map(([name, text]): Setting => ({ name: name as OptionName, text, label: `${name} (of ${LABEL})` }));

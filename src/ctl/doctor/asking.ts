@@ -44,6 +44,14 @@ function memberFlags({ args, argsBeforeDashes, flags }: Context): readonly strin
 	return files.length === 0 && argsBeforeDashes === null ? null : [...files, ...args];
 }
 
+async function* eventsAt(member: Session): ReturnType<ClusterPorts['events']> {
+	try {
+		yield* clusterEvents(member);
+	} finally {
+		await member.close();
+	}
+}
+
 async function ofCluster({ session }: Context, examination: Examination, { cluster }: Examiners): Promise<Diagnosis> {
 	const at = async <T>(url: string, work: (member: Session) => Promise<T>): Promise<T> => {
 		const member = session.at(url);
@@ -55,7 +63,7 @@ async function ofCluster({ session }: Context, examination: Examination, { clust
 	};
 	const ports: ClusterPorts = {
 		endpoints: (await session.channel()).endpoints,
-		events: () => clusterEvents(session),
+		events: (url) => (url === undefined ? clusterEvents(session) : eventsAt(session.at(url))),
 		servesGrpc: (url) =>
 			at(url, (member) => member.call(MAINTENANCE.status, {}, ANSWER_MILLISECONDS)).then(
 				() => true,

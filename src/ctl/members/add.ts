@@ -3,12 +3,12 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { formatOf } from '../global-flags.ts';
 import { memberText } from '../ids.ts';
 import { CLUSTER } from '../methods.ts';
-import { checkInvitation, invite, joinCommand, type Member } from './invitation.ts';
+import { checkInvitation, invite, joinLines, type Member } from './invitation.ts';
 
 export async function addByToken(context: Context, name: string, peerUrls: readonly string[]): Promise<void> {
 	const { session, flags, out } = context;
 	const isJson = formatOf(flags) === 'json';
-	checkInvitation(context, name, peerUrls);
+	await checkInvitation(context, name, peerUrls);
 	const before = (await session.call(CLUSTER.list, { linearizable: true })).message.members ?? [];
 	const others = before.filter(({ peerURLs }) => peerURLs?.join() !== peerUrls.join());
 	if (others.some((member) => member.name === name)) {
@@ -25,13 +25,13 @@ export async function addByToken(context: Context, name: string, peerUrls: reado
 		becomes: flags.isOn('learner') ? 'learner' : 'voter',
 	});
 	if (isJson) {
-		out.line(JSON.stringify({ id: memberText(member.ID), name, join: invited.addresses, token: invited.token }));
+		out.line(JSON.stringify({ id: memberText(member.ID), name, join: invited.addresses, token: invited.token, leftOut: invited.leftOut }));
 		return;
 	}
 	out.lines([
 		`Member ${memberText(member.ID)} is added without a vote${flags.isOn('learner') ? '' : ', which it gets once it has caught up'}.`,
 		'Start it on its machine, where quorate is installed. The token is good once:',
 		'',
-		`  ${joinCommand(invited)}`,
+		...joinLines(invited),
 	]);
 }

@@ -8,6 +8,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { INVITATIONS, type Invitation } from '../../base/invitations.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { AuthorityFacts } from '../../doctor/member/authority.ts';
 import type { etcdserverpb as pb } from '../../rpc/generated/messages.js';
 import { longFromNumber } from '../../rpc/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
@@ -15,6 +17,7 @@ import { showDuration } from '../duration.ts';
 import { memberText } from '../ids.ts';
 import { KV, LEASE } from '../methods.ts';
 import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, writeToken } from './join-token.ts';
+import { findLeftOut } from './left-out.ts';
 
 export type Member = pb.Member.$Properties;
 
@@ -33,6 +36,8 @@ export interface Invited {
 	readonly token: string;
 	/** Client URLs, any of which the new machine may ask. */
 	readonly addresses: readonly string[];
+	/** Settings of the other members that the token does not carry. */
+	readonly leftOut: readonly string[];
 	/** The token is good for nothing afterwards. */
 	withdraw(): Promise<void>;
 }
@@ -42,7 +47,7 @@ const TTL_MILLISECONDS_MAX = 7 * 24 * 3_600_000;
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
 
 /** Everything that can be refused, before anything is changed. */
-export function checkInvitation({ flags }: Context, name: string, peerUrls: readonly string[]): void {
+export async function checkInvitation({ flags }: Context, name: string, peerUrls: readonly string[]): Promise<void> {
 	checkUrls('peer-urls', peerUrls);
 	checkUrls('client-urls', flags.text('client-urls') === '' ? [] : flags.text('client-urls').split(','));
 	if (!MEMBER_NAME.test(name)) {
@@ -56,6 +61,17 @@ export function checkInvitation({ flags }: Context, name: string, peerUrls: read
 	if (directory !== '' && !existsSync(join(directory, 'ca.crt'))) {
 		throw new Failure(EXIT.badArguments, `--pki=${directory}: must be the directory of an authority, with ca.crt in it: see quorate pki --help`);
 	}
+	const problem = directory === '' ? null : (await readAuthority(directory, name)).problem;
+	if (problem !== null) {
+		throw new Failure(EXIT.badArguments, `--pki=${directory}: ${problem}`);
+	}
+}
+
+async function readAuthority(directory: string, name: string): Promise<AuthorityFacts> {
+	const { examineAuthority } = await import('../../doctor/examination.ts');
+	return examineAuthority(directory, name).catch((error: unknown) => {
+		throw new Failure(EXIT.badArguments, `--pki=${directory}: crl.pem or ${name}.crt cannot be used: ${reasonOf(error)}`);
+	});
 }
 
 function checkUrls(flag: string, urls: readonly string[]): void {
@@ -69,8 +85,11 @@ export async function invite(context: Context, member: NewMember): Promise<Invit
 	const { session, flags } = context;
 	const clientUrls = clientUrlsOf(context, member);
 	const certificates = await certificatesOf(flags.text('pki'), member.name, [...member.peerUrls, ...clientUrls]);
-	const authority = certificates?.authority ?? authorityOf(context, clientUrls);
 	const addresses = member.members.filter(({ name }) => name).flatMap(({ clientURLs }) => clientURLs ?? []);
+	// A cluster may have TLS between its members only: then there is no certificate at these addresses to verify.
+	const isSecure = addresses.some((url) => url.startsWith('https:'));
+	const authority = isSecure ? (certificates?.authority ?? authorityOf(context, clientUrls)) : null;
+	const leftOut = await findLeftOut(context, addresses, { clientUrls, peerUrls: member.peerUrls, hasCertificate: certificates !== null });
 	const token = makeToken(member.name, authority);
 	const invitation: Invitation = { authority, sealed: seal({ options: optionsOf(member, clientUrls, addresses), certificates }, token) };
 	const seconds = Math.ceil(flags.milliseconds('join-ttl') / 1_000);
@@ -80,12 +99,14 @@ export async function invite(context: Context, member: NewMember): Promise<Invit
 		value: Buffer.from(JSON.stringify(invitation)),
 		lease: ID,
 	});
-	return { token: writeToken(token), addresses, withdraw: async () => void (await session.call(LEASE.revoke, { ID })) };
+	return { token: writeToken(token), addresses, leftOut, withdraw: async () => void (await session.call(LEASE.revoke, { ID })) };
 }
 
-/** To be typed, or copied, on the new machine. */
-export function joinCommand({ token, addresses }: Invited): string {
-	return `quorate --join ${addresses.join(',')} --join-token ${token}`;
+/** The command for the new machine, and what the operator must add to it. */
+export function joinLines({ token, addresses, leftOut }: Invited): readonly string[] {
+	const missing =
+		leftOut.length === 0 ? [] : ['', 'Not included, so add it to that command at every start:', ...leftOut.map((line) => `  * ${line}`)];
+	return [`  quorate --join ${addresses.join(',')} --join-token ${token}`, ...missing];
 }
 
 function optionsOf(
@@ -155,5 +176,6 @@ async function certificatesOf(directory: string, name: string, urls: readonly st
 		}
 	}
 	const read = (file: string): string => readFileSync(at(file), 'utf8');
-	return { authority: read('ca.crt'), certificate: read(`${name}.crt`), key: read(`${name}.key`) };
+	const { revocations } = await readAuthority(directory, name);
+	return { authority: read('ca.crt'), certificate: read(`${name}.crt`), key: read(`${name}.key`), ...(revocations === null ? {} : { revocations }) };
 }

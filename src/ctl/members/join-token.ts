@@ -17,7 +17,13 @@ export interface JoinBundle {
 	/** Options of its own: name, URLs, whom it joins. */
 	readonly options: Readonly<Record<string, string>>;
 	/** As PEM; null: it brings its own, or needs none. */
-	readonly certificates: { readonly authority: string; readonly certificate: string; readonly key: string } | null;
+	readonly certificates: {
+		readonly authority: string;
+		readonly certificate: string;
+		readonly key: string;
+		/** The authority's list, and how many certificates it revokes. Absent: there is none, or version 0.1.0 made the token. */
+		readonly revocations?: { readonly pem: string; readonly count: number };
+	} | null;
 }
 
 const SECRET_BYTES = 16;

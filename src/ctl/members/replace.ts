@@ -12,7 +12,7 @@ import { memberText } from '../ids.ts';
 import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { type Session, textOfError } from '../session.ts';
-import { checkInvitation, type Invited, invite, joinCommand, type Member } from './invitation.ts';
+import { checkInvitation, type Invited, invite, joinLines, type Member } from './invitation.ts';
 
 const LOOK_MILLISECONDS = 500;
 const ASK_MILLISECONDS = 2_000;
@@ -38,7 +38,7 @@ export async function replace(context: Context): Promise<void> {
 		throw new Failure(EXIT.error, `${nameOf(plan.old)} still runs at ${(plan.old.clientURLs ?? []).join(',')}: ${choice}`);
 	}
 	if (plan.learner === null) {
-		checkInvitation(context, plan.name, plan.peerUrls);
+		await checkInvitation(context, plan.name, plan.peerUrls);
 	}
 	const stop = untilSignal();
 	const comer = plan.learner === null ? await addComer(context, plan) : { member: plan.learner, invited: null };
@@ -117,7 +117,7 @@ async function addComer(context: Context, { old, name, peerUrls, isRebuilt }: Pl
 			members: members ?? [],
 			becomes: 'learner',
 		});
-		out.lines([`${name} is added without a vote. Start it on its machine, where quorate is installed:`, '', `  ${joinCommand(invited)}`, '']);
+		out.lines([`${name} is added without a vote. Start it on its machine, where quorate is installed:`, '', ...joinLines(invited), '']);
 		out.flush();
 		return { member: added, invited };
 	} catch (error) {

@@ -1,9 +1,9 @@
 /**
  * joined.json in the data directory: the options that came with a join token, which count at each start as if they had been given, and beside it the member's
- * certificates, if they came too. Written as soon as the token is used, since it cannot be used again.
+ * certificate, CAs and revocation lists, if they came too. Written as soon as the token is used, since it cannot be used again.
  */
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { replaceFile } from '../durable-files.ts';
 import { readSummedFile, type SummedFile, writeSummedFile } from './summed-file.ts';
@@ -12,11 +12,16 @@ export interface Joined {
 	readonly options: Readonly<Record<string, string>>;
 }
 
-export interface JoinedCertificates {
-	readonly authority: string;
-	readonly certificate: string;
-	readonly key: string;
-}
+/** The files in the folder JOINED_CERTIFICATES. Those for clients exist only where the client port has other contents than the peer port. */
+export const JOINED_FILES = {
+	certificate: 'member.crt',
+	key: 'member.key',
+	authority: 'ca.crt',
+	revocations: 'crl.pem',
+	clientAuthority: 'client-ca.crt',
+	clientRevocations: 'client-crl.pem',
+} as const;
+export type JoinedFile = (typeof JOINED_FILES)[keyof typeof JOINED_FILES];
 
 export const JOINED_CERTIFICATES = 'certificates';
 const PRIVATE_MODE = 0o700;
@@ -33,26 +38,32 @@ export function hasJoined(directory: string): boolean {
 	return existsSync(join(directory, JOINED_FILE));
 }
 
-/** null: there is none. */
+/** null: there is none. Its files are those in this directory, wherever the directory was when the member joined. */
 export function readJoined(directory: string): Joined | null {
-	return readSummedFile(directory, FILE);
+	const joined = readSummedFile(directory, FILE);
+	return joined === null ? null : placedIn(directory, joined);
 }
 
-/** Durable on return. */
-export function writeJoined(directory: string, joined: Joined, certificates: JoinedCertificates | null): void {
+/** Durable on return. files: their contents. Options refer to them by name. */
+export function writeJoined(directory: string, joined: Joined, files: Partial<Record<JoinedFile, string>> | null): void {
 	mkdirSync(directory, { recursive: true, mode: PRIVATE_MODE });
-	if (certificates !== null) {
-		const files = certificateFiles(directory);
+	for (const [name, content] of Object.entries(files ?? {})) {
+		const path = join(directory, JOINED_CERTIFICATES, name);
 		mkdirSync(join(directory, JOINED_CERTIFICATES), { recursive: true, mode: PRIVATE_MODE });
-		replaceFile(files.key, Buffer.from(certificates.key));
-		chmodSync(files.key, PRIVATE_FILE);
-		replaceFile(files.certificate, Buffer.from(certificates.certificate));
-		replaceFile(files.authority, Buffer.from(certificates.authority));
+		replaceFile(path, Buffer.from(content));
+		if (name === JOINED_FILES.key) {
+			chmodSync(path, PRIVATE_FILE);
+		}
 	}
-	writeSummedFile(directory, FILE, joined);
+	// With whole paths, since version 0.1.0 uses them as they are written.
+	writeSummedFile(directory, FILE, placedIn(directory, joined));
 }
 
-export function certificateFiles(directory: string): JoinedCertificates {
-	const at = (name: string): string => join(directory, JOINED_CERTIFICATES, name);
-	return { authority: at('ca.crt'), certificate: at('member.crt'), key: at('member.key') };
+function placedIn(directory: string, { options }: Joined): Joined {
+	const names: readonly string[] = Object.values(JOINED_FILES);
+	const placed = Object.entries(options).map(([option, value]) => {
+		const isOurs = option.endsWith('-file') && names.includes(basename(value));
+		return [option, isOurs ? resolve(directory, JOINED_CERTIFICATES, basename(value)) : value];
+	});
+	return { options: Object.fromEntries(placed) };
 }

@@ -5,11 +5,13 @@ import type { ClusterEvent, ClusterState, MemberRow } from '../../ports/dashboar
 import { type Diagnosis, type Finding, inOrder, type Unseen } from '../finding.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember } from '../member/rules.ts';
-import { type Heard, judgeCluster, judgeDifferences, judgeFlushes, ofAlert, titleOf } from './rules.ts';
+import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
+import { type Heard, judgeCluster, judgeDifferences, judgeFlushes, titleOf } from './rules.ts';
+import { judgeSecurity, unseenSecurity } from './security.ts';
 
 export interface ClusterPorts {
-	/** The dashboard's, once a second. */
-	readonly events: () => AsyncGenerator<ClusterEvent, void, undefined>;
+	/** The dashboard's, once a second. url: of the member to ask; default: the first endpoint that answers. */
+	readonly events: (url?: string) => AsyncGenerator<ClusterEvent, void, undefined>;
 	/** A page of the member at this client URL. Rejects if nobody answers there. */
 	readonly page: (url: string, path: string) => Promise<{ readonly status: number; readonly text: string }>;
 	/** Whether gRPC is served there: HTTP may be elsewhere (--listen-client-http-urls). */
@@ -33,25 +35,55 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	const { state, looks } = await watch(ports);
 	const { members } = state;
 	const given = (await Promise.all(ports.endpoints.map((url) => hear(url, ports).catch(() => null)))).flatMap((each) => each?.heard ?? []);
-	// One that is only slow to tell the others still answers.
-	const down = new Set(state.alerts.flatMap(({ name, member }) => (name === 'etcdMembersDown' ? [member] : [])));
-	const asked = await Promise.all(members.filter(({ id, isStale }) => !isStale || !down.has(id)).map((member) => ask(member, given, ports)));
+	const answers = await Promise.all(members.map((member) => askAnyway(member, { state, given }, ports)));
+	const asked = answers.filter((each) => each !== null);
 	const heard = asked.flatMap((each) => each.heard ?? []);
-	const alerts = state.alerts.map((alert) => ofAlert(alert, members));
+	const facts = heard.map((each) => each.facts);
+	const answering = new Set(members.filter((_, i) => answers[i]?.answers === true).map(({ id }) => id));
+	const alerts = judgeAlerts({ state, answering, own: asked.flatMap(({ own }) => own ?? []) });
+	const isLarge = members.some((member) => (member.state?.usedBytes ?? 0) > HASHED_BYTES_MAX);
+	const stores = isLarge || alerts.some(({ name }) => name === 'CORRUPT') ? NOTHING : await compareStores(state, heard, ports);
 	const findings = [
 		...alerts,
 		...judgeCluster(state),
 		...judgeFlushes(state, looks),
 		...asked.flatMap((each) => each.findings),
-		...heard.flatMap(({ facts }) => judgeMember(facts, Date.now())),
+		...facts.flatMap((each) => judgeMember(each, Date.now())),
+		...judgeSecurity(facts),
 		...judgeDifferences(heard),
-		...(alerts.some(({ name }) => name === 'CORRUPT') ? [] : await compareStores(state, heard, ports)),
+		...stores.findings,
 	];
+	const limit = isLarge && members.length > 1 ? ', but not the hashes of their stores, which the leader compares above 64 MiB' : '';
 	return {
-		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`,
+		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}${limit}`,
 		findings: inOrder(findings),
-		unseen: asked.flatMap(({ unseen }) => unseen),
+		unseen: [...asked.flatMap(({ unseen }) => unseen), ...unseenSecurity(facts), ...stores.unseen],
 	};
+}
+
+interface Known {
+	readonly state: ClusterState;
+	/** What was heard at the endpoints. */
+	readonly given: readonly Heard[];
+}
+
+/** Also a member that its peers report as down: it may be running. null: it is down. */
+async function askAnyway(member: MemberRow, { state, given }: Known, ports: ClusterPorts): Promise<(Asked & { readonly own?: MemberRow }) | null> {
+	const asked = await ask(member, given, ports);
+	if (!member.isStale || !state.alerts.some((alert) => alert.name === MEMBER_DOWN && alert.member === member.id)) {
+		return asked;
+	}
+	// A member that has never reached its cluster has published no client URL, and is found only at --endpoints.
+	const heard = asked.heard ?? given.find(({ facts }) => facts.id === member.id) ?? null;
+	const urls = heard === null ? (asked.answers ? member.clientUrls : []) : [heard.url];
+	for (const url of urls) {
+		const view = await watch({ events: () => ports.events(url) }).catch(() => null);
+		const own = view?.state.members.find(({ id, isSelf }) => isSelf && id === member.id);
+		if (own !== undefined) {
+			return { ...NOTHING, heard, answers: true, own, unseen: heard === null ? asked.unseen : [] };
+		}
+	}
+	return heard === null ? (asked.answers ? asked : null) : { ...NOTHING, heard, answers: true };
 }
 
 export interface Watched {
@@ -79,19 +111,20 @@ export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<W
 
 interface Asked {
 	readonly heard: Heard | null;
-	/** Where it was heard. */
+	/** A server answers at its client URL, and is not known to be another member. */
+	readonly answers: boolean;
 	readonly findings: readonly Finding[];
 	readonly unseen: readonly Unseen[];
 }
 
-const NOTHING: Asked = { heard: null, findings: [], unseen: [] };
+const NOTHING: Asked = { heard: null, answers: false, findings: [], unseen: [] };
 
 /** heard null: it answers, and does not tell. Rejects if nobody answers there. */
 async function hear(url: string, { page }: Pick<ClusterPorts, 'page'>): Promise<{ readonly status: number; readonly heard: Heard | null }> {
 	const askedAt = Date.now();
 	const { status, text } = await page(url, FACTS_PATH);
 	const facts = status === OK ? readFacts(text) : null;
-	return { status, heard: facts === null ? null : { facts, askedAt, heardAt: Date.now() } };
+	return { status, heard: facts === null ? null : { facts, url, askedAt, heardAt: Date.now() } };
 }
 
 /** At the URLs that it gives to clients, which is a test of them too. given: what was heard at the endpoints. */
@@ -102,15 +135,15 @@ async function ask(member: MemberRow, given: readonly Heard[], ports: ClusterPor
 		try {
 			const { status, heard } = await hear(url, ports);
 			if (heard === null) {
-				return { ...NOTHING, unseen: [{ where, why: refusalOf(status, url) }] };
+				return { ...NOTHING, answers: true, unseen: [{ where, why: refusalOf(status, url) }] };
 			}
-			return heard.facts.id === member.id ? { ...NOTHING, heard } : { ...NOTHING, findings: [stranger(where, url, heard.facts.name)] };
+			return heard.facts.id === member.id ? { ...NOTHING, heard, answers: true } : { ...NOTHING, findings: [stranger(where, url, heard.facts.name)] };
 		} catch (error) {
 			const problem = `${url}: ${reasonOf(error)}`;
 			if (await ports.servesGrpc(url)) {
 				const heard = given.find(({ facts }) => facts.id === member.id) ?? null;
 				const why = isCutOff(problem) ? `${url} serves gRPC alone: add the URL of --listen-client-http-urls to --endpoints` : problem;
-				return { ...NOTHING, heard, unseen: heard === null ? [{ where, why }] : [] };
+				return { ...NOTHING, heard, answers: true, unseen: heard === null ? [{ where, why }] : [] };
 			}
 			problems.push(problem);
 		}
@@ -157,29 +190,41 @@ function unreached(where: string, problems: readonly string[]): Finding {
 }
 
 /** At one revision that all have. */
-async function compareStores({ members }: ClusterState, heard: readonly Heard[], { hash }: ClusterPorts): Promise<readonly Finding[]> {
+async function compareStores(
+	{ members }: ClusterState,
+	heard: readonly Heard[],
+	{ hash }: ClusterPorts,
+): Promise<Pick<Asked, 'findings' | 'unseen'>> {
 	const rows = members.flatMap((member) => {
 		const isHeard = heard.some(({ facts }) => facts.id === member.id);
-		return isHeard && member.state !== null ? [{ name: titleOf(member), url: member.clientUrls[0] ?? '', state: member.state }] : [];
+		const url = member.clientUrls.find((each) => !each.startsWith('unix')) ?? '';
+		return isHeard && member.state !== null ? [{ name: titleOf(member), url, state: member.state }] : [];
 	});
-	if (rows.length < 2 || rows.some(({ state }) => state.usedBytes > HASHED_BYTES_MAX)) {
-		return [];
+	if (rows.length < 2) {
+		return NOTHING;
 	}
 	const revision = Math.min(...rows.map(({ state }) => state.revision));
-	const hashes = await Promise.all(rows.map(async ({ name, url }) => ({ name, ...(await hash(url, revision).catch(() => null)) })));
-	const told = hashes.filter((each) => each.hash !== undefined);
-	const isComparable = new Set(told.map(({ compactRevision }) => compactRevision)).size === 1;
-	if (!isComparable || new Set(told.map((each) => each.hash)).size < 2) {
-		return [];
+	const hashes = await Promise.all(
+		rows.map(async ({ name, url }) => ({ name, ...(await hash(url, revision).catch((error: unknown) => ({ problem: reasonOf(error) }))) })),
+	);
+	const told = hashes.flatMap((each) => ('hash' in each ? [each] : []));
+	const unseen = hashes.flatMap((each) =>
+		'problem' in each ? [{ where: each.name, why: `its store was not compared with the others at revision ${revision}: ${each.problem}` }] : [],
+	);
+	if (new Set(told.map(({ compactRevision }) => compactRevision)).size > 1) {
+		const why = 'the stores were not compared, because the members have compacted different revisions: run this command again';
+		return { findings: [], unseen: [...unseen, { where: '', why }] };
 	}
-	return [
-		{
-			name: 'storesDiffer',
-			severity: 'critical',
-			where: '',
-			what: `The members do not hold the same data at revision ${revision}`,
-			why: `The hashes are ${told.map((each) => `${each.hash} at ${each.name}`).join(', ')}: clients read different values, depending on whom they ask.`,
-			remedy: 'rebuild the member that differs from the majority: member remove, an empty data directory, member add',
-		},
-	];
+	if (new Set(told.map((each) => each.hash)).size < 2) {
+		return { findings: [], unseen };
+	}
+	const finding: Finding = {
+		name: 'storesDiffer',
+		severity: 'critical',
+		where: '',
+		what: `The members do not hold the same data at revision ${revision}`,
+		why: `The hashes are ${told.map((each) => `${each.hash} at ${each.name}`).join(', ')}: clients read different values, depending on whom they ask.`,
+		remedy: 'stop the member that differs from the majority, move its data directory away, and run quorate member replace NAME',
+	};
+	return { findings: [finding], unseen };
 }

@@ -5,11 +5,14 @@ import { showMs } from '../../dashboard/parts/format.ts';
 import type { Alert, ClusterState, MemberRow } from '../../ports/dashboard-state.ts';
 import { type Finding, listOf } from '../finding.ts';
 import type { MemberFacts } from '../member/facts.ts';
-import { effectOfDifference } from '../member/told-options.ts';
+import { meaningOfDifference } from '../member/told-options.ts';
+import { described, groupsOf } from './groups.ts';
 
 /** What a member says its clock is, and what ours was meanwhile. */
 export interface Heard {
 	readonly facts: MemberFacts;
+	/** The client URL at which it answered. */
+	readonly url: string;
 	readonly askedAt: number;
 	readonly heardAt: number;
 }
@@ -31,8 +34,9 @@ export function ofAlert({ name, severity, member, what, cause, remedy }: Alert, 
 	return { name, severity, where: about === undefined ? '' : titleOf(about), what, why: cause, remedy };
 }
 
-export function judgeCluster({ members }: ClusterState): readonly Finding[] {
-	return [...reserve(members), ...versions(members), ...silentLinks(members), ...behind(members), ...addresses(members)];
+export function judgeCluster({ members, alerts }: ClusterState): readonly Finding[] {
+	const reached = members.filter(({ id }) => !alerts.some(({ name, member }) => name === 'etcdMembersDown' && member === id));
+	return [...reserve(members), ...versions(members), ...silentLinks(members, reached), ...behind(members), ...addresses(members)];
 }
 
 function reserve(members: readonly MemberRow[]): readonly Finding[] {
@@ -70,11 +74,11 @@ function versions(members: readonly MemberRow[]): readonly Finding[] {
 }
 
 /** Each dials all others. What the leader does not hear is an alert already, and so is who is down. */
-function silentLinks(members: readonly MemberRow[]): readonly Finding[] {
+function silentLinks(members: readonly MemberRow[], reached: readonly MemberRow[]): readonly Finding[] {
 	const fresh = members.filter(({ isStale, state }) => !isStale && state !== null);
 	return fresh.flatMap((from) => {
-		const cut = (from.state?.links ?? []).filter(({ id, isUp }) => !isUp && fresh.some((member) => member.id === id));
-		return cut.flatMap(({ id }) => {
+		const cut = (from.state?.links ?? []).filter(({ id, isUp }) => !isUp && reached.some((member) => member.id === id));
+		return cut.flatMap(({ id, lastError }) => {
 			const to = fresh.find((member) => member.id === id);
 			if (to === undefined || from.state?.role === 'leader') {
 				return [];
@@ -85,7 +89,7 @@ function silentLinks(members: readonly MemberRow[]): readonly Finding[] {
 					severity: 'warning',
 					where: titleOf(from),
 					what: `${titleOf(from)} does not reach ${titleOf(to)} at ${listOf(to.peerUrls)}`,
-					why: 'Both serve; but as soon as one of them leads, the other may not follow.',
+					why: `Both serve; but as soon as one of them leads, the other may not follow.${lastError ? ` Last error: ${lastError}.` : ''}`,
 					remedy: `open the peer port of ${titleOf(to)} for ${titleOf(from)}; the log of ${titleOf(from)} says why: "could not connect to a peer"`,
 				} as const,
 			];
@@ -173,18 +177,19 @@ export function judgeDifferences(heard: readonly Heard[]): readonly Finding[] {
 			return value === undefined ? [] : [{ name: facts.name, value }];
 		});
 		const groups = groupsOf(told);
-		const effect = effectOfDifference(name);
-		if (groups.length < 2 || effect === null) {
+		const meaning = meaningOfDifference(name);
+		if (groups.length < 2 || meaning === null) {
 			return [];
 		}
+		const { option, effect } = meaning;
 		return [
 			{
 				name: 'optionsDiffer',
 				severity: 'warning',
 				where: '',
-				what: `--${name} is not the same on all members`,
+				what: `--${option} is not the same on all members`,
 				why: `${described(groups)}: ${effect}.`,
-				remedy: `give all members the same --${name}, and restart them one by one`,
+				remedy: `give all members the same --${option}, and restart them one by one`,
 			},
 		];
 	});
@@ -209,20 +214,4 @@ function judgeClocks(heard: readonly Heard[]): readonly Finding[] {
 			remedy: 'set both by a time server: timedatectl set-ntp true',
 		},
 	];
-}
-
-interface Told {
-	readonly name: string;
-	readonly value: string;
-}
-
-/** The most common value first. */
-function groupsOf(told: readonly Told[]): readonly { readonly value: string; readonly names: readonly string[] }[] {
-	const values = [...new Set(told.map(({ value }) => value))];
-	const groups = values.map((value) => ({ value, names: told.filter((each) => each.value === value).map(({ name }) => name) }));
-	return groups.sort((a, b) => b.names.length - a.names.length);
-}
-
-function described(groups: ReturnType<typeof groupsOf>): string {
-	return groups.map(({ value, names }) => `${listOf(names)} ${names.length === 1 ? 'has' : 'have'} ${value}`).join(', ');
 }

@@ -15,7 +15,31 @@ export interface MemberFacts {
 	readonly flushes: boolean;
 	readonly machine: MachineFacts;
 	readonly certificates: readonly CertificateFacts[];
+	/** Absent in version 0.1.0. */
+	readonly security?: SecurityFacts;
+	/** Options that a member that joins by a token does not inherit, by name. Absent in version 0.1.0. */
+	readonly localOptions?: Readonly<Record<string, string>>;
 }
+
+export interface SecurityFacts {
+	/** null: the port has no TLS. */
+	readonly client: PortSecurity | null;
+	readonly peer: PortSecurity | null;
+	/** Signing method and key digest of JWTs; null: tokens are simple. */
+	readonly tokenKey: string | null;
+}
+
+export type PortSecurity =
+	| {
+			readonly kind: 'read';
+			/** Name and digest of each trusted CA, sorted; null: there is no CA file. */
+			readonly authorities: readonly string[] | null;
+			/** digest: of the revoked serial numbers, so that it is independent of the file's format and date. null: there is no list. */
+			readonly revocations: { readonly file: string; readonly count: number; readonly digest: string } | null;
+			/** Files of the member's own certificates that its list revokes. */
+			readonly revokedOwn: readonly string[];
+	  }
+	| { readonly kind: 'unusable'; readonly problem: string };
 
 /** null: the system does not say. */
 export interface MachineFacts {

@@ -1,7 +1,7 @@
 /** What is wrong with one member, by what it tells of itself. Pure. */
 import { showBytes } from '../../dashboard/parts/format.ts';
 import { type Finding, listOf } from '../finding.ts';
-import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts } from './facts.ts';
+import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from './facts.ts';
 
 /** By the numbers of statfs. */
 const IN_MEMORY: ReadonlyMap<number, string> = new Map([
@@ -26,8 +26,41 @@ const CERTIFICATE_DAYS = 30;
 const CERTIFICATE_DAYS_CRITICAL = 7;
 
 /** now: by whose clock certificates are judged, Unix milliseconds. */
-export function judgeMember({ name, flushes, machine, certificates }: MemberFacts, now: number): readonly Finding[] {
-	return [...(flushes ? [] : [unflushed(name)]), ...judgeMachine(name, machine), ...judgeCertificates(name, certificates, now)];
+export function judgeMember({ name, flushes, machine, certificates, security }: MemberFacts, now: number): readonly Finding[] {
+	return [
+		...(flushes ? [] : [unflushed(name)]),
+		...judgeMachine(name, machine),
+		...judgeCertificates(name, certificates, now),
+		...(security === undefined ? [] : judgeTlsFiles(name, security)),
+	];
+}
+
+export function judgeTlsFiles(where: string, { client, peer }: SecurityFacts): readonly Finding[] {
+	const ports = [client, peer].filter((port) => port !== null);
+	const unusable = ports.flatMap((port) => (port.kind === 'unusable' ? [port.problem] : []));
+	const revoked = new Set(ports.flatMap((port) => (port.kind === 'read' ? port.revokedOwn : [])));
+	return [
+		...unusable.map(
+			(problem): Finding => ({
+				name: 'tlsFilesUnusable',
+				severity: 'critical',
+				where,
+				what: 'A TLS file has changed and cannot be used',
+				why: `${problem}. The member keeps the previous certificates and revocation lists, and will not start again.`,
+				remedy: 'repair the file; no restart is needed',
+			}),
+		),
+		...[...revoked].map(
+			(file): Finding => ({
+				name: 'certificateRevoked',
+				severity: 'critical',
+				where,
+				what: `The certificate ${file} is revoked`,
+				why: 'Members and clients that have the revocation list refuse new connections to this member.',
+				remedy: 'issue a new key and certificate: quorate pki issue member NAME --san ADDRESSES; no restart is needed',
+			}),
+		),
+	];
 }
 
 export function unflushed(where: string): Finding {

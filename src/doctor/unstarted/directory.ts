@@ -66,7 +66,9 @@ function running(name: string, dataDir: string, holder: string): Finding {
 		where: name,
 		what: `${dataDir} is open in ${holder}`,
 		why: 'If that is this member, it runs, and cannot be started twice. Its ports and data were not looked at.',
-		remedy: 'ask the running member: quorate doctor --endpoints URL; or stop that process',
+		remedy:
+			'do not start it again. Run quorate doctor --endpoints with its client URL on this machine. If it answers here but is reported as down ' +
+			'elsewhere, check the network and the firewall. If it does not answer here either, it hangs: stop that process and start it again',
 	};
 }
 

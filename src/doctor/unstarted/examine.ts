@@ -14,7 +14,8 @@ import type { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { SILENT } from '../../ports/logger.ts';
 import { type Diagnosis, type Finding, inOrder } from '../finding.ts';
 import { certificateFacts } from '../member/certificates.ts';
-import { judgeCertificates, unflushed } from '../member/rules.ts';
+import { judgeCertificates, judgeTlsFiles, unflushed } from '../member/rules.ts';
+import { securityFacts } from '../member/security.ts';
 import { examineDirectory } from './directory.ts';
 import { findingsOf } from './fatal-finding.ts';
 import { identityIn } from './identity.ts';
@@ -63,7 +64,9 @@ function withoutMember(dataDir: string): Finding {
 		where: '',
 		what: `${dataDir} ${existsSync(dataDir) ? 'has no data of a member of quorate' : 'is not there'}`,
 		why: isEtcds ? 'It is of etcd: a member that is started there takes it over.' : 'A member that is started there is a new one, without any data.',
-		remedy: 'see whether this is the directory that the member is started with; quorate config check shows it',
+		remedy: isEtcds
+			? 'see whether this is the directory that the member is started with; quorate config check shows it'
+			: 'check that the member is started with this directory (quorate config check). If its disk was lost: quorate member replace NAME',
 	};
 }
 
@@ -78,6 +81,7 @@ async function examineMember(config: Config): Promise<readonly Finding[]> {
 		...findings,
 		...certificates,
 		...(certificates.length === 0 ? judgeCertificates(name, certificateFacts(config), Date.now()) : []),
+		...(certificates.length === 0 ? judgeTlsFiles(name, await securityFacts(config)) : []),
 		...(config.unsafeNoFsync ? [unflushed(name)] : []),
 		...(config.forceNewCluster ? [forced(name)] : []),
 	];

@@ -10,7 +10,7 @@ export function fatalFinding(where: string, reason: FatalReason, line: string): 
 		where,
 		what: line.replace(/^quorate: /, ''),
 		why: `${EXIT_CODE_HELP[reason].meaning}. The member does not start: exit code ${EXIT_CODES[reason]}.`,
-		remedy: EXIT_CODE_HELP[reason].remedy.replaceAll('`', ''),
+		remedy: EXIT_CODE_HELP[reason].remedy.replaceAll('`', '').replace('member replace NAME', () => `member replace ${where || 'NAME'}`),
 	};
 }
 

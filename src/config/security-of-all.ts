@@ -1,0 +1,56 @@
+/** The security options of this member that a member that joins by a token inherits, and those that it cannot inherit because they name local files. */
+import type { Config } from './config.ts';
+import { goNameOfCipher } from './security-check.ts';
+import type { AuthSettings } from './settings/auth.ts';
+
+type Options = Readonly<Record<string, string>>;
+
+/** By option name, without empty values. The CAs and revocation lists travel beside these, by content. */
+export function securityOfAll({ clientTls, peerTls, auth, access, enableGrpcGateway }: Config): Options {
+	return withoutEmpty({
+		'client-cert-auth': String(auth.namesByCertificate),
+		'client-cert-allowed-cn': clientTls.allowedNames.join(),
+		'client-cert-allowed-hostname': clientTls.allowedHosts.join(),
+		'auto-tls': clientTls.isSelfSigned ? 'true' : '',
+		'peer-client-cert-auth': String(peerTls.requiresCertificate),
+		'peer-cert-allowed-cn': peerTls.allowedNames.join(),
+		'peer-cert-allowed-hostname': peerTls.allowedHosts.join(),
+		'peer-auto-tls': peerTls.isSelfSigned ? 'true' : '',
+		'peer-skip-client-san-verification': String(!peerTls.checksAddress),
+		'tls-min-version': clientTls.minVersion.replace('v', ''),
+		'tls-max-version': clientTls.maxVersion === 'TLSv1.2' ? 'TLS1.2' : '',
+		'cipher-suites': clientTls.ciphers.map(goNameOfCipher).join(),
+		'auth-token-ttl': auth.token.kind === 'simple' ? String(auth.token.ttlSeconds) : '',
+		'bcrypt-cost': String(auth.bcryptCost),
+		cors: access.origins.join(),
+		'host-whitelist': access.hosts.join(),
+		'enable-grpc-gateway': String(enableGrpcGateway),
+	});
+}
+
+/** By option name: those that this member has set and that an operator must give to a new member. Paths, never secrets. */
+export function localOptions({ auth, backups }: Config): Options {
+	return withoutEmpty({
+		'auth-token': tokenText(auth.token),
+		'audit-log': auth.auditLog,
+		'backup-target': backups?.target ?? '',
+		'backup-key-file': backups?.keyFile ?? '',
+	});
+}
+
+function tokenText(token: AuthSettings['token']): string {
+	if (token.kind === 'simple') {
+		return '';
+	}
+	const parts = withoutEmpty({
+		'sign-method': token.signMethod,
+		'pub-key': token.publicKey,
+		'priv-key': token.privateKey,
+		ttl: `${token.ttlMs / 1_000}s`,
+	});
+	return ['jwt', ...Object.entries(parts).map(([name, value]) => `${name}=${value}`)].join();
+}
+
+function withoutEmpty(options: Options): Options {
+	return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== ''));
+}

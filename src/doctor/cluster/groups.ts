@@ -1,0 +1,23 @@
+/** Groups members by a value that they should have in common, and describes the groups. Pure. */
+import { listOf } from '../finding.ts';
+
+export interface Told {
+	readonly name: string;
+	readonly value: string;
+}
+
+export interface Group {
+	readonly value: string;
+	readonly names: readonly string[];
+}
+
+/** The most common value first. */
+export function groupsOf(told: readonly Told[]): readonly Group[] {
+	const values = [...new Set(told.map(({ value }) => value))];
+	const groups = values.map((value) => ({ value, names: told.filter((each) => each.value === value).map(({ name }) => name) }));
+	return groups.sort((a, b) => b.names.length - a.names.length);
+}
+
+export function described(groups: readonly Group[]): string {
+	return groups.map(({ value, names }) => `${listOf(names)} ${names.length === 1 ? 'has' : 'have'} ${value}`).join(', ');
+}

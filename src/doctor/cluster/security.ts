@@ -1,0 +1,93 @@
+/** Compares the contents of the members' CA files, revocation lists and token keys. Plain options are compared by rules.ts. Pure. */
+import { type Finding, listOf, type Unseen } from '../finding.ts';
+import type { MemberFacts, PortSecurity } from '../member/facts.ts';
+import { described, groupsOf } from './groups.ts';
+
+const PORTS = {
+	client: { ca: '--trusted-ca-file', crl: '--client-crl-file' },
+	peer: { ca: '--peer-trusted-ca-file', crl: '--peer-crl-file' },
+} as const;
+type Port = keyof typeof PORTS;
+type Read = Extract<PortSecurity, { kind: 'read' }> & { readonly name: string };
+
+export function judgeSecurity(members: readonly MemberFacts[]): readonly Finding[] {
+	const ofPorts = (['client', 'peer'] as const).flatMap((port) => {
+		// A port without TLS, or with unusable files, is a finding of its own.
+		const read = members.flatMap(({ name, security }) => {
+			const facts = security?.[port];
+			return facts?.kind === 'read' ? [{ ...facts, name }] : [];
+		});
+		return [...revocations(port, read), ...authorities(port, read)];
+	});
+	return [...ofPorts, ...tokenKeys(members)];
+}
+
+/** Members of 0.1.0 do not report these facts. That matters only where there is TLS. */
+export function unseenSecurity(members: readonly MemberFacts[]): readonly Unseen[] {
+	const why = 'its version does not report its CAs and revocation lists: compare them with those of the other members by hand';
+	const silent = members.filter(({ security, certificates }) => security === undefined && certificates.some(({ isSelfSigned }) => !isSelfSigned));
+	return members.length < 2 ? [] : silent.map(({ name }) => ({ where: name, why }));
+}
+
+function revocations(port: Port, members: readonly Read[]): readonly Finding[] {
+	const groups = groupsOf(members.map(({ name, revocations: list }) => ({ name, value: describeList(list) })));
+	if (groups.length < 2) {
+		return [];
+	}
+	const { crl } = PORTS[port];
+	const files = members.flatMap(({ name, revocations: list }) => (list === null ? [] : [`${list.file} on ${name}`]));
+	const without = members.filter(({ revocations: list }) => list === null).map(({ name }) => name);
+	const isRevoking = members.some(({ revocations: list }) => (list?.count ?? 0) > 0);
+	const effect = isRevoking ? 'a revoked certificate is still accepted by some members' : 'future revocations will not reach every member';
+	return [
+		{
+			name: 'revocationsDiffer',
+			severity: isRevoking ? 'critical' : 'warning',
+			where: '',
+			what: `The members have different revocation lists for the ${port} port`,
+			why: `${described(groups)}: ${effect}.`,
+			remedy: `copy the current list to ${listOf(files)}${without.length === 0 ? '' : `, and restart ${listOf(without)} with ${crl}`}`,
+		},
+	];
+}
+
+function describeList(list: Read['revocations']): string {
+	if (list === null) {
+		return 'no list';
+	}
+	return list.count === 0 ? 'an empty list' : `${list.count} revoked ${list.count === 1 ? 'certificate' : 'certificates'} (digest ${list.digest})`;
+}
+
+function authorities(port: Port, members: readonly Read[]): readonly Finding[] {
+	const groups = groupsOf(members.map(({ name, authorities: all }) => ({ name, value: all === null ? 'no CA file' : listOf(all) })));
+	if (groups.length < 2) {
+		return [];
+	}
+	return [
+		{
+			name: 'authoritiesDiffer',
+			severity: 'warning',
+			where: '',
+			what: `The members trust different CAs on the ${port} port`,
+			why: `${described(groups)}: a certificate that one member refuses is accepted by another.`,
+			remedy: `give all members the same CAs in ${PORTS[port].ca}; if you are replacing the CA, finish the current step on all of them`,
+		},
+	];
+}
+
+function tokenKeys(members: readonly MemberFacts[]): readonly Finding[] {
+	const groups = groupsOf(members.flatMap(({ name, security }) => (security?.tokenKey ? [{ name, value: security.tokenKey }] : [])));
+	if (groups.length < 2) {
+		return [];
+	}
+	return [
+		{
+			name: 'optionsDiffer',
+			severity: 'warning',
+			where: '',
+			what: 'The key of --auth-token is not the same on all members',
+			why: `${described(groups)}: a token of one member is refused by another.`,
+			remedy: 'give all members the same signing method and key, and restart them one by one',
+		},
+	];
+}

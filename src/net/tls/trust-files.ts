@@ -1,0 +1,29 @@
+/** The CAs and revocation lists of one port, read from its files as PEM: public material that is handed to new members and compared between members. */
+import { readFileSync } from 'node:fs';
+import type { PortTrust } from '../../base/invitations.ts';
+import type { TlsSettings } from '../../config/settings/tls.ts';
+import { readPem } from './written-pem.ts';
+
+const DER_SEQUENCE = 0x30;
+
+/** Throws if a file is unreadable or has none of what it should have. Other blocks in these files, such as private keys, are never included. */
+export function readTrust({ trustedCaFile, crlFile }: Pick<TlsSettings, 'trustedCaFile' | 'crlFile'>): PortTrust {
+	return {
+		authorities: trustedCaFile === '' ? null : blocksOf(trustedCaFile, readFileSync(trustedCaFile), 'CERTIFICATE'),
+		revocations: crlFile === '' ? null : blocksOf(crlFile, withArmor(readFileSync(crlFile)), 'CRL'),
+	};
+}
+
+function blocksOf(path: string, bytes: Buffer, label: string): string {
+	const blocks = readPem(bytes).filter((block) => block.label.endsWith(label));
+	if (blocks.length === 0) {
+		throw new Error(`${path} holds no ${label} block in PEM`);
+	}
+	return blocks.map(({ text }) => text).join('');
+}
+
+/** A revocation list may be in DER. */
+function withArmor(bytes: Buffer): Buffer {
+	const isDer = bytes[0] === DER_SEQUENCE && readPem(bytes).length === 0;
+	return isDer ? Buffer.from(`-----BEGIN X509 CRL-----\n${bytes.toString('base64')}\n-----END X509 CRL-----\n`) : bytes;
+}
