@@ -163,6 +163,15 @@ groups:
           summary: "The file of {{ $labels.instance }}'s store is mostly free pages."
           description: "Only {{ $value | humanizePercentage }} of it is in use. The rest is used again as the store grows; the file becomes small in a new member."
 
+      - alert: quorateWatchStalled
+        expr: quorate_watch_oldest_undelivered_event_age_seconds{job=~".*(quorate|etcd).*"} > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A watcher of {{ $labels.instance }} does not receive its events."
+          description: "Its oldest undelivered event is {{ $value | humanizeDuration }} old, so that client works with stale data. Check whether it reads its watch stream."
+
       - alert: quorateCertificateExpires
         expr: quorate_certificate_expiry_timestamp_seconds{job=~".*(quorate|etcd).*"} - time() < 7 * 24 * 60 * 60
         for: 10m

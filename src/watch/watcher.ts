@@ -59,6 +59,8 @@ export class WatchStream {
 	isClosed = false;
 	/** Bytes of responses that were sent and that the client's connection has not taken. */
 	untaken = 0;
+	/** Clock seconds since which the connection has taken nothing of a backlog that it would have reported; null: there is no such backlog. */
+	backlogSince: number | null = null;
 	/** Those that go on in history once enough was taken. */
 	parked: Set<Watcher> | null = null;
 	#nextId = 0;

@@ -73,6 +73,15 @@ export class CatchUps {
 		return this.#catchUps.length === 0;
 	}
 
+	/** The lowest revision that a catch-up or a waiting watcher has yet to read; infinity if there is none. */
+	get oldestRevision(): number {
+		let oldest = Math.min(...this.#catchUps.map(({ position }) => position));
+		for (const watcher of this.#waiting) {
+			oldest = Math.min(oldest, watcher.next);
+		}
+		return oldest;
+	}
+
 	/** The watcher is in no index; wherever it is, it goes on from there. */
 	place(watcher: Watcher): void {
 		const { liveRevision } = this.#feed;

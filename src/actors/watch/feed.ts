@@ -37,6 +37,8 @@ export interface WatchHistory {
 	readonly isUpToDate: boolean;
 	/** Whether there is work for a turn of its own. */
 	readonly isBehind: boolean;
+	/** The lowest revision that has yet to be read for a watcher that is not parked. Default, and if there is none: infinity. */
+	readonly oldestUnreadRevision?: number;
 	start(generation: number): void;
 	changed(message: Changed): void;
 	/** A new watcher, or one whose stream has room again. */
@@ -92,6 +94,10 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	/** Whether there is work for a turn of its own. */
 	get isBehind(): boolean {
 		return !this.isUpToDate || !this.#catchUps.isIdle;
+	}
+
+	get oldestUnreadRevision(): number {
+		return Math.min(this.isUpToDate ? Number.POSITIVE_INFINITY : this.#live + 1, this.#catchUps.oldestRevision);
 	}
 
 	start(generation: number): void {

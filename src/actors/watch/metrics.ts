@@ -12,10 +12,13 @@ export interface WatchCounts {
 	readonly events: number;
 	/** Revisions that the store has spoken of, and the live watchers have not been told of. */
 	readonly revisionsBehind: number;
+	readonly oldestUndeliveredSeconds: number;
 }
 
 /** Of etcd's loop that sends them. */
 const PREFIX = 'etcd_debugging_server_watch_send_loop';
+const OLDEST_HELP =
+	'Age of the oldest event that a v3 watcher still waits for, not counting what fits the send buffer of its connection. 0 if all watchers keep up.';
 
 export class WatchMeter {
 	readonly #clock: Clock;
@@ -48,13 +51,14 @@ export class WatchMeter {
 		this.#time(this.#progress, work);
 	}
 
-	metrics({ streams, watchers, live, events, revisionsBehind }: WatchCounts): readonly Metric[] {
+	metrics({ streams, watchers, live, events, revisionsBehind, oldestUndeliveredSeconds }: WatchCounts): readonly Metric[] {
 		return [
 			gauge('etcd_debugging_mvcc_watch_stream_total', 'Open watch streams.', streams),
 			gauge('etcd_debugging_mvcc_watcher_total', 'Open watchers.', watchers),
 			gauge('etcd_debugging_mvcc_slow_watcher_total', 'Watchers that lag behind and read history.', watchers - live),
 			counter('etcd_debugging_mvcc_events_total', 'Events sent to watchers.', events),
 			gauge('etcd_debugging_mvcc_pending_events_total', 'Revisions whose events are not yet sent to the watchers.', revisionsBehind),
+			gauge('quorate_watch_oldest_undelivered_event_age_seconds', OLDEST_HELP, oldestUndeliveredSeconds, 'max'),
 			histogram(`${PREFIX}_watch_stream_duration_seconds`, 'Time to encode the events of a key range for all its watchers.', this.#events),
 			histogram(`${PREFIX}_watch_stream_duration_per_event_seconds`, 'The same time per event and watcher.', this.#perEvent),
 			histogram(`${PREFIX}_control_stream_duration_seconds`, 'Time to create or cancel watchers.', this.#control),

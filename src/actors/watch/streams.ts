@@ -8,14 +8,17 @@ import {
 	WATCH_STREAM_UNTAKEN_BYTES_MAX,
 	WATCH_STREAM_UNTAKEN_BYTES_MIN,
 	WATCH_STREAMS_MAX,
+	WATCH_TAKEN_BYTES,
 	WATCH_UNTAKEN_BYTES_MAX,
 	WATCHERS_MAX,
 	WATCHERS_PER_STREAM_MAX,
 } from '../../base/limits.ts';
+import { type Clock, STANDING_CLOCK } from '../../ports/clock.ts';
 import { type Watcher, WatchStream } from '../../watch/watcher.ts';
 
 /** Of the room that is left for all, one stream may have so much: with many full ones each ends at a fair part. */
 const SHARE = 8;
+const NO_WATCHERS: readonly Watcher[] = [];
 
 export class WatchStreams {
 	/** By lane, then by the stream's number there. */
@@ -23,6 +26,11 @@ export class WatchStreams {
 	#streams = 0;
 	#watchers = 0;
 	#untaken = 0;
+	readonly #clock: Clock;
+
+	constructor(clock: Clock = STANDING_CLOCK) {
+		this.#clock = clock;
+	}
 
 	get size(): number {
 		return this.#streams;
@@ -94,12 +102,31 @@ export class WatchStreams {
 		}
 		stream.untaken += bytes;
 		this.#untaken += bytes;
+		if (stream.untaken >= WATCH_TAKEN_BYTES) {
+			stream.backlogSince ??= this.#clock();
+		}
 	}
 
 	taken(stream: WatchStream, bytes: number): void {
 		assert(bytes >= 0 && bytes <= stream.untaken, () => `stream ${stream.number} has taken ${bytes} of ${stream.untaken} bytes`);
 		stream.untaken -= bytes;
 		this.#untaken -= bytes;
+		stream.backlogSince = stream.untaken >= WATCH_TAKEN_BYTES ? this.#clock() : null;
+	}
+
+	/** Over all streams: the start of the oldest backlog, and the lowest revision that a parked watcher waits for. Infinity where there is none. */
+	oldestBacklog(): { readonly since: number; readonly revision: number } {
+		let since = Number.POSITIVE_INFINITY;
+		let revision = Number.POSITIVE_INFINITY;
+		for (const lane of this.#lanes) {
+			for (const stream of lane.values()) {
+				since = Math.min(since, stream.backlogSince ?? since);
+				for (const watcher of stream.parked ?? NO_WATCHERS) {
+					revision = Math.min(revision, watcher.next);
+				}
+			}
+		}
+		return { since, revision };
 	}
 
 	#allowance(): number {

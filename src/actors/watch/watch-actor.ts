@@ -26,6 +26,7 @@ import { type FeedParts, WatchFeed, type WatchHistory } from './feed.ts';
 import { WatchMeter } from './metrics.ts';
 import { Newcomers, type Said } from './newcomers.ts';
 import { WatchProgressTimer } from './progress.ts';
+import { RevisionTimes } from './revision-times.ts';
 import { WatchStreams } from './streams.ts';
 
 export interface WatchOptions {
@@ -63,7 +64,9 @@ const REASONS = {
 export class WatchActor implements Actor<'watch'> {
 	readonly #options: WatchOptions;
 	readonly #ports: WatchPorts;
-	readonly #streams = new WatchStreams();
+	readonly #clock: Clock;
+	readonly #streams: WatchStreams;
+	readonly #revisionTimes = new RevisionTimes();
 	readonly #feed: WatchHistory;
 	readonly #delivery: WatchDelivery;
 	readonly #progress: WatchProgressTimer;
@@ -77,7 +80,9 @@ export class WatchActor implements Actor<'watch'> {
 	constructor(options: WatchOptions, ports: WatchPorts) {
 		this.#options = options;
 		this.#ports = ports;
-		this.#meter = new WatchMeter(ports.clock ?? STANDING_CLOCK);
+		this.#clock = ports.clock ?? STANDING_CLOCK;
+		this.#streams = new WatchStreams(this.#clock);
+		this.#meter = new WatchMeter(this.#clock);
 		this.#delivery = new WatchDelivery(this.#streams, options.fragmentBytes, { ids: options.ids, revision: 0, term: 0 });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
 		this.#newcomers = ports.askRevision === undefined ? null : new Newcomers(ports.askRevision);
@@ -135,6 +140,7 @@ export class WatchActor implements Actor<'watch'> {
 	}
 
 	tick(): void {
+		this.#revisionTimes.note(this.#delivery.header.revision, this.#clock());
 		const parcel = new Parcel((id) => encodeWatchProgress(this.#delivery.header, id));
 		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, parcel)));
 	}
@@ -154,7 +160,16 @@ export class WatchActor implements Actor<'watch'> {
 		const { visibleRevision, liveRevision, liveWatchers } = this.#feed;
 		const { size, watchers } = this.#streams;
 		const { events } = this.#delivery;
-		return this.#meter.metrics({ streams: size, watchers, live: liveWatchers, events, revisionsBehind: visibleRevision - liveRevision });
+		const lag = { revisionsBehind: visibleRevision - liveRevision, oldestUndeliveredSeconds: this.#oldestUndeliveredSeconds() };
+		return this.#meter.metrics({ streams: size, watchers, live: liveWatchers, events, ...lag });
+	}
+
+	/** Derived from what is outstanding and not from any blocked flag, so that it also shows a stream whose wake-up was lost. */
+	#oldestUndeliveredSeconds(): number {
+		const now = this.#clock();
+		const backlog = this.#streams.oldestBacklog();
+		const revision = Math.min(backlog.revision, this.#feed.oldestUnreadRevision ?? backlog.revision);
+		return now - Math.min(now, backlog.since, this.#revisionTimes.visibleAt(revision) ?? now);
 	}
 
 	/** After the last turn: the store may be closed. */

@@ -99,7 +99,7 @@ export class WatchHarness {
 	constructor(
 		options: Partial<WatchOptions> = {},
 		before: (subject: Subject) => void = () => {},
-		{ engine, ...ports }: Pick<WatchPorts, 'askRevision'> & { readonly engine?: Engine } = {},
+		{ engine, ...ports }: Pick<WatchPorts, 'askRevision' | 'clock'> & { readonly engine?: Engine } = {},
 	) {
 		this.subject = new Subject(undefined, engine);
 		this.#engines = new Map([[1, this.subject.engine]]);
