@@ -7,8 +7,6 @@ const SHARING = /^test\/(unit|paper|transcripts|robustness)\//;
 /** Tests at the top of the file. What is done to the process, its timers and threads, would be done to all, and so would be a server of the file's. */
 const HAS_TESTS = /^(test|it|describe)\(/m;
 const KEEPS_TO_ITSELF = /\bprocess\.|\bmock\.|\bturnFlushesOff\(|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
-/** What they look at is the process as a whole. */
-const ALONE = /\/large-bytes\.test\.ts$/;
 /** They load all of the product and of the simulator, and are quicker where another has run it before. */
 const SIMULATED = /^test\/sim\/(sim|tuning)\.test\.ts$/;
 
@@ -34,5 +32,5 @@ export function portionsOf(files: readonly string[]): readonly (readonly string[
 
 function canShare(file: string): boolean {
 	const text = readFileSync(file, 'utf8');
-	return SHARING.test(file) && !ALONE.test(file) && HAS_TESTS.test(text) && !KEEPS_TO_ITSELF.test(text);
+	return SHARING.test(file) && HAS_TESTS.test(text) && !KEEPS_TO_ITSELF.test(text);
 }

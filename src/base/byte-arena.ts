@@ -3,7 +3,7 @@
  * the blocks is what a forgotten one may cost.
  */
 import { assert } from './assert.ts';
-import { countLargeBytes, largeBytes } from './large-bytes.ts';
+import { largeBytes } from './large-bytes.ts';
 
 export class ByteArena {
 	readonly #blockBytes: number;
@@ -19,7 +19,6 @@ export class ByteArena {
 	/** Bytes that nobody else has, all zero. A large piece has a block of its own. */
 	take(size: number): Uint8Array {
 		if (size > this.#blockBytes / 2) {
-			countLargeBytes(size);
 			return new Uint8Array(size);
 		}
 		if (this.#used + size > this.#blockBytes) {

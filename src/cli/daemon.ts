@@ -7,15 +7,12 @@ import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
 import { turnFlushesOff } from '../disk/flushes.ts';
-import { lowerCompilerPriority } from '../runtime/compiler-priority.ts';
-import { keepCodeWarm } from '../runtime/warm-code.ts';
-import { compileAddressTest } from './address-test.ts';
 import { beginProcess } from './begin.ts';
 import { runCommand } from './commands.ts';
 import { endWithCode } from './end.ts';
 import { takeTestPipe } from './test-variable.ts';
 
-/** Of the process: behind the start, since to write takes this thread some milliseconds, and in time for runtime/warm-code.ts. */
+/** Process uptime at which the code cache is written: after the start, since writing blocks this thread for some milliseconds. */
 const COMPILED_AT_MILLISECONDS = 4_000;
 
 /** By a token, now or at its first start. */
@@ -31,8 +28,6 @@ async function keepCompiledSoon(): Promise<void> {
 	const keep = (): void => {
 		module.flushCompileCache?.();
 		keepThisRun();
-		keepCodeWarm();
-		lowerCompilerPriority();
 	};
 	setTimeout(keep, Math.max(0, COMPILED_AT_MILLISECONDS - performance.now())).unref();
 	process.once('exit', keepThisRun);
@@ -57,7 +52,6 @@ async function main(): Promise<void> {
 		case 'error':
 			return endWithCode(loaded.exitCode, loaded.line);
 		case 'serve': {
-			compileAddressTest();
 			const configured = mayJoin(loaded) ? await (await import('./join-by-token.ts')).settleJoin(loaded) : loaded;
 			if (configured.config.unsafeNoFsync) {
 				turnFlushesOff();

@@ -5,7 +5,6 @@
 import { type Duplex, Readable } from 'node:stream';
 import { Agent, buildConnector, Client, type Dispatcher, interceptors, Pool, ProxyAgent } from 'undici';
 import { dialOptions, type TlsMaterial } from '../net/tls/tls-material.ts';
-import { leaveParserPlain } from './plain-parser.ts';
 
 /** How https URLs are dialed; null: as anybody would. */
 export type PeerTls = TlsMaterial | null;
@@ -182,7 +181,6 @@ async function exchange(client: Dispatcher, request: PeerRequest, method: 'GET' 
 }
 
 function openClient(request: PeerRequest): Client {
-	leaveParserPlain();
 	return new Client(placeOf(request.url).origin, clientOptions(request));
 }
 

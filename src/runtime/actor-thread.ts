@@ -8,7 +8,6 @@ import { crc32 } from 'node:zlib';
 import type { UrgentOutbox } from '../actors/actor.ts';
 import { useCrcOfLong } from '../base/crc32.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
-import { useYoungSearch } from '../base/large-bytes.ts';
 import type { Metric } from '../base/metric.ts';
 import { isShown, type MetricsScope } from '../base/shown-metrics.ts';
 import type { Config } from '../config/config.ts';
@@ -18,8 +17,6 @@ import type { Role } from '../protocol/routes.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, Numbered, Self, ThreadTask } from './control.ts';
 import { toFailure } from './failure.ts';
 import { type Address, type AnyActor, addressKey, Host } from './host.ts';
-import { watchHeap } from './warm-code.ts';
-import { makeYoungSearch } from './young-search.ts';
 
 /** What an actor's entry point gets. */
 export interface ActorContext<R extends Role> {
@@ -77,10 +74,9 @@ const KILL_AFTER_MILLISECONDS = 1_000;
 
 export function runActorThread(task: ThreadTask, openers: ActorOpeners, log: ThreadLog): Promise<void> {
 	useCrcOfLong(crc32);
-	useYoungSearch(makeYoungSearch(task.ports.length === 0));
 	return new Promise<void>((resolve) => {
 		new ActorThread(task, { openers, log, end: resolve }).begin();
-	}).then(watchHeap());
+	});
 }
 
 class ActorThread {

@@ -6,7 +6,6 @@
 import { accessSync, constants, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
-import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 
@@ -23,7 +22,6 @@ const SUMS_BYTES = 8;
 
 /** What was loaded without, or with what did not fit. */
 const unkept: Loaded[] = [];
-const FLAGS_OF_START = cachedDataVersionTag();
 
 /** For all that this thread requires from now on. work: threads that do different work keep what they ran apart. */
 export function loadByFormerRuns(work: string): void {
@@ -44,10 +42,6 @@ export function loadByFormerRuns(work: string): void {
 
 /** Takes this thread some ten milliseconds, once after each installation. A folder that may not be written to is left as it is. */
 export function keepThisRun(): void {
-	// The next start would refuse it (warm-code.ts).
-	if (cachedDataVersionTag() !== FLAGS_OF_START) {
-		return;
-	}
 	for (const { script, kept, sum } of unkept.splice(0)) {
 		if (mayWriteTo(dirname(kept))) {
 			const compiled = script.createCachedData();
