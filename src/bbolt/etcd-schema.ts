@@ -7,8 +7,7 @@
  *   alarm                etcdserverpb.AlarmMember: memberID = 1, alarm = 2 -> nothing
  *   meta                 consistent_index, term: u64 big endian; confState: JSON; finishedCompactRev, scheduledCompactRev: a revision
  *   auth, authUsers, authRoles             etcd-auth-schema.ts
- *   members, members_removed, cluster      not read by a restore, which founds a new cluster
- *
+ *   members, members_removed, cluster      not read by a restore, which founds a new cluster; a takeover reads them (takeover/membership.ts)
  */
 import { concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import { writeUint32 } from '../base/uint48.ts';
@@ -19,7 +18,7 @@ import { readProtoFields } from './proto-fields.ts';
 /** In the order of their bytes, as a bbolt file has them. */
 export const ETCD_BUCKETS = ['alarm', 'auth', 'authRoles', 'authUsers', 'cluster', 'key', 'lease', 'members', 'members_removed', 'meta'] as const;
 export type EtcdBucket = (typeof ETCD_BUCKETS)[number];
-/** What a snapshot says of itself, and the answer that brings it. Its schema is that of 3.7 too; etcd 3.6 refuses a file that names a later version than its own. */
+/** The version in a snapshot response: the oldest etcd that reports one, and that restores the file. The file itself names no version. */
 export const ETCD_FILE_VERSION = '3.6.0';
 
 export const ETCD_META = {

@@ -13,7 +13,6 @@ import type { ReadView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import {
 	ETCD_BUCKETS,
-	ETCD_FILE_VERSION,
 	ETCD_META,
 	encodeAlarm,
 	encodeConfState,
@@ -159,6 +158,7 @@ function alarmRecords(view: ReadView): readonly Pair[] {
 	return listAlarms(view).map(({ kind, memberId }) => [encodeAlarm(memberId, kind), EMPTY_BYTES]);
 }
 
+/** No storageVersion: the file is then one of etcd 3.5, which all of 3.4 to 3.7 restore. etcd 3.4.31 and later 3.4 panic on a higher version. */
 function metaRecords(view: ReadView, state: StoreState): readonly Pair[] {
 	const members = list(view);
 	const ids = (learner: boolean): bigint[] => members.filter((each) => each.learner === learner).map(({ id }) => hexToId(id));
@@ -167,7 +167,6 @@ function metaRecords(view: ReadView, state: StoreState): readonly Pair[] {
 		[ETCD_META.confState, encodeConfState(ids(false), ids(true))],
 		[ETCD_META.consistentIndex, encodeUint64(BigInt(state.appliedIndex))],
 		[ETCD_META.term, encodeUint64(BigInt(state.appliedTerm))],
-		[ETCD_META.storageVersion, encoder.encode(ETCD_FILE_VERSION)],
 	];
 	if (state.compactRevision >= 0) {
 		records.push([ETCD_META.finishedCompact, compacted], [ETCD_META.scheduledCompact, compacted]);

@@ -311,12 +311,11 @@ test('import: the revision is raised on demand, and all before it is compacted',
 	assert.deepEqual([state.revision, state.compactRevision], [1_002, 1_002]);
 });
 
-test('export: the file says which version of the schema it has', () => {
+test('export: the file names no storage version, on which etcd 3.4.31 and later 3.4 panic', () => {
 	const [, pairs = []] = readBbolt(exported(new MemoryEngine(STORE_TREE_NAMES))).find(([name]) => name === 'meta') ?? [];
-	const texts = pairs.map(([key, value]) => [Buffer.from(key).toString(), Buffer.from(value).toString()]);
 	assert.deepEqual(
-		texts.find(([key]) => key === 'storageVersion'),
-		['storageVersion', '3.6.0'],
+		pairs.map(([key]) => Buffer.from(key).toString()),
+		['confState', 'consistent_index', 'term'],
 	);
 });
 
@@ -325,5 +324,5 @@ test('import: status is what etcdctl snapshot status counts', () => {
 	store.do({ kind: 'put', key: 1, lease: 0, size: 5 });
 	store.do({ kind: 'grant', lease: 2 });
 	const status = allAtOnce(inspectSnapshot(openBbolt(exported(store.engine)), () => {}));
-	assert.deepEqual({ ...status, hash: 0 }, { hash: 0, revision: 2, totalKeys: 6, records: 1, leases: 1, auth: null });
+	assert.deepEqual({ ...status, hash: 0 }, { hash: 0, revision: 2, totalKeys: 5, records: 1, leases: 1, auth: null });
 });
