@@ -50,8 +50,10 @@ const FIELD = { id: 1, v2: 2, leaseGrant: 8, header: 100, clusterVersion: 1300, 
 const WITHOUT_EFFECT: ReadonlySet<number> = new Set([3, 1012, 1013, 1102, 1106, 1107, 1202, 1302, 9900]);
 const HEADER = { user: 2, authRevision: 3 } as const;
 const PASSWORD = { plain: 2, hashed: 4 } as const;
-/** Bytes of tags: fields 1, 2, 1300 and 1301. */
-const TAG = { id: 0x08, v2: 0x12, version: 0xa2, attributes: 0xaa, next: 0x51 } as const;
+/** The first byte of the tags of fields 1 and 2, and of fields 16 and above, whose tags go on in a second byte. */
+const TAG = { id: 0x08, v2: 0x12, continued: 0x80 } as const;
+const V2_FIELD = { method: 2, path: 3, value: 4 } as const;
+const V2_WRITES: ReadonlySet<string> = new Set(['PUT', 'POST', 'DELETE']);
 const decoder = new TextDecoder();
 
 /** Throws data_dir_unusable for an entry that this version does not know. */
@@ -141,10 +143,31 @@ function meaningOfAttributes(body: Uint8Array): Meaning {
 	};
 }
 
-/** The first bytes of a request that etcd keeps outside its database, or there too: members, and the v2 API. Cheap, since it is asked of every entry. */
+/**
+ * Whether etcd keeps the effect of an entry outside its database, or there too: members, the cluster version and the v2 API. It is asked of every entry,
+ * so requests for keys and leases are recognized by their first byte. The header is encoded before the fields with higher numbers.
+ */
 export function touchesOtherStores({ type, data }: EtcdEntry): boolean {
-	const [first, second] = data;
-	return (
-		type !== ETCD_ENTRY.normal || first === TAG.id || first === TAG.v2 || ((first === TAG.version || first === TAG.attributes) && second === TAG.next)
-	);
+	const [first = 0] = data;
+	if (type !== ETCD_ENTRY.normal || first === TAG.id || first === TAG.v2) {
+		return true;
+	}
+	const fields = first < TAG.continued ? null : readProtoFields(data);
+	return fields?.some(({ number }) => number === FIELD.clusterVersion || number === FIELD.memberAttributes) ?? false;
+}
+
+/** The cluster version that an entry sets, or null. etcd 3.4 and 3.5 set it by a v2 request. */
+export function clusterVersionOf({ type, data }: EtcdEntry): string | null {
+	const fields = (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? [];
+	if (fields.some(({ number }) => number === FIELD.clusterVersion)) {
+		return decoder.decode(bytesOf(readProtoFields(bytesOf(fields, FIELD.clusterVersion)) ?? [], 1));
+	}
+	return decoder.decode(bytesOf(fields, V2_FIELD.path)) === '/0/version' ? decoder.decode(bytesOf(fields, V2_FIELD.value)) : null;
+}
+
+/** Whether an entry is a client's write to a key of the v2 API. */
+export function isV2Write({ type, data }: EtcdEntry): boolean {
+	const fields = (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? [];
+	const text = (number: number): string => decoder.decode(bytesOf(fields, number));
+	return V2_WRITES.has(text(V2_FIELD.method)) && text(V2_FIELD.path).startsWith('/1/');
 }

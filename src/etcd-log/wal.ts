@@ -49,6 +49,8 @@ export class EtcdWal {
 	/** The first entry that was found. */
 	#first = 0;
 	#hasEntries = false;
+	/** The last snapshot record, until a hard state or the entry after it shows that etcd went on from it. */
+	#pending: EtcdPoint | null = null;
 	#sum: number | null = null;
 	readonly #keeps: (entry: EtcdEntry) => boolean;
 
@@ -93,6 +95,7 @@ export class EtcdWal {
 				break;
 			case WAL_RECORD.state:
 				this.hardState = { term: numberOf(numbers, 1), vote: idToHex(unsignedOf(numbers, 2)), commit: numberOf(numbers, 3) };
+				this.#installCommitted();
 				break;
 			case WAL_RECORD.snapshot:
 				this.#noteSnapshot({ index: numberOf(numbers, 1), term: numberOf(numbers, 2) });
@@ -107,12 +110,25 @@ export class EtcdWal {
 		}
 	}
 
-	/** One that came from the leader stands for entries that this member never had. */
+	/** etcd saves the record before the hard state that commits it, and ignores the record if it crashed between the two. */
 	#noteSnapshot(point: EtcdPoint): void {
 		if (point.index > 0) {
 			this.snapshots.push(point);
+			this.#pending = point;
+			this.#installCommitted();
 		}
-		if (point.index > this.last.index) {
+	}
+
+	#installCommitted(): void {
+		if (this.#pending !== null && this.#pending.index <= this.hardState.commit) {
+			this.#install(this.#pending);
+		}
+	}
+
+	/** A snapshot from the leader replaces a log that ends before it, or that has an entry of another term at its index. */
+	#install(point: EtcdPoint): void {
+		this.#pending = null;
+		if (point.index > this.last.index || (this.termAt(point.index) ?? point.term) !== point.term) {
 			this.#first = point.index;
 			this.#terms.length = 0;
 			this.#terms.push(point);
@@ -123,6 +139,9 @@ export class EtcdWal {
 
 	#append(entry: EtcdEntry, name: string): void {
 		const { index, term } = entry;
+		if (this.#pending !== null && index === this.#pending.index + 1) {
+			this.#install(this.#pending);
+		}
 		const isGap = index > this.last.index + 1;
 		if (isGap && this.#hasEntries) {
 			throw damagedWal(name, `entry ${index} follows entry ${this.last.index}`);

@@ -66,10 +66,12 @@ export interface EtcdFolderOptions {
 	/** The entry that the database is as of. */
 	readonly index: number;
 	readonly keys: readonly string[];
+	/** More records of the database, by bucket and key. */
+	readonly records?: Readonly<Record<string, Readonly<Record<string, string | Uint8Array>>>>;
 }
 
 /** Into a data directory; each key has the next revision from 2 on. */
-export function makeEtcdFolder(dataDirectory: string, { rows, index, keys }: EtcdFolderOptions): void {
+export function makeEtcdFolder(dataDirectory: string, { rows, index, keys, records: more = {} }: EtcdFolderOptions): void {
 	const folder = join(dataDirectory, 'member');
 	mkdirSync(join(folder, 'wal'), { recursive: true });
 	mkdirSync(join(folder, 'snap'));
@@ -81,11 +83,20 @@ export function makeEtcdFolder(dataDirectory: string, { rows, index, keys }: Etc
 	});
 	const buckets: Buckets = [
 		['alarm', []],
+		['cluster', pairsOf(more['cluster'])],
 		['key', records],
 		['lease', []],
-		['meta', [[encoder.encode('consistent_index'), encodeUint64(BigInt(index))]]],
+		['members', pairsOf(more['members'])],
+		['members_removed', pairsOf(more['members_removed'])],
+		['meta', pairsOf({ ...more['meta'], consistent_index: encodeUint64(BigInt(index)) })],
 	];
 	writeFileSync(join(folder, 'snap', 'db'), writeBbolt(buckets));
+}
+
+function pairsOf(records: Readonly<Record<string, string | Uint8Array>> = {}): (readonly [Uint8Array, Uint8Array])[] {
+	return Object.entries(records)
+		.sort(([a], [b]) => (a < b ? -1 : 1))
+		.map(([key, value]) => [encoder.encode(key), typeof value === 'string' ? encoder.encode(value) : value]);
 }
 
 function varint(value: bigint): Uint8Array {

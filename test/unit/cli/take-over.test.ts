@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync }
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { crc32c } from '../../../src/base/crc32c.ts';
+import { encodeUint64 } from '../../../src/bbolt/etcd-schema.ts';
 import { refuseIfMovedOn, takeOver } from '../../../src/cli/take-over.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { type DataDirectory, openDataDirectory } from '../../../src/disk/directory/data-directory.ts';
@@ -30,8 +31,8 @@ function open(path: string): Promise<DataDirectory> {
 	return openDataDirectory({ path, name: 'm1', initialClusterToken: 'etcd-cluster', takesOver: true });
 }
 
-async function takeOverAt(path: string): Promise<void> {
-	const loaded = loadConfig(['--name', 'm1'], {}, () => ({ ok: false, problem: 'no file' }));
+async function takeOverAt(path: string, flags: readonly string[] = []): Promise<void> {
+	const loaded = loadConfig(['--name', 'm1', ...flags], {}, () => ({ ok: false, problem: 'no file' }));
 	assert.equal(loaded.kind, 'serve');
 	const directory = await open(path);
 	try {
@@ -126,4 +127,70 @@ test('take over: once etcd has written again, a later start is refused; a copy o
 	}
 	await takeOverAt(path);
 	await refuseIfMovedOn(path);
+});
+
+const OWN = { [ETCD_MEMBER.toString(16)]: '{"peerURLs":["http://127.0.0.1:2380"],"name":"m1","clientURLs":["http://127.0.0.1:2379"]}' };
+const V2_PUT = walEntry({ index: 2, term: 1, data: message([1, 5], [2, 'PUT'], [3, '/1/kept'], [4, 'x']) });
+
+/** What etcd of a cluster version has in its database. */
+function recordsOf(clusterVersion: string, more: EtcdFolderOptions['records'] = {}): NonNullable<EtcdFolderOptions['records']> {
+	return { cluster: { clusterVersion }, members: OWN, meta: { storageVersion: '3.6.0', term: encodeUint64(1n) }, ...more };
+}
+
+/** The records of members, which are JSON after a checksum, in the order of their ids. */
+function membersAt(path: string): readonly string[] {
+	return Object.entries(readStoreContent(path, ['members']))
+		.filter(([key]) => key.startsWith('members 6d'))
+		.map(([, value]) => JSON.parse(Buffer.from(value, 'hex').subarray(4).toString()) as { id: string; name: string })
+		.map(({ id, name }) => `${id} ${name}`.trim())
+		.sort();
+}
+
+function logAt(path: string) {
+	const log = openJournaledLog(path, 1);
+	const { before, last, hardState } = log.contents();
+	log.close();
+	return { before, last, term: hardState.term, commit: hardState.commit };
+}
+
+for (const version of ['3.4.0', '3.5.0']) {
+	test(`take over: etcd ${version} brings its v2 keys, whatever storage version a restored snapshot has left in its database`, async () => {
+		const path = etcdDirectory({ rows: [V2_PUT, put(3, 'a')], index: 3, keys: ['a'], records: recordsOf(version) });
+		await takeOverAt(path);
+		assert.ok(Object.keys(readStoreContent(path, ['v2'])).some((key) => key.endsWith(Buffer.from('kept').toString('hex'))));
+	});
+}
+
+for (const version of ['3.5.0', '3.7.0']) {
+	test(`take over: the learners that etcd ${version} admitted or refused stay so, whatever --max-learners is today`, async () => {
+		const peer = (id: number): string => `{"peerURLs":["http://127.0.0.1:${id}"],"isLearner":true}`;
+		const learner = (index: number, id: number) => walEntry({ index, term: 1, type: 1, data: message([2, 3], [3, id], [4, peer(id)]) });
+		const rows = [learner(2, 0xa), learner(3, 0xb), learner(4, 0xc), walEntry({ index: 5, term: 1, type: 1, data: message([2, 1], [3, 0xa]) })];
+		const records = recordsOf(version, { members: { ...OWN, b: peer(0xb) }, members_removed: { a: 'removed' } });
+		for (const learnersMax of ['1', '3']) {
+			const path = etcdDirectory({ rows, index: 5, keys: [], records });
+			await takeOverAt(path, ['--max-learners', learnersMax]);
+			assert.deepEqual(
+				membersAt(path).map((member) => member.split(' ')[0]),
+				['8211f1d0f64f3269', 'b'],
+			);
+		}
+	});
+}
+
+test('take over: from etcd 3.6 on names come from the database, and a founding member that never ran has none', async () => {
+	const members = { ...OWN, b: '{"peerURLs":["http://127.0.0.1:1"],"name":"m2"}' };
+	const path = etcdDirectory({ ...LEFT, records: recordsOf('3.6.0', { members }) });
+	await takeOverAt(path);
+	assert.deepEqual(membersAt(path), ['8211f1d0f64f3269 m1', 'b']);
+});
+
+test('take over: a database of etcd 3.6 or later that is ahead of the WAL is where the log begins', async () => {
+	const records = recordsOf('3.7.0', { meta: { term: encodeUint64(2n) } });
+	// The WAL ends before the database's entry; or it has entries of an earlier leader there, which were never replaced.
+	for (const index of [9, 2]) {
+		const path = etcdDirectory({ ...LEFT, index, records });
+		await takeOverAt(path);
+		assert.deepEqual(logAt(path), { before: { index, term: 2 }, last: index, term: 2, commit: index });
+	}
 });

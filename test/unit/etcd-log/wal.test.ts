@@ -35,6 +35,23 @@ test('etcd log: a snapshot that came from the leader stands for the entries that
 	assert.deepEqual([wal.termAt(90), wal.reachesBackTo(90), wal.reachesBackTo(1), wal.entries.length], [4, true, false, 1]);
 });
 
+test("etcd log: a leader's snapshot that no hard state has committed is ignored, also when etcd has run on", () => {
+	const rows = [...FIRST_ROWS, entry(2, 1), [WAL_RECORD.snapshot, message([1, 4], [2, 4])] as const];
+	const cut = read(walFile(rows));
+	assert.deepEqual([cut.last, cut.reachesBackTo(0), cut.entries.length], [{ index: 2, term: 1 }, true, 2]);
+	const later = read(walFile([...rows, entry(3, 4), entry(4, 4), entry(5, 4), [WAL_RECORD.state, message([1, 4], [3, 5])]]));
+	assert.deepEqual([later.reachesBackTo(0), later.entries.length], [true, 5]);
+});
+
+test("etcd log: a leader's snapshot replaces a longer log of an older term", () => {
+	const installed = [
+		[WAL_RECORD.snapshot, message([1, 2], [2, 4])],
+		[WAL_RECORD.state, message([1, 4], [3, 2])],
+	] as const;
+	const wal = read(walFile([...FIRST_ROWS, entry(2, 1), entry(3, 1), ...installed]));
+	assert.deepEqual([wal.last, wal.entries.length], [{ index: 2, term: 4 }, 0]);
+});
+
 test('etcd log: it may begin anywhere, with a note of a snapshot before its first entry', () => {
 	const wal = read(walFile([[WAL_RECORD.snapshot, message([1, 990], [2, 4])], entry(1_000, 4), entry(1_001, 4)]));
 	assert.deepEqual([wal.reachesBackTo(999), wal.reachesBackTo(990), wal.termAt(1_000), wal.termAt(999)], [true, false, 4, null]);

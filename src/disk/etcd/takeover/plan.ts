@@ -4,14 +4,17 @@ import { NOBODY } from '../../../base/brand.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type Meaning, NOTHING } from '../../../etcd-log/meaning.ts';
 import { findClash, slotOf } from '../../../etcd-log/slots.ts';
-import { meaningOf, type SharedOptions } from '../../../etcd-log/translate.ts';
-import { decodeAddMember } from '../../../members/commands.ts';
+import { isV2Write, meaningOf, type SharedOptions } from '../../../etcd-log/translate.ts';
+import { ETCD_ENTRY } from '../../../etcd-log/wal.ts';
+import { decodeAddMember, encodeAddMember } from '../../../members/commands.ts';
+import { SLOT_MAX } from '../../../members/storage.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf, isCommandKind } from '../../../protocol/command.ts';
 import { encodeEtcdEntry } from '../../../protocol/etcd-entry.ts';
 import { ENTRY_KIND, type EntryId, type HardState } from '../../../raft/state.ts';
 import type { NewEntry, NewLog } from '../new-log.ts';
+import { type Membership, wasAdmitted } from './membership.ts';
 import type { EtcdSource } from './source.ts';
-import { membersOf, removedOf } from './v2-store.ts';
+import { hasUserKeys, membersOf, removedOf } from './v2-store.ts';
 
 export interface PastEntry {
 	readonly index: Index;
@@ -19,9 +22,13 @@ export interface PastEntry {
 }
 
 export interface TakeoverPlan {
-	/** Up to the database's point. */
+	/** The members to begin with, and the last entry that may have changed them. */
+	readonly membership: Membership & { readonly index: number };
+	/** To be replayed on that, up to the database's point. */
 	readonly past: readonly PastEntry[];
 	readonly log: NewLog;
+	/** Whether etcd's files hold keys of the v2 API, or writes to them. */
+	readonly hasV2Keys: boolean;
 }
 
 /** They are the same in etcd's log and in ours. */
@@ -40,9 +47,9 @@ const PLAIN: ReadonlySet<Meaning['kind']> = new Set<CommandKind>([
 
 /** Throws for an entry that cannot be taken over, before anything is written. */
 export function planTakeover(source: EtcdSource, shared: SharedOptions): TakeoverPlan {
-	const { wal, base, point, hasV2, updateDirectories } = source;
+	const { wal, base, store, point, hasV2, updateDirectories, isAheadOfWal } = source;
 	const found = wal.entries
-		.filter(({ index }) => index > base)
+		.filter(({ index }) => index > base && (!isAheadOfWal || index <= point.index))
 		.map((entry) => {
 			const meaning = meaningOf(entry, { ...shared, updateDirectories });
 			return { index: entry.index, term: entry.term, meaning: hasV2 ? meaning : withoutV2(meaning) };
@@ -51,10 +58,31 @@ export function planTakeover(source: EtcdSource, shared: SharedOptions): Takeove
 		source,
 		found.map(({ meaning }) => meaning),
 	);
-	const past = found.filter(({ index }) => index <= point.index).map(({ index, meaning }): PastEntry => ({ index: index as Index, meaning }));
+	const past = found
+		.filter(({ index }) => index <= point.index)
+		.map(({ index, meaning }): PastEntry => ({ index: index as Index, meaning: asDecided(meaning, source) }));
 	const entries = found.filter(({ index }) => index > point.index).map(({ term, meaning }) => toEntry(meaning, term as Term));
 	const after: EntryId = { index: point.index as Index, term: point.term as Term };
-	return { past, log: { after, hardState: toHardState(source), entries } };
+	const log = { after, hardState: toHardState(source), entries };
+	const hasV2Keys = (store !== null && hasUserKeys(store)) || wal.entries.some((entry) => entry.index > base && isV2Write(entry));
+	if (source.isMembershipCurrent) {
+		const lastChange = wal.entries.findLast(({ type, index }) => type === ETCD_ENTRY.members && index > base && index <= point.index)?.index ?? base;
+		return { membership: { ...source.membership, index: isAheadOfWal ? point.index : lastChange }, past: [], log, hasV2Keys };
+	}
+	return { membership: { ...snapshotMembership(source), index: base }, past, log, hasV2Keys };
+}
+
+function snapshotMembership({ store }: EtcdSource): Membership {
+	return store === null ? { members: [], removed: [] } : { members: membersOf(store), removed: removedOf(store) };
+}
+
+/** Whether a learner was one too many depended on etcd's flags at that time. The database knows the outcome, so today's --max-learners has no say. */
+function asDecided(meaning: Meaning, { membership, wal }: EtcdSource): Meaning {
+	const added = meaning.kind === COMMAND_KIND.add_member ? decodeAddMember(meaning.body) : null;
+	if (added === null || !added.learner || !wasAdmitted(membership, wal.memberId)) {
+		return meaning;
+	}
+	return wasAdmitted(membership, added.id) ? { ...meaning, body: encodeAddMember({ ...added, learnersMax: SLOT_MAX }) } : NOTHING;
 }
 
 /** From 3.6 on nobody sees the v2 keyspace, and what is left of it in older entries counts no more. */
@@ -76,18 +104,19 @@ function toEntry(meaning: Meaning, term: Term): NewEntry {
 }
 
 /** What the member has promised to others holds on: it may not vote twice in a term. */
-function toHardState({ wal, point }: EtcdSource): HardState {
+function toHardState({ wal, point, isAheadOfWal }: EtcdSource): HardState {
 	const { term, vote, commit } = wal.hardState;
 	return {
-		term: Math.max(term, wal.last.term) as Term,
+		term: Math.max(term, wal.last.term, point.term) as Term,
 		vote: (vote === '0' ? NOBODY : slotOf(vote)) as Slot,
-		commit: Math.min(Math.max(commit, point.index), wal.last.index) as Index,
+		commit: (isAheadOfWal ? point.index : Math.min(Math.max(commit, point.index), wal.last.index)) as Index,
 	};
 }
 
 /** Past members count too: what they once said must be nobody else's. */
-function refuseClash({ store }: EtcdSource, meanings: readonly Meaning[]): void {
-	const known = store === null ? [] : [...membersOf(store).map(({ id }) => id), ...removedOf(store)];
+function refuseClash(source: EtcdSource, meanings: readonly Meaning[]): void {
+	const { members, removed } = source.isMembershipCurrent ? source.membership : snapshotMembership(source);
+	const known = [...members.map(({ id }) => id), ...removed];
 	const added = meanings.filter(({ kind }) => kind === COMMAND_KIND.add_member).map(({ body }) => decodeAddMember(body).id);
 	const clash = findClash([...known, ...added]);
 	if (clash !== null) {

@@ -3,7 +3,8 @@
  *
  *   the newest snapshot that the log knows       members, and the keys of the v2 API, as of its entry
  *   the entries from there to the database's     what else became of both
- *   the database                                 the v3 keyspace, leases, users, alarms, as of its own entry (consistent_index)
+ *   the database                                 the v3 keyspace, leases, users, alarms, as of its own entry (consistent_index);
+ *                                                from etcd 3.6 on the members too
  *   the entries behind it                        the log of the member that starts; which of them count, its cluster decides
  */
 import fs from 'node:fs';
@@ -12,14 +13,15 @@ import { FatalError } from '../../../base/exit-codes.ts';
 import { ETCD_META } from '../../../bbolt/etcd-schema.ts';
 import { BboltFileReader } from '../../../bbolt/file-reader.ts';
 import type { Writer } from '../../../etcd-log/meaning.ts';
-import { touchesOtherStores } from '../../../etcd-log/translate.ts';
+import { clusterVersionOf, isV2Write, touchesOtherStores } from '../../../etcd-log/translate.ts';
 import { ETCD_ENTRY, type EtcdPoint, EtcdWal } from '../../../etcd-log/wal.ts';
 import { damagedWal } from '../../../etcd-log/wal-records.ts';
 import { find } from '../import.ts';
 import { EtcdSnapshotFile } from '../snapshot-file.ts';
 import type { Steps } from '../steps.ts';
 import type { MemberFolder } from './member-folder.ts';
-import { readSnapshotFile, type V2Store } from './v2-store.ts';
+import { type Membership, readClusterVersion, readMembership, wasAdmitted } from './membership.ts';
+import { childOf, readSnapshotFile, type V2Store } from './v2-store.ts';
 
 export interface EtcdSource extends Writer {
 	readonly reader: BboltFileReader;
@@ -30,13 +32,20 @@ export interface EtcdSource extends Writer {
 	readonly store: V2Store | null;
 	/** The entry that the database is as of. */
 	readonly point: EtcdPoint;
-	/** Whether etcd served the v2 API: up to 3.5. */
+	/** Whether this version of etcd has the v2 API: up to 3.5. */
 	readonly hasV2: boolean;
+	/** What the database says of members. */
+	readonly membership: Membership;
+	/** Whether that is the authority, so that earlier entries need not be replayed: from 3.6 on. */
+	readonly isMembershipCurrent: boolean;
+	/** The database has entries that the WAL never got, which then has nothing to add. */
+	readonly isAheadOfWal: boolean;
 	close(): void;
 }
 
 /** The highest that this version knows; a later one may keep things elsewhere. */
 const STORAGE_VERSION_MAX = [3, 7] as const;
+const LAST_MINOR_WITH_V2 = 5;
 /** Names begin with a term or the number of the file; then comes the index of an entry. */
 const SNAPSHOT = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/;
 const WAL = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
@@ -57,15 +66,41 @@ export function* openEtcd(folder: MemberFolder): Steps<EtcdSource> {
 		}
 		// etcd 3.4 notes no entry in it while only the v2 API is used.
 		const index = database.index || base || lastFounding(wal);
-		checkReach(folder, wal, { index, base });
-		return { ...database, wal, base, store, point: { index, term: wal.termAt(index) ?? 0 } };
+		const writer = writerOf(database, { wal, base, store });
+		const membership = readMembership(database.reader);
+		const isMembershipCurrent = !writer.hasV2 && database.index > 0 && wasAdmitted(membership, wal.memberId);
+		// etcd 3.6 and later apply committed entries while they save them: a crash can leave them in the database alone.
+		const isAheadOfWal = isMembershipCurrent && database.term > 0 && (wal.last.index < index || (wal.termAt(index) ?? database.term) < database.term);
+		checkReach(folder, wal, { index, base, isAheadOfWal });
+		const point = { index, term: isAheadOfWal ? database.term : (wal.termAt(index) ?? 0) };
+		const { reader, databaseFile, close } = database;
+		return { reader, databaseFile, close, ...writer, wal, base, store, point, membership, isMembershipCurrent, isAheadOfWal };
 	} catch (error) {
 		database.close();
 		throw error;
 	}
 }
 
-type Database = Pick<EtcdSource, 'reader' | 'databaseFile' | 'hasV2' | 'updateDirectories' | 'close'> & { readonly index: number };
+interface Database extends Pick<EtcdSource, 'reader' | 'databaseFile' | 'close'>, EtcdPoint {
+	/** Empty: it names none. */
+	readonly storageVersion: string;
+}
+
+/**
+ * By the cluster version. The records of the bucket `meta` count only where there is none yet: etcd 3.4 and 3.5 keep whatever a restored snapshot had there,
+ * also one that a later version or quorate wrote.
+ */
+function writerOf({ reader, storageVersion }: Database, { wal, store }: EtcdLog): Pick<EtcdSource, 'hasV2' | 'updateDirectories'> {
+	const logged = wal.entries.map(clusterVersionOf).findLast((version) => version !== null);
+	const version = logged ?? readClusterVersion(reader) ?? childOf(childOf(store?.Root ?? null, '0'), 'version')?.Value ?? '';
+	const [, minor = 0] = version.split('.').map(Number);
+	// A new cluster has 3.0 until all its members have reported their versions.
+	if (minor > 0) {
+		return { hasV2: minor <= LAST_MINOR_WITH_V2, updateDirectories: minor < LAST_MINOR_WITH_V2 };
+	}
+	const hasV2Writes = wal.entries.some(isV2Write);
+	return { hasV2: storageVersion === '' || hasV2Writes, updateDirectories: find(reader, 'meta', ETCD_META.confState) === null };
+}
 
 function openDatabase(folder: MemberFolder, name: string): Database {
 	if (!folder.snapFiles.includes(name)) {
@@ -78,20 +113,17 @@ function openDatabase(folder: MemberFolder, name: string): Database {
 		const version = find(reader, 'meta', ETCD_META.storageVersion);
 		const text = version === null ? '' : Buffer.from(version.value).toString();
 		refuseLater(databaseFile, text);
-		const index = find(reader, 'meta', ETCD_META.consistentIndex);
-		return {
-			reader,
-			databaseFile,
-			index: index === null || index.value.length !== 8 ? 0 : Number(Buffer.from(index.value).readBigUInt64BE()),
-			hasV2: text === '',
-			// Since 3.5 it is there.
-			updateDirectories: find(reader, 'meta', ETCD_META.confState) === null,
-			close: () => file.close(),
-		};
+		const [index, term] = [metaNumber(reader, ETCD_META.consistentIndex), metaNumber(reader, ETCD_META.term)];
+		return { reader, databaseFile, index, term, storageVersion: text, close: () => file.close() };
 	} catch (error) {
 		file.close();
 		throw error;
 	}
+}
+
+function metaNumber(reader: BboltFileReader, name: string): number {
+	const found = find(reader, 'meta', name);
+	return found === null || found.value.length !== 8 ? 0 : Number(Buffer.from(found.value).readBigUInt64BE());
 }
 
 function refuseLater(file: string, version: string): void {
@@ -156,15 +188,21 @@ function readBase(folder: MemberFolder, wal: EtcdWal): Omit<EtcdLog, 'wal'> {
 	return { base: 0, store: null };
 }
 
-function checkReach(folder: MemberFolder, wal: EtcdWal, { index, base }: { readonly index: number; readonly base: number }): void {
+interface Reach extends Pick<EtcdSource, 'base' | 'isAheadOfWal'> {
+	readonly index: number;
+}
+
+function checkReach(folder: MemberFolder, wal: EtcdWal, { index, base, isAheadOfWal }: Reach): void {
 	if (wal.last.index === 0) {
 		throw unusable(folder, 'there is no data in it yet: delete it, and start quorate as a new member');
 	}
 	if (index < base) {
 		throw damagedWal('member/snap/db', `it is as of entry ${index}, before the snapshot of entry ${base}`);
 	}
-	if (wal.last.index < index) {
-		throw damagedWal('member/wal', `it ends at entry ${wal.last.index}, and the database is as of entry ${index}`);
+	if (wal.last.index < index && !isAheadOfWal) {
+		const fact = `member/wal: it ends at entry ${wal.last.index}, and the database is as of entry ${index}`;
+		const advice = 'start etcd once more, on all members, and stop it by SIGTERM; if it does not start, rebuild this member';
+		throw new FatalError('snapshot_unusable', `etcd has left a WAL that is behind its database: ${fact}: ${advice}`);
 	}
 	if (!wal.reachesBackTo(base)) {
 		throw damagedWal('member/wal', `the entries behind entry ${base} are not all there`);

@@ -78,17 +78,22 @@ export function membersOf({ Root }: V2Store): readonly StoredMember[] {
 	const members = childOf(childOf(Root, '0'), 'members')?.Children ?? {};
 	return Object.entries(members)
 		.sort(([a], [b]) => (a < b ? -1 : 1))
-		.map(([id, node]) => {
-			const raft = parse(childOf(node, 'raftAttributes')?.Value);
-			const own = parse(childOf(node, 'attributes')?.Value);
-			return {
-				id,
-				name: typeof own['name'] === 'string' ? own['name'] : '',
-				peerUrls: texts(raft['peerURLs']).sort(),
-				clientUrls: texts(own['clientURLs']),
-				learner: raft['isLearner'] === true,
-			};
-		});
+		.map(([id, node]) => toStoredMember(id, { ...parse(childOf(node, 'raftAttributes')?.Value), ...parse(childOf(node, 'attributes')?.Value) }));
+}
+
+/** fields: of etcd's JSON. */
+export function toStoredMember(id: string, fields: Readonly<Record<string, unknown>>): StoredMember {
+	return {
+		id,
+		name: typeof fields['name'] === 'string' ? fields['name'] : '',
+		peerUrls: texts(fields['peerURLs']).sort(),
+		clientUrls: texts(fields['clientURLs']),
+		learner: fields['isLearner'] === true,
+	};
+}
+
+export function hasUserKeys({ Root }: V2Store): boolean {
+	return Object.keys(childOf(Root, '1')?.Children ?? {}).length > 0;
 }
 
 export function removedOf({ Root }: V2Store): readonly string[] {

@@ -23,7 +23,6 @@ import type { Steps } from '../steps.ts';
 import type { PastEntry, TakeoverPlan } from './plan.ts';
 import type { EtcdSource } from './source.ts';
 import { importV2 } from './v2-import.ts';
-import { membersOf, removedOf } from './v2-store.ts';
 
 export interface Written {
 	readonly revision: number;
@@ -37,7 +36,7 @@ export function* writeTakeover(
 ): Steps<Written> {
 	let members = 0;
 	const finish = (view: WriteView): void => {
-		putMembers(view, source);
+		putMembers(view, source.wal.clusterId, plan.membership);
 		if (source.hasV2) {
 			importV2(view, source.store);
 		}
@@ -56,17 +55,14 @@ export function* writeTakeover(
 	return { revision, members };
 }
 
-/** As of the snapshot. */
-function putMembers(view: WriteView, { wal, base, store }: EtcdSource): void {
-	putCluster(view, { clusterId: wal.clusterId, membershipIndex: base, nextSlot: FIRST_SLOT_AFTER, joint: null });
-	if (store !== null) {
-		for (const id of removedOf(store)) {
-			moveToRemoved(view, { id, slot: slotOf(id), name: '', peerUrls: [], clientUrls: [], learner: false });
-		}
-		for (const member of membersOf(store)) {
-			// In the order of fields that a member has which is added: the records are compared to the byte.
-			putMember(view, { slot: slotOf(member.id), ...member });
-		}
+function putMembers(view: WriteView, clusterId: string, { members, removed, index }: TakeoverPlan['membership']): void {
+	putCluster(view, { clusterId, membershipIndex: index, nextSlot: FIRST_SLOT_AFTER, joint: null });
+	for (const id of removed) {
+		moveToRemoved(view, { id, slot: slotOf(id), name: '', peerUrls: [], clientUrls: [], learner: false });
+	}
+	for (const member of members) {
+		// In the order of fields that a member has which is added: the records are compared to the byte.
+		putMember(view, { slot: slotOf(member.id), ...member });
 	}
 }
 
