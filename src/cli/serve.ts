@@ -97,7 +97,7 @@ export async function serve(
 		const files = directory.strangers.slice(0, STRANGERS_SHOWN);
 		logger.log('warn', 'the data directory holds other files too, which stay as they are', { files, count: directory.strangers.length });
 	}
-	for (const warning of warnings) {
+	for (const warning of [...directory.warnings, ...warnings]) {
 		logger.log('warn', warning);
 	}
 	certificates.watchExpiry();
@@ -132,12 +132,8 @@ async function openLogArchive(config: Config, self: Self, logger: Logger): Promi
 
 /** A directory that is etcd's is taken over; one that was must not have been used by etcd since. */
 async function settleWithEtcd(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
-	if (directory.isEtcds) {
-		const { takeOver } = await import('./take-over.ts');
-		await takeOver(config, directory, logger);
-	} else if (directory.wasEtcds) {
-		const { refuseIfMovedOn } = await import('./take-over.ts');
-		await refuseIfMovedOn(directory.path);
+	if (directory.isEtcds || directory.wasEtcds) {
+		await (await import('./take-over.ts')).settleWithEtcd(config, directory, logger);
 	}
 }
 

@@ -2,17 +2,19 @@
  * A member that is started on a directory that etcd has left takes its data over: keys, leases, users, members and the log behind them, under the ids that it
  * had. etcd's own files are only read, so that the way back is the old program. Once both have run, their ways have parted, and somebody has to choose.
  */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import { electionTicks } from '../config/ticks.ts';
 import type { DataDirectory } from '../disk/directory/data-directory.ts';
+import { ETCD_FOLDER, placeEtcdBarrier } from '../disk/directory/etcd-barrier.ts';
 import { removeMadeData } from '../disk/directory/made-data.ts';
 import { readTakeoverRecord, TAKEOVER_FILE, type TakeoverRecord, writeTakeoverRecord } from '../disk/directory/takeover-record.ts';
 import { inspectSnapshot, nowAndThen, type Progress } from '../disk/etcd/import.ts';
 import { inTurns } from '../disk/etcd/steps.ts';
-import { listMemberFolder, refuseRunningEtcd, stampOf } from '../disk/etcd/takeover/member-folder.ts';
+import { type DatabaseLock, lockDatabase } from '../disk/etcd/takeover/database-lock.ts';
+import { listMemberFolder, stampOf } from '../disk/etcd/takeover/member-folder.ts';
 import { planTakeover } from '../disk/etcd/takeover/plan.ts';
 import { type EtcdSource, openEtcd } from '../disk/etcd/takeover/source.ts';
 import { writeTakeover } from '../disk/etcd/takeover/write.ts';
@@ -21,11 +23,41 @@ import { slotOf } from '../etcd-log/slots.ts';
 import { minTtlSeconds } from '../lease/ttl-bounds.ts';
 import type { Logger } from '../ports/logger.ts';
 
+const DELETION_CHECK_MILLISECONDS = 5_000;
+
+/** For a directory that holds etcd's data, at every start. etcd's database stays locked for as long as this process runs. */
+export async function settleWithEtcd(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
+	const lock = await lockDatabase(listMemberFolder(directory.path));
+	if (lock.problem !== null) {
+		logger.log('warn', "etcd's database cannot be locked: make sure that no etcd runs on this data directory", { error: lock.problem });
+	}
+	try {
+		await (directory.isEtcds ? takeOver(config, directory, logger) : refuseIfMovedOn(directory.path));
+	} catch (error) {
+		lock.release();
+		throw error;
+	}
+	releaseWhenDeleted(directory.path, lock, logger);
+}
+
+/** An open file keeps its disk space, which the operator means to get back. And without its data etcd would start empty. */
+function releaseWhenDeleted(directory: string, lock: DatabaseLock, logger: Logger): void {
+	const timer = setInterval(() => {
+		if (lock.isInPlace()) {
+			return;
+		}
+		lock.release();
+		if (!existsSync(join(directory, ETCD_FOLDER)) && placeEtcdBarrier(directory) === null) {
+			clearInterval(timer);
+			logger.log('info', "etcd's own data is gone: etcd can no longer start on this data directory", { 'data-dir': directory });
+		}
+	}, DELETION_CHECK_MILLISECONDS).unref();
+}
+
 /** On return the directory has an identity, and all that belongs to it is durable. */
 export async function takeOver(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
 	const began = performance.now();
 	const folder = listMemberFolder(directory.path);
-	refuseRunningEtcd(folder);
 	const stamp = stampOf(folder);
 	const source = await inTurns(openEtcd(folder));
 	try {
@@ -76,7 +108,6 @@ export async function refuseIfMovedOn(directory: string): Promise<void> {
 	if (stamp === record.stamp && record.isDone) {
 		return;
 	}
-	refuseRunningEtcd(folder);
 	const source = await inTurns(openEtcd(folder));
 	const now = lastOf(source);
 	source.close();

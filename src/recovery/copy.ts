@@ -5,6 +5,7 @@
 import { chmodSync, constants, cpSync, existsSync, lchownSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
+import { placeEtcdBarrier } from '../disk/directory/etcd-barrier.ts';
 import { IDENTITY_FILE } from '../disk/directory/member-identity.ts';
 import { flushDirectory, flushFile } from '../disk/durable-files.ts';
 import { isDiskFull } from '../disk/full-disk.ts';
@@ -29,6 +30,8 @@ export function copyDirectory(from: string, place: string, what: 'all' | 'withou
 		mkdirSync(to, { recursive: true, mode: PRIVATE_MODE });
 		cpSync(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE, filter });
 		allowWriting(to);
+		// Where this fails, the member tries again when it starts, and warns.
+		placeEtcdBarrier(to);
 		finishDirectory(to, from);
 	} catch (error) {
 		discardMade(place);

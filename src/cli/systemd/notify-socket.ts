@@ -1,10 +1,11 @@
 /**
- * The only user of koffi: sends datagrams to systemd's socket (sd_notify(3)), which Node cannot do by itself. systemd goes by the process that sends, so
+ * Sends datagrams to systemd's socket (sd_notify(3)), which Node cannot do by itself. systemd goes by the process that sends, so
  * this has to be done in the main process of the unit and by no program that it starts. Runs on old Nodes too.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { getSystemErrorName } from 'node:util';
 import { reasonOf } from '../../base/reason.ts';
+import { loadLibc } from '../../disk/libc.ts';
 
 /** null: it was sent. Text: why it was not. */
 export type SendNotice = (state: string) => Promise<string | null>;
@@ -58,14 +59,13 @@ function addressOf(path: string): Buffer | null {
 }
 
 async function openSender(address: Buffer): Promise<(state: Buffer) => string | null> {
-	const { default: koffi } = await import('koffi');
-	const library = koffi.load(null);
-	const socket: (domain: number, type: number, protocol: number) => number = library.func('int socket(int, int, int)');
-	const sendto: (descriptor: number, bytes: Buffer, size: number, flags: number, address: Buffer, addressSize: number) => number = library.func(
+	const libc = await loadLibc();
+	const socket: (domain: number, type: number, protocol: number) => number = libc.declare('int socket(int, int, int)');
+	const sendto: (descriptor: number, bytes: Buffer, size: number, flags: number, address: Buffer, addressSize: number) => number = libc.declare(
 		'intptr_t sendto(int, const void *, size_t, int, const void *, uint32_t)',
 	);
-	const close: (descriptor: number) => number = library.func('int close(int)');
-	const lastError = (): string => getSystemErrorName(-koffi.errno());
+	const close: (descriptor: number) => number = libc.declare('int close(int)');
+	const lastError = (): string => getSystemErrorName(-libc.errno());
 	return (state) => {
 		const descriptor = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 		if (descriptor < 0) {

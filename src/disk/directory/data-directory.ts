@@ -9,13 +9,16 @@ import { dirname, join, resolve } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
+import { readOnlyHint } from '../../base/reason.ts';
 import { flushDirectory, isTemporary, replaceFile } from '../durable-files.ts';
+import { ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, placeEtcdBarrier } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
 import { type DirectoryLock, hasLockFile, isOfLock, lockDirectory } from './lock.ts';
 import { decodeIdentity, encodeIdentity, foreignBecause, IDENTITY_FILE, type MemberIdentity } from './member-identity.ts';
 import { describeHolder } from './socket-lock.ts';
 import { readTakeoverRecord, TAKEOVER_FILE } from './takeover-record.ts';
+import { V2_DISABLED_FILE } from './v2-default.ts';
 
 export interface DataDirectoryOptions {
 	readonly path: string;
@@ -38,6 +41,8 @@ export interface DataDirectory {
 	readonly wasEtcds: boolean;
 	/** What else is in it, on the first boot: a certificate, a shell's files, what a file server shows. It stays as it is. */
 	readonly strangers: readonly string[];
+	/** What could not be done to protect it. The member runs all the same. */
+	readonly warnings: readonly string[];
 	/** Once, on the first boot, before a log or a store is made: a directory with data and without an identity is nobody's. Durable on return. */
 	writeIdentity(identity: MemberIdentity): void;
 	/** Releases the directory to other processes. Last of all, when log and store are closed. */
@@ -49,9 +54,15 @@ const PRIVATE_MODE = 0o700;
 const OWN_CERTIFICATES = 'fixtures';
 /** A mounted file system has this in its root. */
 const LOST_AND_FOUND = 'lost+found';
-const OWN_FILES: ReadonlySet<string> = new Set([FOUNDERS_FILE, JOINED_FILE, JOINED_CERTIFICATES, OWN_CERTIFICATES, LOST_AND_FOUND, TAKEOVER_FILE]);
-/** Where etcd keeps its data. */
-const ETCD_FOLDER = 'member';
+const OWN_FILES: ReadonlySet<string> = new Set([
+	FOUNDERS_FILE,
+	JOINED_FILE,
+	JOINED_CERTIFICATES,
+	OWN_CERTIFICATES,
+	LOST_AND_FOUND,
+	TAKEOVER_FILE,
+	V2_DISABLED_FILE,
+]);
 /** Folders of ours, and the file that shows that there is data in one; null: any. People keep files of their own in one called log. */
 const DATA_FOLDERS: ReadonlyMap<string, string | null> = new Map([
 	[ETCD_FOLDER, null],
@@ -75,8 +86,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		if (inspected.identity === null) {
 			clearLeftOver(path);
 		}
-		makePrivate(path, flag);
-		return new OpenDirectory({ path, ...inspected }, lock);
+		return new OpenDirectory({ path, ...inspected }, lock, makePrivate(path, flag));
 	} catch (error) {
 		await lock.release();
 		throw asUnusable(error, flag);
@@ -97,17 +107,24 @@ class OpenDirectory implements DataDirectory {
 	readonly isEtcds: boolean;
 	readonly wasEtcds: boolean;
 	readonly strangers: readonly string[];
+	readonly warnings: string[];
 	#identity: MemberIdentity | null;
 	readonly #lock: DirectoryLock;
 
-	constructor({ path, identity, isEtcds, wasEtcds, strangers }: Inspected & { readonly path: string }, lock: DirectoryLock) {
+	constructor(
+		{ path, identity, isEtcds, wasEtcds, strangers }: Inspected & { readonly path: string },
+		lock: DirectoryLock,
+		warnings: readonly string[],
+	) {
 		this.path = path;
+		this.warnings = [...warnings];
 		this.strangers = strangers;
 		this.isNew = identity === null && !isEtcds;
 		this.isEtcds = isEtcds;
 		this.wasEtcds = wasEtcds;
 		this.#identity = identity;
 		this.#lock = lock;
+		this.#keepEtcdOut();
 	}
 
 	get identity(): MemberIdentity | null {
@@ -122,10 +139,22 @@ class OpenDirectory implements DataDirectory {
 			throw asUnusable(error, `--data-dir=${this.path}`);
 		}
 		this.#identity = identity;
+		this.#keepEtcdOut();
 	}
 
 	close(): Promise<void> {
+		if (this.wasEtcds || this.isEtcds) {
+			// etcd's data may have been deleted meanwhile.
+			this.#keepEtcdOut();
+		}
 		return this.#lock.release();
+	}
+
+	#keepEtcdOut(): void {
+		const problem = this.#identity === null ? null : placeEtcdBarrier(this.path);
+		if (problem !== null) {
+			this.warnings.push(`--data-dir=${this.path}: the file ${ETCD_FOLDER}, which keeps etcd from starting here, cannot be created: ${problem}`);
+		}
 	}
 }
 
@@ -192,9 +221,16 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Ins
 		if (why !== null) {
 			throw new FatalError('data_dir_foreign', `${flag}: ${why}`);
 		}
-		return { identity, isEtcds: false, wasEtcds: names.includes(TAKEOVER_FILE) && names.includes(ETCD_FOLDER), strangers: [] };
+		const wasEtcds = hasEtcdData(path);
+		if (wasEtcds && !names.includes(TAKEOVER_FILE)) {
+			const fact = `etcd has run here beside the data of quorate, and has its own data in ${ETCD_FOLDER}/`;
+			const choice = `to go on with what quorate has, move ${ETCD_FOLDER}/ away; with what etcd has, move all else away; on all machines alike`;
+			throw new FatalError('data_dir_foreign', `${flag}: ${fact}: ${choice}`);
+		}
+		return { identity, isEtcds: false, wasEtcds, strangers: [] };
 	}
-	const foreign = names.filter((name) => !isLeftOver(name) && !isOfLock(name) && !OWN_FILES.has(name));
+	const isOwn = (name: string): boolean => OWN_FILES.has(name) || (name === ETCD_FOLDER && hasEtcdBarrier(path));
+	const foreign = names.filter((name) => !isLeftOver(name) && !isOfLock(name) && !isOwn(name));
 	const held = foreign.filter((name) => DATA_FOLDERS.has(name) && holdsData(join(path, name), DATA_FOLDERS.get(name) ?? null, LEVELS_LOOKED_AT));
 	const isEtcds = held.includes(ETCD_FOLDER);
 	// A takeover that was cut short leaves data of ours, which is made anew.
@@ -208,7 +244,9 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Ins
 
 /** Of a first boot that was cut short. */
 function isLeftOver(name: string): boolean {
-	return isTemporary(name) && [IDENTITY_FILE, FOUNDERS_FILE, JOINED_FILE, TAKEOVER_FILE].some((file) => name.startsWith(`${file}.`));
+	return (
+		isTemporary(name) && [IDENTITY_FILE, FOUNDERS_FILE, JOINED_FILE, TAKEOVER_FILE, V2_DISABLED_FILE].some((file) => name.startsWith(`${file}.`))
+	);
 }
 
 function clearLeftOver(path: string): void {
@@ -229,15 +267,20 @@ function holdsData(path: string, wanted: string | null, levels: number): boolean
 	return levels === 0 || entries.some((entry) => !entry.isDirectory() || holdsData(join(path, entry.name), null, levels - 1));
 }
 
-/** As etcd asks for: what clients have stored is nobody else's to read. A directory that came wider is made narrower. */
-function makePrivate(path: string, flag: string): void {
-	if (process.platform === 'win32' || (statSync(path).mode & 0o077) === 0) {
-		return;
+/**
+ * A directory that is open to others is made private. Only its owner may do that, and the root of a Kubernetes volume belongs to root: then there is a
+ * warning, as in etcd. What the member creates inside is private either way.
+ */
+function makePrivate(path: string, flag: string): readonly string[] {
+	const { mode } = statSync(path);
+	if (process.platform === 'win32' || (mode & 0o077) === 0) {
+		return [];
 	}
 	try {
 		chmodSync(path, PRIVATE_MODE);
+		return [];
 	} catch (error) {
-		throw new FatalError('data_dir_unusable', `${flag}: its mode must be 0700 and cannot be made so: ${String(error)}`, { cause: error });
+		return [`${flag}: its mode is ${(mode & 0o7777).toString(8)} and cannot be changed to 700; the data inside stays private: ${String(error)}`];
 	}
 }
 
@@ -246,7 +289,11 @@ function asUnusable(error: unknown, flag: string): unknown {
 	if (error instanceof FatalError || !(error instanceof Error) || !('syscall' in error)) {
 		return error;
 	}
-	return new FatalError('data_dir_unusable', `${flag}: it must be a directory that this process can read and write: ${error.message}`, {
-		cause: error,
-	});
+	return new FatalError(
+		'data_dir_unusable',
+		`${flag}: it must be a directory that this process can read and write: ${error.message}${readOnlyHint(error)}`,
+		{
+			cause: error,
+		},
+	);
 }

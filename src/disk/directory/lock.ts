@@ -134,7 +134,7 @@ function makeFile(directory: string, file: string, text: string): void {
 	try {
 		writeFileSync(descriptor, text);
 		const { uid, gid } = statSync(directory);
-		if (uid !== process.getuid?.()) {
+		if (uid !== 0 && process.getuid?.() === 0) {
 			fchownSync(descriptor, uid, gid);
 		}
 	} finally {

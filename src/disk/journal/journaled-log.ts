@@ -1,4 +1,5 @@
 /** Opens a member's log as the daemon has it: journal segments in `journal/`, and the LMDB environment that they are folded into in `log/`. */
+import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import {
 	JOURNAL_FIRST_SEGMENT_BYTES,
@@ -18,6 +19,7 @@ import { LOG_TREE_NAMES } from '../../log/layout.ts';
 import { type Logger, SILENT } from '../../ports/logger.ts';
 import type { Turn } from '../../ports/turn.ts';
 import { crc32 } from '../crc32.ts';
+import { asFatalFault } from '../durable-files.ts';
 import { openLmdbEngine } from '../lmdb/engine.ts';
 import { noteOddities } from '../lmdb/walk.ts';
 import { JournalFiles, type JournalSystem } from './files.ts';
@@ -39,6 +41,7 @@ export function openJournaledLog(
 	const directory = path.join(dataDirectory, 'log');
 	const { survey, oddities } = checkLogFile(directory);
 	noteOddities(logger, directory, oddities);
+	makePrivateDirectory(directory);
 	const engine = openLmdbEngine({ path: directory, trees: LOG_TREE_NAMES, mode: 'synced', mapBytes: LOG_MAP_BYTES, damage: 'log_damaged' });
 	try {
 		const engineLog = new EngineLogStore(engine, crc32, survey);
@@ -63,4 +66,13 @@ export function journalOptions(salt: number): JournalOptions {
 		flushOffAtEntries: JOURNAL_FLUSH_OFF_AT_ENTRIES,
 		flushOffAtBytes: JOURNAL_FLUSH_OFF_AT_BYTES,
 	};
+}
+
+/** LMDB would create it open to all, and the data directory around it may be so too. */
+function makePrivateDirectory(directory: string): void {
+	try {
+		mkdirSync(directory, { recursive: true, mode: 0o700 });
+	} catch (error) {
+		throw asFatalFault(error, (fault) => `log: ${directory} cannot be created: ${String(fault)}`);
+	}
 }

@@ -45,7 +45,7 @@ export function probeStore(dataDirectory: string, options: { readonly isWhole: b
 	if (fs.statSync(file).size > COPY_BYTES_MAX) {
 		return;
 	}
-	fs.mkdirSync(options.copyTo);
+	fs.mkdirSync(options.copyTo, { mode: 0o700 });
 	fs.copyFileSync(file, path.join(options.copyTo, DATA_FILE), fs.constants.COPYFILE_FICLONE);
 	const copy = fs.openSync(path.join(options.copyTo, DATA_FILE), 'r+');
 	writeBothMetaPages(copy, checkpoint.meta);

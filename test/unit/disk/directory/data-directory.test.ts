@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { openDataDirectory } from '../../../../src/disk/directory/data-directory.ts';
 import type { MemberIdentity } from '../../../../src/disk/directory/member-identity.ts';
+import { readTakeoverRecord, writeTakeoverRecord } from '../../../../src/disk/directory/takeover-record.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'quorate-dir-'));
 let made = 0;
@@ -77,7 +79,7 @@ test('data directory: another member: it is refused by the name of the option, a
 	await assert.rejects(open(path, { name: 'm2' }), { reason: 'data_dir_foreign', message: /--data-dir=.*--name=m2.*"m1"/ });
 	assert.deepEqual(
 		[readdirSync(path), readFileSync(join(path, 'member.json')), statSync(path).mode & 0o777],
-		[['lock.file', 'member.json'], before, 0o755],
+		[['lock.file', 'member', 'member.json'], before, 0o755],
 	);
 });
 
@@ -154,4 +156,76 @@ test('data directory: lock: a second opening is refused, and told who has the fi
 	await assert.rejects(open(path), { reason: 'data_dir_busy', message: new RegExp(`--data-dir=.*process ${process.pid}, member "m1"`) });
 	await directory.close();
 	await (await open(path)).close();
+});
+
+const isBarred = (path: string): boolean => statSync(join(path, 'member')).isFile();
+
+function writeEtcdData(path: string): void {
+	rmSync(join(path, 'member'));
+	mkdirSync(join(path, 'member', 'snap'), { recursive: true });
+	writeFileSync(join(path, 'member', 'snap', 'db'), 'x');
+}
+
+test("data directory: etcd: a file takes the name of etcd's directory as soon as there is an identity", async () => {
+	const path = freshPath();
+	mkdirSync(join(path, 'member', 'wal'), { recursive: true });
+	const directory = await open(path);
+	directory.writeIdentity(identity);
+	assert.deepEqual([isBarred(path), directory.warnings], [true, []]);
+	await directory.close();
+});
+
+test('data directory: etcd: a directory of an earlier release gets that file when it is opened', async () => {
+	const path = freshPath();
+	await found(path);
+	rmSync(join(path, 'member'));
+	const directory = await open(path);
+	assert.equal(isBarred(path), true);
+	await directory.close();
+});
+
+test('data directory: etcd: that file alone is no data', async () => {
+	const path = freshPath();
+	await found(path);
+	rmSync(join(path, 'member.json'));
+	const directory = await open(path, { takesOver: true });
+	assert.deepEqual([directory.isNew, directory.strangers], [true, []]);
+	await directory.close();
+});
+
+test("data directory: etcd: its data beside a member's that did not come from it is refused", async () => {
+	const path = freshPath();
+	await found(path);
+	writeEtcdData(path);
+	await assert.rejects(open(path, { takesOver: true }), { reason: 'data_dir_foreign', message: /etcd has run here beside the data of quorate/ });
+});
+
+test('data directory: etcd: data that was taken over stays, and once it is deleted the file replaces it and the record of the takeover', async () => {
+	const path = freshPath();
+	await found(path);
+	writeEtcdData(path);
+	writeTakeoverRecord(path, { isDone: true, stamp: '', lastIndex: 1, lastTerm: 1 });
+	const directory = await open(path, { takesOver: true });
+	assert.deepEqual([directory.wasEtcds, isBarred(path)], [true, false]);
+	rmSync(join(path, 'member'), { recursive: true });
+	await directory.close();
+	assert.deepEqual([isBarred(path), readTakeoverRecord(path)], [true, null]);
+});
+
+test('data directory: mode: one that only its owner could make private is opened, with a warning', async (context) => {
+	const path = freshPath();
+	mkdirSync(path);
+	chmodSync(path, 0o2775);
+	context.mock.method(fs, 'chmodSync', () => {
+		throw Object.assign(new Error('EPERM: operation not permitted'), { code: 'EPERM', syscall: 'chmod' });
+	});
+	syncBuiltinESMExports();
+	try {
+		const directory = await open(path);
+		await directory.close();
+		assert.match(directory.warnings.join(), /--data-dir=.*its mode is 2775 and cannot be changed/);
+	} finally {
+		context.mock.restoreAll();
+		syncBuiltinESMExports();
+	}
 });
