@@ -49,20 +49,20 @@ const ROWS = {
 		keys: (bytes) => [WatchRequest.decode(bytes).create_request ?? []].flat(),
 	},
 
-	'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', rule: 'known', json: ['lease/grant'] },
+	'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', rule: 'authenticated', json: ['lease/grant'] },
 	'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', rule: 'applied', json: ['lease/revoke', 'kv/lease/revoke'] },
 	'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'bidi_stream', rule: 'checked', json: ['lease/keepalive'] },
 	'/etcdserverpb.Lease/LeaseTimeToLive': { shape: 'unary', rule: 'checked', json: ['lease/timetolive', 'kv/lease/timetolive'] },
 	'/etcdserverpb.Lease/LeaseLeases': { shape: 'unary', rule: 'checked', json: ['lease/leases', 'kv/lease/leases'] },
 
-	'/etcdserverpb.Cluster/MemberList': { shape: 'unary', rule: 'known', json: ['cluster/member/list'] },
+	'/etcdserverpb.Cluster/MemberList': { shape: 'unary', rule: 'authenticated', json: ['cluster/member/list'] },
 	'/etcdserverpb.Cluster/MemberAdd': { shape: 'unary', rule: 'root', json: ['cluster/member/add'] },
 	'/etcdserverpb.Cluster/MemberRemove': { shape: 'unary', rule: 'root', json: ['cluster/member/remove'] },
 	'/etcdserverpb.Cluster/MemberUpdate': { shape: 'unary', rule: 'root', json: ['cluster/member/update'] },
 	'/etcdserverpb.Cluster/MemberPromote': { shape: 'unary', rule: 'root', json: ['cluster/member/promote'] },
 
-	'/etcdserverpb.Maintenance/Status': { shape: 'unary', rule: 'known', forLearners: true, json: ['maintenance/status'] },
-	/** To look at alarms any user may, to change them root. */
+	'/etcdserverpb.Maintenance/Status': { shape: 'unary', rule: 'authenticated', forLearners: true, json: ['maintenance/status'] },
+	/** To look at alarms any authenticated caller may, to change them root. */
 	'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', rule: 'checked', json: ['maintenance/alarm'] },
 	'/etcdserverpb.Maintenance/Defragment': { shape: 'unary', rule: 'root', json: ['maintenance/defragment'] },
 	'/etcdserverpb.Maintenance/Hash': { shape: 'unary', rule: 'root', json: ['maintenance/hash'] },

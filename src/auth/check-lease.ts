@@ -7,7 +7,7 @@ import type { ReadView } from '../base/engine.ts';
 import { CODES } from '../base/error-codes.ts';
 import { LEASES } from '../mvcc/lease-tree.ts';
 import type { AuthTable } from './auth-table.ts';
-import { type Access, checkKeys, checkKnown, checkRoot } from './check-user.ts';
+import { type Access, checkAuthenticated, checkKeys, checkKnown, checkRoot } from './check-user.ts';
 import type { Identity } from './identity.ts';
 
 /** For a put with this lease: write on every key that hangs on it already. */
@@ -15,12 +15,17 @@ export function checkAttach(table: AuthTable, who: Identity, view: ReadView, lea
 	return table.enabled ? checkEveryKey(table, who, view, { lease, access: 'write' }) : CODES.ok.code;
 }
 
-/** Revoking and renewing: write on every key. */
+/** Revoking: write on every key. */
 export function checkLeaseWrite(table: AuthTable, who: Identity, view: ReadView, lease: bigint): number {
 	return table.enabled ? checkKnown(table, who) || checkEveryKey(table, who, view, { lease, access: 'write' }) : CODES.ok.code;
 }
 
-/** How long a lease has left, with its keys: read on every one (CVE-2023-32082). Without them any known user may ask. */
+/** Renewing: the same, but it is never applied, so a certificate that names no user may renew a lease without keys. */
+export function checkLeaseRenewal(table: AuthTable, who: Identity, view: ReadView, lease: bigint): number {
+	return table.enabled ? checkAuthenticated(table, who) || checkEveryKey(table, who, view, { lease, access: 'write' }) : CODES.ok.code;
+}
+
+/** How long a lease has left, with its keys: read on every one (CVE-2023-32082). Without them any authenticated caller may ask. */
 export function checkTimeToLive(
 	table: AuthTable,
 	who: Identity,
@@ -30,7 +35,7 @@ export function checkTimeToLive(
 	if (!table.enabled) {
 		return CODES.ok.code;
 	}
-	const code = checkKnown(table, who);
+	const code = checkAuthenticated(table, who);
 	return code !== CODES.ok.code || !keys ? code : checkEveryKey(table, who, view, { lease: id, access: 'read' });
 }
 
@@ -39,7 +44,7 @@ export function checkLeaseList(table: AuthTable, who: Identity, view: ReadView):
 	if (!table.enabled) {
 		return CODES.ok.code;
 	}
-	let code = checkKnown(table, who);
+	let code = checkAuthenticated(table, who);
 	if (code === CODES.ok.code && checkRoot(table, who) !== CODES.ok.code) {
 		LEASES.scan(view, null, ({ id }) => {
 			code = checkEveryKey(table, who, view, { lease: id, access: 'read' });

@@ -14,6 +14,19 @@ export function checkKnown(table: AuthTable, who: Identity): number {
 	return table.user(who.user) === null ? CODES.permission_denied.code : CODES.ok.code;
 }
 
+/**
+ * A user, or the holder of a trusted certificate with any name: all that etcd asks of health probes and lease holders. For the API only. A command is
+ * checked by checkKnown when it is applied, because members of all releases must come to the same result.
+ */
+export function checkAuthenticated(table: AuthTable, who: Identity): number {
+	return who.isCertificate === true && who.user !== '' ? CODES.ok.code : checkKnown(table, who);
+}
+
+/** In whose name to propose a command that needs only checkAuthenticated: the member's, for a certificate that names no user. */
+export function proposerFor(table: AuthTable, who: Identity): Identity {
+	return checkKnown(table, who) !== CODES.ok.code && checkAuthenticated(table, who) === CODES.ok.code ? THE_MEMBER : who;
+}
+
 /** A user with the role root. By what his roles are now: the revision that his token was made at does not matter, as in etcd. */
 export function checkRoot(table: AuthTable, who: Identity): number {
 	const code = checkKnown(table, who);

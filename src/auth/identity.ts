@@ -8,6 +8,8 @@ export interface Identity {
 	readonly user: string;
 	/** Of the auth store, when the token was made (JWT), or when the request came; 0 with nobody. */
 	readonly revision: number;
+	/** The name is that of a verified client certificate, and may be no user's. Known to the lane only: the envelope does not carry it. */
+	readonly isCertificate?: true;
 }
 
 export const ANONYMOUS: Identity = { user: '', revision: 0 };

@@ -3,7 +3,7 @@
  * anybody. The store is looked at only where the lane has applied something since the last look: between two writes a read costs one look, its own.
  */
 import { type AuthTable, NO_AUTH } from '../../auth/auth-table.ts';
-import { checkKnown, checkRoot } from '../../auth/check-user.ts';
+import { checkAuthenticated, checkKnown, checkRoot } from '../../auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../auth/identity.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { RpcPeer } from '../../ports/rpc-engine.ts';
@@ -13,6 +13,7 @@ import type { AuthSight, Tokens } from './tokens.ts';
 export type LookAtAuth = <T>(work: (sight: AuthSight) => T) => T;
 
 const BEARER = 'Bearer ';
+const CHECKS: Readonly<Partial<Record<Rule, typeof checkKnown>>> = { authenticated: checkAuthenticated, known: checkKnown, root: checkRoot };
 
 export class Callers {
 	readonly #tokens: Tokens;
@@ -79,16 +80,19 @@ export class Callers {
 		if (this.#token !== null) {
 			return this.#tokens.recall(this.#token, table);
 		}
-		return this.#certificateName === null ? CODES.invalid_auth_token.code : { user: this.#certificateName, revision: table.revision };
+		return this.#certificateName === null
+			? CODES.invalid_auth_token.code
+			: { user: this.#certificateName, revision: table.revision, isCertificate: true };
 	}
 }
 
 /** The code that refuses him what has this rule, or again who he is. */
 export function judge(look: LookAtAuth, found: Identity | number, rule: Rule): Identity | number {
-	if (typeof found === 'number' || (rule !== 'known' && rule !== 'root')) {
+	const check = CHECKS[rule];
+	if (typeof found === 'number' || check === undefined) {
 		return found;
 	}
-	const code = look(({ table }) => (rule === 'root' ? checkRoot(table, found) : checkKnown(table, found)));
+	const code = look(({ table }) => check(table, found));
 	return code === CODES.ok.code ? found : code;
 }
 

@@ -4,10 +4,11 @@
  */
 
 /**
- * open: anybody. known: any user that there is. root: a user with the role root. checked: the method itself, on the view that it reads. applied: every
- * member when it executes the command (actors/store/command-execution.ts).
+ * open: anybody. authenticated: any user, or any trusted certificate with a name. known: any user that there is. root: a user with the role root.
+ * checked: the method itself, on the view that it reads. applied: every member when it executes the command
+ * (actors/store/command-execution.ts).
  */
-export type Rule = 'open' | 'known' | 'root' | 'checked' | 'applied';
+export type Rule = 'open' | 'authenticated' | 'known' | 'root' | 'checked' | 'applied';
 
 /** delegated: what is behind the path has rules of its own: the JSON gateway those of the RPCs, v2 those of v2's users. */
 export type HttpRule = 'open' | 'known' | 'root' | 'delegated';

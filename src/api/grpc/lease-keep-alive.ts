@@ -2,7 +2,7 @@
  * One stream of renewals. Many are asked for at once, so that a client with many leases does not wait for one after the other; they are
  * answered in the order in which they came, as etcd does. A lease that is not there is answered with a TTL of 0, and the stream goes on.
  */
-import { checkLeaseWrite } from '../../auth/check-lease.ts';
+import { checkLeaseRenewal } from '../../auth/check-lease.ts';
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { KEEP_ALIVES_ASKED_MAX, KEEP_ALIVES_MAX } from '../../base/limits.ts';
 import { currentRevision } from '../../mvcc/store-state.ts';
@@ -65,7 +65,7 @@ class KeepAliveStream {
 	#isAllowed(id: bigint, request: Uint8Array): boolean {
 		const { lane, tables } = this.#context;
 		const who = this.#caller.identify();
-		const code = typeof who === 'number' ? who : lane.reader.read((view) => checkLeaseWrite(tables.of(view), who, view, id));
+		const code = typeof who === 'number' ? who : lane.reader.read((view) => checkLeaseRenewal(tables.of(view), who, view, id));
 		if (code === CODES.ok.code) {
 			this.#caller.note(request, '');
 			return true;

@@ -4,6 +4,7 @@
  */
 import { LEASE_COST_BYTES } from '../../alarms/cost.ts';
 import { checkLeaseList, checkTimeToLive } from '../../auth/check-lease.ts';
+import { proposerFor } from '../../auth/check-user.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { TTL_SECONDS_MAX } from '../../lease/ttl-bounds.ts';
@@ -64,7 +65,8 @@ function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, who: I
 	}
 	const id = asked.id === 0n ? chosen : asked.id;
 	const ttl = Math.max(asked.ttl, context.options.minLeaseTtlSeconds);
-	context.lane.propose(COMMAND_KIND.lease_grant, encodeLeaseGrant({ id, ttl }), answering(call), who);
+	const by = who.isCertificate ? context.lane.reader.read((view) => proposerFor(context.tables.of(view), who)) : who;
+	context.lane.propose(COMMAND_KIND.lease_grant, encodeLeaseGrant({ id, ttl }), answering(call), by);
 }
 
 function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, who: Identity): void {

@@ -1,5 +1,7 @@
 /** etcdserverpb.Maintenance. Snapshot is snapshot-service.ts. */
+import { ALARM_ACTION } from '../../alarms/execute.ts';
 import { listAlarms } from '../../alarms/table.ts';
+import { proposerFor } from '../../auth/check-user.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { NOBODY } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -79,11 +81,14 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 
 /** Through the log, GET as well; the store builds the answer. */
 function alarm(context: ServiceContext, request: Uint8Array, call: RpcCall, who: Identity): void {
-	if (decodeAlarm(request) === null) {
+	const asked = decodeAlarm(request);
+	if (asked === null) {
 		failMalformed(call);
 		return;
 	}
-	context.lane.propose(COMMAND_KIND.alarm, request, answering(call), who);
+	const isProbe = asked.action === ALARM_ACTION.get && who.isCertificate === true;
+	const by = isProbe ? context.lane.reader.read((view) => proposerFor(context.tables.of(view), who)) : who;
+	context.lane.propose(COMMAND_KIND.alarm, request, answering(call), by);
 }
 
 /** Only at the leader, only to a voter; the response is empty, without a header. */
