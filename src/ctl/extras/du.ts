@@ -37,6 +37,8 @@ export async function du(context: Context): Promise<void> {
 	const depth = numberBetween(flags, 'depth', 0, DEPTH_MAX);
 	const rowsMax = numberBetween(flags, 'rows', 1, ROWS_MAX);
 	const range = prefixRange(prefix);
+	// A linearizable read, also before the member's own counts: a member that is cut off would report old ones.
+	const newest = await newestRevision(session, range);
 	const isUsual = separator[0] === SLASH && flags.integer('rev') === 0n;
 	const counted = isUsual ? await readCounted(session, rawBytes(prefix)) : null;
 	const rates = ratesOf(counted);
@@ -45,7 +47,6 @@ export async function du(context: Context): Promise<void> {
 		show(context, { revision: counted.revision, whole: rowsOf(counted, { depth, rowsMax }), rates, isJson });
 		return;
 	}
-	const newest = await newestRevision(session, range);
 	const revision = numberBetween(flags, 'rev', 0, newest) || newest;
 	const tree = new SizeTree(rawBytes(prefix), { separator: separator[0] ?? 0, depth, rowsMax });
 	const progress = new ProgressBar(countOf('keys'));

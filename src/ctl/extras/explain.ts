@@ -8,7 +8,7 @@ import { tellOf } from './call-story.ts';
 import { tableOf } from './columns.ts';
 import { askMember, clusterEvents } from './member-routes.ts';
 import { MARKS } from './stages.ts';
-import { problemsOf, slowestOf, type TopCall } from './top-figures.ts';
+import { criticalOf, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
 import { SLOW_COLUMNS, slowCells } from './top-screen.ts';
 
 const OTHERS_MAX = 10;
@@ -16,7 +16,7 @@ const OTHERS_MAX = 10;
 const TRACE = /^[0-9a-f]{6,32}$/;
 
 export async function explain(context: Context): Promise<void> {
-	const { flags, session, out } = context;
+	const { flags, out } = context;
 	const wanted = optionalArgument(context, 'key or trace');
 	const isJson = wantsJson(flags);
 	const since = flags.milliseconds('since');
@@ -32,8 +32,24 @@ export async function explain(context: Context): Promise<void> {
 	const problems = problemsOf(state);
 	if (isJson) {
 		out.line(JSON.stringify({ requests: found, problems }));
-		return;
+	} else {
+		await show(context, { wanted, found, problems });
 	}
+	// The slowest request may be one of a member that is down.
+	const critical = criticalOf(state);
+	if (critical.length > 0) {
+		throw new Failure(EXIT.error, critical.join('; '));
+	}
+}
+
+interface Shown {
+	readonly wanted: string;
+	/** The slowest first. */
+	readonly found: readonly TopCall[];
+	readonly problems: readonly string[];
+}
+
+async function show({ session, out }: Context, { wanted, found, problems }: Shown): Promise<void> {
 	const [first, ...others] = found;
 	if (first === undefined) {
 		const which = wanted === '' ? 'No request is' : `Of ${wanted}, no request is`;

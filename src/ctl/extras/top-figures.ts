@@ -146,6 +146,11 @@ export function slowestOf({ members }: ClusterState, span: 'minute' | 'hour'): r
 	return calls.sort((a, b) => b.milliseconds - a.milliseconds);
 }
 
+/** What makes a command that prints the state exit with an error. Warnings, such as a slow disk, do not. */
+export function criticalOf({ alerts }: Pick<ClusterState, 'alerts'>): readonly string[] {
+	return alerts.filter(({ severity }) => severity === 'critical').map(({ what }) => what);
+}
+
 export function problemsOf({ members, causes, alerts }: ClusterState): readonly string[] {
 	const nameOf = (id: string): string => titleOf(members.find((member) => member.id === id) ?? { id, name: '' });
 	const waits = causes.map(({ member, cause, milliseconds }) =>

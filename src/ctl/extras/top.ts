@@ -7,7 +7,7 @@ import { Terminal } from '../terminal.ts';
 import { numberBetween, wantsJson } from './arguments.ts';
 import { clusterEvents } from './member-routes.ts';
 import { Screen } from './screen.ts';
-import { figuresOf, type TopFigures } from './top-figures.ts';
+import { criticalOf, figuresOf, type TopFigures } from './top-figures.ts';
 import { drawTop, type Seen } from './top-screen.ts';
 
 const SEEN_MAX = 60;
@@ -44,6 +44,10 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 		out.write(isJson ? `${JSON.stringify(figures)}\n` : `${drawTop(seen, plain).join('\n')}\n`);
 		await out.ready();
 		if (events - FIRST_SHOWN + 1 >= count) {
+			const critical = criticalOf(event);
+			if (critical.length > 0) {
+				throw new Failure(EXIT.error, critical.join('; '));
+			}
 			return;
 		}
 	}

@@ -80,8 +80,14 @@ export async function list(context: Context): Promise<void> {
 
 export async function status(context: Context): Promise<void> {
 	noArguments(context);
-	const { out, flags } = context;
-	const states = await askAll(context);
+	const { states, missing } = await askAll(context);
+	showStatus(context, states);
+	if (missing.length > 0) {
+		throw new Failure(EXIT.error, `the figures are incomplete: ${missing.join(', ')} could not be read`);
+	}
+}
+
+function showStatus({ out, flags }: Context, states: readonly State[]): void {
 	if (wantsJson(flags)) {
 		const figures = (state: State) => ({
 			bytes: numberOf(state.bytes),
@@ -106,11 +112,15 @@ export async function status(context: Context): Promise<void> {
 	out.lines(tableOf(columns, rows));
 }
 
-/** Of all members that answer, added up where each knows only its own. */
-async function askAll({ session, warn }: Context): Promise<readonly State[]> {
+/** Of all members that answer, added up where each knows only its own. missing: the names of the others. */
+async function askAll({ session, warn }: Context): Promise<{ readonly states: readonly State[]; readonly missing: readonly string[] }> {
+	// Fails for a caller without the permission. Its bytes, keys and leases stand in if no advertised URL can be reached from here.
+	const { tenants } = (await session.call(TENANTS.list, {})).message;
 	const { members } = (await session.call(CLUSTER.list, { linearizable: false })).message;
 	const sums = new Map<string, State>();
-	for (const { clientURLs, name } of members) {
+	const missing: string[] = [];
+	// Learners reject this call, as they do the requests of tenants.
+	for (const { clientURLs, name } of members.filter(({ isLearner }) => !isLearner)) {
 		const [url] = clientURLs ?? [];
 		const member = url === undefined ? null : session.at(url);
 		try {
@@ -119,12 +129,13 @@ async function askAll({ session, warn }: Context): Promise<readonly State[]> {
 				sums.set(state.tenant?.name ?? '', known === undefined ? state : withMember(known, state));
 			}
 		} catch (error) {
+			missing.push(name || (url ?? ''));
 			warn(`Warning: ${name || url} is not in these figures: ${textOfError(error)}`);
 		} finally {
 			await member?.close();
 		}
 	}
-	return [...sums.values()];
+	return { states: sums.size === 0 ? tenants : [...sums.values()], missing };
 }
 
 function withMember(known: State, state: State): State {
