@@ -3,53 +3,51 @@
  * anything that answers HTTP will do: a member, or `quorate check latency --listen URL`. What follows from the figures is latency-verdict.ts.
  */
 import { Agent, createServer, request } from 'node:http';
-import { parseArgs } from 'node:util';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
+import { type CommandSpec, readCommandLine } from './arguments/command-line.ts';
 import { endWithCode } from './end.ts';
 import { describeVerdict } from './latency-verdict.ts';
 import { type Measured, measureFlush } from './machine/flushes.ts';
 
-export const CHECK_HELP = `Usage: quorate check latency --endpoints URL,URL [--data-dir DIR] [--rounds 200]
+const ROUNDS_MAX = 10_000;
+const ANSWER_MILLISECONDS_MAX = 5_000;
+
+const CHECK: CommandSpec = {
+	name: 'check latency',
+	about: `Usage: quorate check latency --endpoints URL,URL [--data-dir DIR] [--rounds 200]
        quorate check latency --listen http://ADDRESS:PORT
 
 Measures the links to the other members' machines and the flushes of this one's disk before a cluster
 is started, and says which --tuning it would choose. What answers at the endpoints may be a member's
 peer URL, or this command with --listen.
 
-  --endpoints      http URLs to ask, separated by commas
-  --data-dir '.'   a directory on the disk that the data will be on; it must be there
-  --rounds '200'   times that each is measured (1 to 10000)
-  --listen         answer others until interrupted
-
-Exit codes: 0 all was measured, 1 something could not be, 2 bad arguments.
-`;
-
-const ROUNDS_MAX = 10_000;
-const ANSWER_MILLISECONDS_MAX = 5_000;
+Exit codes: 0 all was measured, 1 something could not be, 2 bad arguments.`,
+	flags: [
+		{ name: 'endpoints', type: 'strings', help: 'http URLs to ask, separated by commas.' },
+		{ name: 'data-dir', type: 'string', default: '.', help: 'A directory on the disk that the data will be on. It must exist.' },
+		{ name: 'rounds', type: 'uint', default: '200', range: [1, ROUNDS_MAX], help: `How often each is measured, from 1 to ${ROUNDS_MAX}.` },
+		{ name: 'listen', type: 'string', help: 'Answer others at this URL until interrupted.' },
+	],
+};
 
 /** write: where the page goes. */
 export async function runCheck(args: readonly string[], write: (text: string) => void = (text) => void process.stdout.write(text)): Promise<void> {
-	if (args[0] !== 'latency' || args.includes('--help')) {
-		return args.includes('--help') ? write(CHECK_HELP) : bad(`"check ${args[0] ?? ''}" is no command: check latency`);
+	const read = readCommandLine(CHECK, args);
+	if (read.kind !== 'run') {
+		return read.kind === 'help' ? write(read.text) : endWithCode(read.exitCode, read.line);
 	}
-	let values: Readonly<Record<string, string | undefined>>;
-	try {
-		const text = { type: 'string' } as const;
-		values = parseArgs({ args: args.slice(1), options: { endpoints: text, 'data-dir': text, rounds: text, listen: text } }).values;
-	} catch (error) {
-		return bad(reasonOf(error));
+	const { flags } = read;
+	if (read.args.join(' ') !== 'latency') {
+		return bad(`"check ${read.args.join(' ')}" is no command: check latency`);
 	}
-	if (values['listen'] !== undefined) {
-		listen(values['listen']);
+	if (flags.isGiven('listen')) {
+		listen(flags.text('listen'));
 		return;
 	}
-	const rounds = Number(values['rounds'] ?? '200');
-	const endpoints = (values['endpoints'] ?? '').split(',').filter((each) => each !== '');
+	const rounds = Number(flags.integer('rounds'));
+	const endpoints = flags.texts('endpoints');
 	const wrong = endpoints.find((each) => !isHttp(each));
-	if (!Number.isInteger(rounds) || rounds < 1 || rounds > ROUNDS_MAX) {
-		return bad(`--rounds: ${values['rounds']} must be a whole number from 1 to ${ROUNDS_MAX}`);
-	}
 	if (endpoints.length === 0 || wrong !== undefined) {
 		return bad(wrong === undefined ? '--endpoints: must name at least one URL' : `--endpoints: ${wrong} must be an http URL`);
 	}
@@ -57,7 +55,7 @@ export async function runCheck(args: readonly string[], write: (text: string) =>
 	for (const endpoint of endpoints) {
 		links.push(await measureLink(endpoint, rounds));
 	}
-	const flush = measureFlush(values['data-dir'] ?? '.', rounds);
+	const flush = measureFlush(flags.text('data-dir'), rounds);
 	write(describeVerdict(links, flush));
 	process.exitCode = [...links, flush].some(({ trouble }) => trouble !== null) ? 1 : 0;
 }

@@ -1,10 +1,11 @@
 /** `quorate import`: a snapshot of etcd's, or a moment that was kept (import-moment.ts), becomes a data directory. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { runWork } from '../backups/run.ts';
 import { withoutRemains } from '../backups/unfinished.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { BboltFileReader } from '../bbolt/file-reader.ts';
+import { readConfigFile } from '../config/file-on-disk.ts';
 import type { BackupSettings } from '../config/settings/backups.ts';
 import { importSnapshot, inspectSnapshot, nowAndThen, type Progress, type SnapshotStatus } from '../disk/etcd/import.ts';
 import { EtcdSnapshotFile } from '../disk/etcd/snapshot-file.ts';
@@ -14,7 +15,7 @@ import { endWithCode, writeLine } from './end.ts';
 import { foundDirectory } from './found-directory.ts';
 
 export async function runImport(argv: readonly string[]): Promise<void> {
-	const wanted = readImportArguments(argv);
+	const wanted = readImportArguments(argv, { environment: process.env, readFile: readConfigFile, isFile });
 	switch (wanted.kind) {
 		case 'help':
 			process.stdout.write(wanted.text);
@@ -28,6 +29,10 @@ export async function runImport(argv: readonly string[]): Promise<void> {
 			return importMoment(wanted);
 		}
 	}
+}
+
+function isFile(path: string): boolean {
+	return existsSync(path) && !statSync(path).isDirectory();
 }
 
 /** A file beside the data directory has it meanwhile, since that disk has to have room for it anyway. */

@@ -54,7 +54,10 @@ async function run(served: Served, serve: (flags: FlagValues, logger: Logger) =>
 	if (wanted.kind === 'error') {
 		return endWithCode(EXIT_CODES.bad_flag, wanted.line);
 	}
-	const logger = openJsonLogger('info', served.name);
+	const logger = openJsonLogger(wanted.flags.isGiven('debug') && wanted.flags.isOn('debug') ? 'debug' : 'info', served.name);
+	for (const warning of wanted.flags.warnings()) {
+		logger.log('warn', warning);
+	}
 	const notice = await openServiceNotice({ environment: process.env, launcher, logger });
 	const serving = await serve(wanted.flags, logger);
 	untilStopped(serving, notice.stopping);
@@ -64,6 +67,9 @@ async function run(served: Served, serve: (flags: FlagValues, logger: Logger) =>
 
 async function serveGrpc(flags: FlagValues, logger: Logger): Promise<Serving> {
 	const given = await readSettings(flags);
+	for (const warning of given.warnings) {
+		logger.log('warn', warning);
+	}
 	const settings = { ...given, config: await keepCertificates(given.config) };
 	const certificates = await openCertificates(settings.config, logger);
 	const proxy = await openGrpcProxy(settings, certificates.client, logger);

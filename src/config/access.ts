@@ -11,11 +11,13 @@ const ORIGIN = /^[a-z][a-z0-9+.-]*:\/\/[a-z0-9._[\]:-]+$/;
 
 export function brokenAccess(values: Values): BrokenRule | null {
 	const origin = namesIn(values.cors).find((word) => word !== ANY && !ORIGIN.test(word));
-	if (origin !== undefined) {
-		return { option: 'cors', rule: `must list origins of the form scheme://host or scheme://host:port (${origin})` };
-	}
-	const host = namesIn(values['host-whitelist']).find((word) => word !== ANY && !NAME.test(word) && isIP(word) === 0);
-	return host === undefined ? null : { option: 'host-whitelist', rule: `must list host names or addresses, without a port (${host})` };
+	return origin === undefined ? null : { option: 'cors', rule: `must list origins of the form scheme://host or scheme://host:port (${origin})` };
+}
+
+/** Such an entry stays in the list, since an empty list would accept every host. */
+export function accessWarnings(values: Values): readonly string[] {
+	const idle = namesIn(values['host-whitelist']).filter((word) => word !== ANY && !NAME.test(word) && isIP(word) === 0);
+	return idle.map((word) => `--host-whitelist: ${JSON.stringify(word)} matches no request: list host names or addresses, without scheme and port`);
 }
 
 /** Of checked values. */

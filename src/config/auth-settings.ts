@@ -15,6 +15,12 @@ export function brokenAuth(values: Values): BrokenRule | null {
 	return typeof read === 'string' ? { option: 'auth-token', rule: read } : null;
 }
 
+export function authWarnings(values: Values): readonly string[] {
+	const [kind, ...parts] = values['auth-token'].split(',');
+	const unused = parts.map((part) => part.split('=')[0] ?? '').filter((name) => kind !== 'jwt' || !PARTS.has(name));
+	return unused.map((name) => `--auth-token: ${JSON.stringify(name)} is ignored: ${kind} tokens have no such setting`);
+}
+
 /** Of checked values. */
 export function authSettingsOf(values: Values): AuthSettings {
 	const read = readTokenOption(values['auth-token']);
@@ -31,19 +37,16 @@ export function authSettingsOf(values: Values): AuthSettings {
 /** null: simple. Text: what is wrong with it. */
 function readTokenOption(text: string): JwtSettings | null | string {
 	const [kind, ...parts] = text.split(',');
-	if (kind === 'simple' && parts.length === 0) {
-		return null;
-	}
 	const given = new Map<string, string>();
 	for (const part of parts) {
 		const equals = part.indexOf('=');
 		const name = part.slice(0, Math.max(equals, 0));
-		if (!PARTS.has(name) || given.has(name)) {
+		if (name === '' || given.has(name)) {
 			return FORM;
 		}
 		given.set(name, part.slice(equals + 1));
 	}
-	return kind === 'jwt' ? jwtOf(given) : FORM;
+	return kind === 'jwt' ? jwtOf(given) : kind === 'simple' ? null : FORM;
 }
 
 function jwtOf(given: ReadonlyMap<string, string>): JwtSettings | string {
@@ -56,10 +59,9 @@ function jwtOf(given: ReadonlyMap<string, string>): JwtSettings | string {
 	if (publicKey === '' && privateKey === '') {
 		return `${FORM}: without a key nothing can be verified`;
 	}
-	const ttl = given.get('ttl');
-	const ttlMs = ttl === undefined ? TTL_MS_DEFAULT : parseDuration(ttl);
-	if (ttlMs === null || ttlMs <= 0) {
-		return `${FORM}: ttl is a time greater than 0, as 5m`;
+	const ttlMs = parseDuration(given.get('ttl') || '0');
+	if (ttlMs === null) {
+		return `${FORM}: ttl is a time such as 5m`;
 	}
-	return { kind: 'jwt', signMethod: signMethod satisfies SignMethod, publicKey, privateKey, ttlMs };
+	return { kind: 'jwt', signMethod: signMethod satisfies SignMethod, publicKey, privateKey, ttlMs: ttlMs || TTL_MS_DEFAULT };
 }

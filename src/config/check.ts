@@ -1,13 +1,13 @@
 /** The rules between options, and the assembly of the Config. Everything is checked here, before the data directory is touched. */
 import { assert } from '../base/assert.ts';
-import { accessOf, brokenAccess } from './access.ts';
-import { authSettingsOf, brokenAuth } from './auth-settings.ts';
+import { accessOf, accessWarnings, brokenAccess } from './access.ts';
+import { authSettingsOf, authWarnings, brokenAuth } from './auth-settings.ts';
 import { backupsOf, brokenBackups } from './backup-check.ts';
 import { type Config, fieldsOf } from './config.ts';
 import { brokenDiscovery, discoveryOf } from './discovery-config.ts';
 import { brokenGates, gateWarnings, isGateOpen } from './feature-gates.ts';
 import type { ClusterMember } from './initial-cluster.ts';
-import { brokenLogging, loggingOf } from './logging.ts';
+import { brokenLogging, loggingOf, loggingWarnings } from './logging.ts';
 import { type OptionName, shownDefault } from './options.ts';
 import { makePlacement } from './placement.ts';
 import { type AutoCompaction, parseRetention } from './retention.ts';
@@ -43,11 +43,14 @@ export function checkSettings(settings: readonly Setting[]): Result<CheckedConfi
 		const setting = given.get(option);
 		return badConfig(`${setting?.label ?? `--${option}`}: ${quoteShort(setting?.text ?? shownDefault(option))} ${rule}`);
 	}
-	return good({ config: assemble(values, initialCluster), warnings: warningsOf(values) });
+	return good({ config: assemble(values, initialCluster), warnings: warningsOf(values, given) });
 }
 
-function warningsOf(values: Values): string[] {
+function warningsOf(values: Values, given: ReadonlyMap<OptionName, Setting>): string[] {
 	const warnings: string[] = [];
+	if (isUnadvertised(given)) {
+		warnings.push(`--advertise-client-urls: is not set, so clients are told ${values['advertise-client-urls'].join()}`);
+	}
 	if (values['max-request-bytes'] > REQUEST_BYTES_WARNED) {
 		const recommended = `more than the recommended ${REQUEST_BYTES_WARNED}: large requests delay all others`;
 		warnings.push(`--max-request-bytes: ${values['max-request-bytes']} is ${recommended}`);
@@ -70,7 +73,7 @@ function warningsOf(values: Values): string[] {
 			'--unsafe-no-fsync: NOTHING IS FLUSHED: a power cut may lose what was acknowledged, and so break the cluster for good; for tests only',
 		);
 	}
-	return [...warnings, ...gateWarnings(values), ...securityWarnings(values)];
+	return [...warnings, ...[gateWarnings, securityWarnings, accessWarnings, authWarnings, loggingWarnings].flatMap((more) => more(values))];
 }
 
 interface Facts {
@@ -96,7 +99,7 @@ const RULES: readonly Rule[] = [
 				}
 			: null,
 	({ given }) =>
-		given.has('listen-client-urls') && !given.has('advertise-client-urls')
+		isUnadvertised(given) && given.get('listen-client-urls')?.isFromFile !== true
 			? { option: 'listen-client-urls', rule: 'needs --advertise-client-urls: the addresses under which clients reach this member' }
 			: null,
 	({ values }) => {
@@ -126,6 +129,11 @@ const RULES: readonly Rule[] = [
 		return placed.ok ? null : { option: 'placement', rule: placed.rule };
 	},
 ];
+
+/** etcd refuses this for flags and variables, and accepts it in a file. */
+function isUnadvertised(given: ReadonlyMap<OptionName, Setting>): boolean {
+	return given.has('listen-client-urls') && !given.has('advertise-client-urls');
+}
 
 function tuningAgrees({ values, given }: Facts): BrokenRule | null {
 	const profile = profileOf(values.tuning);

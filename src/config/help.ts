@@ -9,6 +9,7 @@ const INDENT = '        ';
 export function helpText(): string {
 	const groups = (Object.keys(GROUPS) as Group[]).map(groupText);
 	return `Usage: quorate [flags]
+       quorate ctl COMMAND [flags]      (the commands of etcdctl: see quorate ctl --help)
        quorate import FILE [flags]      (an etcd snapshot: see quorate import --help)
        quorate recover DIR...           (after the loss of a majority: see quorate recover --help)
        quorate config check [FILE]      (the settings in force, and where each comes from)

@@ -8,9 +8,10 @@ import { checkSettings } from './check.ts';
 import type { Config } from './config.ts';
 import { helpText } from './help.ts';
 import { type Environment, readEnvironment } from './read-environment.ts';
-import { readFileSettings } from './read-file.ts';
+import { type FileSettings, readFileSettings } from './read-file.ts';
 import { readFlags } from './read-flags.ts';
 import { badConfig, type ConfigProblem, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
+import { fitSettings } from './sources/fit.ts';
 import { quoteShort, readValues } from './values.ts';
 
 /** The file's text, or why there is none. */
@@ -55,15 +56,16 @@ export function loadConfig(argv: readonly string[], environment: Environment, re
 	if (refused !== undefined) {
 		return toError({ exit: 'bad_config', line: `${refused.label}: ${quoteShort(refused.text)} is refused: ${refused.option.why}` });
 	}
-	const checked = checkSettings(settings.own);
+	const fitted = fitSettings(settings.own);
+	const checked = checkSettings(fitted.settings);
 	if (!checked.ok) {
 		return toError(checked.problem);
 	}
 	return {
 		kind: 'serve',
 		config: checked.value.config,
-		settings: settings.own,
-		warnings: [...warnings, ...settings.foreign.flatMap(ignoredLine), ...checked.value.warnings],
+		settings: fitted.settings,
+		warnings: [...warnings, ...settings.foreign.flatMap(ignoredLine), ...fitted.warnings, ...checked.value.warnings],
 	};
 }
 
@@ -74,13 +76,9 @@ interface Gathered {
 
 function gather(flags: Settings, environment: Environment, readFile: ReadFile): Result<Gathered> {
 	const variables = readEnvironment(environment);
-	const path = flags.own.find(({ name }) => name === 'config-file')?.text || environment['ETCD_CONFIG_FILE'] || '';
+	const path = configFilePath(flags.own, environment);
 	if (path !== '') {
-		const file = readFile(path);
-		if (!file.ok) {
-			return badConfig(`--config-file: ${quoteShort(path)} cannot be read: ${file.problem}`);
-		}
-		const settings = readFileSettings(path, file.text);
+		const settings = readConfigSettings(path, readFile);
 		return settings.ok
 			? good({ settings: settings.value, warnings: [...shadowedByFile(path, flags, variables), ...settings.value.warnings] })
 			: settings;
@@ -99,6 +97,16 @@ function gather(flags: Settings, environment: Environment, readFile: ReadFile): 
 	return good({ settings, warnings: settings.unknown.map((name) => `unrecognized environment variable ${name}`) });
 }
 
+/** Empty: there is none. */
+export function configFilePath(flags: readonly Setting[], environment: Environment): string {
+	return flags.find(({ name }) => name === 'config-file')?.text || environment['ETCD_CONFIG_FILE']?.replace(/\r$/, '') || '';
+}
+
+export function readConfigSettings(path: string, readFile: ReadFile): Result<FileSettings> {
+	const file = readFile(path);
+	return file.ok ? readFileSettings(path, file.text) : badConfig(`--config-file: ${quoteShort(path)} cannot be read: ${file.problem}`);
+}
+
 function shadowedByFile(path: string, flags: Settings, variables: Settings): string[] {
 	const shadowed = [...flags.own, ...flags.foreign, ...variables.own, ...variables.foreign]
 		.map(({ label }) => label)
@@ -111,6 +119,6 @@ function ignoredLine({ option, label }: ForeignSetting): string[] {
 	return option.refused ? [] : [`${label}: ignored: ${option.why}`];
 }
 
-function toError({ exit, line }: ConfigProblem): Loaded {
+export function toError({ exit, line }: ConfigProblem): Extract<Loaded, { kind: 'error' }> {
 	return { kind: 'error', exitCode: EXIT_CODES[exit], line: `quorate: ${line.replaceAll('\n', ' ')}` };
 }

@@ -6,7 +6,6 @@ import { type Values, wordsOf } from './values.ts';
 
 const OUTPUTS_MAX = 16;
 const MEGABYTES_DEFAULT = 100;
-const NUMBER_MAX = 1_000_000;
 /** Entries of the JSON, as lumberjack has them. */
 const NUMBERS: ReadonlySet<string> = new Set(['maxsize', 'maxage', 'maxbackups']);
 const FLAGS: ReadonlySet<string> = new Set(['localtime', 'compress']);
@@ -21,12 +20,12 @@ export function brokenLogging(values: Values): BrokenRule | null {
 	if (alone !== undefined && outputs.length > 1) {
 		return { option: 'log-outputs', rule: `multi logoutput for "${alone}" is not supported: it must stand alone` };
 	}
-	const read = readRotation(values['log-rotation-config-json']);
-	if ('rule' in read) {
+	const read = rotationOf(values);
+	if (read !== null && 'rule' in read) {
 		return { option: 'log-rotation-config-json', rule: read.rule };
 	}
-	if (values['enable-log-rotation'] && (outputs.length !== 1 || filesIn(outputs).length !== 1)) {
-		return { option: 'log-outputs', rule: 'must be a single file path with --enable-log-rotation' };
+	if (values['enable-log-rotation'] && filesIn(outputs).length !== 1) {
+		return { option: 'log-outputs', rule: 'must have a single file path with --enable-log-rotation' };
 	}
 	return null;
 }
@@ -34,15 +33,28 @@ export function brokenLogging(values: Values): BrokenRule | null {
 /** Of checked values. */
 export function loggingOf(values: Values): LogSettings {
 	const outputs = outputsOf(values);
-	const rotation = readRotation(values['log-rotation-config-json']);
-	assert(!('rule' in rotation), 'the settings of rotation are checked before');
+	const rotation = rotationOf(values);
+	assert(rotation === null || !('rule' in rotation), 'the settings of rotation are checked before');
 	return {
 		format: values['log-format'],
 		standardError: outputs.some((each) => each === 'stderr' || ALONE.includes(each)),
 		standardOutput: outputs.includes('stdout'),
 		files: filesIn(outputs),
-		rotation: values['enable-log-rotation'] ? rotation : null,
+		rotation,
 	};
+}
+
+export function loggingWarnings(values: Values): readonly string[] {
+	const names = values['enable-log-rotation'] ? Object.keys(readObject(values['log-rotation-config-json']) ?? {}) : [];
+	const unknown = names.filter((name) => !NUMBERS.has(name) && !FLAGS.has(name));
+	return unknown.map(
+		(name) => `--log-rotation-config-json: ${JSON.stringify(name)} is ignored: the entries are ${[...NUMBERS, ...FLAGS].join(', ')}`,
+	);
+}
+
+/** Null: there is no rotation, and its settings are not read. */
+function rotationOf(values: Values): ReturnType<typeof readRotation> | null {
+	return values['enable-log-rotation'] ? readRotation(values['log-rotation-config-json']) : null;
 }
 
 function outputsOf(values: Values): readonly string[] {
@@ -59,17 +71,14 @@ function readRotation(text: string): RotationSettings | { readonly rule: string 
 		return { rule: 'must be an object of JSON, such as {"maxsize": 100}' };
 	}
 	for (const [name, value] of Object.entries(entries)) {
-		if (NUMBERS.has(name)) {
-			if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > NUMBER_MAX) {
-				return { rule: `has ${name}: ${JSON.stringify(value)}, which must be a whole number from 0 to ${NUMBER_MAX}` };
-			}
-		} else if (!FLAGS.has(name)) {
-			return { rule: `has the unknown entry ${JSON.stringify(name)}: there are ${[...NUMBERS, ...FLAGS].join(', ')}` };
-		} else if (typeof value !== 'boolean') {
+		if (NUMBERS.has(name) && !Number.isInteger(value)) {
+			return { rule: `has ${name}: ${JSON.stringify(value)}, which must be a whole number` };
+		}
+		if (FLAGS.has(name) && typeof value !== 'boolean') {
 			return { rule: `has ${name}: ${JSON.stringify(value)}, which must be true or false` };
 		}
 	}
-	const number = (name: string): number => (typeof entries[name] === 'number' ? entries[name] : 0);
+	const number = (name: string): number => (typeof entries[name] === 'number' ? Math.max(entries[name], 0) : 0);
 	return {
 		megabytesMax: number('maxsize') || MEGABYTES_DEFAULT,
 		daysMax: number('maxage'),
@@ -79,10 +88,14 @@ function readRotation(text: string): RotationSettings | { readonly rule: string 
 	};
 }
 
+/** As Go reads it: names in any case, and null for an entry that is not set. */
 function readObject(text: string): Readonly<Record<string, unknown>> | null {
 	try {
 		const value: unknown = JSON.parse(text);
-		return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Record<string, unknown>) : null;
+		if (typeof value !== 'object' || Array.isArray(value)) {
+			return null;
+		}
+		return Object.fromEntries(Object.entries(value ?? {}).flatMap(([name, entry]) => (entry === null ? [] : [[name.toLowerCase(), entry]])));
 	} catch {
 		return null;
 	}

@@ -1,9 +1,10 @@
 /** Reads ETCD_* (and QUORATE_* for quorate's own options). An empty variable counts as unset, as in etcd. */
+import { type Environment, variableName, variablesWith } from '../base/arguments/variables.ts';
 import { foreignOption, foreignOptionNames } from './foreign-options.ts';
 import { ALIASES, environmentName, OPTION_NAMES, type OptionName, optionSpec } from './options.ts';
 import type { ForeignSetting, Setting, Settings } from './setting.ts';
 
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type { Environment };
 
 const OPTION_BY_VARIABLE: ReadonlyMap<string, OptionName> = new Map([
 	...OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true).map((name) => [environmentName(name), name] as const),
@@ -14,17 +15,15 @@ const NOT_OPTIONS: ReadonlySet<string> = new Set(['ETCD_CONFIG_FILE', 'ETCD_UNSU
 
 /** Of a name of etcd's that is in no row of the table. */
 function variableOf(name: string): string {
-	return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+	return variableName('ETCD_', name);
 }
 
 export function readEnvironment(environment: Environment): Settings {
 	const own: Setting[] = [];
 	const foreign: ForeignSetting[] = [];
 	const unknown: string[] = [];
-	for (const [variable, value] of Object.entries(environment)) {
-		// Files of variables that Windows has saved leave the end of the line in each.
-		const text = value?.replace(/\r$/, '');
-		if (text === undefined || text === '' || !/^(ETCD|QUORATE)_/.test(variable) || NOT_OPTIONS.has(variable)) {
+	for (const [variable, text] of variablesWith(['ETCD_', 'QUORATE_'], environment)) {
+		if (NOT_OPTIONS.has(variable)) {
 			continue;
 		}
 		const name = OPTION_BY_VARIABLE.get(variable);

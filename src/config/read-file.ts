@@ -19,9 +19,11 @@ export function readFileSettings(path: string, content: string): Result<FileSett
 	if (content.length > FILE_CHARACTERS_MAX) {
 		return badConfig(`--config-file ${path}: has ${content.length} characters, at most ${FILE_CHARACTERS_MAX} are read`);
 	}
+	// YAML counts a lone carriage return as a line break. The parser does not, and would take a whole file for its first comment.
+	const text = content.replace(/\r(?!\n)/g, '\n');
 	const lineCounter = new LineCounter();
 	// Merge keys as in YAML 1.1, which etcd reads; of a key that is there twice the last one counts, as there.
-	const document = parseDocument(content, { prettyErrors: false, logLevel: 'silent', merge: true, uniqueKeys: false, lineCounter });
+	const document = parseDocument(text, { prettyErrors: false, logLevel: 'silent', merge: true, uniqueKeys: false, lineCounter });
 	const mistake = document.errors[0];
 	if (mistake !== undefined) {
 		const { line, col } = lineCounter.linePos(mistake.pos[0]);
@@ -80,7 +82,7 @@ function readMap(path: string, root: Readonly<Record<string, unknown>>): Result<
 			if (text === null) {
 				return badConfig(`${label}: ${JSON.stringify(value)} must be ${kindOf(key)}`);
 			}
-			own.push({ name: key, text, label });
+			own.push({ name: key, text, label, isFromFile: true });
 		} else {
 			return unknownKey(path, key);
 		}
@@ -107,8 +109,10 @@ function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
 /** In etcd's files a duration is a number of nanoseconds. A fraction given for a text (name: 1.10) may have lost digits in the reading, so it must be quoted. */
 function scalarText(type: string, value: unknown): string | null {
 	if (typeof value === 'number') {
-		const isWhole = Number.isSafeInteger(value);
-		return type === 'duration' && isWhole ? `${value}ns` : type === 'integer' || isWhole ? String(value) : null;
+		if (Number.isInteger(value) && (type === 'duration' || type === 'integer')) {
+			return `${BigInt(value)}${type === 'duration' ? 'ns' : ''}`;
+		}
+		return type === 'integer' || Number.isSafeInteger(value) ? String(value) : null;
 	}
 	return typeof value === 'string' || (typeof value === 'boolean' && type === 'boolean') ? String(value) : null;
 }

@@ -1,52 +1,52 @@
-/** Reads the command line by the rules of Go's flag package, which etcd's users know: --name value, --name=value, one dash or two. */
-import { foreignOption } from './foreign-options.ts';
+/** Reads the server's command line, in the style of Go's flag package: --name value, --name=value, one dash or two. */
+import { type FlagTable, parseArguments, type SyntaxProblem } from '../base/arguments/parse.ts';
+import { type ForeignOption, foreignOption } from './foreign-options.ts';
 import { currentName, isOptionName, type OptionName, optionSpec } from './options.ts';
 import { badFlag, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 
+const TABLE: FlagTable<OptionName | ForeignOption> = {
+	byName: (given) => {
+		const name = currentName(given);
+		return isOptionName(name) ? name : foreignOption(name);
+	},
+	byLetter: (letter) => (letter === 'h' ? 'help' : null),
+	isBoolean: (row) => (typeof row === 'string' ? optionSpec(row).type === 'boolean' : row.boolean),
+};
+
 /** argv: without the program's own name. Of a flag given twice the last one counts, as in Go. */
 export function readFlags(argv: readonly string[]): Result<Settings> {
+	const { flags, args, problem } = parseArguments(argv, 'go', TABLE);
+	const [word] = args;
+	if (word !== undefined) {
+		return badFlag(
+			word === argv[0] && /^[a-z][a-z-]*$/.test(word)
+				? `${word} is no flag and no command: see quorate --help; those of etcdctl begin with quorate ctl`
+				: unexpected(word),
+		);
+	}
+	if (problem !== null) {
+		return badFlag(describe(problem));
+	}
 	const own = new Map<OptionName, Setting>();
 	const foreign = new Map<string, ForeignSetting>();
-	for (let i = 0; i < argv.length; i++) {
-		const word = argv[i] ?? '';
-		if (word === '--' && i === argv.length - 1) {
-			break;
-		}
-		const split = /^--?([a-zA-Z0-9][^=]*)(?:=([\s\S]*))?$/.exec(word);
-		if (split === null && i === 0 && /^[a-z][a-z-]*$/.test(word)) {
-			return badFlag(`${word} is no flag and no command: see quorate --help; those of etcdctl begin with quorate ctl`);
-		}
-		if (split === null) {
-			return badFlag(`unexpected argument ${JSON.stringify(word)}: every option is a flag (--name value); a boolean is turned off by --flag=false`);
-		}
-		const given = split[1] === 'h' ? 'help' : (split[1] ?? '');
-		const name = currentName(given);
-		const isBoolean = isBooleanFlag(name);
-		if (isBoolean === null) {
-			return badFlag(`unknown flag --${given}: see quorate --help`);
-		}
-		let text = split[2];
-		if (text === undefined && isBoolean) {
-			text = 'true';
-		} else if (text === undefined) {
-			i++;
-			text = argv[i];
-		}
-		if (text === undefined) {
-			return badFlag(`flag --${given} needs a value`);
-		}
-		const label = `--${given}`;
-		const stranger = foreignOption(name);
-		if (isOptionName(name)) {
-			own.set(name, { name, text, label });
-		} else if (stranger !== null) {
-			foreign.set(name, { option: stranger, text, label });
+	for (const { row, name, text } of flags) {
+		const label = `--${name}`;
+		if (typeof row === 'string') {
+			own.set(row, { name: row, text, label });
+		} else {
+			foreign.set(row.name, { option: row, text, label });
 		}
 	}
 	return good({ own: [...own.values()], foreign: [...foreign.values()], unknown: [] });
 }
 
-/** null: no such flag. */
-function isBooleanFlag(name: string): boolean | null {
-	return isOptionName(name) ? optionSpec(name).type === 'boolean' : (foreignOption(name)?.boolean ?? null);
+function describe({ kind, name, word }: SyntaxProblem): string {
+	if (kind === 'bad_syntax') {
+		return unexpected(word);
+	}
+	return kind === 'unknown_flag' ? `unknown flag --${name}: see quorate --help` : `flag --${name} needs a value`;
+}
+
+function unexpected(word: string): string {
+	return `unexpected argument ${JSON.stringify(word)}: every option is a flag (--name value); a boolean is turned off by --flag=false`;
 }

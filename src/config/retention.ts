@@ -1,5 +1,7 @@
 /** --auto-compaction-retention, whose meaning depends on --auto-compaction-mode. Read as etcd reads it. */
+import { parseSignedDuration } from '../base/arguments/scalars.ts';
 import { parseDuration } from '../base/duration.ts';
+import { showDuration } from './duration.ts';
 
 export type AutoCompaction =
 	| { readonly mode: 'off' }
@@ -10,8 +12,28 @@ export type AutoCompaction =
 const HOUR_MILLISECONDS = 3_600_000;
 const PERIOD_MILLISECONDS_MIN = 1_000;
 const PERIOD_MILLISECONDS_MAX = 10 * 365 * 24 * HOUR_MILLISECONDS;
+const REVISIONS_MAX = 10 ** 15 - 1;
+const NANOSECONDS_A_MILLISECOND = 1e6;
 
-/** The rule that the text breaks, or what it says. A period below a second would only tire the log, so it is refused, unlike in etcd. */
+/**
+ * The nearest retention that parseRetention takes, for one that only etcd takes; else null. A period below a second would only fill the log. Where
+ * revisions are meant, etcd counts the nanoseconds of a duration.
+ */
+export function fitRetention(mode: 'periodic' | 'revision', text: string): string | null {
+	const count = /^\+?\d+$/.test(text) ? Number(text) : null;
+	const milliseconds = count === null ? parseSignedDuration(text) : count * HOUR_MILLISECONDS;
+	if (milliseconds === null || !('rule' in parseRetention(mode, text))) {
+		return null;
+	}
+	if (milliseconds <= 0) {
+		return '0';
+	}
+	return mode === 'revision'
+		? String(Math.min(count ?? Math.ceil(milliseconds * NANOSECONDS_A_MILLISECOND), REVISIONS_MAX))
+		: showDuration(Math.min(Math.max(Math.ceil(milliseconds), PERIOD_MILLISECONDS_MIN), PERIOD_MILLISECONDS_MAX));
+}
+
+/** The rule that the text breaks, or what it says. */
 export function parseRetention(mode: 'periodic' | 'revision', text: string): AutoCompaction | { readonly rule: string } {
 	const isNumber = /^\d{1,15}$/.test(text);
 	if (mode === 'revision') {

@@ -7,6 +7,7 @@ export interface Setting {
 	readonly text: string;
 	/** How an error names it: --name, ETCD_NAME, or name (in FILE). */
 	readonly label: string;
+	readonly isFromFile?: true;
 }
 
 /** One of etcd's options that quorate does not have. */

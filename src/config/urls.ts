@@ -11,19 +11,22 @@ export interface UrlParts {
 	readonly port: number;
 }
 
-/** The URLs of a comma list, sorted as etcd sorts them, or the rule that one breaks. */
+/** The URLs of a comma list, each once and sorted as etcd sorts them, or the rule that one breaks. */
 export function parseUrls(text: string, use: UrlUse): { ok: true; urls: readonly string[] } | { ok: false; rule: string } {
-	// In small letters, as Go writes them again: ids are hashes of what it writes.
-	const urls = text.split(',').map((url) => url.trim().replace(/^[A-Za-z]+:/, (scheme) => scheme.toLowerCase()));
+	const urls = text.split(',').map((url) => normalized(url.trim(), use));
 	for (const url of urls) {
 		const rule = brokenRule(url, use);
 		if (rule !== null) {
 			return { ok: false, rule: urls.length === 1 ? rule : `${rule} (${url})` };
 		}
 	}
-	urls.sort(byBytes);
-	const twice = urls.find((url, i) => url === urls[i + 1]);
-	return twice === undefined ? { ok: true, urls } : { ok: false, rule: `must not list a URL twice (${twice})` };
+	return { ok: true, urls: [...new Set(urls)].sort(byBytes) };
+}
+
+/** The scheme in small letters, as Go writes it again: ids are hashes of what it writes. For the same reason unix:/path stays as it is for peers. */
+function normalized(url: string, use: UrlUse): string {
+	const lower = url.replace(/^[A-Za-z]+:/, (scheme) => scheme.toLowerCase());
+	return use === 'advertise' ? lower : lower.replace(/^(unixs?:)(?=\/[^/])/, '$1//');
 }
 
 /** null unless the text is scheme://host:port and nothing more. */

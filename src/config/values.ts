@@ -1,6 +1,6 @@
 /** One option's text to its value, or the rule that the text breaks. Rules between options are in check.ts. */
+import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../base/arguments/scalars.ts';
 import { unreachable } from '../base/assert.ts';
-import { parseDuration } from '../base/duration.ts';
 import { showDuration } from './duration.ts';
 import { type ClusterMember, parseInitialCluster } from './initial-cluster.ts';
 import type { OptionSpec } from './option-spec.ts';
@@ -28,7 +28,6 @@ type Parsed = { readonly ok: true; readonly value: AnyValue } | { readonly ok: f
 
 const TEXT_CHARACTERS_MAX = 4096;
 const SHOWN_CHARACTERS_MAX = 80;
-const INTEGER_CHARACTERS_MAX = 21;
 
 /** Every option's value: the one set, else the default. */
 export function readValues(settings: readonly Setting[]): Result<Values> {
@@ -65,7 +64,7 @@ function parseValue(spec: OptionSpec, text: string): Parsed {
 		case 'choice':
 			return spec.choices.includes(text.trim()) ? { ok: true, value: text.trim() } : { ok: false, rule: `must be ${oneOf(spec.choices)}` };
 		case 'boolean':
-			return parseBoolean(text);
+			return parseSwitch(text);
 		case 'integer':
 			return parseInteger(spec, text);
 		case 'duration':
@@ -96,19 +95,13 @@ function parseText(text: string): Parsed {
 	return /\p{Cc}/u.test(text) ? { ok: false, rule: 'must not contain control characters' } : { ok: true, value: text };
 }
 
-/** What Go's strconv.ParseBool takes, and YAML 1.1, in any letters. */
-function parseBoolean(text: string): Parsed {
-	const word = text.trim().toLowerCase();
-	if (['1', 't', 'true', 'y', 'yes', 'on'].includes(word)) {
-		return { ok: true, value: true };
-	}
-	return ['0', 'f', 'false', 'n', 'no', 'off'].includes(word) ? { ok: true, value: false } : { ok: false, rule: 'must be true or false' };
+function parseSwitch(text: string): Parsed {
+	const value = parseBoolean(text);
+	return value === null ? { ok: false, rule: 'must be true or false' } : { ok: true, value };
 }
 
 function parseInteger(spec: { readonly min: number; readonly max: number; readonly unit: string }, text: string): Parsed {
-	const digits = text.trim();
-	// Underscores between digits, as in YAML 1.1 and in Go.
-	const value = /^-?\d+(_\d+)*$/.test(digits) && digits.length <= INTEGER_CHARACTERS_MAX ? Number(digits.replaceAll('_', '')) : Number.NaN;
+	const value = Number(parseWholeNumber(text) ?? Number.NaN);
 	if (value >= spec.min && value <= spec.max) {
 		return { ok: true, value };
 	}
@@ -116,7 +109,7 @@ function parseInteger(spec: { readonly min: number; readonly max: number; readon
 }
 
 function parseTime(spec: { readonly min: number; readonly max: number }, text: string): Parsed {
-	const value = parseDuration(text.trim());
+	const value = parseSignedDuration(text);
 	if (value !== null && value >= spec.min && value <= spec.max) {
 		return { ok: true, value };
 	}

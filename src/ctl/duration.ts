@@ -1,11 +1,4 @@
-/** Times as flags of etcdctl take them, and as Go shows how long something took. */
-import { parseDuration } from '../base/duration.ts';
-
-/** In milliseconds; null: the text is no such time. */
-export function parseSignedDuration(text: string): number | null {
-	const milliseconds = parseDuration(text.replace(/^[+-]/, ''));
-	return milliseconds === null || !text.startsWith('-') ? milliseconds : 0 - milliseconds;
-}
+/** Durations as Go shows them. */
 
 /** As Go prints it: 1.234567ms, 2m3.5s. */
 export function showDuration(milliseconds: number): string {

@@ -1,5 +1,5 @@
 /** The values of flags, typed. Which flags there are, the command says; where the text comes from, the parser and the environment. */
-import { parseSignedDuration } from './duration.ts';
+import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../base/arguments/scalars.ts';
 import type { Flag } from './flag.ts';
 
 type Value = boolean | string | bigint | number | readonly string[];
@@ -7,8 +7,6 @@ type Value = boolean | string | bigint | number | readonly string[];
 /** Of an int64, as revisions, leases and times to live are. */
 export const INT_MAX = 2n ** 63n - 1n;
 const UINT_MAX = 2n ** 64n - 1n;
-const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
-const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
 const EMPTY = { bool: 'false', string: '', strings: '', int: '0', uint: '0', duration: '0' } as const;
 
 export class FlagValues {
@@ -42,6 +40,11 @@ export class FlagValues {
 	/** On the command line or in the environment. */
 	isGiven(name: string): boolean {
 		return this.#given.has(name);
+	}
+
+	/** A line for each flag that was given and has no effect. */
+	warnings(): readonly string[] {
+		return this.all.flatMap(({ name, ignored }) => (ignored !== undefined && this.isGiven(name) ? [`--${name}: ignored: ${ignored}`] : []));
 	}
 
 	isOn(name: string): boolean {
@@ -90,11 +93,11 @@ const RULES = {
 function parseValue({ type }: Flag, text: string): Value | null {
 	switch (type) {
 		case 'bool':
-			return TRUE.has(text) ? true : FALSE.has(text) ? false : null;
+			return parseBoolean(text);
 		case 'string':
 			return text;
 		case 'strings':
-			return text === '' ? [] : text.split(',');
+			return parseList(text);
 		case 'int':
 			return parseInteger(text, -INT_MAX - 1n, INT_MAX);
 		case 'uint':
@@ -106,10 +109,12 @@ function parseValue({ type }: Flag, text: string): Value | null {
 
 /** Null: the text is no whole number in these bounds, both included. */
 export function parseInteger(text: string, min: bigint, max: bigint): bigint | null {
-	const [, sign, digits] = /^([+-]?)(0[xX][0-9a-fA-F]+|\d+)$/.exec(text) ?? [];
-	if (digits === undefined) {
-		return null;
-	}
-	const value = sign === '-' ? -BigInt(digits) : BigInt(digits);
-	return value >= min && value <= max ? value : null;
+	const value = parseWholeNumber(text);
+	return value !== null && value >= min && value <= max ? value : null;
+}
+
+/** Items may be in double quotes, since pflag reads a list as a line of CSV. Empty ones, as a template leaves them, are dropped. */
+function parseList(text: string): readonly string[] {
+	const items = text.split(',').map((item) => item.trim().replace(/^"(.*)"$/, '$1'));
+	return items.filter((item) => item !== '');
 }

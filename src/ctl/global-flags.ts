@@ -1,10 +1,13 @@
 /** The flags that all commands have, their environment variables, and what they say about the connection. */
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
+import { type Environment, variableName, variablesWith } from '../base/arguments/variables.ts';
 import { reasonOf } from '../base/reason.ts';
+import { timerBound } from '../base/timer-bound.ts';
 import type { ChannelOptions } from '../client/channel.ts';
 import { EXIT, Failure, type Flag } from './command.ts';
 import { showDuration } from './duration.ts';
+import { endpointsIn } from './endpoint-list.ts';
 import type { FlagValues } from './flag-values.ts';
 
 export const FORMATS = ['fields', 'json', 'protobuf', 'simple', 'table'] as const;
@@ -47,16 +50,16 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
 ];
 
 /** Flags that are not on the command line have the values of their variables. Returns what to warn of. */
-export function readEnvironment(flags: FlagValues, env: Readonly<Record<string, string | undefined>>): readonly string[] {
+export function readEnvironment(flags: FlagValues, env: Environment): readonly string[] {
 	const warnings: string[] = [];
-	for (const [variable, text = ''] of Object.entries(env)) {
-		if (!variable.startsWith(PREFIX) || OTHER_VARIABLES.has(variable)) {
+	for (const [variable, text] of variablesWith([PREFIX], env)) {
+		if (OTHER_VARIABLES.has(variable)) {
 			continue;
 		}
-		const flag = GLOBAL_FLAGS.find(({ name }) => variable === variableOf(name));
+		const flag = GLOBAL_FLAGS.find(({ name }) => variable === variableName(PREFIX, name));
 		if (flag === undefined) {
 			warnings.push(`Warning: ${variable} is no variable of this command`);
-		} else if (text !== '' && !flags.isGiven(flag.name)) {
+		} else if (!flags.isGiven(flag.name)) {
 			const rule = flags.set(flag, text);
 			if (rule !== null) {
 				throw new Failure(EXIT.badArguments, `${variable}=${text}: ${rule}`);
@@ -70,12 +73,8 @@ export function readEnvironment(flags: FlagValues, env: Readonly<Record<string, 
 export function settingsOf(flags: FlagValues): readonly string[] {
 	return GLOBAL_FLAGS.map(({ name, type }) => {
 		const value = type === 'duration' ? showDuration(flags.milliseconds(name)) : flags.shown(name);
-		return `${variableOf(name)}=${SECRET.has(name) && value !== '' ? '(hidden)' : value}`;
+		return `${variableName(PREFIX, name)}=${SECRET.has(name) && value !== '' ? '(hidden)' : value}`;
 	});
-}
-
-function variableOf(name: string): string {
-	return `${PREFIX}${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
 export function formatOf(flags: FlagValues): Format {
@@ -95,8 +94,8 @@ export interface Asked {
 
 export async function channelOptions(flags: FlagValues, asked: Asked): Promise<ChannelOptions> {
 	const found = flags.text('discovery-srv') === '' ? [] : await asked.endpoints(flags);
-	const endpoints = (found.length === 0 ? flags.texts('endpoints') : found).map((endpoint) => endpoint.trim());
-	if (endpoints.length === 0 || endpoints.includes('')) {
+	const endpoints = found.length === 0 ? endpointsIn(flags.texts('endpoints')) : found;
+	if (endpoints.length === 0) {
 		throw new Failure(EXIT.badArguments, `--endpoints=${endpoints.join(',')}: must be URLs or host:port, separated by commas`);
 	}
 	const stranger = endpoints.find((endpoint) => /^[a-z][a-z+.-]*:\/\//i.test(endpoint) && !/^(https?|unixs?):/i.test(endpoint));
@@ -108,10 +107,16 @@ export async function channelOptions(flags: FlagValues, asked: Asked): Promise<C
 	const isTokenGiven = flags.text('auth-jwt-token') !== '';
 	return {
 		endpoints,
-		connectMs: flags.milliseconds('dial-timeout'),
+		connectMs: dialMilliseconds(flags),
 		...(tls === null ? {} : { tls }),
 		...(user === null || isTokenGiven ? {} : { user }),
 	};
+}
+
+/** As in etcdctl, 0 and less mean no limit. */
+export function dialMilliseconds(flags: FlagValues): number {
+	const given = flags.milliseconds('dial-timeout');
+	return timerBound(given > 0 ? given : Number.POSITIVE_INFINITY);
 }
 
 export async function userOf(

@@ -1,5 +1,6 @@
 /** `quorate ctl`: finds the command that the words name, and runs it. */
 import type { Writable } from 'node:stream';
+import { timerBound } from '../base/timer-bound.ts';
 import type { ChannelOptions } from '../client/channel.ts';
 import { type Command, EXIT, Failure } from './command.ts';
 import { ROOT } from './commands.ts';
@@ -51,7 +52,7 @@ async function run({ path, args, argsBeforeDashes, flags }: Parsed, out: Output,
 	const input = new Input(around);
 	let session: Session | null = null;
 	try {
-		for (const warning of readEnvironment(flags, env)) {
+		for (const warning of [...readEnvironment(flags, env), ...flags.warnings().map((line) => `Warning: ${line}`)]) {
 			warn(warning);
 		}
 		for (const setting of flags.isOn('debug') ? settingsOf(flags) : []) {
@@ -98,9 +99,9 @@ function sessionOf(flags: FlagValues, input: Input): Session {
 			});
 			return options;
 		},
-		commandMs: flags.milliseconds('command-timeout'),
+		commandMs: timerBound(flags.milliseconds('command-timeout')),
 		token: flags.text('auth-jwt-token'),
-		requestBytesMax: requestBytesMax === 0 ? REQUEST_BYTES_MAX : requestBytesMax,
+		requestBytesMax: requestBytesMax <= 0 ? REQUEST_BYTES_MAX : requestBytesMax,
 		answerBytesMax: Number(flags.integer('max-recv-bytes')),
 	});
 }

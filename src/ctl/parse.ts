@@ -2,7 +2,9 @@
  * From words to a command, its arguments and its flags, by the rules of etcdctl, which has them from the Go packages cobra and pflag: flags may stand anywhere
  * before `--`, also before the command's name, and a name may be cut short as long as it is clear.
  */
-import type { Command, Flag } from './command.ts';
+import { parseArguments, type SyntaxProblem } from '../base/arguments/parse.ts';
+import type { Command } from './command.ts';
+import { type Flag, HELP_FLAG, tableOf } from './flag.ts';
 import { FlagValues } from './flag-values.ts';
 
 export interface Parsed {
@@ -16,13 +18,12 @@ export interface Parsed {
 }
 export type ParseResult = Parsed | { readonly kind: 'error'; readonly path: readonly Command[]; readonly problem: string };
 
-const HELP: Flag = { name: 'help', short: 'h', type: 'bool', help: 'help for this command' };
-
 export function parse(root: Command, words: readonly string[]): ParseResult {
 	const { path, rest } = findCommand(root, words);
 	const command = path.at(-1) ?? root;
-	const flags = new FlagValues([...flagsOf(path), HELP]);
-	const { args, argsBeforeDashes, problem } = readWords(flags, rest);
+	const flags = new FlagValues([...flagsOf(path), HELP_FLAG]);
+	const { flags: given, args, argsBeforeDashes, problem: syntax } = parseArguments(rest, 'pflag', tableOf(flags.all));
+	const [problem = syntax === null ? null : describe(syntax)] = given.flatMap(({ row, text }) => setFlag(flags, row, text) ?? []);
 	if (problem !== null) {
 		return { kind: 'error', path, problem };
 	}
@@ -88,63 +89,17 @@ export function findNext(commands: readonly Command[], word: string): Command | 
 	return clear.length === 1 ? (clear[0] ?? null) : null;
 }
 
-interface Words {
-	readonly args: readonly string[];
-	readonly argsBeforeDashes: number | null;
-	readonly problem: string | null;
-}
-
-function readWords(flags: FlagValues, words: readonly string[]): Words {
-	const rest = [...words];
-	const args: string[] = [];
-	for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-		if (word === '--') {
-			return { args: [...args, ...rest], argsBeforeDashes: args.length, problem: null };
-		}
-		if (word === '-' || !word.startsWith('-')) {
-			args.push(word);
-			continue;
-		}
-		const problem = word.startsWith('--') ? readLong(flags, word, rest) : readShort(flags, word, rest);
-		if (problem !== null) {
-			return { args, argsBeforeDashes: null, problem };
-		}
+/** As etcdctl phrases it. */
+function describe({ kind, name, word }: SyntaxProblem): string {
+	const isLong = word.startsWith('--');
+	switch (kind) {
+		case 'bad_syntax':
+			return `bad flag syntax: ${word}`;
+		case 'unknown_flag':
+			return isLong ? `unknown flag: --${name}` : `unknown shorthand flag: '${name}' in ${word}`;
+		case 'missing_value':
+			return `flag needs an argument: ${isLong ? `--${name}` : `'${name}' in ${word}`}`;
 	}
-	return { args, argsBeforeDashes: null, problem: null };
-}
-
-function readLong(flags: FlagValues, word: string, rest: string[]): string | null {
-	const [, name = '', value] = /^--([^=]*)(?:=([\s\S]*))?$/.exec(word) ?? [];
-	if (name === '' || name.startsWith('-')) {
-		return `bad flag syntax: ${word}`;
-	}
-	const flag = flags.all.find((each) => each.name === name);
-	if (flag === undefined) {
-		return `unknown flag: --${name}`;
-	}
-	const text = value ?? (flag.type === 'bool' ? 'true' : rest.shift());
-	return text === undefined ? `flag needs an argument: --${name}` : setFlag(flags, flag, text);
-}
-
-/** One letter, or several flags without values and at most one with: -i, -il, -wjson, -w=json, -w json. */
-function readShort(flags: FlagValues, word: string, rest: string[]): string | null {
-	for (let i = 1; i < word.length; i++) {
-		const flag = flags.all.find((each) => each.short === word[i]);
-		if (flag === undefined) {
-			return `unknown shorthand flag: '${word[i]}' in ${word}`;
-		}
-		const after = word.slice(i + 1);
-		const isAlone = flag.type === 'bool' && !after.startsWith('=');
-		const text = isAlone ? 'true' : after === '' ? rest.shift() : after.replace(/^=/, '');
-		if (text === undefined) {
-			return `flag needs an argument: '${word[i]}' in ${word}`;
-		}
-		const problem = setFlag(flags, flag, text);
-		if (problem !== null || !isAlone) {
-			return problem;
-		}
-	}
-	return null;
 }
 
 function setFlag(flags: FlagValues, flag: Flag, text: string): string | null {

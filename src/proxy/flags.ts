@@ -1,5 +1,5 @@
-/** The flags of `quorate grpc-proxy start`: etcd's, with its defaults. Some say nothing new here, and some are refused since nothing would follow from them. */
-import type { Flag } from '../ctl/flag.ts';
+/** The flags of `quorate grpc-proxy start`: etcd's, with its defaults. Some say nothing new here, and those that promise what this proxy does not do are refused. */
+import { type Flag, ignoredFlag } from '../ctl/flag.ts';
 
 export const PROXY_FLAGS: readonly Flag[] = [
 	{ name: 'endpoints', type: 'strings', default: '127.0.0.1:2379', help: 'client URLs of the members, or of another proxy' },
@@ -40,14 +40,14 @@ export const PROXY_FLAGS: readonly Flag[] = [
 	{ name: 'dial-keepalive-time', type: 'duration', help: 'accepted for etcd; members are pinged every 6 s' },
 	{ name: 'dial-keepalive-timeout', type: 'duration', default: '20s', help: 'accepted for etcd; a ping may take 2 s' },
 	{ name: 'permit-without-stream', type: 'bool', help: 'accepted for etcd; members are pinged while there are calls' },
+	{ name: 'debug', type: 'bool', help: 'log at the level debug' },
+	ignoredFlag('enable-pprof', 'bool', 'members serve profiles, proxies do not'),
+	ignoredFlag('endpoints-auto-sync-interval', 'duration', 'name all members with --endpoints or --discovery-srv'),
+	ignoredFlag('experimental-enable-grpc-logging', 'bool', 'the proxy counts its calls: see /proxy/metrics'),
 ];
 
 /** Of etcd's, with what is to be done instead. */
 export const REFUSED_FLAGS: readonly (Flag & { readonly why: string })[] = [
-	{ name: 'endpoints-auto-sync-interval', type: 'duration', help: '', why: 'name all members by --endpoints, or by --discovery-srv' },
-	{ name: 'enable-pprof', type: 'bool', help: '', why: 'members have profiles, proxies have not' },
-	{ name: 'debug', type: 'bool', help: '', why: 'the proxy counts its calls: see /proxy/metrics' },
-	{ name: 'experimental-enable-grpc-logging', type: 'bool', help: '', why: 'the proxy counts its calls: see /proxy/metrics' },
 	{
 		name: 'experimental-leasing-prefix',
 		type: 'string',

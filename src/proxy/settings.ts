@@ -1,11 +1,15 @@
 /** What the flags of a proxy come to, each rule checked before anything is opened. */
 import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import type { ConnectionOptions } from 'node:tls';
 import { FatalError } from '../base/exit-codes.ts';
+import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
-import { loadConfig } from '../config/load.ts';
+import { type Configured, loadConfig } from '../config/load.ts';
 import { discoverEndpoints } from '../ctl/discover.ts';
+import { endpointsIn, withHost } from '../ctl/endpoint-list.ts';
 import { Failure } from '../ctl/failure.ts';
 import type { FlagValues } from '../ctl/flag-values.ts';
 import { tlsOptions } from '../ctl/global-flags.ts';
@@ -28,6 +32,8 @@ export interface ProxySettings {
 	readonly requestBytesMax: number;
 	readonly answerBytesMax: number;
 	readonly hostname: string;
+	/** Lines for the log. */
+	readonly warnings: readonly string[];
 }
 
 /** Flags that a member has too, by what it calls them. */
@@ -45,38 +51,41 @@ const OF_MEMBERS: Readonly<Record<string, string>> = {
 	'max-concurrent-streams': 'max-concurrent-streams',
 };
 const TIMES = ['grpc-keepalive-min-time', 'grpc-keepalive-interval', 'grpc-keepalive-timeout'];
+/** The limits of etcd's client, which count where a flag says 0 or less. */
+const SEND_BYTES_DEFAULT = 2 * 2 ** 20;
+const RECEIVE_BYTES_DEFAULT = 2 ** 31 - 1;
 
 export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	const listen = flags.text('listen-addr');
 	const isSecure = flags.text('cert-file') !== '' || flags.isOn('auto-tls');
-	const listenUrl = urlOf('listen-addr', `${isSecure ? 'https' : 'http'}://${listen}`, listen);
-	const metricsUrl = flags.text('metrics-addr');
-	if (metricsUrl !== '') {
-		urlOf('metrics-addr', metricsUrl, metricsUrl);
-	}
+	const listenUrl = await listenUrlOf('listen-addr', `${isSecure ? 'https' : 'http'}://${listen}`, listen);
+	const metrics = flags.text('metrics-addr');
+	const metricsUrl = metrics === '' ? '' : await listenUrlOf('metrics-addr', metrics, metrics);
 	const tls = named(() => tlsOptions(flags));
 	refuseCommonName(flags.text('cert'), tls);
 	const endpoints = await endpointsOf(flags);
 	const places = endpoints.map((each) => placeOf(new URL(withScheme(each))));
 	await refuseItself('proxy', placeOf(new URL(listenUrl)), places);
+	const { config, warnings } = memberConfig(flags, listenUrl, metricsUrl);
 	return {
 		endpoints,
 		tls,
 		listen: listenUrl,
 		metricsUrl,
-		config: memberConfig(flags, listenUrl, metricsUrl),
+		config,
 		advertised: flags.text('advertise-client-url'),
 		resolver: resolverOf(flags),
 		keyspace: Buffer.from(flags.text('namespace')),
-		requestBytesMax: positive(flags, 'max-send-bytes'),
-		answerBytesMax: positive(flags, 'max-recv-bytes'),
+		requestBytesMax: positiveOr(flags, 'max-send-bytes', SEND_BYTES_DEFAULT),
+		answerBytesMax: positiveOr(flags, 'max-recv-bytes', RECEIVE_BYTES_DEFAULT),
 		hostname: hostname(),
+		warnings,
 	};
 }
 
 /** As etcd: the SRV records, or the list. */
 async function endpointsOf(flags: FlagValues): Promise<readonly string[]> {
-	const endpoints = flags.text('discovery-srv') === '' ? flags.texts('endpoints') : await namedLater(() => discoverEndpoints(flags));
+	const endpoints = flags.text('discovery-srv') === '' ? endpointsIn(flags.texts('endpoints')) : await namedLater(() => discoverEndpoints(flags));
 	const wrong = endpoints.find((each) => !URL.canParse(withScheme(each)));
 	if (endpoints.length === 0 || wrong !== undefined) {
 		throw bad(`--endpoints=${wrong ?? ''}: must be host:port or a URL`);
@@ -88,11 +97,11 @@ function withScheme(endpoint: string): string {
 	return /^[a-z]+:\/\//i.test(endpoint) ? endpoint : `http://${endpoint}`;
 }
 
-function memberConfig(flags: FlagValues, listen: string, metrics: string): Config {
+function memberConfig(flags: FlagValues, listen: string, metrics: string): Configured {
 	const given = Object.entries(OF_MEMBERS).filter(([name]) => flags.isGiven(name));
 	const words = [
 		...given.map(([name, of]) => `--${of}=${flags.shown(name)}`),
-		...TIMES.map((name) => `--${name}=${flags.milliseconds(name)}ms`),
+		...TIMES.map((name) => `--${name}=${Math.ceil(flags.milliseconds(name))}ms`),
 		`--listen-client-urls=${listen}`,
 		'--advertise-client-urls=http://localhost:2379',
 		...(metrics === '' ? [] : [`--listen-metrics-urls=${metrics}`]),
@@ -101,7 +110,7 @@ function memberConfig(flags: FlagValues, listen: string, metrics: string): Confi
 	if (loaded.kind !== 'serve') {
 		throw bad(loaded.kind === 'error' ? loaded.line.replace(/^quorate: /, '') : 'a flag asks for help');
 	}
-	return loaded.config;
+	return loaded;
 }
 
 function resolverOf(flags: FlagValues): ProxySettings['resolver'] {
@@ -129,19 +138,25 @@ function refuseCommonName(path: string, tls: ConnectionOptions | null): void {
 	}
 }
 
-function positive(flags: FlagValues, name: string): number {
+function positiveOr(flags: FlagValues, name: string, otherwise: number): number {
 	const value = Number(flags.integer(name));
-	if (value < 1) {
-		throw bad(`--${name}=${value}: must be at least 1`);
-	}
-	return value;
+	return value > 0 ? value : otherwise;
 }
 
-function urlOf(option: string, url: string, typed: string): string {
-	if (!URL.canParse(url) || !/:\d+\/?$/.test(url)) {
+/** As Go listens: without a host on all addresses, and with a host name on one of its addresses, IPv4 first. */
+async function listenUrlOf(option: string, given: string, typed: string): Promise<string> {
+	const url = withHost(given, '0.0.0.0').replace(/\/$/, '');
+	if (!URL.canParse(url) || !/:\d+$/.test(url)) {
 		throw bad(`--${option}=${typed}: must be ${option === 'listen-addr' ? 'host:port' : 'a URL with a port'}`);
 	}
-	return url;
+	const { hostname: host, protocol } = new URL(url);
+	if (!protocol.startsWith('http') || host === 'localhost' || host.startsWith('[') || isIP(host) !== 0) {
+		return url;
+	}
+	const { address, family } = await lookup(host, { order: 'ipv4first' }).catch((error: unknown) => {
+		throw bad(`--${option}=${typed}: the host name cannot be resolved: ${reasonOf(error)}`);
+	});
+	return `${protocol}//${family === 6 ? `[${address}]` : address}${url.slice(url.lastIndexOf(':'))}`;
 }
 
 function named<T>(work: () => T): T {

@@ -1,18 +1,21 @@
 /** `quorate test-cluster`: what startCluster does, for a shell and for tests in any language. */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
-import { EXIT_CODES } from '../base/exit-codes.ts';
+import { type CommandSpec, readCommandLine, usageError } from '../cli/arguments/command-line.ts';
 import { endWithCode } from '../cli/end.ts';
 import { exitWith } from '../cli/exit.ts';
 import { startCluster, type TestCluster } from './cluster.ts';
 
-const HELP = `Usage: quorate test-cluster [--members N] [-- COMMAND [ARGUMENT...]]
+const TEST_CLUSTER: CommandSpec = {
+	name: 'test-cluster',
+	about: `Usage: quorate test-cluster [--members N] [-- COMMAND [ARGUMENT...]]
 
 Starts a cluster of N members (default: 1) for tests, on free ports, with data that is removed at the end.
 
 With a command: runs it with the endpoints in ETCDCTL_ENDPOINTS, and ends with its exit code.
-Without: prints the endpoints as one line, and ends with whoever has started it, or when its standard input ends.
-`;
+Without: prints the endpoints as one line, and ends with whoever has started it, or when its standard input ends.`,
+	flags: [{ name: 'members', type: 'uint', default: '1', range: [1, 9], help: 'Number of members, from 1 to 9.' }],
+};
 const PARENT_MILLISECONDS = 100;
 /** As shells have it. */
 const NOT_FOUND = 127;
@@ -20,27 +23,25 @@ const ENDED_BY_SIGNAL = 128;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export async function runTestCluster(argv: readonly string[]): Promise<void> {
-	const split = argv.indexOf('--');
-	const flags = split === -1 ? argv : argv.slice(0, split);
-	const [command, ...rest] = split === -1 ? [] : argv.slice(split + 1);
-	if (flags.includes('--help')) {
-		process.stdout.write(HELP);
+	const read = readCommandLine(TEST_CLUSTER, argv);
+	if (read.kind === 'help') {
+		process.stdout.write(read.text);
 		return;
 	}
-	const members = readMembers(flags);
-	if (members === null) {
-		endWithCode(EXIT_CODES.bad_flag, `quorate test-cluster: ${flags.join(' ')}: the only flag is --members N, a number from 1 to 9`);
+	if (read.kind === 'error') {
+		return endWithCode(read.exitCode, read.line);
 	}
+	const [command, ...rest] = read.args;
+	if (command !== undefined && read.argsBeforeDashes !== 0) {
+		const { exitCode, line } = usageError(TEST_CLUSTER, `unexpected argument ${JSON.stringify(command)}: a command must follow --`);
+		return endWithCode(exitCode, line);
+	}
+	const members = Number(read.flags.integer('members'));
 	const parent = process.ppid;
 	const cluster = await startCluster({ members });
 	const endpoints = cluster.endpoints.join(',');
 	const code = command === undefined ? await untilUnwanted(endpoints, parent) : await run([command, ...rest], endpoints);
 	await stop(cluster, code);
-}
-
-function readMembers(flags: readonly string[]): number | null {
-	const text = flags.length === 0 ? '--members=1' : flags.join('=');
-	return /^--members=[1-9]$/.test(text) ? Number(text.at(-1)) : null;
 }
 
 async function stop(cluster: TestCluster, code: number): Promise<void> {

@@ -92,7 +92,7 @@ const REFUSED_FLAGS: readonly (readonly [string, FatalReason, Readonly<Record<st
 		{ 'listen-client-urls': 'http://127.0.0.1:1/x' },
 		/--listen-client-urls: "http:\/\/127.0.0.1:1\/x" must be a URL/,
 	],
-	['a number out of range', 'bad_config', { 'snapshot-count': '0' }, /--snapshot-count: "0" must be a whole number from 1 to/],
+	['a number out of range', 'bad_config', { 'snapshot-count': '-1' }, /--snapshot-count: "-1" must be a whole number from 1 to/],
 	['a number that is none', 'bad_config', { 'api-lanes': 'four' }, /--api-lanes: "four" must be a whole number/],
 	['a choice that is none', 'bad_config', { 'log-level': 'loud' }, /--log-level: "loud" must be one of debug, /],
 	[

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { readConfigFile } from '../../config/file-on-disk.ts';
-import { loadConfig } from '../../config/load.ts';
 import type { BackupPlace } from '../../config/settings/backups.ts';
+import { loadBackupTarget } from '../../config/sources/borrowed.ts';
 import { isEncryptedName, plainName } from '../places/encryption.ts';
 import { PlaceFault } from '../places/fault.ts';
 import { openPlace } from '../places/open.ts';
@@ -117,12 +117,12 @@ function settingsOf(where: Where): BackupPlace {
 	if ('settings' in where) {
 		return where.settings;
 	}
-	const loaded = loadConfig(where.words, process.env, readConfigFile);
-	if (loaded.kind !== 'serve') {
-		throw new PlaceFault('settings', loaded.kind === 'error' ? loaded.line.replace(/^quorate: /, '') : 'these words say nothing of backups');
+	const loaded = loadBackupTarget(where.words, { environment: process.env, readFile: readConfigFile });
+	if (!loaded.ok) {
+		throw new PlaceFault('settings', loaded.problem.line);
 	}
-	if (loaded.config.backups === null) {
+	if (loaded.value === null) {
 		throw new PlaceFault('nowhere', 'nothing says where the backups are: give --backup-target, or the --config-file of a member');
 	}
-	return loaded.config.backups;
+	return loaded.value;
 }

@@ -1,15 +1,20 @@
-/** The command line of `quorate import`: the file, its own flags, and those of the server's that say what cluster the member founds. Pure. */
+/** The command line of `quorate import`: the file, its own flags, and those options of the server that say what cluster the member founds. Pure. */
 
 import type { Moment } from '../../backups/moments/catalogue.ts';
-import { EXIT_CODES } from '../../base/exit-codes.ts';
+import { checkSettings } from '../../config/check.ts';
 import type { Config } from '../../config/config.ts';
-import { loadConfig } from '../../config/load.ts';
+import { toError } from '../../config/load.ts';
+import { type OptionName, optionSpec, shownDefault } from '../../config/options.ts';
+import { badConfig, good, type Result, type Setting } from '../../config/setting.ts';
 import type { BackupPlace } from '../../config/settings/backups.ts';
+import { BACKUP_TARGET_OPTIONS, type Borrowed, BUCKET_OPTIONS, borrowSettings, type Sources } from '../../config/sources/borrowed.ts';
+import type { FlagValues } from '../../ctl/flag-values.ts';
 import { MOMENT_FLAGS, readMoment } from '../moment.ts';
+import { type CommandFlag, type CommandLine, type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 export type ImportArguments =
-	| { readonly kind: 'help'; readonly text: string }
-	| { readonly kind: 'error'; readonly exitCode: number; readonly line: string }
+	| Help
+	| UsageError
 	| {
 			readonly kind: 'import';
 			/** With config.backups the name of a backup in that place. */
@@ -30,18 +35,24 @@ export type ImportArguments =
 			readonly config: Config;
 	  };
 
+export interface ImportSources extends Sources {
+	readonly isFile: (path: string) => boolean;
+}
+
 /** Beyond it numbers are not whole any more, and revisions are stored in six bytes. */
 export const BUMP_MAX = 2 ** 47;
-/** Of the server's. */
-const SHARED = ['name', 'data-dir', 'initial-cluster', 'initial-cluster-token', 'initial-advertise-peer-urls'];
-const OF_PLACES = ['backup-target', 'backup-key-file', 'backup-s3-endpoint', 'backup-s3-region', 'backup-s3-credentials-file'];
-/** A shorter name, for where all else is read from there. */
-const FROM = { from: 'backup-target' } as const;
-const OWN = { skipHashCheck: 'skip-hash-check', withoutAuth: 'without-auth', markCompacted: 'mark-compacted' };
-const BUMP = 'bump-revision';
-const WITH_VALUE: readonly string[] = [BUMP, ...Object.values(MOMENT_FLAGS)];
+const MEMBER_OPTIONS: readonly OptionName[] = ['name', 'data-dir', 'initial-cluster', 'initial-cluster-token', 'initial-advertise-peer-urls'];
+/** With one of these a member learns of the others at its first start, which an imported member never has. */
+const LATE_FOUNDERS: readonly OptionName[] = ['discovery', 'discovery-srv', 'discovery-token', 'join'];
+const NO_SOURCES: ImportSources = {
+	environment: {},
+	readFile: () => ({ ok: false, problem: 'no files are read' }),
+	isFile: () => false,
+};
 
-export const IMPORT_HELP = `Usage: quorate import FILE [flags]
+const IMPORT: CommandSpec = {
+	name: 'import',
+	about: `Usage: quorate import FILE [flags]
        quorate import --from PLACE --at TIME | --at-revision REVISION [flags]
 
 Creates the data directory of a new cluster from a snapshot (etcdctl snapshot save), or from the log
@@ -54,120 +65,105 @@ users and roles, with authentication on if it was on, and v2 keys if quorate has
 Not imported are the members and alarms of the old cluster. Leases of a moment have the time that they
 had left.
 
-  --from ''
-        Where the log is kept: another name of --backup-target.
-  --at ''
-        The time to go back to, with its zone: 2026-12-24T03:00:00Z.
-  --at-revision 0
-        The revision to go back to: the state right after it was written.
+The flags that the server has too are also read from its configuration file or, without one, from its
+environment variables. A flag takes precedence.`,
+	flags: [
+		{ name: 'from', type: 'string', help: 'Where the log is kept: another name of --backup-target.' },
+		{ name: MOMENT_FLAGS.time, type: 'string', help: 'The time to go back to, with its zone: 2026-12-24T03:00:00Z.' },
+		{ name: MOMENT_FLAGS.revision, type: 'string', help: 'The revision to go back to: the state right after it was written.' },
+		serverFlag('config-file', 'The configuration file of the member.'),
+		serverFlag('data-dir', 'The directory to create. It must not contain data.'),
+		serverFlag('name', 'Name of this member, as in --initial-cluster.'),
+		serverFlag('initial-cluster', 'All founding members, in the form that the server takes.'),
+		serverFlag('initial-cluster-token', 'The value that the server gets.'),
+		serverFlag('initial-advertise-peer-urls', 'The value that the server gets.'),
+		serverFlag(
+			'backup-target',
+			'Take the file from there: FILE is then a part of the name of a backup, or latest. If the target is set only in the configuration file or the environment, and a file FILE exists, that file is imported.',
+		),
+		serverFlag('backup-key-file', 'The key of age that decrypts the backups.'),
+		...BUCKET_OPTIONS.map((name) => serverFlag(name, optionSpec(name).help)),
+		{
+			name: 'skip-hash-check',
+			type: 'bool',
+			help: 'Accept a file with a wrong SHA-256 or none at its end, such as a database file copied from the data directory of etcd.',
+		},
+		{ name: 'without-auth', type: 'bool', help: 'Leave out users and roles, and turn authentication off. Anybody can then read the imported keys.' },
+		{
+			name: 'bump-revision',
+			type: 'uint',
+			default: '0',
+			range: [0, BUMP_MAX],
+			help: 'Start this many revisions after the last one of the file. Clients that saw newer revisions than the file has then see none twice (Kubernetes: 1000000000). Needs --mark-compacted.',
+		},
+		{ name: 'mark-compacted', type: 'bool', help: 'Compact all earlier revisions, so that watches on them end and restart. Needs --bump-revision.' },
+	],
+};
 
-  --data-dir '<name>.quorate'
-        The directory to create. It must not contain data.
-  --name 'default'
-        Name of this member, as in --initial-cluster.
-  --initial-cluster '<name>=<initial-advertise-peer-urls>'
-        All founding members, in the form that the server takes.
-  --initial-cluster-token 'etcd-cluster'
-        The value that the server gets.
-  --initial-advertise-peer-urls 'http://localhost:2380'
-        The value that the server gets.
-  --backup-target ''
-        Take the file from there: FILE is then a part of the name of a backup, or latest. The other
-        --backup- flags that say where backups are have the values that the server gets.
-  --skip-hash-check
-        Accept a file with a wrong SHA-256 or none at its end, such as a database file copied from
-        the data directory of etcd.
-  --without-auth
-        Leave out users and roles, and turn authentication off. Anybody can then read the imported keys.
-  --bump-revision 0
-        Start this many revisions after the last one of the file. Clients that saw newer revisions than
-        the file has then see none twice (Kubernetes: 1000000000). Needs --mark-compacted.
-  --mark-compacted
-        Compact all earlier revisions, so that watches on them end and restart. Needs --bump-revision.
-`;
-
-interface Words {
-	readonly files: readonly string[];
-	readonly own: ReadonlySet<string>;
-	/** Of the own flags that have one. */
-	readonly values: ReadonlyMap<string, string>;
-	readonly rest: readonly string[];
-	/** A flag that an import does not take, or null. */
-	readonly stranger: string | null;
-}
-
-export function readImportArguments(argv: readonly string[]): ImportArguments {
-	const { files, own, values, rest, stranger } = sortWords(argv);
-	if (own.has('help') || own.has('h')) {
-		return { kind: 'help', text: IMPORT_HELP };
+export function readImportArguments(argv: readonly string[], sources = NO_SOURCES): ImportArguments {
+	const read = readCommandLine(IMPORT, argv);
+	if (read.kind !== 'run') {
+		return read;
 	}
-	if (stranger !== null) {
-		return badFlag(`--${stranger} is no flag of import: see quorate import --help`);
+	const { flags, args } = read;
+	const bumpRevision = Number(flags.integer('bump-revision'));
+	if (bumpRevision > 0 !== flags.isOn('mark-compacted')) {
+		return usageError(IMPORT, '--bump-revision (above 0) and --mark-compacted need each other');
 	}
-	const bump = values.get(BUMP) ?? null;
-	const bumpRevision = Number(bump ?? 0);
-	if (bump !== null && !(/^\d+$/.test(bump) && bumpRevision <= BUMP_MAX)) {
-		return badFlag(`--${BUMP}=${bump}: must be a whole number from 0 to ${BUMP_MAX}`);
-	}
-	if (bumpRevision > 0 !== own.has(OWN.markCompacted)) {
-		return badFlag(`--${BUMP} (above 0) and --${OWN.markCompacted} need each other`);
-	}
-	const moment = readMoment(values);
+	const momentFlags = Object.values(MOMENT_FLAGS).filter((name) => flags.isGiven(name));
+	const moment = readMoment(new Map(momentFlags.map((name) => [name, flags.text(name)])));
 	if (typeof moment === 'string') {
-		return badFlag(moment);
+		return usageError(IMPORT, moment);
 	}
-	// The environment is the server's, and this is not the server.
-	const loaded = loadConfig(rest, {}, () => ({ ok: false, problem: 'an import reads no configuration file' }));
-	if (loaded.kind !== 'serve') {
-		return loaded.kind === 'error' ? loaded : { kind: 'help', text: IMPORT_HELP };
+	const configured = readConfig(read, sources);
+	if (!configured.ok) {
+		return toError(configured.problem);
 	}
-	const { config } = loaded;
-	const shared = { withoutAuth: own.has(OWN.withoutAuth), bumpRevision, config };
-	const [file] = files;
+	const config = configured.value;
+	const shared = { withoutAuth: flags.isOn('without-auth'), bumpRevision, config };
+	const skipHashCheck = flags.isOn('skip-hash-check');
+	const [file] = args;
 	if (moment !== null || (file === undefined && config.backups !== null)) {
-		if (config.backups === null || file !== undefined || own.has(OWN.skipHashCheck)) {
-			return badFlag(`a moment needs --from, and takes neither a file nor --${OWN.skipHashCheck}`);
+		if (config.backups === null || file !== undefined || skipHashCheck) {
+			return usageError(IMPORT, 'a moment needs --from, and takes neither a file nor --skip-hash-check');
 		}
 		return { kind: 'import_moment', moment, place: config.backups, ...shared };
 	}
-	if (file === undefined || files.length > 1) {
-		return badFlag(`import needs one file, and got ${files.length}: see quorate import --help`);
+	if (file === undefined || args.length > 1) {
+		return usageError(IMPORT, `import needs one file, and got ${args.length}`);
 	}
-	return { kind: 'import', file, skipHashCheck: own.has(OWN.skipHashCheck), ...shared };
+	return { kind: 'import', file, skipHashCheck, ...shared };
 }
 
-/** By the rules of Go's flags, but that the file may stand anywhere. */
-function sortWords(argv: readonly string[]): Words {
-	const files: string[] = [];
-	const own = new Set<string>();
-	const rest: string[] = [];
-	const values = new Map<string, string>();
-	let stranger: string | null = null;
-	for (let i = 0; i < argv.length; i++) {
-		const word = argv[i] as string;
-		const [, name = '', value] = /^--?([a-z][a-z0-9-]*)(?:=([\s\S]*))?$/.exec(word) ?? [];
-		if (name === '') {
-			files.push(word);
-		} else if (SHARED.includes(name) || OF_PLACES.includes(name) || Object.hasOwn(FROM, name)) {
-			rest.push(Object.hasOwn(FROM, name) ? word.replace(/from/, FROM.from) : word);
-			if (value === undefined && i + 1 < argv.length) {
-				i++;
-				rest.push(argv[i] as string);
-			}
-		} else if (WITH_VALUE.includes(name)) {
-			i += value === undefined ? 1 : 0;
-			values.set(name, value ?? argv[i] ?? '');
-		} else if (name === 'help' || name === 'h' || Object.values(OWN).includes(name)) {
-			if (value !== 'false') {
-				own.add(name);
-			}
-		} else {
-			stranger ??= name;
-		}
-	}
-	return { files, own, values, rest, stranger };
+function serverFlag(name: OptionName, help: string): CommandFlag {
+	return { name, type: 'string', shownDefault: shownDefault(name), help };
 }
 
-function badFlag(line: string): ImportArguments {
-	return { kind: 'error', exitCode: EXIT_CODES.bad_flag, line: `quorate: ${line}` };
+function readConfig({ flags, args: [file] }: CommandLine, sources: ImportSources): Result<Config> {
+	const given = settingsOf(flags);
+	// A path is never the name of a backup, so a mistyped one is reported as a missing file.
+	const isLocal = file !== undefined && (file.includes('/') || sources.isFile(file));
+	const usesBackups = !isLocal || given.some(({ name }) => name === 'backup-target');
+	const borrowed = borrowSettings([...MEMBER_OPTIONS, ...(usesBackups ? BACKUP_TARGET_OPTIONS : [])], given, sources);
+	if (!borrowed.ok) {
+		return borrowed;
+	}
+	const late = lateFounders(borrowed.value);
+	if (late !== null) {
+		return badConfig(`${late.label}: an import cannot discover or join other members: list the founding members with --initial-cluster`);
+	}
+	const checked = checkSettings(borrowed.value.settings);
+	return checked.ok ? good(checked.value.config) : checked;
+}
+
+function settingsOf(flags: FlagValues): readonly Setting[] {
+	const given = (['config-file', ...MEMBER_OPTIONS, ...BACKUP_TARGET_OPTIONS] as const).filter((name) => flags.isGiven(name));
+	const settings = given.map((name): Setting => ({ name, text: flags.text(name), label: `--${name}` }));
+	return flags.isGiven('from') ? [...settings, { name: 'backup-target', text: flags.text('from'), label: '--from' }] : settings;
+}
+
+/** Without this check, each member of such a cluster would become a cluster of one. */
+function lateFounders({ settings, inherited }: Borrowed): Setting | null {
+	const isListed = settings.some(({ name, text }) => name === 'initial-cluster' && text !== '');
+	return isListed ? null : (inherited.find(({ name, text }) => LATE_FOUNDERS.includes(name) && text !== '') ?? null);
 }

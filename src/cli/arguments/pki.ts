@@ -1,9 +1,10 @@
 /** The command line of `quorate pki`: what to make, for whom, where. Pure. */
-import { EXIT_CODES } from '../../base/exit-codes.ts';
+import type { FlagValues } from '../../ctl/flag-values.ts';
+import { type CommandSpec, type Help, helpOf, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 export type PkiArguments =
-	| { readonly kind: 'help'; readonly text: string }
-	| { readonly kind: 'error'; readonly exitCode: number; readonly line: string }
+	| Help
+	| UsageError
 	| ({ readonly kind: 'init'; readonly name: string } & Place)
 	| ({
 			readonly kind: 'issue';
@@ -25,7 +26,9 @@ const NAMES_MAX = 100;
 /** A member's own machine. */
 const HOSTS = ['localhost', '127.0.0.1', '::1'];
 
-export const PKI_HELP = `Usage: quorate pki init [flags]
+const PKI: CommandSpec = {
+	name: 'pki',
+	about: `Usage: quorate pki init [flags]
        quorate pki issue member NAME... [flags]
        quorate pki issue client NAME... [flags]
        quorate pki issue proxy NAME... [flags]
@@ -42,77 +45,65 @@ and the addresses stay. revoke adds all certificates of the names to the list cr
 members read at each connection (--client-crl-file, --peer-crl-file).
 
 Keep ca.key secret: with it, anybody can create valid certificates. Members that are to renew their
-certificates themselves need it on one machine (--pki-dir), and on no other.
+certificates themselves need it on one machine (--pki-dir), and on no other.`,
+	flags: [
+		{ name: 'dir', type: 'string', default: 'pki', help: 'Directory of the authority. Only the owner can read the keys in it.' },
+		{
+			name: 'san',
+			type: 'strings',
+			shownDefault: HOSTS.join(),
+			help: 'Addresses and DNS names of the machine of the member. Client certificates have none by default. renew keeps those that there are.',
+		},
+		{
+			name: 'years',
+			type: 'uint',
+			range: [1, YEARS_MAX],
+			shownDefault: '1',
+			help: "Validity of the certificates. For init the default is '10', for renew what it was.",
+		},
+		{ name: 'name', type: 'string', default: 'quorate CA', help: 'Common name of the authority (init).' },
+	],
+};
 
-  --dir 'pki'
-        Directory of the authority. Only the owner can read the keys in it.
-  --san 'localhost,127.0.0.1,::1'
-        Addresses and DNS names of the machine of the member. Client certificates have none by default.
-        renew keeps those that there are.
-  --years '1'
-        Validity of the certificates. For init the default is '10', for renew what it was.
-  --name 'quorate CA'
-        Common name of the authority (init).
-`;
+export const PKI_HELP = helpOf(PKI);
 
 /** argv: what comes after `pki`. */
 export function readPkiArguments(argv: readonly string[]): PkiArguments {
-	const words: string[] = [];
-	const flags = new Map<string, string>();
-	for (let i = 0; i < argv.length; i++) {
-		const [, name, value] = /^--?([a-z][a-z-]*)(?:=([\s\S]*))?$/.exec(argv[i] ?? '') ?? [];
-		if (name === undefined) {
-			words.push(argv[i] ?? '');
-		} else if (name === 'help' || name === 'h') {
-			return { kind: 'help', text: PKI_HELP };
-		} else if (!['dir', 'san', 'years', 'name'].includes(name)) {
-			return badFlag(`--${name} is no flag of pki`);
-		} else {
-			i += value === undefined ? 1 : 0;
-			flags.set(name, value ?? argv[i] ?? '');
-		}
+	const read = readCommandLine(PKI, argv);
+	if (read.kind !== 'run') {
+		return read;
 	}
-	const [command, ...rest] = words;
-	const years = flags.has('years') ? Number(flags.get('years')) : null;
-	if (years !== null && (!Number.isInteger(years) || years < 1 || years > YEARS_MAX)) {
-		return badFlag(`--years: ${JSON.stringify(flags.get('years'))} must be a whole number from 1 to ${YEARS_MAX}`);
-	}
-	return commandOf(command, rest, { directory: flags.get('dir') || 'pki', years }, flags);
+	const { flags, args } = read;
+	const [command, ...rest] = args;
+	const years = flags.isGiven('years') ? Number(flags.integer('years')) : null;
+	return commandOf(command, rest, { directory: flags.text('dir') || 'pki', years }, flags);
 }
 
-function commandOf(command: string | undefined, rest: readonly string[], place: Place, flags: ReadonlyMap<string, string>): PkiArguments {
+function commandOf(command: string | undefined, rest: readonly string[], place: Place, flags: FlagValues): PkiArguments {
 	if (command === undefined) {
 		return { kind: 'help', text: PKI_HELP };
 	}
 	if (command === 'init' && rest.length === 0) {
-		return { kind: 'init', name: flags.get('name') || 'quorate CA', ...place };
+		return { kind: 'init', name: flags.text('name') || 'quorate CA', ...place };
 	}
 	const names = command === 'issue' ? rest.slice(1) : rest;
 	const bad = names.find((name) => !/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(name) || name === 'ca');
 	if (bad !== undefined) {
-		return badFlag(`pki ${command}: ${JSON.stringify(bad)} is no name: letters, digits, dots, dashes and underscores, and not "ca"`);
+		return usageError(PKI, `pki ${command}: ${JSON.stringify(bad)} is no name: letters, digits, dots, dashes and underscores, and not "ca"`);
 	}
 	if (names.length === 0 || names.length > NAMES_MAX) {
-		return badFlag(`pki ${command}: needs 1 to ${NAMES_MAX} names, and got ${names.length}`);
+		return usageError(PKI, `pki ${command}: needs 1 to ${NAMES_MAX} names, and got ${names.length}`);
 	}
 	const [use] = rest;
 	if (command === 'revoke') {
 		return { kind: 'revoke', names, ...place };
 	}
-	const given = flags
-		.get('san')
-		?.split(',')
-		.map((host) => host.trim())
-		.filter((host) => host !== '');
+	const given = flags.isGiven('san') ? flags.texts('san') : null;
 	if (command === 'renew') {
-		return { kind: 'renew', names, hosts: given ?? null, ...place };
+		return { kind: 'renew', names, hosts: given, ...place };
 	}
 	if (command === 'issue' && (use === 'member' || use === 'client' || use === 'proxy')) {
 		return { kind: 'issue', use, names, hosts: given ?? (use === 'member' ? HOSTS : []), ...place };
 	}
-	return badFlag(`pki: ${JSON.stringify([command, ...rest].join(' '))} is no command`);
-}
-
-function badFlag(line: string): PkiArguments {
-	return { kind: 'error', exitCode: EXIT_CODES.bad_flag, line: `quorate: ${line}: see quorate pki --help` };
+	return usageError(PKI, `pki: ${JSON.stringify([command, ...rest].join(' '))} is no command`);
 }

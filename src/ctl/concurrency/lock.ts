@@ -8,6 +8,9 @@ import { rawText } from '../raw-text.ts';
 import { type Place, queueUp } from './candidacy.ts';
 import { aborted, untilSignal } from './signals.ts';
 
+/** What etcdctl takes for a --ttl of 0 or less. */
+const SESSION_TTL_SECONDS = 60;
+
 export async function lock(context: Context): Promise<void> {
 	const { args, flags, session, out } = context;
 	const [name, ...command] = args;
@@ -15,7 +18,8 @@ export async function lock(context: Context): Promise<void> {
 		throw new Failure(EXIT.badArguments, 'lock takes a lock name argument and an optional command to execute');
 	}
 	const stop = untilSignal();
-	const place = await queueUp(session, { name, value: '', ttlSeconds: Number(flags.integer('ttl')) }, stop);
+	const ttl = Number(flags.integer('ttl'));
+	const place = await queueUp(session, { name, value: '', ttlSeconds: ttl > 0 ? ttl : SESSION_TTL_SECONDS }, stop);
 	if (command.length > 0) {
 		const failure = await runLocked(context, place, { command, stop });
 		await place.leave();

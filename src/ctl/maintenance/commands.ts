@@ -1,13 +1,18 @@
 /** The commands that look after a cluster and its members. */
 import type { Command, Flag } from '../command.ts';
+import { ignoredFlag } from '../flag.ts';
 import { INVITATION_FLAGS } from '../members/flags.ts';
 
 const CLUSTER: Flag = { name: 'cluster', type: 'bool', help: 'ask all members of the cluster, and not only --endpoints' };
 const PEER_URLS: Flag = { name: 'peer-urls', type: 'string', help: 'where the others reach the member: URLs, separated by commas' };
 const MEMBER_ID = '<memberID>';
 const FILE = '<filename>';
+const LOCK_TIMEOUT = ignoredFlag('timeout', 'duration', 'the file is read without waiting for a lock');
 
 const RESTORE_FLAGS: readonly Flag[] = [
+	LOCK_TIMEOUT,
+	ignoredFlag('initial-memory-map-size', 'uint', 'the store grows as needed'),
+	ignoredFlag('wal-dir', 'string', 'the log is in the data directory'),
 	{ name: 'bump-revision', type: 'uint', help: 'begin this many revisions after the last one of the file' },
 	{ name: 'data-dir', type: 'string', help: 'the directory to create (default <name>.quorate)' },
 	{ name: 'initial-advertise-peer-urls', type: 'string', help: 'as the member will be started' },
@@ -32,7 +37,11 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 		name: 'defrag',
 		group: 'maintenance',
 		short: "Gives members' free space back to their disks",
-		flags: [CLUSTER],
+		flags: [
+			CLUSTER,
+			{ name: 'data-dir', type: 'string', help: 'accepted for etcdutl: the directory of a stopped member is left as it is' },
+			LOCK_TIMEOUT,
+		],
 		load: async () => (await import('./defrag.ts')).defrag,
 	},
 	{
@@ -134,7 +143,13 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 quorate ctl --endpoints https://10.0.0.1:2379 --cacert ca.crt --user root snapshot save backup.db`,
 				load: async () => (await import('./snapshot.ts')).save,
 			},
-			{ name: 'status', usage: FILE, short: 'Shows what is in such a file', load: async () => (await import('./snapshot.ts')).status },
+			{
+				name: 'status',
+				usage: FILE,
+				short: 'Shows what is in such a file',
+				flags: [LOCK_TIMEOUT],
+				load: async () => (await import('./snapshot.ts')).status,
+			},
 			{
 				name: 'restore',
 				usage: `${FILE} [options]`,

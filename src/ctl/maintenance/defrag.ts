@@ -1,4 +1,5 @@
 /** defrag: members give free space back to the disk, one after the other. */
+import { existsSync } from 'node:fs';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { showDuration } from '../duration.ts';
 import { MAINTENANCE } from '../methods.ts';
@@ -6,7 +7,15 @@ import { textOfError } from '../session.ts';
 import { endpointsOf } from './endpoints.ts';
 
 export async function defrag(context: Context): Promise<void> {
-	const { session, out, warn } = context;
+	const { session, flags, out, warn } = context;
+	const directory = flags.text('data-dir');
+	if (directory !== '') {
+		if (!existsSync(directory)) {
+			throw new Failure(EXIT.error, `--data-dir=${directory}: no such directory`);
+		}
+		warn(`Warning: --data-dir=${directory}: nothing was changed: free pages are reused, and only a running member can be defragmented`);
+		return;
+	}
 	let failures = 0;
 	for (const endpoint of await endpointsOf(context)) {
 		const member = session.at(endpoint);

@@ -152,7 +152,9 @@ export async function restore(context: Context): Promise<void> {
 		const value = type === 'bool' ? flags.isOn(name) : type === 'uint' ? flags.integer(name) : flags.text(name);
 		return `--${name}=${value}`;
 	});
-	const child = spawn(process.execPath, [process.argv[1] ?? '', 'import', file, ...words], { stdio: 'inherit' });
+	// Like etcdutl, and unlike import, this command does not read the variables of a member.
+	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(ETCD|QUORATE_BACKUP)_|^QUORATE_JOIN$/.test(name)));
+	const child = spawn(process.execPath, [process.argv[1] ?? '', 'import', ...words, '--', file], { stdio: 'inherit', env });
 	const [code] = await once(child, 'exit');
 	if (code !== 0) {
 		throw new Failure(typeof code === 'number' ? code : EXIT.error, '');

@@ -4,7 +4,9 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:tls';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { timerBound } from '../../base/timer-bound.ts';
 import { findEndpoints } from '../../ctl/discover.ts';
+import { endpointsIn, withHost } from '../../ctl/endpoint-list.ts';
 import type { FlagValues } from '../../ctl/flag-values.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import type { Logger } from '../../ports/logger.ts';
@@ -27,11 +29,11 @@ const RETRY_MILLISECONDS_DEFAULT = 300_000;
 
 /** resolver: default: the system's. */
 export async function readGatewaySettings(flags: FlagValues, logger: Logger, resolver = new Resolver()): Promise<GatewaySettings> {
-	const { host, port } = placeOf('listen-addr', flags.text('listen-addr'));
+	const { host, port } = placeOf('listen-addr', withHost(flags.text('listen-addr'), '0.0.0.0'));
 	const domain = flags.text('discovery-srv');
 	const targets =
 		domain === ''
-			? flags.texts('endpoints').map((endpoint) => ({ ...placeOf('endpoints', endpoint), priority: 0, weight: 0 }))
+			? endpointsIn(flags.texts('endpoints')).map((endpoint) => ({ ...placeOf('endpoints', endpoint), priority: 0, weight: 0 }))
 			: await discovered(flags, { domain, resolver, logger });
 	if (targets.length === 0) {
 		throw new FatalError(
@@ -39,7 +41,8 @@ export async function readGatewaySettings(flags: FlagValues, logger: Logger, res
 			domain === '' ? '--endpoints: must name at least one' : `--discovery-srv=${domain}: no member shows a certificate for it`,
 		);
 	}
-	return { host, port, targets, retryMilliseconds: flags.milliseconds('retry-delay') || RETRY_MILLISECONDS_DEFAULT };
+	const delay = flags.milliseconds('retry-delay');
+	return { host, port, targets, retryMilliseconds: delay > 0 ? timerBound(delay) : RETRY_MILLISECONDS_DEFAULT };
 }
 
 /** Whoever can forge answers of DNS could lead clients elsewhere: members show that they are the domain's. */

@@ -28,13 +28,7 @@ test("config: access: etcd's defaults, given in so many words, are taken at thei
 	assert.deepEqual([loaded.config.access.origins, loaded.config.access.hosts], [['*'], ['*']]);
 });
 
-for (const argument of [
-	'--cors=example.com',
-	'--cors=https://example.com/path',
-	'--cors=null',
-	'--host-whitelist=db:2379',
-	'--host-whitelist=http://db',
-]) {
+for (const argument of ['--cors=example.com', '--cors=https://example.com/path', '--cors=null']) {
 	test(`config: access: ${argument} is refused`, () => {
 		const loaded = load(argument);
 		assert.ok(loaded.kind === 'error');

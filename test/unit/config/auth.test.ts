@@ -27,12 +27,12 @@ test('config: auth: a JWT option is taken apart', () => {
 test('config: auth: what cannot be used is refused, with the rule', () => {
 	const broken = [
 		'plain',
-		'simple,ttl=1s',
+		'simple,ttl',
 		'jwt',
 		'jwt,pub-key=a',
 		'jwt,sign-method=none,pub-key=a',
 		'jwt,sign-method=RS256',
-		'jwt,sign-method=RS256,pub-key=a,ttl=0',
+		'jwt,sign-method=RS256,pub-key=a,ttl=soon',
 	];
 	for (const text of broken) {
 		const outcome = load('--auth-token', text);

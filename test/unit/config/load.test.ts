@@ -147,7 +147,7 @@ test('config: rules: each broken rule names option, value and rule', () => {
 		[['--election-timeout', '50001'], /--election-timeout: "50001" .* 5 to 50000 \(ms\)/],
 		[['--api-lanes', '1e1'], /--api-lanes: "1e1" .* 1 to 64/],
 		[['--api-lanes', '65'], /--api-lanes: "65"/],
-		[['--watch-progress-notify-interval', '99ms'], /--watch-progress-notify-interval: "99ms" must be a time such as 1m30s, from 100ms to 24h/],
+		[['--watch-progress-notify-interval', '99'], /--watch-progress-notify-interval: "99" must be a time such as 1m30s, from 100ms to 24h/],
 		[['--snapshot-count', ''], /--snapshot-count: "" must be a whole number/],
 		[['--pre-vote=maybe'], /--pre-vote: "maybe" must be true or false/],
 		[['--log-level', 'loud'], /--log-level: "loud" must be one of debug,/],
@@ -158,7 +158,7 @@ test('config: rules: each broken rule names option, value and rule', () => {
 		[['--listen-peer-urls', 'http://localhost:2379'], /--listen-peer-urls: .*share.*:2379/],
 		[['--initial-cluster', 'x=http://localhost:2380'], /--initial-cluster: .*must list this member's name \("default"\)/],
 		[['--initial-cluster', 'default=http://localhost:2381'], /--initial-cluster: .*http:\/\/localhost:2380/],
-		[['--max-request-bytes', '33554433'], /--max-request-bytes/],
+		[['--max-request-bytes', '-1'], /--max-request-bytes/],
 		[['--lane-bytes-max', '1048576'], /--lane-bytes-max: "1048576" must be at least --max-request-bytes/],
 		[['--placement', 'raft,log'], /--placement: "raft,log" .*store, peer, watch, api missing/],
 	];

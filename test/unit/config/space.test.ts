@@ -68,7 +68,7 @@ test('config: quota: 0 is 2 GiB, less is none and warned of, as more than 8 GiB 
 });
 
 test('config: retention: a retention that breaks its rule is refused by name', () => {
-	const loaded = load(['--auto-compaction-mode=revision', '--auto-compaction-retention=1h']);
+	const loaded = load(['--auto-compaction-mode=revision', '--auto-compaction-retention=many']);
 	assert.ok(loaded.kind === 'error');
-	assert.match(loaded.line, /--auto-compaction-retention: "1h" must be a number of revisions/);
+	assert.match(loaded.line, /--auto-compaction-retention: "many" must be a number of revisions/);
 });

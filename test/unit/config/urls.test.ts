@@ -55,7 +55,7 @@ test('config: urls: https, and unix sockets by their path, are taken', () => {
 
 test('config: urls: a list is sorted and has no duplicates', () => {
 	assert.deepEqual(parseUrls('http://b:2, http://a:1', 'advertise'), { ok: true, urls: ['http://a:1', 'http://b:2'] });
-	assert.match(ruleOf('http://a:1,http://b:1,http://a:1', 'advertise'), /twice \(http:\/\/a:1\)/);
+	assert.deepEqual(parseUrls('http://a:1,http://b:1,http://a:1', 'advertise'), { ok: true, urls: ['http://a:1', 'http://b:1'] });
 });
 
 test('config: urls: the parts come without brackets', () => {

@@ -1,8 +1,10 @@
 /** The command lines of both proxies: etcd's flags, and those that are refused by name. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { FlagValues } from '../../../src/ctl/flag-values.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
 import { INNER_FLAGS, PROXY_FLAGS, REFUSED_FLAGS } from '../../../src/proxy/flags.ts';
+import { readSettings } from '../../../src/proxy/settings.ts';
 
 const SERVED = { name: 'grpc-proxy', about: 'About.', flags: PROXY_FLAGS, inner: INNER_FLAGS, refused: REFUSED_FLAGS };
 /** Of `etcd grpc-proxy start --help`, 3.7.4. */
@@ -29,4 +31,29 @@ test('proxy: flags: an unknown one, a bad value and a word too many are told wit
 		assert.equal(kind, 'error', word);
 		assert.match(JSON.stringify(rest), /see quorate grpc-proxy start --help/);
 	}
+});
+
+function flagsOf(...words: readonly string[]): FlagValues {
+	const read = readArguments(SERVED, ['start', ...words]);
+	assert.ok(read.kind === 'start', JSON.stringify(read));
+	return read.flags;
+}
+
+test('proxy: flags: one that does no harm is ignored with a warning', () => {
+	for (const word of ['--enable-pprof', '--endpoints-auto-sync-interval=1m', '--experimental-enable-grpc-logging']) {
+		assert.match(flagsOf(word, '--debug').warnings().join('\n'), new RegExp(`^${word.split('=')[0]}: ignored: .*$`));
+	}
+});
+
+test('proxy: flags: an address without a host is all addresses to listen on, and this machine to connect to', async () => {
+	const { listen, metricsUrl, endpoints } = await readSettings(flagsOf('--listen-addr=:23790', '--metrics-addr=http://:4444', '--endpoints=:2379,'));
+	assert.deepEqual([listen, metricsUrl, endpoints], ['http://0.0.0.0:23790', 'http://0.0.0.0:4444', ['127.0.0.1:2379']]);
+});
+
+test('proxy: flags: zero, empty, negative and very large values that etcd starts with are accepted', async () => {
+	const words = `--max-send-bytes=0 --max-recv-bytes=-1 --max-concurrent-streams=0 --self-signed-cert-validity=0 --tls-min-version=
+		--grpc-keepalive-min-time=-1s --grpc-keepalive-timeout=1ns --grpc-keepalive-interval=100000h`.split(/\s+/);
+	const { requestBytesMax, answerBytesMax, warnings } = await readSettings(flagsOf(...words));
+	assert.deepEqual([requestBytesMax, answerBytesMax], [2 * 2 ** 20, 2 ** 31 - 1]);
+	assert.match(warnings.join('\n'), /--grpc-keepalive-interval: .* 24h is in force/);
 });

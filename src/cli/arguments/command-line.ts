@@ -1,0 +1,82 @@
+/** The command line and the help of one of quorate's own commands, from its table of flags. Flags are in the server's style. Pure. */
+import { parseArguments, type SyntaxProblem } from '../../base/arguments/parse.ts';
+import { EXIT_CODES } from '../../base/exit-codes.ts';
+import { wrap } from '../../config/help.ts';
+import { type Flag, HELP_FLAG, tableOf } from '../../ctl/flag.ts';
+import { FlagValues } from '../../ctl/flag-values.ts';
+
+export interface CommandFlag extends Flag {
+	/** For the help, where the default depends on something else. */
+	readonly shownDefault?: string;
+	/** Of a whole number, both included. */
+	readonly range?: readonly [number, number];
+}
+
+export interface CommandSpec {
+	/** As typed after `quorate`. */
+	readonly name: string;
+	/** The help up to the flags. */
+	readonly about: string;
+	readonly flags: readonly CommandFlag[];
+}
+
+export interface Help {
+	readonly kind: 'help';
+	readonly text: string;
+}
+
+export interface UsageError {
+	readonly kind: 'error';
+	readonly exitCode: number;
+	readonly line: string;
+}
+
+export interface CommandLine {
+	readonly kind: 'run';
+	readonly flags: FlagValues;
+	readonly args: readonly string[];
+	/** How many of them stand before `--`; null: there is none. */
+	readonly argsBeforeDashes: number | null;
+}
+
+const COLUMNS = 104;
+const INDENT = '        ';
+
+/** argv: what follows the command's name. */
+export function readCommandLine(command: CommandSpec, argv: readonly string[]): CommandLine | Help | UsageError {
+	const rows: readonly CommandFlag[] = [...command.flags, HELP_FLAG];
+	const { flags: given, args, argsBeforeDashes, problem } = parseArguments(argv, 'go', tableOf(rows));
+	const flags = new FlagValues(rows);
+	const broken = given.flatMap(({ row, text }) => setFlag(flags, row, text) ?? []);
+	if (flags.isOn(HELP_FLAG.name) || (problem !== null && argv.includes('--help'))) {
+		return { kind: 'help', text: helpOf(command) };
+	}
+	const line = broken[0] ?? (problem === null ? null : describe(command, problem));
+	return line === null ? { kind: 'run', flags, args, argsBeforeDashes } : usageError(command, line);
+}
+
+export function usageError({ name }: CommandSpec, line: string): UsageError {
+	return { kind: 'error', exitCode: EXIT_CODES.bad_flag, line: `quorate: ${line}: see quorate ${name} --help` };
+}
+
+export function helpOf({ about, flags }: CommandSpec): string {
+	const entries = flags.map(({ name, type, help, default: value = '', shownDefault = value }) => {
+		return `  --${name}${type === 'bool' ? '' : ` '${shownDefault}'`}\n${wrap(help, INDENT, COLUMNS)}`;
+	});
+	return `${about}\n\n${entries.join('')}`;
+}
+
+/** Null: the flag has the value now. */
+function setFlag(flags: FlagValues, row: CommandFlag, text: string): string | null {
+	const rule = flags.set(row, text);
+	if (row.range === undefined) {
+		return rule === null ? null : `--${row.name}: ${JSON.stringify(text)} ${rule}`;
+	}
+	const [min, max] = row.range;
+	const isInRange = rule === null && flags.integer(row.name) >= min && flags.integer(row.name) <= max;
+	return isInRange ? null : `--${row.name}: ${JSON.stringify(text)} must be a whole number from ${min} to ${max}`;
+}
+
+function describe(command: CommandSpec, { kind, name, word }: SyntaxProblem): string {
+	return kind === 'missing_value' ? `--${name} needs a value` : `${kind === 'bad_syntax' ? word : `--${name}`} is no flag of ${command.name}`;
+}
