@@ -63,6 +63,8 @@ export class WatchStream {
 	backlogSince: number | null = null;
 	/** Those that go on in history once enough was taken. */
 	parked: Set<Watcher> | null = null;
+	/** Ids of watchers that a compaction has ended and that the client has not cancelled, oldest first. */
+	compacted: Set<WatchId> | null = null;
 	#nextId = 0;
 
 	constructor(lane: number, number: number) {

@@ -212,7 +212,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	/** Compaction has passed the watcher, which is in no place of the feed any more. */
 	#cancel(watcher: Watcher, compactRevision: number): void {
 		const { streams, delivery } = this.#parts;
-		streams.remove(watcher);
+		streams.removeCompacted(watcher);
 		delivery.answer(watcher.stream, encodeWatchCompacted(delivery.header, watcher.id, compactRevision));
 	}
 

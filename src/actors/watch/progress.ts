@@ -34,6 +34,16 @@ export class WatchProgressTimer {
 		this.#asking.delete(stream);
 	}
 
+	/** No stream waits for a periodic notification. */
+	get isIdle(): boolean {
+		return this.#due.size === 0;
+	}
+
+	/** At the next tick. */
+	makeAllDue(): void {
+		this.#now += this.#interval;
+	}
+
 	/** report says whether the stream still has such watchers. */
 	tick(report: (stream: WatchStream) => boolean): void {
 		this.#now++;

@@ -18,6 +18,8 @@ import { type Watcher, WatchStream } from '../../watch/watcher.ts';
 
 /** Of the room that is left for all, one stream may have so much: with many full ones each ends at a fair part. */
 const SHARE = 8;
+/** Most clients never cancel a compacted watcher, so only the latest ids of a stream are remembered. */
+const COMPACTED_IDS_MAX = 1_024;
 const NO_WATCHERS: readonly Watcher[] = [];
 
 export class WatchStreams {
@@ -79,12 +81,24 @@ export class WatchStreams {
 	add(watcher: Watcher): void {
 		assert(!watcher.stream.watchers.has(watcher.id), () => `two watchers ${watcher.id} on a stream`);
 		watcher.stream.watchers.set(watcher.id, watcher);
+		watcher.stream.compacted?.delete(watcher.id);
 		this.#watchers++;
 	}
 
 	remove(watcher: Watcher): void {
 		assert(watcher.stream.watchers.delete(watcher.id), () => `no watcher ${watcher.id} on its stream`);
 		this.#watchers--;
+	}
+
+	/** Removes a watcher that a compaction has passed. As in etcd, a later request to cancel it is confirmed. */
+	removeCompacted(watcher: Watcher): void {
+		this.remove(watcher);
+		watcher.stream.compacted ??= new Set();
+		const ids = watcher.stream.compacted.add(watcher.id);
+		if (ids.size > COMPACTED_IDS_MAX) {
+			const [oldest = watcher.id] = ids;
+			ids.delete(oldest);
+		}
 	}
 
 	hasRoom(stream: WatchStream): boolean {

@@ -145,6 +145,13 @@ export class WatchActor implements Actor<'watch'> {
 		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, parcel)));
 	}
 
+	/** Sends the periodic progress notifications now, for an owner that follows another clock. False: no watcher wants them. */
+	notifyProgress(): boolean {
+		this.#progress.makeAllDue();
+		this.tick();
+		return !this.#progress.isIdle;
+	}
+
 	flush(): void {
 		this.#newcomers?.flush();
 		this.#feed.advance();
@@ -226,10 +233,14 @@ export class WatchActor implements Actor<'watch'> {
 
 	/** As in etcd there is no answer for a watcher that does not exist. */
 	#cancel(message: WatchCancel): void {
-		const watcher = this.#streams.find(message.lane, message.stream)?.watchers.get(toWatchId(message.watchId));
+		const stream = this.#streams.find(message.lane, message.stream);
+		const id = toWatchId(message.watchId);
+		const watcher = stream?.watchers.get(id);
 		if (watcher !== undefined) {
 			this.#remove(watcher);
-			this.#delivery.answer(watcher.stream, encodeWatchCanceled(this.#delivery.header, watcher.id));
+		}
+		if (stream !== null && (watcher !== undefined || stream.compacted?.delete(id) === true)) {
+			this.#delivery.answer(stream, encodeWatchCanceled(this.#delivery.header, id));
 		}
 	}
 

@@ -301,7 +301,7 @@ export class ProxyHistory implements WatchHistory {
 		for (const watcher of source.watchers()) {
 			if (Math.max(watcher.next, source.position + 1) < compactRevision) {
 				this.#take(watcher);
-				streams.remove(watcher);
+				streams.removeCompacted(watcher);
 				delivery.answer(watcher.stream, encodeWatchCompacted(delivery.header, watcher.id, compactRevision));
 			}
 		}

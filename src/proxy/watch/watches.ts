@@ -18,6 +18,7 @@ import type { Checked } from './checks.ts';
 import { ProxyHistory } from './history.ts';
 import type { Keyspace } from './link.ts';
 import { Links } from './links.ts';
+import { ProgressPacer } from './pacer.ts';
 
 export interface ProxyWatchesOptions {
 	readonly channel: Channel;
@@ -29,12 +30,14 @@ export interface ProxyWatchesOptions {
 }
 
 const TICK_MILLISECONDS = 1_000;
-/** As etcd's members: ten minutes. */
+/** The members' default of ten minutes. A shorter interval of theirs is followed (pacer.ts). */
 const PROGRESS_TICKS = 600;
 /** How often quiet sources hear how far the cluster is: from there they go on if their stream breaks, and a compaction must not overtake them. */
 const UPKEEP_TICKS = 10;
 const FRAGMENT_BYTES = 1.5 * 2 ** 20;
 const SLICE_RECORDS = 1_000;
+/** What a watch of the empty key starts at. */
+const FIRST_KEY = Uint8Array.of(0);
 
 export interface WatchCounts {
 	readonly watchers: number;
@@ -57,6 +60,10 @@ export class ProxyWatches implements Watches {
 	readonly #actor: WatchActor;
 	readonly #lane: LaneWatches;
 	readonly #links: Links;
+	readonly #keyspace: Keyspace;
+	readonly #pacer: ProgressPacer;
+	/** The cluster has sent a progress notification, and the links are being asked which revision to pass on. */
+	#isProgressDue = false;
 	#history: ProxyHistory | null = null;
 	#mail: Routes['api']['watch'][] = [];
 	#isScheduled = false;
@@ -79,6 +86,12 @@ export class ProxyWatches implements Watches {
 				this.#schedule();
 			},
 			broken: (error) => options.broken(error),
+		});
+		this.#keyspace = options.keyspace;
+		this.#pacer = new ProgressPacer(options.channel, () => {
+			this.#isProgressDue = true;
+			this.#links.ask();
+			this.#schedule();
 		});
 		const outbox = { post: (_: 'api', message: Routes['watch']['api']): void => this.#lane.receive(message) };
 		this.#actor = new WatchActor(
@@ -125,6 +138,9 @@ export class ProxyWatches implements Watches {
 		this.#creating = caller.token === '' ? null : { ...caller, stream };
 		stream.create(request);
 		this.#creating = null;
+		if (request.progressNotify) {
+			this.#pacer.start(caller.token, this.#keyspace.key(request.key.length === 0 ? FIRST_KEY : request.key));
+		}
 	}
 
 	/** The cluster says what changes. */
@@ -143,6 +159,7 @@ export class ProxyWatches implements Watches {
 
 	close(): void {
 		clearInterval(this.#timer);
+		this.#pacer.stop();
 		this.#lane.endAll(CODES.stopped.code);
 		this.#actor.close();
 	}
@@ -190,6 +207,12 @@ export class ProxyWatches implements Watches {
 		this.#mail = [];
 		for (const message of mail) {
 			this.#actor.receive(message);
+		}
+		if (this.#isProgressDue && !this.#links.isAsked) {
+			this.#isProgressDue = false;
+			if (!this.#actor.notifyProgress()) {
+				this.#pacer.stop();
+			}
 		}
 		this.#actor.flush();
 	}

@@ -220,3 +220,20 @@ test('watch: snapshot: a new store that has compacted what a live watcher lacks 
 		[[true, 5]],
 	);
 });
+
+test('watch: compaction: cancelling a watcher that it has ended is confirmed, once', () => {
+	const harness = new WatchHarness();
+	fill(harness, 9);
+	harness.compact(6);
+	harness.changed();
+	harness.create(1, 'k', { startRevision: 5, watchId: 7n });
+	harness.settle();
+	harness.heard(1);
+	harness.cancel(1, 7n);
+	harness.cancel(1, 7n);
+	harness.settle();
+	assert.deepEqual(
+		harness.heard(1).map(({ canceled, compactRevision }) => ({ canceled, compactRevision })),
+		[{ canceled: true, compactRevision: 0 }],
+	);
+});

@@ -1,0 +1,84 @@
+/**
+ * Follows the cluster's --watch-progress-notify-interval, which no RPC reports. While a client wants progress notifications, one upstream watcher with all
+ * events filtered out is kept open: it is always idle, so the member notifies it at every interval, however busy the watched keys are.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Channel } from '../../client/channel.ts';
+import { GRPC, RpcError } from '../../client/rpc-error.ts';
+import { etcdserverpb } from '../../rpc/generated/messages.js';
+
+const { WatchCreateRequest, WatchRequest, WatchResponse } = etcdserverpb;
+
+const WATCH = '/etcdserverpb.Watch/Watch';
+const FILTERS = [WatchCreateRequest.FilterType.NOPUT, WatchCreateRequest.FilterType.NODELETE];
+const RETRY_MILLISECONDS = 500;
+const TOKENS_MAX = 64;
+
+export class ProgressPacer {
+	readonly #channel: Channel;
+	readonly #beat: () => void;
+	/** The tokens of the latest clients, oldest first, each with a key that it may read. The proxy has no credentials of its own. */
+	readonly #keys = new Map<string, Uint8Array>();
+	#running: AbortController | null = null;
+
+	/** beat: called for each progress notification of the member. */
+	constructor(channel: Channel, beat: () => void) {
+		this.#channel = channel;
+		this.#beat = beat;
+	}
+
+	/** key: as the cluster names it. */
+	start(token: string, key: Uint8Array): void {
+		this.#keys.delete(token);
+		this.#keys.set(token, new Uint8Array(key));
+		const [oldest = token] = this.#keys.keys();
+		if (this.#keys.size > TOKENS_MAX) {
+			this.#keys.delete(oldest);
+		}
+		if (this.#running === null) {
+			this.#running = new AbortController();
+			void this.#run(this.#running.signal);
+		}
+	}
+
+	stop(): void {
+		this.#running?.abort();
+		this.#running = null;
+		this.#keys.clear();
+	}
+
+	async #run(signal: AbortSignal): Promise<void> {
+		while (!signal.aborted) {
+			const newest = [...this.#keys].at(-1);
+			if (newest === undefined) {
+				this.stop();
+				return;
+			}
+			const [token, key] = newest;
+			if ((await this.#listen(token, key, signal)) === 'broken') {
+				await pause(RETRY_MILLISECONDS, undefined, { signal }).catch(() => {});
+			} else if (this.#keys.get(token) === key) {
+				this.#keys.delete(token);
+			}
+		}
+	}
+
+	async #listen(token: string, key: Uint8Array, signal: AbortSignal): Promise<'broken' | 'refused'> {
+		try {
+			const call = await this.#channel.stream(WATCH, { signal, metadata: { hasleader: 'true', ...(token === '' ? {} : { token }) } });
+			call.write(WatchRequest.encode({ create_request: { key, progress_notify: true, filters: FILTERS } }).finish());
+			for await (const message of call.messages) {
+				const { created, canceled, compact_revision: compacted } = WatchResponse.decode(message);
+				if (canceled) {
+					return Number(compacted) > 0 ? 'broken' : 'refused';
+				}
+				if (!created && !signal.aborted) {
+					this.#beat();
+				}
+			}
+			return 'broken';
+		} catch (error) {
+			return error instanceof RpcError && error.code === GRPC.unauthenticated ? 'refused' : 'broken';
+		}
+	}
+}
