@@ -102,7 +102,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	const shared = { heavy: new HeavyTurns(), loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
 	const { redirects } = facts;
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
-	const v2 = v2Routes({ lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, v2OptionsOf(config));
+	const v2 = config.enableV2 ? v2Routes({ lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, v2OptionsOf(config)) : [];
 	const looks = openLooks(config, self, { actor, lane, logger, changes });
 	const slow = await openSlowCalls(config, { actor, lane, logger });
 	const opened = openDashboard(dashboardOptions(config, self), {
@@ -194,7 +194,7 @@ function openLooks(
 ): { begin(): void; close(): void } {
 	const timers: NodeJS.Timeout[] = [];
 	const begin = (): void => {
-		if (lane === 0 && config.auth.v2AnonymousAccess) {
+		if (lane === 0 && config.enableV2 && config.auth.v2AnonymousAccess) {
 			const warning = new ExposureWarning(actor, logger);
 			timers.push(setInterval(() => warning.look(), LOOK_MILLISECONDS));
 		}
@@ -354,7 +354,7 @@ function dashboardOptions(config: Config, self: Self): DashboardOptions {
 		heartbeatMs: config.heartbeatInterval,
 		electionMs: config.electionTimeout,
 		quotaBytes: config.quotaBackendBytes,
-		v2AnonymousAccess: config.auth.v2AnonymousAccess,
+		v2AnonymousAccess: config.enableV2 && config.auth.v2AnonymousAccess,
 		writes: config.dashboardWrites,
 		maxRequestBytes: config.maxRequestBytes,
 	};

@@ -20,8 +20,13 @@ export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonl
 	refuseIfFounded(own, answers.filter(isTold));
 }
 
+export interface JoinedMember extends MemberIdentity {
+	/** False if any member that answered does not serve the v2 API. */
+	readonly servesV2: boolean;
+}
+
 /** This member's place in the cluster that it was added to; FatalError if it cannot be found out or is not what --initial-cluster says. */
-export async function joinCluster(config: Config, tls: PeerTls): Promise<MemberIdentity> {
+export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedMember> {
 	const urls = otherUrls(config);
 	if (urls.length === 0) {
 		throw new FatalError('join_failed', '--initial-cluster: lists nobody but this member: with --initial-cluster-state=existing it must list all');
@@ -35,7 +40,8 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<MemberI
 		const place = agreedPlace(joining, answers.filter(isTold));
 		if (place?.ok === true) {
 			const { member, clusterId } = place;
-			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot };
+			const servesV2 = !answers.filter(isTold).some((answer) => answer.clusterId === clusterId && answer.isV2Disabled === true);
+			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2 };
 		}
 		if (place !== null) {
 			problems.add(place.problem);

@@ -11,6 +11,7 @@ import type { Configured } from '../config/load.ts';
 import type { LogSettings } from '../config/settings/log.ts';
 import { type DataDirectory, openDataDirectory } from '../disk/directory/data-directory.ts';
 import { defaultDirectory } from '../disk/directory/default-directory.ts';
+import { readV2Default, writeV2Default } from '../disk/directory/v2-default.ts';
 import { logMetrics, openJsonLogger, reopenLogFiles } from '../logs/json-logger.ts';
 import { LogRotation } from '../logs/rotation.ts';
 import { claimPorts } from '../net/bind-url.ts';
@@ -32,6 +33,7 @@ import { claimsOf } from './machine/port-claims.ts';
 import type { CertificateRenewal, RenewalPorts } from './renewal.ts';
 import { onStopSignals } from './stop-signals.ts';
 import { openServiceNotice } from './systemd/service-notice.ts';
+import type { TakeoverConfig } from './take-over.ts';
 
 const LOAD_LOG_MILLISECONDS = 10_000;
 const STRANGERS_SHOWN = 10;
@@ -51,10 +53,12 @@ export async function serve(
 	const { dataDir, name, initialClusterToken } = configured;
 	const directory = await openDataDirectory({ path: dataDir, name, initialClusterToken, takesOver: true });
 	notice.opening();
-	await settleWithEtcd(configured, directory, logger);
-	const config = await findFounders(await keepCertificates({ ...configured, dataDir: directory.path }), directory, logger);
-	const certificates = await openCertificates(config, logger);
-	const self = await settleSelf(config, directory, { tls: certificates.peer, logger });
+	const v2Flag = settings.some((setting) => setting.name === 'enable-v2') ? configured.enableV2 : null;
+	await settleWithEtcd({ ...configured, v2Flag }, directory, logger);
+	const found = await findFounders(await keepCertificates({ ...configured, dataDir: directory.path }), directory, logger);
+	const certificates = await openCertificates(found, logger);
+	const self = await settleSelf(found, directory, { tls: certificates.peer, logger });
+	const config = { ...found, enableV2: v2Flag ?? v2Default(directory, logger) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
 	const logArchive = await openLogArchive(config, self, logger);
@@ -93,10 +97,7 @@ export async function serve(
 		'member-initialized': !directory.isNew,
 		...effectiveFields({ config, settings }),
 	});
-	if (directory.strangers.length > 0) {
-		const files = directory.strangers.slice(0, STRANGERS_SHOWN);
-		logger.log('warn', 'the data directory holds other files too, which stay as they are', { files, count: directory.strangers.length });
-	}
+	warnOfOtherFiles(directory, logger);
 	for (const warning of [...directory.warnings, ...warnings]) {
 		logger.log('warn', warning);
 	}
@@ -131,10 +132,25 @@ async function openLogArchive(config: Config, self: Self, logger: Logger): Promi
 }
 
 /** A directory that is etcd's is taken over; one that was must not have been used by etcd since. */
-async function settleWithEtcd(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
+async function settleWithEtcd(config: TakeoverConfig, directory: DataDirectory, logger: Logger): Promise<void> {
 	if (directory.isEtcds || directory.wasEtcds) {
 		await (await import('./take-over.ts')).settleWithEtcd(config, directory, logger);
 	}
+}
+
+function warnOfOtherFiles({ strangers }: DataDirectory, logger: Logger): void {
+	if (strangers.length > 0) {
+		const files = strangers.slice(0, STRANGERS_SHOWN);
+		logger.log('warn', 'the data directory holds other files too, which stay as they are', { files, count: strangers.length });
+	}
+}
+
+function v2Default({ path }: DataDirectory, logger: Logger): boolean {
+	const isServed = readV2Default(path);
+	if (!isServed) {
+		logger.log('info', 'the v2 API is off, as in the etcd that this member took over or the cluster that it joined; --enable-v2 turns it on');
+	}
+	return isServed;
 }
 
 /** What most starts do not need is loaded only where it is: each module costs all others time. */
@@ -172,8 +188,11 @@ async function settleSelf(
 	const isFirstBoot = directory.identity === null;
 	if (isFirstBoot) {
 		const isJoining = config.initialClusterState === 'existing';
-		const { memberId, clusterId, slot } = isJoining ? await joinCluster(config, tls) : founding;
-		if (!isJoining) {
+		const joined = isJoining ? await joinCluster(config, tls) : null;
+		const { memberId, clusterId, slot } = joined ?? founding;
+		if (joined !== null) {
+			writeV2Default(directory.path, joined.servesV2);
+		} else {
 			await refuseIfKnown(config, tls, { memberId, clusterId });
 		}
 		const { name, initialClusterToken } = config;

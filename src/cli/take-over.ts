@@ -11,6 +11,7 @@ import type { DataDirectory } from '../disk/directory/data-directory.ts';
 import { ETCD_FOLDER, placeEtcdBarrier } from '../disk/directory/etcd-barrier.ts';
 import { removeMadeData } from '../disk/directory/made-data.ts';
 import { readTakeoverRecord, TAKEOVER_FILE, type TakeoverRecord, writeTakeoverRecord } from '../disk/directory/takeover-record.ts';
+import { writeV2Default } from '../disk/directory/v2-default.ts';
 import { inspectSnapshot, nowAndThen, type Progress } from '../disk/etcd/import.ts';
 import { inTurns } from '../disk/etcd/steps.ts';
 import { type DatabaseLock, lockDatabase } from '../disk/etcd/takeover/database-lock.ts';
@@ -23,10 +24,15 @@ import { slotOf } from '../etcd-log/slots.ts';
 import { minTtlSeconds } from '../lease/ttl-bounds.ts';
 import type { Logger } from '../ports/logger.ts';
 
+export interface TakeoverConfig extends Config {
+	/** --enable-v2; null: it was not given. */
+	readonly v2Flag: boolean | null;
+}
+
 const DELETION_CHECK_MILLISECONDS = 5_000;
 
 /** For a directory that holds etcd's data, at every start. etcd's database stays locked for as long as this process runs. */
-export async function settleWithEtcd(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
+export async function settleWithEtcd(config: TakeoverConfig, directory: DataDirectory, logger: Logger): Promise<void> {
 	const lock = await lockDatabase(listMemberFolder(directory.path));
 	if (lock.problem !== null) {
 		logger.log('warn', "etcd's database cannot be locked: make sure that no etcd runs on this data directory", { error: lock.problem });
@@ -55,7 +61,7 @@ function releaseWhenDeleted(directory: string, lock: DatabaseLock, logger: Logge
 }
 
 /** On return the directory has an identity, and all that belongs to it is durable. */
-export async function takeOver(config: Config, directory: DataDirectory, logger: Logger): Promise<void> {
+export async function takeOver(config: TakeoverConfig, directory: DataDirectory, logger: Logger): Promise<void> {
 	const began = performance.now();
 	const folder = listMemberFolder(directory.path);
 	const stamp = stampOf(folder);
@@ -77,6 +83,9 @@ export async function takeOver(config: Config, directory: DataDirectory, logger:
 			return made;
 		});
 		markCleanStop(directory.path);
+		const v2 = { flag: config.v2Flag, hasV2: source.hasV2, hasKeys: plan.hasV2Keys, isAuthEnabled: status.auth?.enabled === true };
+		writeV2Default(directory.path, didServeV2(v2));
+		warnOfV2Keys(v2, logger);
 		const { memberId, clusterId } = source.wal;
 		const { name, initialClusterToken } = config;
 		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot: slotOf(memberId) });
@@ -94,6 +103,31 @@ export async function takeOver(config: Config, directory: DataDirectory, logger:
 		});
 	} finally {
 		source.close();
+	}
+}
+
+interface V2Evidence {
+	readonly flag: boolean | null;
+	/** Whether that version of etcd has the v2 API at all. */
+	readonly hasV2: boolean;
+	readonly hasKeys: boolean;
+	readonly isAuthEnabled: boolean;
+}
+
+/**
+ * etcd 3.4 and 3.5 serve v2 only with --enable-v2, which their data does not record. The member is meant to get etcd's flags. If it lacks that one, keys of
+ * v2 show that the API was in use, but they may be old: too weak a reason to open an API without a login on a cluster that has users.
+ */
+function didServeV2({ flag, hasV2, hasKeys, isAuthEnabled }: V2Evidence): boolean {
+	return hasV2 && (flag ?? (hasKeys && !isAuthEnabled));
+}
+
+function warnOfV2Keys(v2: V2Evidence, logger: Logger): void {
+	if (v2.hasKeys && !v2.hasV2) {
+		logger.log('warn', "etcd's files hold v2 keys from before its upgrade to 3.6; it no longer served them, and they are not taken over");
+	} else if (v2.hasKeys && v2.flag === null) {
+		const effect = didServeV2(v2) ? 'the v2 API is served; --enable-v2=false turns it off' : 'auth is enabled, so only --enable-v2 serves them';
+		logger.log('warn', `v2 keys were taken over, and --enable-v2 is not given: ${effect}`);
 	}
 }
 

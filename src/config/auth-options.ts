@@ -31,6 +31,13 @@ export const AUTH_OPTIONS = {
 		default: 10,
 		help: 'Cost of hashing a password. Each step doubles the work.',
 	},
+	'enable-v2': {
+		group: 'member',
+		type: 'boolean',
+		default: true,
+		shownDefault: '<true, unless it was off before>',
+		help: 'Serve the v2 API: /v2, /mod and discovery tokens. false: they answer 404, and keys of v2 stay stored. It is off by default on a member that took over an etcd, or joined a cluster, that did not serve it.',
+	},
 	'v2-anonymous-access': {
 		group: 'quorate',
 		type: 'boolean',

@@ -28,6 +28,7 @@ const WITH_FIELD = [
 	'initial-cluster-token',
 	'join',
 	'join-as',
+	'enable-v2',
 	'v2-write-routing',
 	'strict-reconfig-check',
 	'max-learners',

@@ -44,6 +44,9 @@ export function effectiveFields({ config, settings }: Pick<Effective, 'config' |
 			if (name === 'data-dir') {
 				return [name, config.dataDir];
 			}
+			if (name === 'enable-v2') {
+				return [name, config.enableV2];
+			}
 			if (name === 'initial-cluster') {
 				return [name, clusterText(config)];
 			}

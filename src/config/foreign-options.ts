@@ -32,8 +32,7 @@ const REFUSED: readonly Family[] = [
 ];
 
 const IGNORED: readonly Family[] = [
-	{ why: 'the v2 API is always served', booleans: 'enable-v2' },
-	{ why: 'the v2 API is always served; etcd ignores this option since 3.7 and removes it in 3.8', values: 'v2-deprecation' },
+	{ why: '--enable-v2 decides whether the v2 API is served; etcd ignores this option since 3.7 and removes it in 3.8', values: 'v2-deprecation' },
 	{ why: 'the log is in the data directory', values: 'wal-dir max-wals' },
 	{ why: 'there is one snapshot at a time; etcd deprecates this option since 3.6 and removes it in 3.8', values: 'max-snapshots' },
 	{

@@ -27,7 +27,7 @@ interface Common {
 }
 export type OptionSpec =
 	| (Common & { readonly type: 'text'; readonly default: string; readonly shownDefault?: string })
-	| (Common & { readonly type: 'boolean'; readonly default: boolean })
+	| (Common & { readonly type: 'boolean'; readonly default: boolean; readonly shownDefault?: string })
 	| (Common & { readonly type: 'integer'; readonly default: number; readonly unit: string; readonly min: number; readonly max: number })
 	/** In Go's notation, as 1m30s; min and max in milliseconds. */
 	| (Common & { readonly type: 'duration'; readonly default: string; readonly min: number; readonly max: number })

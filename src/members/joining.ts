@@ -16,6 +16,8 @@ export interface ToldMember {
 export interface ToldCluster {
 	readonly clusterId: string;
 	readonly members: readonly ToldMember[];
+	/** Of the member that answered. Default: it serves the v2 API. */
+	readonly isV2Disabled?: boolean;
 }
 
 /** What --initial-cluster and --name say. */

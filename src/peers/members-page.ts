@@ -6,6 +6,8 @@ import { isSlot, parseRows } from './questions.ts';
 import type { PeerRoster } from './roster.ts';
 
 export const MEMBERS_PATH = '/members';
+/** Sent with the page by a member that does not serve the v2 API, so that one that joins does not open it. */
+export const V2_DISABLED_HEADER = 'x-quorate-v2-disabled';
 
 /** Ids are numbers of 64 bits, which JSON.stringify cannot write. */
 export function membersJson(roster: PeerRoster): string {
@@ -30,7 +32,8 @@ export async function askMembers(url: string, tls: PeerTls, timeoutMilliseconds:
 	// JSON.parse would round the ids: they are made strings before it sees them.
 	const members = parseRows(answer.body.replace(/"id":(\d{1,20})/g, '"id":"$1"'), readMember);
 	const isSound = isId(clusterId) && members !== null;
-	return isSound ? { clusterId, members } : { reason: 'its answer is not a list of members' };
+	const v2 = answer.headers[V2_DISABLED_HEADER] === undefined ? {} : { isV2Disabled: true };
+	return isSound ? { clusterId, members, ...v2 } : { reason: 'its answer is not a list of members' };
 }
 
 function readMember({ id, slot, name = '', peerURLs }: Readonly<Record<string, unknown>>): ToldMember | null {

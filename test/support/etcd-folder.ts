@@ -83,6 +83,7 @@ export function makeEtcdFolder(dataDirectory: string, { rows, index, keys, recor
 	});
 	const buckets: Buckets = [
 		['alarm', []],
+		['auth', pairsOf(more['auth'])],
 		['cluster', pairsOf(more['cluster'])],
 		['key', records],
 		['lease', []],

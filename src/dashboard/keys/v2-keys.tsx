@@ -54,6 +54,8 @@ export function V2Keys({ writes, path: spelled }: { readonly writes: boolean; re
 	);
 }
 
+const NO_ROUTE = '404 page not found';
+
 interface Told {
 	readonly path: string;
 	/** null: it is not there, or not known yet. */
@@ -65,6 +67,9 @@ interface Told {
 function withAnswer(before: Told, path: string, answer: V2Answer | string): Told {
 	if (typeof answer !== 'string') {
 		return { path, node: answer.node ?? null, problem: '' };
+	}
+	if (answer === NO_ROUTE) {
+		return { path, node: null, problem: 'This member does not serve the v2 API. --enable-v2 turns it on.' };
 	}
 	return { path, node: before.path === path && !answer.startsWith(NOT_FOUND) ? before.node : null, problem: answer };
 }

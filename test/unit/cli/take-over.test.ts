@@ -9,6 +9,7 @@ import { refuseIfMovedOn, takeOver } from '../../../src/cli/take-over.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { type DataDirectory, openDataDirectory } from '../../../src/disk/directory/data-directory.ts';
 import { writeTakeoverRecord } from '../../../src/disk/directory/takeover-record.ts';
+import { readV2Default } from '../../../src/disk/directory/v2-default.ts';
 import { openJournaledLog } from '../../../src/disk/journal/journaled-log.ts';
 import { WAL_RECORD } from '../../../src/etcd-log/wal-records.ts';
 import { SILENT } from '../../../src/ports/logger.ts';
@@ -37,7 +38,11 @@ async function takeOverAt(path: string, flags: readonly string[] = []): Promise<
 	const directory = await open(path);
 	try {
 		assert.ok(directory.isEtcds && !directory.isNew);
-		await takeOver(loaded.config, directory, SILENT);
+		await takeOver(
+			{ ...loaded.config, v2Flag: loaded.settings.some(({ name }) => name === 'enable-v2') ? loaded.config.enableV2 : null },
+			directory,
+			SILENT,
+		);
 	} finally {
 		await directory.close();
 	}
@@ -194,3 +199,20 @@ test('take over: a database of etcd 3.6 or later that is ahead of the WAL is whe
 		assert.deepEqual(logAt(path), { before: { index, term: 2 }, last: index, term: 2, commit: index });
 	}
 });
+
+const AUTH_ENABLED = { auth: { authEnabled: Uint8Array.of(1), authRevision: encodeUint64(2n) } };
+
+for (const [what, version, rows, flags, more, isServed] of [
+	['3.7', '3.7.0', [put(2, 'a')], ['--enable-v2'], {}, false],
+	['3.5 without the flag and without v2 keys', '3.5.0', [put(2, 'a')], [], {}, false],
+	['3.5 with the flag', '3.5.0', [put(2, 'a')], ['--enable-v2'], {}, true],
+	['3.4 with v2 keys', '3.4.0', [V2_PUT], [], {}, true],
+	['3.4 with v2 keys and --enable-v2=false', '3.4.0', [V2_PUT], ['--enable-v2=false'], {}, false],
+	['3.4 with v2 keys and auth', '3.4.0', [V2_PUT], [], AUTH_ENABLED, false],
+] as const) {
+	test(`take over: after etcd ${what}, the v2 API is ${isServed ? 'on' : 'off'} by default`, async () => {
+		const path = etcdDirectory({ rows, index: 2, keys: [], records: recordsOf(version, more) });
+		await takeOverAt(path, flags);
+		assert.equal(readV2Default(path), isServed);
+	});
+}

@@ -135,8 +135,11 @@ tls-min-version: 'TLS1.2'
 });
 
 test('config: foreign flags: harmless ones are ignored by name, unsafe ones refused by name', () => {
-	const { warnings } = served(load(['--enable-v2', '--max-wals', '5', '--auth-token', 'simple']));
-	assert.deepEqual(warnings, ['--enable-v2: ignored: the v2 API is always served', '--max-wals: ignored: the log is in the data directory']);
+	const { warnings } = served(load(['--socket-reuse-address', '--max-wals', '5', '--auth-token', 'simple']));
+	assert.deepEqual(warnings, [
+		'--socket-reuse-address: ignored: addresses are always reused',
+		'--max-wals: ignored: the log is in the data directory',
+	]);
 	refused(load(['--proxy', 'on']), 1, /--proxy: "on" is refused: there is no proxy mode/);
 	refused(load(['--addr', 'x:4001']), 1, /--addr: "x:4001" is refused: .*--advertise-client-urls/);
 });
