@@ -29,6 +29,22 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/leader-kill.test.ts'],
 		environment: { ROUNDS: '20', PUTS: '500', PUTS_PER_SECOND: '0' },
 	},
+	'erratic-watchers': {
+		shows:
+			'an hour of watchers with random speeds, pauses and small windows, over gRPC, the gateway and the proxy, in both placements: none stalls or skips an event',
+		files: ['test/cluster/erratic-watchers.test.ts'],
+		environment: { SOAK_SECONDS: '3600', STEP_MS: '150' },
+	},
+	backpressure: {
+		shows: '2,000 seeded sequences of message sizes, window updates and pauses on the HTTP/2 engine: everything arrives once the client reads again',
+		files: ['test/unit/front/http2/backpressure.property.test.ts'],
+		environment: { RUNS: '2000' },
+	},
+	'threaded-starts': {
+		shows: '200 starts with a thread for each actor and four API workers, each followed at once by large puts, gets and watches: no crash',
+		files: ['test/cluster/threaded-starts.test.ts'],
+		environment: { STARTS: '200' },
+	},
 	'quick-kill': {
 		shows: 'members killed within 100 ms of ready, again and again: equal hashes',
 		files: ['test/proofs/quick-kill.test.ts'],
