@@ -1,6 +1,7 @@
 /**
  * `npm test`: set-up, `npm run check`, then every suite in its short form. The last line is "N passed, N failed".
  * With words, only the files whose path contains one of them: npm test -- unit/config. Without, all but the variants (variants.ts); VARIANTS=1 has these too.
+ * TEST_PLACEMENT=own runs only the end-to-end suites, with that --placement.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,6 +16,9 @@ import { VARIANTS } from './variants.ts';
 
 /** In this order: what says most in the shortest time, then the long ones, and last those that are over in a moment, so that all cores end together. */
 const SUITES = ['tidy', 'types', 'sim', 'cluster', 'clients', 'crash', 'compat', 'paper', 'transcripts', 'robustness', 'unit'] as const;
+/** The suites that start members as processes. */
+const END_TO_END = ['cluster', 'clients', 'compat'] as const;
+const IS_END_TO_END = process.env['TEST_PLACEMENT'] !== undefined;
 /** At a time, each with ports of its own. Those that start daemons wait for half of their time, for elections and times to live. */
 const CONCURRENCY = availableParallelism() + 3;
 /** Ends what hangs; a slow machine is no failure. */
@@ -32,11 +36,12 @@ async function main(words: readonly string[]): Promise<void> {
 		installClients();
 		outcomes.push(build());
 	}
-	const checks = words.length === 0 ? checkAll() : [];
+	const checks = words.length === 0 && !IS_END_TO_END ? checkAll() : [];
 	const hasVariants = words.length > 0 || process.env['VARIANTS'] === '1';
-	const files = SUITES.flatMap((folder) => globSync(`test/${folder}/**/*.test.ts`).sort()).filter(
-		(file) => (hasVariants || !VARIANTS.has(file)) && (words.length === 0 || words.some((word) => file.includes(word))),
-	);
+	const suites: readonly string[] = IS_END_TO_END ? END_TO_END : SUITES;
+	const files = suites
+		.flatMap((folder) => globSync(`test/${folder}/**/*.test.ts`).sort())
+		.filter((file) => (hasVariants || !VARIANTS.has(file)) && (words.length === 0 || words.some((word) => file.includes(word))));
 	const portions = words.length === 0 ? portionsOf(files) : files.map((file) => [file]);
 	const inMemory = makeFolderInMemory();
 	const environment = (tested: readonly string[]): Readonly<Record<string, string>> =>
@@ -54,7 +59,7 @@ async function main(words: readonly string[]): Promise<void> {
 /** npm run check but for its last part, tidy, which is a suite. Beside the first tests, which wait for their daemons anyway. */
 async function checkAll(): Promise<readonly Outcome[]> {
 	return [
-		await check('format and lint', 'biome', ['check', '.']),
+		await check('format and lint', 'biome', ['check', '--error-on-warnings', '.']),
 		await check('types', 'tsc', ['--noEmit', '--pretty', 'false']),
 		await check('types of the dashboard', 'tsc', ['-p', 'tsconfig.dashboard.json', '--pretty', 'false']),
 	];

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { trackChild } from './cleanup.ts';
 import { eventually } from './eventually.ts';
-import { Member, type MemberAddresses, quorateCommand } from './member.ts';
+import { Member, type MemberAddresses, QUICK_PLACEMENT, quorateCommand } from './member.ts';
 import { cleanEnvironment } from './run.ts';
 import { waitingFor } from './waits.ts';
 
@@ -52,6 +52,6 @@ export class MemberCommand {
 
 /** Not started yet. It is told where its data is, and nothing else but what spares the processor. */
 export function joiningMember(addresses: MemberAddresses, words: readonly string[]): Member {
-	const { command, args } = quorateCommand([...words, '--data-dir', addresses.dataDir, '--placement', 'main']);
+	const { command, args } = quorateCommand([...words, '--data-dir', addresses.dataDir, '--placement', QUICK_PLACEMENT]);
 	return new Member({ name: addresses.name, command, args, env: {}, isReady: (line) => line.includes('ready to serve client requests') }, addresses);
 }

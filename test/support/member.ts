@@ -30,16 +30,20 @@ export interface MemberAddresses {
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const ATTEMPTS_MAX = 3;
+/** The --placement of every member whose test names none. */
+const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
 /** Members on one machine need not wait for each other for as long as on a network: half of the default. Heartbeats are as rare as usual, since each wakes all members. */
 const NEAR = { 'election-timeout': '500' };
 /**
  * Most of what a test with members takes of the processor is starts: in the short form without a thread more. What is about threads asks for them,
  * by BY_DEFAULT for those that a member has by default.
  */
-const QUICK: Readonly<Record<string, string>> = isFullForm ? {} : { placement: 'main' };
+export const QUICK_PLACEMENT = TEST_PLACEMENT ?? 'main';
+const IS_PLACED = !isFullForm || TEST_PLACEMENT !== undefined;
+const QUICK: Readonly<Record<string, string>> = IS_PLACED ? { placement: QUICK_PLACEMENT } : {};
 /** The same for what shells start. */
-export const QUICK_ENVIRONMENT: Readonly<Record<string, string>> = isFullForm ? {} : { QUORATE_PLACEMENT: 'main' };
-export const BY_DEFAULT: Readonly<Record<string, string>> = { placement: 'auto' };
+export const QUICK_ENVIRONMENT: Readonly<Record<string, string>> = IS_PLACED ? { QUORATE_PLACEMENT: QUICK_PLACEMENT } : {};
+export const BY_DEFAULT: Readonly<Record<string, string>> = { placement: TEST_PLACEMENT ?? 'auto' };
 
 export class Member extends ServerProcess {
 	readonly clientUrl: string;
