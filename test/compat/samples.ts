@@ -1,0 +1,40 @@
+/** The samples that earlier releases left (a folder for each commit), and `tell`, which prints everything that a member stores. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import type { Member } from '../support/member.ts';
+import { run } from '../support/run.ts';
+
+const HERE = fileURLToPath(new URL('.', import.meta.url));
+
+export class Samples {
+	readonly #commit: string;
+
+	constructor(commit: string) {
+		this.#commit = commit;
+	}
+
+	path(name: string): string {
+		return path.join(HERE, this.#commit, name);
+	}
+
+	lines(name: string): string[] {
+		return readFileSync(this.path(name), 'utf8').trimEnd().split('\n');
+	}
+
+	/** A temporary copy of the directory in an archive. */
+	async unpack(name: string, suffix = 'tar.gz'): Promise<string> {
+		const directory = makeTempDirectory('compat');
+		const { code, stderr } = await run('tar', ['xzf', this.path(`${name}.${suffix}`), '-C', directory]);
+		assert.equal(code, 0, stderr);
+		return path.join(directory, name);
+	}
+}
+
+export async function tell(member: Member): Promise<string[]> {
+	const { code, stdout, stderr } = await run(path.join(HERE, 'tell'), [new URL(member.clientUrl).host]);
+	assert.equal(code, 0, stderr);
+	return stdout.trimEnd().split('\n');
+}
