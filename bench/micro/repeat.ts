@@ -9,7 +9,7 @@ export interface MicroCase {
 	/** Operations in one run; the figure is microseconds for each. */
 	readonly operations: number;
 	/** One run; the time of the whole call counts, unless it says how many milliseconds do. */
-	readonly run: () => void | number | Promise<void | number>;
+	readonly run: (() => void | Promise<void>) | (() => number | Promise<number>);
 }
 
 /** A line of JSON for each case, with the same for people before it. The first, uncounted run warms the code up. */

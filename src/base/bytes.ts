@@ -4,7 +4,7 @@ export const EMPTY_BYTES = new Uint8Array(0);
 
 /** As unsigned bytes: negative, 0 or positive. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
-	const shared = a.length < b.length ? a.length : b.length;
+	const shared = Math.min(a.length, b.length);
 	for (let i = 0; i < shared; i++) {
 		const difference = (a[i] as number) - (b[i] as number);
 		if (difference !== 0) {
@@ -28,7 +28,7 @@ export function compareWithin(a: Uint8Array, lo: number, hi: number, b: Uint8Arr
 
 /** How many a and b[0, bHi) have in common, from their first on. */
 export function sharedBytes(a: Uint8Array, b: Uint8Array, bHi: number): number {
-	const most = a.length < bHi ? a.length : bHi;
+	const most = Math.min(a.length, bHi);
 	let shared = 0;
 	while (shared < most && a[shared] === b[shared]) {
 		shared++;

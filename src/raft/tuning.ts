@@ -60,7 +60,7 @@ export function onLeaderLost(replica: Replica, member: Slot): void {
 /** A leader has spoken after so many ticks of silence. */
 export function noteSilence(replica: Replica, ticks: number): void {
 	const { tuning } = replica;
-	if (tuning !== null && tuning.isLeaderLost) {
+	if (tuning?.isLeaderLost === true) {
 		// The silence was made up, and a connection that ends is not a word that comes late.
 		tuning.isLeaderLost = false;
 	} else {

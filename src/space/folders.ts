@@ -119,7 +119,7 @@ export class Folders {
 
 	/** How many folders the key is in. */
 	#cut(key: Uint8Array): number {
-		const length = key.length < NAME_BYTES_MAX ? key.length : NAME_BYTES_MAX;
+		const length = Math.min(key.length, NAME_BYTES_MAX);
 		let hash = HASH_OF_NOTHING;
 		let hasSlash = false;
 		let depth = 0;

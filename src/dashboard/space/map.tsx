@@ -47,12 +47,12 @@ export function SpaceMap({ folders, at, out }: MapProps) {
 	const height = Math.max(HEIGHT_MIN, Math.round(width * SHAPE));
 	const pressed = (event: KeyboardEvent): void => {
 		isByKeyboard.current = true;
-		const links = [...(place.current?.querySelectorAll('a') ?? [])];
+		const links: HTMLElement[] = [...(place.current?.querySelectorAll('a') ?? [])];
 		const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
 		if (event.key === 'Backspace') {
 			location.hash = out;
 		} else if (step !== undefined) {
-			links.at((links.findIndex((link) => link === document.activeElement) + step) % links.length)?.focus();
+			links.at((links.indexOf(document.activeElement as HTMLElement) + step) % links.length)?.focus();
 		} else {
 			return;
 		}
