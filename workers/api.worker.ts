@@ -6,6 +6,7 @@ import { LaneActor } from '../src/actors/lane/lane-actor.ts';
 import type { LaneOptions } from '../src/actors/lane/options.ts';
 import { ExposureWarning } from '../src/api/access/v2-exposure.ts';
 import { type Dashboard, type DashboardOptions, openDashboard } from '../src/api/dashboard/routes.ts';
+import { DISK_LOOK_MILLISECONDS, DiskKeeper } from '../src/api/disk/disk-keeper.ts';
 import type { MeteredMethod } from '../src/api/grpc/call-metrics.ts';
 import { backupRoutes } from '../src/api/http/backups-route.ts';
 import { factsRoute } from '../src/api/http/facts-route.ts';
@@ -45,7 +46,7 @@ import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
 import { KeptConnections } from '../src/peers/http-client.ts';
 import { checkBeforeServing } from '../src/peers/initial-corrupt-check.ts';
-import { type Addressee, ask, BACKUPS, introduce, LEASES, PAST, PROGRESS, STATE, TRANSFER } from '../src/peers/questions.ts';
+import { type Addressee, ask, BACKUPS, DISK, introduce, LEASES, PAST, PROGRESS, STATE, TRANSFER } from '../src/peers/questions.ts';
 import type { Logger } from '../src/ports/logger.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
 import type { Self } from '../src/runtime/control.ts';
@@ -68,6 +69,9 @@ const SLOW_TICK_MILLISECONDS = 1_000;
 const LOOK_MILLISECONDS = 1_000;
 /** For a leader to answer about leases: it may have to end one, or to commit a renewal. */
 const LEASES_MILLISECONDS = 2_000;
+/** Storage counts as stalled after this and an election timeout: later than a leader hands over, and well before a request times out. */
+const STALLED_MILLISECONDS = 2_000;
+const HAND_OVER_MILLISECONDS_MIN = 1_000;
 /** What lists have read lately is kept in memory, over all lanes, and for how long nobody needs to ask for it. */
 const LIST_CACHE_BYTES = 32 * 2 ** 20;
 const LIST_CACHE_BYTES_MIN = 4 * 2 ** 20;
@@ -91,6 +95,8 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		readers,
 		logger,
 		announceServing,
+		clock: processClock,
+		roomBytes: () => readers.sizes().roomBytes,
 		describe: (done) => (dashboard === null ? done('') : dashboard.describe(done)),
 		describeBackups: (order, done) => done(keeper?.answer(order) ?? ''),
 		askLeader: (leader, question, done) => void ask(LEASES, question, addresseeOf(leader), LEASES_MILLISECONDS).then(done),
@@ -103,7 +109,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	const { redirects } = facts;
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
 	const v2 = config.enableV2 ? v2Routes({ lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, v2OptionsOf(config)) : [];
-	const looks = openLooks(config, self, { actor, lane, logger, changes });
+	const looks = openLooks(config, self, { actor, lane, logger, changes, addresseeOf });
 	const slow = await openSlowCalls(config, { actor, lane, logger });
 	const opened = openDashboard(dashboardOptions(config, self), {
 		...shared,
@@ -186,14 +192,26 @@ function v2OptionsOf(config: Config) {
 	};
 }
 
-/** What one lane does for the member, again and again: it warns of what is open, and asks for the vote of one that joined by a token. */
+/** What one lane does for the member, again and again: it watches the disk, warns of what is open, and asks for the vote of one that joined by a token. */
 function openLooks(
 	config: Config,
 	{ memberId }: Self,
-	{ actor, lane, logger, changes }: SlowCallParts & { readonly changes: MemberChanges },
+	{ actor, lane, logger, changes, addresseeOf }: SlowCallParts & { readonly changes: MemberChanges; readonly addresseeOf: AddressOf },
 ): { begin(): void; close(): void } {
 	const timers: NodeJS.Timeout[] = [];
+	let isClosed = false;
 	const begin = (): void => {
+		if (lane === 0) {
+			const keeper = new DiskKeeper(
+				{ selfId: memberId, handOverMilliseconds: Math.max(HAND_OVER_MILLISECONDS_MIN, config.electionTimeout) },
+				{
+					lane: actor,
+					logger,
+					askMember: (member, done) => void ask(DISK, {}, addresseeOf(member), ASK_MILLISECONDS).then((disk) => isClosed || done(disk)),
+				},
+			);
+			timers.push(setInterval(() => keeper.look(), DISK_LOOK_MILLISECONDS));
+		}
 		if (lane === 0 && config.enableV2 && config.auth.v2AnonymousAccess) {
 			const warning = new ExposureWarning(actor, logger);
 			timers.push(setInterval(() => warning.look(), LOOK_MILLISECONDS));
@@ -204,7 +222,11 @@ function openLooks(
 			timers.push(timer);
 		}
 	};
-	return { begin, close: () => timers.forEach(clearInterval) };
+	const close = (): void => {
+		isClosed = true;
+		timers.forEach(clearInterval);
+	};
+	return { begin, close };
 }
 
 function openVars({ memberId }: Self, lane: LaneActor) {
@@ -376,6 +398,11 @@ function actorOptions(config: Config, self: Self, { lane, generation }: { readon
 		watchLane: lane % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
 		bytesMax: config.laneBytesMax,
+		disk: {
+			tickMilliseconds: config.heartbeatInterval,
+			measureTicks: ticks(LOOK_MILLISECONDS),
+			stalledMilliseconds: STALLED_MILLISECONDS + config.electionTimeout,
+		},
 		publication: lane === 0 ? { id: self.memberId, name: config.name, clientUrls: config.advertiseClientUrls } : null,
 	};
 }

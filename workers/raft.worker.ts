@@ -1,4 +1,5 @@
 /** Entry point of the raft actor: the consensus core, which talks to nothing but other actors. */
+import { join } from 'node:path';
 import { RaftActor } from '../src/actors/raft/raft-actor.ts';
 import { toSlot } from '../src/base/brand.ts';
 import {
@@ -13,6 +14,7 @@ import {
 } from '../src/base/limits.ts';
 import { SeededRandom } from '../src/base/random.ts';
 import { raftTicks } from '../src/config/ticks.ts';
+import { FreezeProbe } from '../src/disk/freeze-probe.ts';
 import { openJsonLogger } from '../src/logs/json-logger.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
@@ -21,13 +23,15 @@ import { processClock } from '../src/runtime/process-clock.ts';
 const COMMIT_TOLD_MILLISECONDS = 2;
 const MILLISECONDS_A_SECOND = 1_000;
 
-export const open: OpenActor<'raft'> = async ({ config, self, outbox, turn }) => {
+export const open: OpenActor<'raft'> = async ({ config, self, outbox, turn, hasAllOf }) => {
 	const logger = openJsonLogger(config.logLevel, 'raft', config.logging);
 	const { tickMilliseconds, electionTicks, heartbeatTicks, tuning } = raftTicks(config);
 	const later = (work: () => void) => {
 		const timer = setTimeout(() => turn.run(work), COMMIT_TOLD_MILLISECONDS);
 		return () => clearTimeout(timer);
 	};
+	// On the store's thread a freeze stops the ticks that would count it.
+	const freeze = hasAllOf('store', 1) ? null : new FreezeProbe(join(config.dataDir, 'store', 'CURRENT'));
 	const actor = new RaftActor(
 		{
 			config: {
@@ -61,6 +65,7 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, turn }) =>
 			logger,
 			clock: processClock,
 			later,
+			storage: { probe: freeze === null ? null : (done) => freeze.probe(done) },
 		},
 	);
 	return {
@@ -71,6 +76,6 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, turn }) =>
 		afterTurn: null,
 		accept: null,
 		stopAccepting: null,
-		close: async () => {},
+		close: async () => freeze?.close(),
 	};
 };

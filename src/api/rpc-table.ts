@@ -20,6 +20,8 @@ export interface RpcRow {
 	readonly forLearners?: true;
 	/** Answers whoever insists on a leader too, where there is none. */
 	readonly forLeaderless?: true;
+	/** Answers while the member's storage is stalled too: it needs neither a write nor a read that must be current. */
+	readonly whileStalled?: true;
 	/** Paths of the JSON gateway, below /v3/, /v3beta/ and /v3alpha/. */
 	readonly json: readonly string[];
 	/** What its messages are called before `Request` and `Response`. Default: as the method is. */
@@ -51,23 +53,23 @@ const ROWS = {
 
 	'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', rule: 'authenticated', json: ['lease/grant'] },
 	'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', rule: 'applied', json: ['lease/revoke', 'kv/lease/revoke'] },
-	'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'bidi_stream', rule: 'checked', json: ['lease/keepalive'] },
+	'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'bidi_stream', rule: 'checked', whileStalled: true, json: ['lease/keepalive'] },
 	'/etcdserverpb.Lease/LeaseTimeToLive': { shape: 'unary', rule: 'checked', json: ['lease/timetolive', 'kv/lease/timetolive'] },
 	'/etcdserverpb.Lease/LeaseLeases': { shape: 'unary', rule: 'checked', json: ['lease/leases', 'kv/lease/leases'] },
 
-	'/etcdserverpb.Cluster/MemberList': { shape: 'unary', rule: 'authenticated', json: ['cluster/member/list'] },
+	'/etcdserverpb.Cluster/MemberList': { shape: 'unary', rule: 'authenticated', whileStalled: true, json: ['cluster/member/list'] },
 	'/etcdserverpb.Cluster/MemberAdd': { shape: 'unary', rule: 'root', json: ['cluster/member/add'] },
 	'/etcdserverpb.Cluster/MemberRemove': { shape: 'unary', rule: 'root', json: ['cluster/member/remove'] },
 	'/etcdserverpb.Cluster/MemberUpdate': { shape: 'unary', rule: 'root', json: ['cluster/member/update'] },
 	'/etcdserverpb.Cluster/MemberPromote': { shape: 'unary', rule: 'root', json: ['cluster/member/promote'] },
 
-	'/etcdserverpb.Maintenance/Status': { shape: 'unary', rule: 'authenticated', forLearners: true, json: ['maintenance/status'] },
+	'/etcdserverpb.Maintenance/Status': { shape: 'unary', rule: 'authenticated', forLearners: true, whileStalled: true, json: ['maintenance/status'] },
 	/** To look at alarms any authenticated caller may, to change them root. */
 	'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', rule: 'checked', json: ['maintenance/alarm'] },
 	'/etcdserverpb.Maintenance/Defragment': { shape: 'unary', rule: 'root', json: ['maintenance/defragment'] },
 	'/etcdserverpb.Maintenance/Hash': { shape: 'unary', rule: 'root', json: ['maintenance/hash'] },
 	'/etcdserverpb.Maintenance/HashKV': { shape: 'unary', rule: 'root', json: ['maintenance/hashkv'] },
-	'/etcdserverpb.Maintenance/MoveLeader': { shape: 'unary', rule: 'root', json: ['maintenance/transfer-leadership'] },
+	'/etcdserverpb.Maintenance/MoveLeader': { shape: 'unary', rule: 'root', whileStalled: true, json: ['maintenance/transfer-leadership'] },
 	'/etcdserverpb.Maintenance/Downgrade': { shape: 'unary', rule: 'root', json: ['maintenance/downgrade'] },
 	'/etcdserverpb.Maintenance/Snapshot': { shape: 'server_stream', rule: 'root', forLearners: true, json: ['maintenance/snapshot'] },
 
@@ -120,9 +122,9 @@ const ROWS = {
 	'/quoratepb.Tenants/Remove': { shape: 'unary', rule: 'root', json: ['tenants/remove'], messages: 'TenantRemove' },
 	'/quoratepb.Tenants/List': { shape: 'unary', rule: 'root', json: ['tenants/list'], messages: 'TenantList' },
 
-	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, json: [] },
-	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, json: [] },
-	'/grpc.health.v1.Health/Watch': { shape: 'server_stream', rule: 'open', forLeaderless: true, json: [] },
+	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
+	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
+	'/grpc.health.v1.Health/Watch': { shape: 'server_stream', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
 } as const satisfies Readonly<Record<string, RpcRow>>;
 
 export type RpcPath = keyof typeof ROWS;

@@ -108,6 +108,9 @@ export const CODES = {
 	/** quorate's own, of limits for tenants. What goes beyond one is refused in words that name it (api/tenants). */
 	tenant_not_found: row(80, GRPC.notFound, 'etcdserver: tenant not found'),
 	too_many_tenants: row(81, GRPC.resourceExhausted, 'etcdserver: there are 1000 tenants already'),
+	/** quorate's own: one member's disk is in trouble, and the request was not proposed. */
+	disk_short: row(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', true),
+	storage_stalled: row(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', true),
 } as const satisfies Record<string, CodeRow>;
 
 export type CodeName = keyof typeof CODES;

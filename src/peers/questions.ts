@@ -9,6 +9,7 @@ import { LEASE_QUESTION_MAX } from '../base/limits.ts';
 import { SLOT_MAX } from '../members/storage.ts';
 import type { LeaseAnswer, LeaseQuestion } from '../ports/leader-leases.ts';
 import type { PeerEvents } from '../ports/peer-links.ts';
+import type { DiskState } from '../protocol/disk-messages.ts';
 import type { PastFigures, PeerHash, TripSteps } from '../protocol/messages.ts';
 import type { MemberProgress } from '../raft/inquiry.ts';
 import { askText, type KeptConnections, type PeerTls } from './http-client.ts';
@@ -103,6 +104,20 @@ export const PAST: Question<Nothing, readonly PastFigures[]> = {
 			const [ofHour, ofDay] = [readSteps(hour), readSteps(day)];
 			return typeof id === 'string' && ofHour !== null && ofDay !== null ? { id, hour: ofHour, day: ofDay } : null;
 		}),
+};
+
+/** The state of this member's disk. Releases before 0.2.0 answer 404. */
+export const DISK: Question<Nothing, DiskState> = {
+	...NO_WORDS,
+	method: 'POST',
+	path: '/raft/disk',
+	subject: 'the disk',
+	keepsConnection: true,
+	put: (events, _asked, tell) => events.diskAsked(tell),
+	check: (text) => {
+		const { roomBytes, isSlow } = parseObject(text) ?? {};
+		return (roomBytes === null || typeof roomBytes === 'number') && typeof isSlow === 'boolean' ? { roomBytes, isSlow } : null;
+	},
 };
 
 const REVISION_HEADER = 'x-hash-revision';

@@ -11,7 +11,7 @@ import type { PeerEvents } from '../ports/peer-links.ts';
 import { CHANNEL, type Channel } from '../protocol/messages.ts';
 import { PEER_PROTOCOL } from './link.ts';
 import { MEMBERS_PATH, membersJson } from './members-page.ts';
-import { BACKUPS, HASH, LEASES, PAST, PROGRESS, type Question, STATE, TRANSFER } from './questions.ts';
+import { BACKUPS, DISK, HASH, LEASES, PAST, PROGRESS, type Question, STATE, TRANSFER } from './questions.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
 
@@ -95,6 +95,7 @@ const FOR_MEMBERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
 	row(STATE),
 	row(BACKUPS),
 	row(PAST),
+	row(DISK),
 ]);
 
 function row<Asked, Told>({ method, path, subject, keepsConnection, read, put }: Question<Asked, Told>): [string, Answer] {

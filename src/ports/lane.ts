@@ -17,7 +17,19 @@ export type { MemberProgress };
 
 export type LeaderView = RaftRole;
 
+export interface LaneDiskView {
+	/** What the store may still take before it touches the disk's margin, measured once a second; null: unknown. */
+	readonly roomBytes: number | null;
+	/** Requests that add data are to be refused with `disk_short`. */
+	readonly isShort: boolean;
+	/** For how long an operation of the disk has been outstanding; 0 as long as that is normal. */
+	readonly waitedMilliseconds: number;
+	/** Requests are to be refused with `storage_stalled`, before they read: the reader may block, or lack what this lane has acknowledged. */
+	readonly isStalled: boolean;
+}
+
 export interface Lane {
+	readonly disk: LaneDiskView;
 	/**
 	 * Proposes a validated command. done gets code 0 with the store's finished response bytes (it happened), or a code of base/error-codes.ts:
 	 * a refusal of the store or of raft (it did not happen), or a time-out (unknown; never reported as "did not").

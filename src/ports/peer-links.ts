@@ -2,7 +2,9 @@
  * The network between members as the peer actor sees it. Links may drop, repeat and reorder frames, and never resend after a reconnect; raft does not care.
  * Implemented by peers/network.ts (undici and node:http) and by the simulator. Completions arrive through the actor's Turn.
  */
+
 import type { Index, Slot, Term } from '../base/brand.ts';
+import type { DiskState } from '../protocol/disk-messages.ts';
 import type { Channel, ClusterMember, PastFigures, PeerFigures, PeerHash, SnapshotReceived, ToldHash } from '../protocol/messages.ts';
 import type { MemberProgress } from '../raft/inquiry.ts';
 import type { LeaseAnswer, LeaseQuestion } from './leader-leases.ts';
@@ -40,6 +42,7 @@ export interface PeerEvents {
 	stateAsked(done: (json: string) => void): void;
 	/** A member asks about backups, or orders one; done at most once, with JSON, or empty where this member has no settings for them. */
 	backupsAsked(order: number, done: (json: string) => void): void;
+	diskAsked(done: (disk: DiskState) => void): void;
 	/** A member asks for the past of this one's round trips, for its dashboard. */
 	pastAsked(done: (past: readonly PastFigures[]) => void): void;
 	/** This member is no longer one of the cluster: a peer has said so a while ago. */

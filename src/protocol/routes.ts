@@ -1,3 +1,4 @@
+import type { DiskChanged, QuorumRoom, StorageWaits } from './disk-messages.ts';
 import type * as m from './messages.ts';
 
 /**
@@ -7,14 +8,14 @@ export interface Routes {
 	readonly api: {
 		readonly raft: m.Propose | m.ReadIndex | m.TransferLeader | m.Ask<'api', 'status' | 'progress' | 'stages'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchTaken | m.WatchClose;
-		readonly store: m.AskLeases | m.ReadsHeld | m.Ask<'api', 'space'>;
-		readonly peer: m.Ask<'api', 'figures' | 'past'> | m.Told<'state' | 'backups'>;
+		readonly store: m.AskLeases | m.ReadsHeld | QuorumRoom | m.Ask<'api', 'space'>;
+		readonly peer: DiskChanged | m.Ask<'api', 'figures' | 'past'> | m.Told<'state' | 'backups'>;
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;
 		readonly store: m.Apply | m.Restore | m.SpoolSnapshot | m.RoleChanged | m.Refused | m.ReadGranted;
 		readonly peer: m.Send | m.RoleChanged | m.DiscardSnapshot | m.Told<'progress'>;
-		readonly api: m.Refused | m.ReadGranted | m.RoleChanged | m.Told<'status' | 'progress' | 'stages'>;
+		readonly api: m.Refused | m.ReadGranted | StorageWaits | m.RoleChanged | m.Told<'status' | 'progress' | 'stages'>;
 		readonly watch: m.RoleChanged;
 	};
 	readonly log: { readonly raft: m.LogOpened | m.Persisted | m.Fetched; readonly peer: m.Send };

@@ -90,6 +90,11 @@ export class RaftCore {
 		};
 	}
 
+	/** For how long the oldest batch has been on its way to the disk. */
+	get stalledTicks(): number {
+		return this.#replica.ledger.stalledTicks;
+	}
+
 	/** Of every member; null while this one does not lead. */
 	progress(): readonly MemberProgress[] | null {
 		return progressOf(this.#replica);

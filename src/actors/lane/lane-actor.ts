@@ -18,11 +18,13 @@ import { currentRevision } from '../../mvcc/store-state.ts';
 import type { Lane, LeaderView, MemberProgress } from '../../ports/lane.ts';
 import type { LeaseAnswer, LeaseQuestion } from '../../ports/leader-leases.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../../protocol/command.ts';
+import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { Answered, PastFigures, PeerFigures, RaftStatus, RoleChanged, Settled, SpaceFigures } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { Actor } from '../actor.ts';
 import { Questions } from '../questions.ts';
 import { LaneAdmission } from './admission.ts';
+import { LaneDisk, NO_DISK } from './disk.ts';
 import { type ElectionSeen, LaneElections } from './elections.ts';
 import { LaneHolds } from './holds.ts';
 import { LaneInquiries } from './inquiries.ts';
@@ -38,11 +40,13 @@ import { LaneV2Watches } from './v2-watches.ts';
 import { LaneWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
+const MILLISECONDS_A_SECOND = 1_000;
 
 export class LaneActor implements Actor<'api'>, Lane {
 	readonly selfSlot: Slot;
 	readonly watches: LaneWatches;
 	readonly v2Watches: LaneV2Watches;
+	readonly disk: LaneDisk;
 	tenantChanges = 0;
 	/** Where the time of writes went: api/slow. */
 	readonly stages: LaneStages;
@@ -73,7 +77,11 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.selfSlot = options.selfSlot;
 		this.#options = options;
 		this.#ports = ports;
-		this.#store = new LaneStore(ports.readers, options);
+		this.#store = new LaneStore(ports.readers, options, ports.clock);
+		this.disk = new LaneDisk(options.disk ?? NO_DISK, {
+			roomBytes: ports.roomBytes ?? (() => null),
+			isCommitOverdue: () => this.#store.isCommitOverdue,
+		});
 		this.#admission = new LaneAdmission(options);
 		const publication = options.publication === null ? null : new LanePublication(options.publication, options.readRepeatTicks, ports.logger);
 		this.#leaderNews = publication === null ? null : new LeaderNews(ports.logger);
@@ -150,7 +158,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 	}
 
 	#propose(proposal: NewProposal): void {
-		const refusal = this.#admission.admit(proposal.body.length);
+		const refusal = this.#admit(proposal.body.length);
 		if (refusal === 0) {
 			this.#proposals.add(proposal, !this.#standing.hasLeader);
 			this.#wake();
@@ -159,8 +167,12 @@ export class LaneActor implements Actor<'api'>, Lane {
 		}
 	}
 
+	#admit(bytes: number): number {
+		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit(bytes);
+	}
+
 	awaitLinearizable(done: ReadDone): void {
-		const refusal = this.#admission.admit(0);
+		const refusal = this.#admit(0);
 		if (refusal === 0) {
 			this.#reads.add({ deadline: this.#admission.deadline, done });
 			this.#wake();
@@ -214,6 +226,16 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.#inquiries.move({ target, self: this.#options.selfSlot, leader: this.leaderView.leader }, done);
 	}
 
+	/** What other members are told when they ask. */
+	publishDisk({ roomBytes, isSlow }: DiskState): void {
+		this.#ports.outbox.post('peer', { kind: 'disk_changed', roomBytes, isSlow });
+	}
+
+	/** The store clears NOSPACE by it. */
+	publishQuorumRoom(roomBytes: number | null): void {
+		this.#ports.outbox.post('store', { kind: 'quorum_room', roomBytes });
+	}
+
 	/** Under etcd's names. Lanes are added up. */
 	metrics(): readonly Metric[] {
 		const { pending, failed } = this.#proposals;
@@ -227,6 +249,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 			counter('etcd_debugging_store_watch_requests_total', 'Requested v2 watches.', requests),
 			gauge('etcd_server_is_learner', '1 if this member is a learner, otherwise 0.', Number(this.isLearner), 'max'),
 			...this.stages.metrics(),
+			...this.disk.metrics(),
 		];
 	}
 
@@ -271,6 +294,9 @@ export class LaneActor implements Actor<'api'>, Lane {
 			case 'standing_changed':
 				this.#standing.isLearner = message.learner;
 				break;
+			case 'storage_waits':
+				this.disk.waitedMilliseconds = message.milliseconds;
+				break;
 			case 'tenants_changed':
 				this.tenantChanges += 1;
 				break;
@@ -281,6 +307,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 
 	tick(): void {
 		this.#awake = true;
+		this.#tickDisk();
 		this.#admission.now += 1;
 		const { now } = this.#admission;
 		this.#proposals.expire(now, (deadline) => this.#standing.timeoutOf(this.#admission.admittedAt(deadline), now));
@@ -328,6 +355,19 @@ export class LaneActor implements Actor<'api'>, Lane {
 	}
 
 	// ---- details
+
+	#tickDisk(): void {
+		this.disk.tick();
+		const { disk } = this.#options;
+		if (disk !== undefined && this.disk.isStalled) {
+			// No event will come here. Clients resume their watches at another member.
+			this.watches.endAll(CODES.storage_stalled.code);
+			this.v2Watches.endOpen();
+		}
+		// Deadlines count the time for which the thread was blocked.
+		const blockedMilliseconds = this.#store.takeBlockedSeconds() * MILLISECONDS_A_SECOND;
+		this.#admission.now += disk === undefined ? 0 : Math.floor(blockedMilliseconds / disk.tickMilliseconds);
+	}
 
 	/** A request that comes from a socket comes outside a turn: this brings the turn whose flush sends what it left. */
 	#wake(): void {

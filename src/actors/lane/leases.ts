@@ -100,12 +100,16 @@ export class LaneLeases {
 		this.#resting = [];
 	}
 
-	/** What another member was asked may never be answered: whoever leads now is asked. */
+	/** The former leader may never answer, not even this member's own store if its disk hangs: the new one is asked. */
 	leaderChanged(): void {
 		for (const asks of this.#questions.values()) {
 			this.#resting.push(...asks);
 		}
 		this.#questions.clear();
+		for (const ask of this.#asked.values()) {
+			this.#resting.push(ask);
+		}
+		this.#asked.clear();
 	}
 
 	expire(now: number): void {

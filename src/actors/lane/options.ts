@@ -1,11 +1,13 @@
 /** What an api lane is made with. Times are in ticks, as an actor has no clock. */
 import type { Slot } from '../../base/brand.ts';
 import type { PublishBody } from '../../members/commands.ts';
+import type { Clock } from '../../ports/clock.ts';
 import type { AskLeader } from '../../ports/leader-leases.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 import type { Turn } from '../../ports/turn.ts';
 import type { Outbox } from '../actor.ts';
+import type { LaneDiskOptions } from './disk.ts';
 import type { ListCacheOptions } from './store.ts';
 
 export interface LaneOptions extends ListCacheOptions {
@@ -27,6 +29,8 @@ export interface LaneOptions extends ListCacheOptions {
 	readonly watchLane: number;
 	readonly requestsMax: number;
 	readonly bytesMax: number;
+	/** Default: the disk is not watched. */
+	readonly disk?: LaneDiskOptions & { readonly tickMilliseconds: number };
 	/** Lane 0 publishes; null on the others. */
 	readonly publication: PublishBody | null;
 }
@@ -36,6 +40,10 @@ export interface LanePorts {
 	readonly turn: Turn;
 	readonly readers: ReaderProvider;
 	readonly logger: Logger;
+	/** What the store may still take of its disk. Default: unknown. */
+	readonly roomBytes?: () => number | null;
+	/** Bounds the wait for a commit, during which no tick can come. Default: stands still. */
+	readonly clock?: Clock;
 	/** Another member's lessor. */
 	readonly askLeader: AskLeader;
 	/** What another member's dashboard is told of this one, as JSON; empty: it cannot be said. Default: that. */

@@ -9,9 +9,12 @@ import { ListCache } from '../../mvcc/list-cache.ts';
 import type { RangeMemory } from '../../mvcc/list-reading.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import { ValueCache } from '../../mvcc/value-cache.ts';
+import { type Clock, STANDING_CLOCK } from '../../ports/clock.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 
-/** Seconds: a store that does not come so far has ended, and the process with it. */
+/** The thread waits no longer for a commit: the store's disk hangs then. */
+const COMMIT_SECONDS_MAX = 1;
+/** The bound where the clock stands still. */
 const LOOKS_MAX = 5_000_000;
 
 export interface ListCacheOptions {
@@ -24,6 +27,7 @@ export interface ListCacheOptions {
 export class LaneStore {
 	readonly #readers: ReaderProvider;
 	readonly #options: ListCacheOptions;
+	readonly #clock: Clock;
 	#reader: EngineReader | null = null;
 	#generation = -1;
 	#rangeMemory: RangeMemory;
@@ -31,21 +35,53 @@ export class LaneStore {
 	#applied = toIndex(0);
 	/** Clients have been answered up to here. */
 	#promised = toIndex(0);
+	/** The promise that was waited for in vain. */
+	#overdue = toIndex(0);
+	#blockedSeconds = 0;
 
-	constructor(readers: ReaderProvider, options: ListCacheOptions) {
+	constructor(readers: ReaderProvider, options: ListCacheOptions, clock: Clock = STANDING_CLOCK) {
+		this.#clock = clock;
 		this.#readers = readers;
 		this.#options = options;
 		this.#rangeMemory = this.#freshMemory();
 	}
 
+	/** Sees all that this lane has answered, unless isCommitOverdue. */
 	get reader(): EngineReader {
 		const reader = this.#opened;
-		// The store commits on another thread what it has let us answer: some 100 us, once in a while.
+		this.#awaitCommit();
+		return reader;
+	}
+
+	/** Stays so until the store reports the commit. */
+	get isCommitOverdue(): boolean {
+		this.#awaitCommit();
+		return this.#promised > this.#applied;
+	}
+
+	/** Seconds for which the thread has waited in vain since the last call. */
+	takeBlockedSeconds(): number {
+		const seconds = this.#blockedSeconds;
+		this.#blockedSeconds = 0;
+		return seconds;
+	}
+
+	/** The store commits on another thread what it has let us answer: some 100 us, once in a while. */
+	#awaitCommit(): void {
+		if (this.#promised <= this.#applied || this.#overdue > this.#applied) {
+			return;
+		}
+		const began = this.#clock();
 		for (let looks = 0; this.#promised > this.#applied; looks++) {
 			assert(looks < LOOKS_MAX, () => `${this.#promised} was promised, and ${this.#applied} is all that the store has applied`);
+			const isLastLook = this.#clock() - began >= COMMIT_SECONDS_MAX;
 			this.look();
+			if (isLastLook && this.#promised > this.#applied) {
+				this.#overdue = this.#promised;
+				this.#blockedSeconds += this.#clock() - began;
+				return;
+			}
 		}
-		return reader;
 	}
 
 	get #opened(): EngineReader {

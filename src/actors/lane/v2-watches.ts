@@ -116,6 +116,11 @@ export class LaneV2Watches implements V2Watches {
 
 	endAll(): void {
 		this.#isDraining = true;
+		this.endOpen();
+	}
+
+	/** New ones may be opened afterwards. */
+	endOpen(): void {
 		for (const watcher of [...this.#open]) {
 			watcher.end();
 		}

@@ -9,6 +9,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import type { LeaseAnswer, LeaseQuestion } from '../../ports/leader-leases.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { PeerEvents, PeerLinks, SnapshotArrival } from '../../ports/peer-links.ts';
+import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { PastFigures, PeerHash, SnapshotSpooled } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { MemberProgress } from '../../raft/inquiry.ts';
@@ -38,6 +39,7 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 	#snapshotsUnderway = 0;
 	readonly #questions = new Questions(() => toRequestId(0, ++this.#asked));
 	#asked = 0;
+	#disk: DiskState = { roomBytes: null, isSlow: false };
 
 	constructor(ports: PeerActorPorts) {
 		this.#outbox = ports.outbox;
@@ -76,6 +78,9 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 				this.#questions.answer(requestId, { code, remaining, granted });
 				return;
 			}
+			case 'disk_changed':
+				this.#disk = { roomBytes: message.roomBytes, isSlow: message.isSlow };
+				return;
 			case 'discard_snapshot':
 				this.#links.discardSnapshot(message.path);
 				return;
@@ -134,6 +139,10 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 	backupsAsked(order: number, done: (json: string) => void): void {
 		const post = (requestId: RequestId): void => this.#outbox.post('api', { kind: 'ask', requestId, by: 'peer', topic: 'backups', about: order }, 0);
 		this.#questions.ask({ topic: 'backups', most: QUESTIONS_MAX }, post, (json: string | null) => done(json ?? ''));
+	}
+
+	diskAsked(done: (disk: DiskState) => void): void {
+		done(this.#disk);
 	}
 
 	pastAsked(done: (past: readonly PastFigures[]) => void): void {

@@ -18,6 +18,7 @@ import type { RaftRole } from '../../raft/output.ts';
 import type { Actor, UrgentOutbox } from '../actor.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
 import { RaftMeter } from './metrics.ts';
+import { type DiskProbe, StorageWatch } from './storage-watch.ts';
 import { RaftTuning } from './tuning.ts';
 import { WriteStages } from './write-stages.ts';
 
@@ -43,6 +44,8 @@ export interface RaftActorPorts {
 	readonly clock?: Clock;
 	/** Does the work in a turn, a moment later, unless the function given back is called before. Without it followers hear of each commit at once. */
 	readonly later?: Later;
+	/** With it the lanes hear how long storage keeps this member waiting. probe: null where it could not report a hang. */
+	readonly storage?: { readonly probe: DiskProbe | null };
 }
 
 const MILLISECONDS_A_SECOND = 1_000;
@@ -56,6 +59,7 @@ export class RaftActor implements Actor<'raft'> {
 	readonly #tuning: RaftTuning;
 	readonly #stages: WriteStages;
 	readonly #later: Later | null;
+	readonly #storage: StorageWatch | null;
 	/** Followers will be told what is committed; null: all know. */
 	#cancelTelling: (() => void) | null = null;
 	#leads = false;
@@ -72,7 +76,9 @@ export class RaftActor implements Actor<'raft'> {
 		this.#later = ports.later ?? null;
 		this.#logger = ports.logger;
 		this.#stages = new WriteStages(ports.clock ?? STANDING_CLOCK);
-		this.#tuning = new RaftTuning(options.config, MILLISECONDS_A_SECOND * (options.tickSeconds ?? 1), ports.logger);
+		const tickMilliseconds = MILLISECONDS_A_SECOND * (options.tickSeconds ?? 1);
+		this.#tuning = new RaftTuning(options.config, tickMilliseconds, ports.logger);
+		this.#storage = ports.storage === undefined ? null : new StorageWatch(tickMilliseconds, ports.storage.probe);
 		this.#meter = new RaftMeter(ports.clock ?? STANDING_CLOCK, options.tickSeconds ?? 1);
 	}
 
@@ -105,6 +111,7 @@ export class RaftActor implements Actor<'raft'> {
 			this.#silence = this.#core.silence + 1;
 			this.#core.step({ kind: 'tick' });
 			this.#tuning.maybePropose(this.#core);
+			this.#watchStorage(this.#core);
 		}
 		this.#meter.ticked(this.#leads);
 	}
@@ -134,7 +141,9 @@ export class RaftActor implements Actor<'raft'> {
 		if (output.apply.length > 0) {
 			const { first, terms, kinds, payloads } = toColumns(output.apply);
 			outbox.post('store', { kind: 'apply', first, terms, kinds, payloads });
-			this.#stages.committed(output.apply.at(-1)?.index ?? 0);
+			const upTo = output.apply.at(-1)?.index ?? 0;
+			this.#stages.committed(upTo);
+			this.#storage?.handed(upTo);
 		}
 		for (const { requestId, index } of output.granted) {
 			this.#answer({ kind: 'read_granted', requestId, index });
@@ -172,6 +181,13 @@ export class RaftActor implements Actor<'raft'> {
 
 	isDrained(): boolean {
 		return this.#core?.status().isHandingOver !== true;
+	}
+
+	#watchStorage(core: RaftCore): void {
+		const milliseconds = this.#storage?.tick({ flushTicks: core.stalledTicks, applied: core.status().applied }) ?? null;
+		for (let lane = 0; milliseconds !== null && lane < this.#options.lanes; lane++) {
+			this.#outbox.post('api', { kind: 'storage_waits', milliseconds }, lane);
+		}
 	}
 
 	/** Most often an append says it before. */

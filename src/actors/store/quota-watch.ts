@@ -1,10 +1,12 @@
 /**
  * Clears NOSPACE once there is space again, which etcd leaves to a person: pages are used again here without a defragmentation, so that
  * deletes and compactions alone bring room. The alarm goes well below the quota and not at once, or it would come and go with
- * every few puts. Decided by the leader, by its own store. Raised by the lanes (api/grpc/quota-gate.ts).
+ * every few puts. Decided by the leader: by its own store for the quota, and by the disks of a majority for the room.
+ * Raised by the lanes (api/grpc/quota-gate.ts, api/disk/disk-keeper.ts).
  */
 import { ALARM, listAlarms } from '../../alarms/table.ts';
 import { idToHex } from '../../base/bytes.ts';
+import { ROOM_AGAIN_BYTES } from '../../base/disk-room.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { StoreEnvironment } from '../../ports/store-environment.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
@@ -16,7 +18,7 @@ export interface QuotaWatchOptions {
 	readonly quotaBytes: number;
 	/** Between two looks. */
 	readonly lookTicks: number;
-	/** What the disk still has for the store, a margin kept; null: it does not say. */
+	/** What this member's disk still has for the store, a margin kept; null: it does not say. It counts until the majority's room is known. */
 	readonly roomBytes: () => number | null;
 }
 
@@ -28,8 +30,6 @@ export interface QuotaWatchPorts {
 
 /** Used pages, of the quota, at which the alarm goes. */
 const CLEARED_BELOW = 0.9;
-/** Room on the disk from which on it goes. */
-const CLEARED_FROM_ROOM_BYTES = 16 * 2 ** 20;
 /** Looks at which there was room, in a row, before it goes. */
 const LOOKS = 3;
 
@@ -38,10 +38,17 @@ export class QuotaWatch {
 	readonly #ports: QuotaWatchPorts;
 	#ticks = 0;
 	#looksWithRoom = 0;
+	#roomBytes: () => number | null;
 
 	constructor(options: QuotaWatchOptions, ports: QuotaWatchPorts) {
 		this.#options = options;
 		this.#ports = ports;
+		this.#roomBytes = options.roomBytes;
+	}
+
+	/** What a majority of the voters has at least; null: no limit is known. */
+	setQuorumRoom(roomBytes: number | null): void {
+		this.#roomBytes = () => roomBytes;
 	}
 
 	tick(): void {
@@ -65,7 +72,7 @@ export class QuotaWatch {
 	}
 
 	#hasRoom(usedBytes: number): boolean {
-		const { quotaBytes, roomBytes } = this.#options;
-		return (quotaBytes < 0 || usedBytes < CLEARED_BELOW * quotaBytes) && (roomBytes() ?? CLEARED_FROM_ROOM_BYTES) >= CLEARED_FROM_ROOM_BYTES;
+		const { quotaBytes } = this.#options;
+		return (quotaBytes < 0 || usedBytes < CLEARED_BELOW * quotaBytes) && (this.#roomBytes() ?? ROOM_AGAIN_BYTES) >= ROOM_AGAIN_BYTES;
 	}
 }

@@ -172,6 +172,9 @@ export class StoreActor implements Actor<'store'> {
 			case 'ask_leases':
 				this.#lessor.ask(message);
 				break;
+			case 'quorum_room':
+				this.#upkeep.quota.setQuorumRoom(message.roomBytes);
+				break;
 			case 'reads_held':
 				this.#sweep.hold(message.lane, message.oldest);
 				break;

@@ -43,7 +43,7 @@ export class StoreUpkeep {
 	readonly #hasher: StoreHasher;
 	readonly #prefixes: PrefixCount;
 	readonly #compactor: AutoCompactor;
-	readonly #quota: QuotaWatch;
+	readonly quota: QuotaWatch;
 	readonly corruption: CorruptionWatch;
 	readonly #v2Expiry: V2Expiry;
 	readonly #ports: StoreUpkeepPorts;
@@ -55,7 +55,7 @@ export class StoreUpkeep {
 		this.#hasher = new StoreHasher(ports);
 		this.#prefixes = new PrefixCount({ ...ports, watched: ports.space.watched });
 		this.#compactor = new AutoCompactor(options.compaction, ports.proposer, ports.logger);
-		this.#quota = new QuotaWatch(options.quota, ports);
+		this.quota = new QuotaWatch(options.quota, ports);
 		this.corruption = new CorruptionWatch(
 			{ ...options.corruption, selfId },
 			{ ...ports, hasher: this.#hasher, ask: (message) => ports.outbox.post('peer', message) },
@@ -73,7 +73,7 @@ export class StoreUpkeep {
 		this.#hasher.tick();
 		this.#prefixes.tick();
 		this.#compactor.tick(place);
-		this.#quota.tick();
+		this.quota.tick();
 		this.corruption.tick(place);
 		this.#v2Expiry.tick();
 		this.#mapSpace();

@@ -86,7 +86,9 @@ export class Gate {
 			}
 		};
 		const handle = (request: Uint8Array, call: RpcCall): void => {
-			if (this.#hasVote) {
+			if (this.#isStalled) {
+				failWithCode(call, CODES.storage_stalled.code);
+			} else if (this.#hasVote) {
 				enter(request, call);
 			} else {
 				askForVote(this.#lane, (hasVote) => (hasVote ? enter(request, call) : failWithCode(call, CODES.not_for_learner.code)));
@@ -122,6 +124,9 @@ export class Gate {
 			return this.#isLeaderless ? refuseStream(stream, CODES.no_leader.code) : untilLeaderless(this.#lane, stream, identify);
 		};
 		const open = (stream: RpcStream): RpcStreamEvents => {
+			if (this.#isStalled) {
+				return refuseStream(stream, CODES.storage_stalled.code);
+			}
 			if (this.#hasVote) {
 				return enter(stream);
 			}
@@ -132,6 +137,11 @@ export class Gate {
 			);
 		};
 		return { shape: 'stream', open };
+	}
+
+	/** Where the method needs storage. */
+	get #isStalled(): boolean {
+		return this.#row.whileStalled !== true && this.#lane.disk.isStalled;
 	}
 
 	/** Where the method wants one. */

@@ -1,4 +1,4 @@
-/** grpc.health.v1.Health: the one service "" serves once this member is published and has seen a leader. */
+/** grpc.health.v1.Health: the one service "" serves once this member is published and has seen a leader, unless its storage is stalled. */
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../ports/rpc-engine.ts';
 import { grpc } from '../../rpc/generated/messages.js';
@@ -86,7 +86,8 @@ class HealthWatch implements RpcStreamEvents {
 }
 
 function statusOf(context: ServiceContext): Status {
-	return context.lane.isServing && !context.lane.isStopping ? STATUS.serving : STATUS.notServing;
+	const { lane } = context;
+	return lane.isServing && !lane.isStopping && !lane.disk.isStalled ? STATUS.serving : STATUS.notServing;
 }
 
 function encodeStatus(status: Status): Uint8Array {

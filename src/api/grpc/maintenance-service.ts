@@ -72,7 +72,7 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 		raftIndex: longFromNumber(raft.commit),
 		raftTerm: longFromNumber(raft.term),
 		raftAppliedIndex: longFromNumber(raft.applied),
-		errors: [...(raft.leader === NOBODY ? [CODES.no_leader.text] : []), ...listAlarms(view).map(alarmText)],
+		errors: [...(raft.leader === NOBODY ? [CODES.no_leader.text] : []), ...diskErrors(context), ...listAlarms(view).map(alarmText)],
 		isLearner: self?.learner ?? false,
 		storageVersion: ETCD_STORAGE_VERSION,
 		downgradeInfo: {},
@@ -169,4 +169,8 @@ function hashPage(context: ServiceContext, work: HashKv, call: RpcCall, done: (r
 	} else if (outcome.kind === 'refusal') {
 		failWithCode(call, outcome.code);
 	}
+}
+
+function diskErrors({ lane: { disk } }: ServiceContext): readonly string[] {
+	return [...(disk.isStalled ? [CODES.storage_stalled.text] : []), ...(disk.isShort ? [CODES.disk_short.text] : [])];
 }

@@ -1,11 +1,14 @@
 /**
  * The quick check of the quota, before a request is proposed: where the store has no room for it, the alarm is
- * raised and the request refused. The disk under this member counts as a quota: a write that fails would end the member. What holds once the alarm is there is decided when commands are executed (alarms/refusal.ts).
+ * raised and the request refused. What holds once the alarm is there is decided when commands are executed (alarms/refusal.ts).
+ *
+ * A write that fails for lack of disk space would end the member, so that is refused too, but without the alarm: the other members may have room
+ * (api/disk/disk-keeper.ts). Only a sole voter's disk is the cluster's.
  *
  * Unlike in etcd the size is that of the pages in use, not of the file, so that room is back as soon as pages are free. It is measured
  * anew every few requests, and whenever the answer would be no.
  */
-import { ALARM, hasAlarm } from '../../alarms/table.ts';
+import { ALARM, hasAlarm, listAlarms } from '../../alarms/table.ts';
 import { THE_MEMBER } from '../../auth/identity.ts';
 import { hexToId } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
@@ -32,6 +35,8 @@ export class QuotaGate {
 	/** Times so many may pass; 0: nothing was measured yet. */
 	#factor = 0;
 	#admittedBytes = 0;
+	/** Why the last request was not admitted; otherwise it was the disk. */
+	#isOverQuota = false;
 	/** Those refused while the alarm is on its way. */
 	#waiting: (() => void)[] = [];
 
@@ -49,7 +54,8 @@ export class QuotaGate {
 		if (this.#requests >= factor * REQUESTS_UNMEASURED_MAX || this.#admittedBytes >= factor * BYTES_UNMEASURED_MAX || !this.#hasRoomFor(cost)) {
 			this.#measure();
 		}
-		if (!this.#hasRoomFor(cost)) {
+		if (!this.#hasRoomFor(cost) || this.#context.lane.disk.isShort) {
+			this.#isOverQuota = !this.#fitsQuota(cost);
 			return false;
 		}
 		this.#requests += 1;
@@ -57,8 +63,14 @@ export class QuotaGate {
 		return true;
 	}
 
-	/** What follows a no: the alarm, and then the refusal, whatever became of the alarm. */
+	/** What follows a no, at once: the alarm where one is due, and then the refusal, whatever became of the alarm. */
 	refuse(done: (code: number) => void): void {
+		const { reader } = this.#context.lane;
+		if (!this.#isOverQuota && reader.read(list).filter(({ learner }) => !learner).length > 1) {
+			const hasClusterAlarm = reader.read(listAlarms).some(({ kind }) => kind === ALARM.noSpace);
+			done((hasClusterAlarm ? CODES.no_space : CODES.disk_short).code);
+			return;
+		}
 		this.#waiting.push(() => done(CODES.no_space.code));
 		if (this.#waiting.length === 1) {
 			this.#raise();
@@ -75,8 +87,11 @@ export class QuotaGate {
 	}
 
 	#hasRoomFor(cost: number): boolean {
-		const more = this.#admittedBytes + cost;
-		return (this.#quotaBytes < 0 || this.#usedBytes + more < this.#quotaBytes) && (this.#roomBytes === null || more < this.#roomBytes);
+		return this.#fitsQuota(cost) && (this.#roomBytes === null || this.#admittedBytes + cost < this.#roomBytes);
+	}
+
+	#fitsQuota(cost: number): boolean {
+		return this.#quotaBytes < 0 || this.#usedBytes + this.#admittedBytes + cost < this.#quotaBytes;
 	}
 
 	#raise(): void {

@@ -61,9 +61,16 @@ export class HealthChecks {
 			this.#unhealthy += reason === '' ? 0 : 1;
 			done(reason);
 		};
+		const { disk } = this.#lane;
+		if (disk.isStalled) {
+			finish('STORAGE STALLED');
+			return;
+		}
 		const alarm = this.#lane.reader.read(listAlarms).find(({ kind }) => !excluded.has(ALARM_NAMES[kind]));
 		if (alarm !== undefined) {
 			finish(`ALARM ${ALARM_NAMES[alarm.kind]}`);
+		} else if (disk.isShort && !excluded.has(ALARM_NAMES[ALARM.noSpace])) {
+			finish('DISK NEARLY FULL');
 		} else if (serializable) {
 			this.#lane.reader.read(currentRevision);
 			finish('');

@@ -75,6 +75,11 @@ export function handleKeys(parts: Omit<Exchange, 'clusterId'>): void {
 		return;
 	}
 	const exchange = { ...parts, clusterId: lane.reader.read(readClusterId) };
+	if (lane.disk.isStalled) {
+		request.resume();
+		sendRaftError(exchange, CODES.storage_stalled.code);
+		return;
+	}
 	if (request.method !== 'PUT' && request.method !== 'POST') {
 		serve(exchange, '');
 		return;
@@ -234,6 +239,10 @@ function mutate(exchange: Admitted): void {
 	if (body.length > Math.max(FORM_BYTES_MAX, options.maxRequestBytes)) {
 		sendKeyError(exchange, { error: 'invalid_form', cause: CODES.request_too_large.text });
 	} else if (isOurs({ ...exchange, routing: exchange.door.routing(exchange.options.writeRouting) })) {
+		if (lane.disk.isShort && exchange.request.method !== 'DELETE') {
+			sendRaftError(exchange, CODES.disk_short.code);
+			return;
+		}
 		lane.propose(COMMAND_KIND.v2, body, (code, answer) => {
 			if (code === CODES.ok.code) {
 				sendTreeAnswer(exchange, answer);

@@ -114,6 +114,7 @@ export class TestCluster {
 			received: (from, bytes) => member.received.add({ from, bytes }),
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
+			diskAsked: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
 			backupsAsked: (_order: number, done: (json: string) => void) => done('{}'),
 			stateAsked: (done: (json: string) => void) => done('{}'),
 			pastAsked: (done) => done(network.links.past()),

@@ -115,10 +115,23 @@ test('maintenance: quota: deletes, compactions and txns without puts pass', asyn
 	assert.deepEqual(refusal(await txn({ request_put: { key: KEY } })), NO_SPACE);
 });
 
-test('maintenance: quota: a disk without room refuses like a quota', async () => {
+test('maintenance: quota: one disk without room among several voters refuses with Unavailable, and raises no alarm', async () => {
 	harness.sizes.roomBytes = 100;
-	assert.deepEqual(refusal(await put()), NO_SPACE);
-	assert.deepEqual(await errors(), ['memberID:31 alarm:NOSPACE ']);
+	assert.deepEqual(refusal(await put()), [CODES.disk_short.grpc, CODES.disk_short.text]);
+	assert.deepEqual(harness.lane.proposed, []);
+});
+
+test('maintenance: quota: a member that is short of disk refuses the next put, whenever the gate measured last, and takes deletes', async () => {
+	assert.equal((await put()).status, 0);
+	harness.lane.disk.isShort = true;
+	assert.deepEqual([(await put()).status, (await remove()).status], [CODES.disk_short.grpc, 0]);
+});
+
+test('maintenance: a member with stalled storage refuses serializable reads too, and reports the reason in its status', async () => {
+	harness.lane.disk.isStalled = true;
+	const range = await harness.kv('Range', pb.RangeRequest, { key: KEY, serializable: true });
+	assert.deepEqual(refusal(range), [CODES.storage_stalled.grpc, CODES.storage_stalled.text]);
+	assert.deepEqual(await errors(), [CODES.storage_stalled.text]);
 });
 
 test('maintenance: quota: an alarm that cannot be raised changes nothing about the refusal', async () => {

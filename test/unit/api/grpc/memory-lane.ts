@@ -35,6 +35,7 @@ export class MemoryLane implements Lane {
 	/** Slot 3 has no vote. */
 	selfSlot = 1 as Slot;
 	leaderView: LeaderView = { role: 'leader', term: TERM, leader: 1 as Slot };
+	readonly disk = { roomBytes: null as number | null, isShort: false, waitedMilliseconds: 0, isStalled: false };
 	isServing = true;
 	isStopping = false;
 	tenantChanges = 0;
