@@ -17,6 +17,7 @@ import { walk } from '../../v2/walk.ts';
 import { allowOnly, type HttpRoute, parametersOf, sendText } from '../http/router.ts';
 import type { V2Door } from './auth/door.ts';
 import { readCluster, readClusterId } from './cluster-view.ts';
+import type { V2Writer } from './quota-share.ts';
 import { refuseMessage, send, TEXT_TYPE } from './reply.ts';
 import { schemeOf } from './write-routing.ts';
 
@@ -61,7 +62,7 @@ function handleNew(request: IncomingMessage, response: ServerResponse, ports: Di
 	const access = { path: encoder.encode(path), recursive: true, write: true };
 	door.admit(request, response, access, (admission) => {
 		if (admission.ok) {
-			makeToken({ request, response, lane, path, size, user: admission.user });
+			makeToken({ request, response, lane, writer: door.writer(lane), path, size, user: admission.user });
 		} else {
 			refuseMessage({ request, response, clusterId: lane.reader.read(readClusterId) }, admission);
 		}
@@ -72,22 +73,23 @@ interface NewToken {
 	readonly request: IncomingMessage;
 	readonly response: ServerResponse;
 	readonly lane: Lane;
+	readonly writer: V2Writer;
 	readonly path: string;
 	readonly size: string;
 	readonly user: Uint8Array;
 }
 
-function makeToken({ request, response, lane, path, size, user }: NewToken): void {
+function makeToken({ request, response, lane, writer, path, size, user }: NewToken): void {
 	const now = Date.now();
 	const token = { path, isDirectory: true, value: '', now, expiration: now + TOKEN_MILLISECONDS, user };
 	const config = { path: `${path}/_config/size`, isDirectory: false, value: size, now, expiration: 0, user };
-	create(lane, token, (problem) => {
+	create(writer, token, (problem) => {
 		if (problem !== null) {
 			sendText(response, 503, `${problem}\n`);
 			return;
 		}
 		// Without its size a token is of no use to anybody, so nobody is told of one before it has it.
-		create(lane, config, (later) => {
+		create(writer, config, (later) => {
 			if (later === null) {
 				send(response, 200, { 'Content-Type': TEXT_TYPE }, `${baseUrl(request, lane)}/v2/keys${path}`);
 			} else {
@@ -107,8 +109,8 @@ interface NewNode {
 }
 
 /** done gets null, or what went wrong. */
-function create(lane: Lane, node: NewNode, done: (problem: string | null) => void): void {
-	lane.propose(COMMAND_KIND.v2, encodeV2Request(requestOf(node)), (code, answer) => {
+function create(writer: V2Writer, node: NewNode, done: (problem: string | null) => void): void {
+	writer.propose(COMMAND_KIND.v2, encodeV2Request(requestOf(node)), (code, answer) => {
 		if (code !== CODES.ok.code) {
 			done(codeRow(code)?.text ?? `etcdserver: error ${code}`);
 		} else {

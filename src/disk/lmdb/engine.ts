@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
-import { assert } from '../../base/assert.ts';
+import { assert, must } from '../../base/assert.ts';
 import { useCrcOfLong } from '../../base/crc32.ts';
 import type { Deferral, Engine, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
 import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
@@ -217,6 +217,11 @@ export class LmdbReader implements StoreReader {
 			pages += pagesOf(tree.getStats() as PageCounts);
 		}
 		return { fileBytes: (environment.lastPageNumber + 1) * PAGE_BYTES, usedBytes: pages * PAGE_BYTES };
+	}
+
+	/** Bytes of the pages that one tree uses. */
+	treeBytes(tree: Tree): number {
+		return pagesOf(must(this.trees[tree], 'a tree of this engine').getStats() as PageCounts) * PAGE_BYTES;
 	}
 
 	/** A reader sees nothing that others do not. */

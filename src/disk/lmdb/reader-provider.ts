@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { must } from '../../base/assert.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
-import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
+import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 import { storeRoomBytesAt } from '../full-disk.ts';
 import { openLmdbReader } from './engine.ts';
@@ -33,5 +33,11 @@ export class LmdbReaders implements ReaderProvider {
 	sizes(): { readonly fileBytes: number; readonly usedBytes: number; readonly roomBytes: number | null } {
 		const sizes = must(this.#newest, 'an open generation').sizes();
 		return { ...sizes, roomBytes: storeRoomBytesAt(this.#storeDirectory, sizes) };
+	}
+
+	/** Of the used bytes, those of the v2 API: keys, users, events and deadlines. */
+	v2Bytes(): number {
+		const reader = must(this.#newest, 'an open generation');
+		return reader.treeBytes(TREE.v2) + reader.treeBytes(TREE.v2_events) + reader.treeBytes(TREE.v2_deadlines);
 	}
 }

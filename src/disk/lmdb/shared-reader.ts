@@ -2,12 +2,13 @@
  * How actors on the store's own thread read what it has written and not committed yet: by the writer's handle for as long as that is open, and then by
  * one of their own. A writer that defers its commits offers this by the path of its environment.
  */
-import type { EngineReader, PinnedView, ReadView } from '../../base/engine.ts';
+import type { EngineReader, PinnedView, ReadView, Tree } from '../../base/engine.ts';
 
 /** What the store's readers are asked for. */
 export interface StoreReader extends EngineReader {
 	readonly path: string;
 	sizes(): { readonly fileBytes: number; readonly usedBytes: number };
+	treeBytes(tree: Tree): number;
 	/** All that this reader sees is then visible to handles on other threads. */
 	commit(): void;
 }
@@ -74,6 +75,10 @@ class SharedReader implements StoreReader {
 
 	sizes(): { readonly fileBytes: number; readonly usedBytes: number } {
 		return this.reader.sizes();
+	}
+
+	treeBytes(tree: Tree): number {
+		return this.reader.treeBytes(tree);
 	}
 
 	commit(): void {

@@ -169,7 +169,7 @@ function propose(asked: Asked, change: V2AuthChange): void {
 	const { lane, response, clusterId, user } = asked;
 	assert(user.length <= V2_AUTH_NAME_BYTES_MAX, 'the door has found the user in the store');
 	const body = encodeV2AuthCommand({ by: Buffer.from(user).toString('latin1'), change });
-	lane.propose(COMMAND_KIND.v2_auth, body, (code, answer) => {
+	asked.door.writer(lane).propose(COMMAND_KIND.v2_auth, body, (code, answer) => {
 		if (code === CODES.ok.code) {
 			const { status, body: json } = decodeV2Response(answer);
 			send(response, status, headersOf(clusterId), json);

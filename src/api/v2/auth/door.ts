@@ -16,6 +16,7 @@ import type { HttpUsers } from '../../access/http-users.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { noteJudged } from '../audit-trail.ts';
+import type { V2Writer } from '../quota-share.ts';
 
 export type V2Passwords = Pick<Credentials, 'verify' | 'hash'>;
 
@@ -34,6 +35,8 @@ export interface V2DoorPorts {
 	readonly passwords: V2Passwords;
 	/** Default: v3 has no access control. */
 	readonly v3Users?: Pick<HttpUsers, 'isOn' | 'admit'> | undefined;
+	/** Proposes writes within v2's share of the quota. Default: there is no limit. */
+	readonly share?: V2Writer | undefined;
 }
 
 /** What somebody wants: rights on a key; what any user may; what is root's alone; to change the members. */
@@ -66,6 +69,12 @@ export class V2Door {
 	/** Whether who does not log in is refused, whatever he wants. */
 	get isClosed(): boolean {
 		return this.#options.anonymousAccess === false && this.#ports.v3Users?.isOn === true;
+	}
+
+	/** What to propose a write through. Callers who have logged in as users of v3, or need not, are not limited. */
+	writer(lane: V2Writer): V2Writer {
+		const { share, v3Users } = this.#ports;
+		return share !== undefined && v3Users?.isOn === true && !this.isClosed ? share : lane;
 	}
 
 	/** Clients do not send their passwords to another host when they are redirected: where they have to log in, writes are forwarded. */

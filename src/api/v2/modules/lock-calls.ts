@@ -22,7 +22,7 @@ export function acquire(call: ModuleCall): void {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Acquire' });
 	} else if (isOurs(call)) {
 		const value = Buffer.from(values.get('value') ?? '', 'latin1');
-		const acquisition = new Acquisition(lane, new LockLine(lane, call.name, call.user), { value, ttlSeconds, timeoutSeconds }, (end) => {
+		const acquisition = new Acquisition(lane, new LockLine(call.writer, call.name, call.user), { value, ttlSeconds, timeoutSeconds }, (end) => {
 			if (end.kind === 'won') {
 				answerText(call, String(end.index), end.at);
 			} else if (end.kind === 'refused') {
@@ -97,7 +97,7 @@ interface Named {
 
 /** The place that is named; an index is taken at its word, and the tree says whether it is there. */
 function withPlace(call: ModuleCall, { index, value, cause }: Named, work: (line: LockLine, path: Uint8Array) => void): void {
-	const line = new LockLine(call.lane, call.name, call.user);
+	const line = new LockLine(call.writer, call.name, call.user);
 	if (index !== '') {
 		if (INDEX.test(index) && Number.isSafeInteger(Number(index))) {
 			work(line, line.pathOf(Number(index)));
@@ -123,7 +123,7 @@ function readLine(call: ModuleCall, work: (view: LineView) => void): void {
 			sendRaftError(call, code);
 			return;
 		}
-		const view = new LockLine(call.lane, call.name, call.user).read();
+		const view = new LockLine(call.writer, call.name, call.user).read();
 		if ('ok' in view) {
 			answerTreeFailure(call, view);
 		} else {

@@ -5,7 +5,6 @@
 import { assert } from '../../../base/assert.ts';
 import { concatBytes, EMPTY_BYTES, equalBytes } from '../../../base/bytes.ts';
 import type { ReadView } from '../../../base/engine.ts';
-import type { Lane } from '../../../ports/lane.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
 import type { V2Failure } from '../../../v2/event.ts';
 import { childrenOf, readState } from '../../../v2/nodes.ts';
@@ -14,6 +13,7 @@ import { NODE_KIND } from '../../../v2/record.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../v2/request-codec.ts';
 import { decodeV2Response, type V2Response } from '../../../v2/response-codec.ts';
 import { walk } from '../../../v2/walk.ts';
+import type { V2Writer } from '../quota-share.ts';
 
 const ROOT = '/_etcd/mod/lock';
 const NAME_DIGITS = 20;
@@ -38,12 +38,12 @@ export interface LineView {
 export type Changed = (code: number, answer: V2Response | null) => void;
 
 export class LockLine {
-	readonly #lane: Lane;
+	readonly #lane: V2Writer;
 	readonly #directory: Uint8Array;
 	readonly #user: Uint8Array;
 
 	/** name: a byte string (JS characters 0 to 255). user: in whose name its keys are changed. */
-	constructor(lane: Lane, name: string, user: Uint8Array) {
+	constructor(lane: V2Writer, name: string, user: Uint8Array) {
 		assert(name !== '', 'a lock has a name');
 		this.#lane = lane;
 		this.#directory = directoryOf(name);

@@ -2,10 +2,12 @@
 import type { V2Failure } from '../../../v2/event.ts';
 import type { V2Response } from '../../../v2/response-codec.ts';
 import { sendText } from '../../http/router.ts';
+import type { V2Writer } from '../quota-share.ts';
 import { send, sendKeyError, sendRaftError, TEXT_TYPE } from '../reply.ts';
 import type { Routed } from '../write-routing.ts';
 
 export interface ModuleCall extends Routed {
+	readonly writer: V2Writer;
 	/** In whose name the lock's keys are changed. */
 	readonly user: Uint8Array;
 	/** Of the lock: a byte string (JS characters 0 to 255). */

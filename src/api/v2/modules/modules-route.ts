@@ -73,7 +73,17 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { lan
 		}
 		door.admit(request, response, { path: directoryOf(name), recursive: true, write: method !== 'GET' }, (admission) => {
 			if (admission.ok) {
-				verb({ request, response, lane, clusterId, routing: door.routing(routing), name, values: form.values, user: admission.user });
+				verb({
+					request,
+					response,
+					lane,
+					writer: door.writer(lane),
+					clusterId,
+					routing: door.routing(routing),
+					name,
+					values: form.values,
+					user: admission.user,
+				});
 			} else {
 				refuseKeys({ response, clusterId }, admission);
 			}
