@@ -77,6 +77,11 @@ export class BboltFileReader {
 		return this.#meta.pages;
 	}
 
+	/** Of all pages, in use or free. The file may be longer. */
+	get bytes(): number {
+		return this.#meta.pages * this.#meta.pageBytes;
+	}
+
 	/** In order of their bytes. */
 	get bucketNames(): readonly string[] {
 		return [...this.#buckets.keys()];

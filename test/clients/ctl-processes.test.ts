@@ -159,7 +159,8 @@ describe('clients: quorate ctl: processes', WITHIN, () => {
 		assert.equal((await ctl(['snapshot', 'save', file])).code, 0);
 		assert.equal(statSync(file).mode & 0o777, 0o600);
 		const { stdout } = await ctl(['snapshot', 'status', file, '-w', 'json']);
-		assert.equal(JSON.parse(stdout).totalSize, statSync(file).size);
+		// As in etcdutl, without the SHA-256 at its end.
+		assert.equal(JSON.parse(stdout).totalSize, statSync(file).size - 32);
 		const damaged = readFileSync(file);
 		damaged[damaged.length - 1] = (damaged.at(-1) ?? 0) ^ 1;
 		writeFileSync(file, damaged);

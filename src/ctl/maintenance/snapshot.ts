@@ -5,8 +5,11 @@ import { once } from 'node:events';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { crc32c } from '../../base/crc32c.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import { BboltFileReader } from '../../bbolt/file-reader.ts';
+import { decodeRevision } from '../../bbolt/etcd-schema.ts';
+import { BboltFileReader, type Entry } from '../../bbolt/file-reader.ts';
+import { damagedPage } from '../../bbolt/format.ts';
 import { EtcdSnapshotFile } from '../../disk/etcd/snapshot-file.ts';
+import { mvccpb } from '../../rpc/generated/messages.js';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { Fields } from '../fields.ts';
 import { MAINTENANCE } from '../methods.ts';
@@ -91,8 +94,7 @@ async function download(session: Session, file: FileHandle, timeoutMs: number): 
 export async function status(context: Context): Promise<void> {
 	const { out } = context;
 	const path = onlyFile(context, 'status');
-	const { hash, revision, keys, version } = named(path, () => inspect(path));
-	const { size } = await stat(path);
+	const { hash, revision, keys, size, version } = named(path, () => inspect(path));
 	const row = [hash.toString(16), String(revision), String(keys), sizeText(size), version];
 	showList(context, {
 		simple: () => out.line(row.join(', ')),
@@ -107,26 +109,73 @@ export async function status(context: Context): Promise<void> {
 		},
 		table: () => out.write(tableOf(STATUS_TITLES, [row])),
 	});
+	const fileBytes = (await stat(path)).size;
+	named(path, () => verifyDigest(path, fileBytes));
 }
 
-function inspect(path: string): { readonly hash: number; readonly revision: number; readonly keys: number; readonly version: string } {
+interface SnapshotStatus {
+	readonly hash: number;
+	readonly revision: number;
+	/** Those that exist at the revision, as etcdutl 3.7 counts them. */
+	readonly keys: number;
+	readonly size: number;
+	readonly version: string;
+}
+
+function inspect(path: string): SnapshotStatus {
 	const file = new EtcdSnapshotFile(path);
 	try {
 		const reader = new BboltFileReader(file);
-		let [hash, revision, keys, version] = [0, 0, 0, ''];
+		const live = new Set<string>();
+		let [hash, revision, version] = [0, 0, ''];
 		for (const bucket of reader.bucketNames) {
 			hash = crc32c(Buffer.from(bucket), hash);
-			for (const { key, value } of reader.entries(bucket)) {
+			for (const entry of reader.entries(bucket)) {
+				const { key, value } = entry;
 				hash = crc32c(value, crc32c(key, hash));
-				keys++;
 				if (bucket === 'key') {
-					revision = Number(Buffer.from(key).readBigUInt64BE());
+					revision = replay(entry, live);
 				} else if (bucket === 'meta' && Buffer.from(key).toString() === 'storageVersion') {
 					version = Buffer.from(value).toString();
 				}
 			}
 		}
-		return { hash, revision, keys, version };
+		return { hash, revision, keys: live.size, size: reader.bytes, version };
+	} finally {
+		file.close();
+	}
+}
+
+/** Adds the key of a put to the set, or removes that of a delete. Returns the revision. */
+function replay({ key, value, page }: Entry, live: Set<string>): number {
+	const revision = decodeRevision(key);
+	const name = keyOfRecord(value);
+	if (revision === null || name === null) {
+		throw damagedPage(page, 'the bucket key holds a record that is no revision of a key');
+	}
+	if (revision.tombstone) {
+		live.delete(name);
+	} else {
+		live.add(name);
+	}
+	return revision.main;
+}
+
+function keyOfRecord(value: Uint8Array): string | null {
+	try {
+		return Buffer.from(mvccpb.KeyValue.decode(value).key).toString('latin1');
+	} catch {
+		return null;
+	}
+}
+
+/** A restore would refuse a snapshot whose SHA-256 is wrong. A database copied from a data directory has none. */
+function verifyDigest(path: string, fileBytes: number): void {
+	const file = new EtcdSnapshotFile(path);
+	try {
+		if (fileBytes > file.size) {
+			file.verifyDigest();
+		}
 	} finally {
 		file.close();
 	}
