@@ -129,7 +129,7 @@ function show(answer: unknown): string {
 		}
 		return isLong(value) ? ((BigInt(value.high) << 32n) | BigInt(value.low >>> 0)).toString() : value;
 	});
-	return text.replace(/\/[0-9a-f]{13,16}"/g, '/CHOSEN"').replace(/"lease":"\d{13,}"/g, '"lease":"CHOSEN"');
+	return text.replace(/\/[0-9a-f]{11,16}"/g, '/CHOSEN"').replace(/"lease":"\d{11,}"/g, '"lease":"CHOSEN"');
 }
 
 function isLong(value: unknown): value is { readonly high: number; readonly low: number } {

@@ -130,8 +130,9 @@ async function saidOn(member: Member, program: Program): Promise<readonly string
 }
 
 const RULES: readonly Rule[] = [
-	known('ids', /\b[0-9a-f]{16}\b/g, 'ID'),
+	// These first: a decimal id of 16 digits looks like a lease's.
 	known('ids', /"(cluster_id|member_id)":\d+/g, '"$1":"ID"'),
+	known('ids', /\b[0-9a-f]{16}\b/g, 'ID'),
 	known('raft-place', /"raft_term":\d+/g, '"raft_term":"N"'),
 	known('clock', /remaining\(\d+s\)/g, 'remaining(TIME)'),
 	known('clock', /"ttl":[3-6]\d\d,"granted-ttl":600/g, '"ttl":"TIME","granted-ttl":600'),

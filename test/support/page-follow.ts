@@ -84,7 +84,7 @@ class Reader {
 
 /** Ids are long; widths of tables and line ends say nothing. */
 function comparable(text: string, isExample: boolean): string {
-	const lines = text.replace(/\b(?=[0-9a-f]*\d)[0-9a-f]{12,20}\b/g, 'ID').replace(/[ \t]+/g, ' ');
+	const lines = text.replace(/\b[0-9a-f]{11,20}\b/g, 'ID').replace(/[ \t]+/g, ' ');
 	const plain = isExample ? lines.replace(/\b(?:\d+(?:\.\d+)*|true|false)\b/g, 'N').replace(/-{3,}/g, '---') : lines;
 	return plain.replace(/ +$/gm, '').trimEnd();
 }

@@ -21,8 +21,8 @@ const PATIENT = ['--dial-timeout=60s', '--command-timeout=60s'];
 
 /** Members, clusters, leases; places in the log; sizes and durations. Revisions stay: all stores are fresh. */
 const RULES: readonly (readonly [RegExp, string])[] = [
-	[/(?<![\d.])\d{15,20}(?![\d.])/g, 'ID'],
-	[/(?<![\da-f])(?=[\da-f]*\d)[\da-f]{13,16}(?![\da-f])/g, 'ID'],
+	// One rule for decimal and hexadecimal, since a run of decimal digits may be a part of a hexadecimal id. Hashes and sizes have at most ten digits.
+	[/(?<![\da-f])[\da-f]{11,20}(?![\da-f])/g, 'ID'],
 	[/127\.0\.0\.1:\d{4,5}/g, 'ADDRESS'],
 	[/("?(?:raft_term|raftTerm|raftIndex|raftAppliedIndex|RaftTerm|RaftIndex|RaftAppliedIndex)"? ?: ?)\d+/g, '$1N'],
 	[/("?(?:dbSize|dbSizeInUse|DBSize|DBSizeInUse)"? ?: ?)\d+/g, '$1N'],
