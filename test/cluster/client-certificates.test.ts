@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { ctlHere } from '../clients/ctl/transcript.ts';
 import { etcdctl, mustEtcdctl } from '../support/etcdctl.ts';
 import { quorateCommand } from '../support/member.ts';
 import { startProxy } from '../support/proxies.ts';
@@ -68,7 +69,7 @@ test('proxy: tls: a certificate with a name, which the member would take for a u
 	assert.match(named.stderr, /--cert=.*client.crt: the certificate must have no common name, and has "client"/);
 });
 
-/** The last: from here on the member wants users. */
+/** From here on the member wants users. */
 test('cluster: certificates: over HTTP one counts only if the request asks for it, as no page of a browser can', async () => {
 	const asRoot = shown(await pki.issue('root'));
 	for (const words of ['user add root --no-password', 'user grant-role root root', 'auth enable']) {
@@ -79,4 +80,20 @@ test('cluster: certificates: over HTTP one counts only if the request asks for i
 	assert.deepEqual([await statusOf(), await statusOf('-H', 'quorate-user: certificate')], ['401', '200']);
 	const { code, stderr } = await quorateCtl(urlOf('client'), [...asRoot, 'explain']);
 	assert.equal(code, 0, stderr);
+});
+
+test('cluster: certificates: one that names no user may probe the member and hold a lease, and no more', async () => {
+	const asProbe = shown(await pki.issue('probe'));
+	const ask = (line: string) =>
+		ctlHere(['--endpoints', urlOf('client'), '--dial-timeout=60s', '--command-timeout=60s', ...asProbe, ...line.split(' ')], '');
+	const lease = (await ask('lease grant 600')).stdout.split(' ')[1];
+	const probes = ['endpoint health', 'endpoint status', 'member list', 'alarm list', 'lease list'];
+	for (const line of [...probes, `lease timetolive ${lease}`, `lease keep-alive --once ${lease}`]) {
+		assert.equal((await ask(line)).stderr, '', line);
+	}
+	await mustEtcdctl([urlOf('client')], [...shown(await pki.issue('root')), 'put', 'leased', 'v', `--lease=${lease}`]);
+	const ofKeys = [`lease timetolive --keys ${lease}`, `lease keep-alive --once ${lease}`, `lease revoke ${lease}`, 'lease list', 'get k', 'put k v'];
+	for (const line of [...ofKeys, 'compaction 1', 'user list', 'top']) {
+		assert.match((await ask(line)).stderr, /permission denied/, line);
+	}
 });

@@ -9,9 +9,10 @@ syntax = "proto3";
 message Value { string string_value = 1; int64 int_value = 3; }
 message Attribute { string key = 1; Value value = 2; }
 message Resource { repeated Attribute attributes = 1; }
+message Status { int32 code = 3; }
 message Span {
 	bytes trace_id = 1; bytes span_id = 2; bytes parent_span_id = 4; string name = 5;
-	fixed64 start_time_unix_nano = 7; fixed64 end_time_unix_nano = 8; repeated Attribute attributes = 9;
+	fixed64 start_time_unix_nano = 7; fixed64 end_time_unix_nano = 8; repeated Attribute attributes = 9; Status status = 15;
 }
 message Scope { repeated Span spans = 2; }
 message Resources { Resource resource = 1; repeated Scope scopes = 2; }
@@ -19,6 +20,7 @@ message Request { repeated Resources resources = 1; }
 `;
 const EXPORT = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
 const PREFIX_BYTES = 5;
+const STATUS_ERROR = 2;
 
 interface RawAttribute {
 	readonly key: string;
@@ -32,6 +34,7 @@ interface RawSpan {
 	readonly name: string;
 	readonly start_time_unix_nano: string;
 	readonly end_time_unix_nano: string;
+	readonly status?: { readonly code?: number };
 	readonly attributes: readonly RawAttribute[];
 }
 
@@ -51,6 +54,7 @@ export interface ReceivedSpan {
 	/** Nanoseconds. */
 	readonly began: bigint;
 	readonly ended: bigint;
+	readonly isError: boolean;
 	readonly attributes: Readonly<Record<string, string>>;
 }
 
@@ -96,6 +100,7 @@ function spansOf({ resources }: RawRequest): ReceivedSpan[] {
 				parent: hex(span.parent_span_id),
 				began: BigInt(span.start_time_unix_nano),
 				ended: BigInt(span.end_time_unix_nano),
+				isError: span.status?.code === STATUS_ERROR,
 				attributes: textsOf(span.attributes),
 			})),
 		),

@@ -1,0 +1,89 @@
+/** `quorate ctl` where data is large, damaged or cannot be read: make-mirror, snapshot status, and the exit codes of status commands. */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ctlHere } from '../clients/ctl/transcript.ts';
+import { startProgram } from '../support/child-process.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { useCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { type Member, startEtcd } from '../support/member.ts';
+import { ctlCommand } from '../support/quorate-ctl.ts';
+
+const PATIENT = ['--dial-timeout=60s', '--command-timeout=60s'];
+
+const cluster = useCluster(3);
+
+function ctl(member: Member, line: string): ReturnType<typeof ctlHere> {
+	return ctlHere(['--endpoints', member.clientUrl, ...PATIENT, ...line.split(' ')], '');
+}
+
+async function mustCtl(member: Member, ...lines: readonly string[]): Promise<void> {
+	for (const line of lines) {
+		const { code, stderr } = await ctl(member, line);
+		assert.equal(code, 0, `${line}: ${stderr}`);
+	}
+}
+
+async function saved(): Promise<string> {
+	const file = join(makeTempDirectory('snapshot'), 's.db');
+	await mustCtl(await cluster().leader(), `snapshot save ${file}`);
+	return file;
+}
+
+test('ctl: snapshot status counts the keys that exist, and the size without the digest', async () => {
+	const leader = await cluster().leader();
+	await mustCtl(leader, 'put a 1', 'put a 2', 'put b 1', 'del b');
+	const file = await saved();
+	const { totalKey, totalSize } = JSON.parse((await ctl(leader, `snapshot status ${file} -w json`)).stdout);
+	assert.deepEqual([totalKey, totalSize], [1, readFileSync(file).length - 32]);
+});
+
+test('ctl: snapshot status fails for a snapshot whose digest is wrong', async () => {
+	const file = await saved();
+	const bytes = readFileSync(file);
+	writeFileSync(file, Buffer.concat([bytes.subarray(0, -32), Buffer.alloc(32)]));
+	const { code, stderr } = await ctl(await cluster().leader(), `snapshot status ${file}`);
+	assert.deepEqual([code, /SHA-256/.test(stderr)], [1, true]);
+});
+
+test('ctl: make-mirror copies keys and changes that exceed the limits of the destination together', async (t) => {
+	const { client, clientUrl } = await cluster().leader();
+	const destination = await startEtcd({ flags: { 'max-txn-ops': '10', 'max-request-bytes': '200000' } });
+	const putMany = (name: string, count: number, bytes: number): Promise<unknown> => {
+		const put = (i: number) => ({ request_put: { key: Buffer.from(`/m/${name}${i}`), value: Buffer.alloc(bytes, 'v') } });
+		return client.txn({ success: Array.from({ length: count }, (_, i) => put(i)) });
+	};
+	const arrived = (count: number): Promise<unknown> =>
+		eventually(async () => (await destination.client.range('/m/', { rangeEnd: '/m0' })).kvs.length === count, { what: `${count} keys` });
+	await putMany('a', 100, 14_000);
+	await putMany('b', 100, 14_000);
+	const { command, args } = ctlCommand(['--endpoints', clientUrl, ...PATIENT, 'make-mirror', '--prefix=/m/', destination.clientUrl]);
+	const mirror = startProgram(command, args);
+	t.after(async () => {
+		mirror.process.kill();
+		destination.client.close();
+		await destination.kill();
+	});
+	await arrived(200);
+	await putMany('small', 50, 1);
+	await putMany('large', 8, 150_000);
+	await arrived(258);
+});
+
+test('ctl: tenant status, top and explain exit with 1 while a member is down', async () => {
+	const [leader, follower] = [await cluster().leader(), await cluster().follower()];
+	await follower.kill();
+	const status = await ctlHere(['--endpoints', leader.clientUrl, 'tenant', 'status'], '');
+	assert.deepEqual([status.code, /could not be read/.test(status.stderr)], [1, true], status.stderr);
+	for (const line of ['top', 'explain --json']) {
+		await eventually(async () => /^Error: .* is down/.test((await ctl(leader, line)).stderr), { what: `${line} to fail` });
+	}
+});
+
+test('ctl: tenant status prints no table and exits with 1 for a user without the permission', async () => {
+	const leader = await cluster().leader();
+	await mustCtl(leader, 'user add root:r', 'user grant-role root root', 'user add app:a', 'auth enable');
+	assert.deepEqual(await ctl(leader, '--user app:a tenant status'), { code: 1, stdout: '', stderr: 'Error: etcdserver: permission denied\n' });
+});

@@ -1,0 +1,60 @@
+/** No CA is named anywhere: members, ctl, the proxy and the client library trust those of the system, here by SSL_CERT_FILE. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { mustEtcdctl } from '../support/etcdctl.ts';
+import { freePort } from '../support/free-ports.ts';
+import { quorateCommand } from '../support/member.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
+import { run } from '../support/run.ts';
+import { endMembers, type SecureMember, startSecureMembers } from '../support/secure-members.ts';
+import { ServerProcess } from '../support/server-process.ts';
+import { TestPki } from '../support/test-pki.ts';
+
+const PATIENT = ['--dial-timeout=60s', '--command-timeout=60s'];
+
+let env: Readonly<Record<string, string>>;
+let members: readonly SecureMember[] = [];
+let url = '';
+
+before(async () => {
+	const pki = await TestPki.make();
+	env = { SSL_CERT_FILE: pki.ca };
+	const unnamed = { 'trusted-ca-file': '', 'peer-trusted-ca-file': '', 'client-cert-auth': 'false', 'peer-client-cert-auth': 'false' };
+	members = await startSecureMembers(pki, ['m1', 'm2'], () => unnamed, env);
+	url = members[0]?.addresses.clientUrl ?? '';
+});
+after(() => endMembers(members));
+
+test("cluster: system's CAs: two members commit a write of ctl, which also reads their pages", async () => {
+	for (const words of [['put', 'k', 'v'], ['explain']]) {
+		const { code, stderr } = await quorateCtl(url, [...PATIENT, ...words], { env });
+		assert.equal(code, 0, stderr);
+	}
+});
+
+test("cluster: system's CAs: a CA that is named counts alone", async () => {
+	const { stderr } = await quorateCtl(url, [...PATIENT, '--cacert', (await TestPki.make('another CA')).ca, 'get', 'k'], { env });
+	assert.match(stderr, /unable to verify|self-signed/);
+});
+
+for (const [name, prelude] of [
+	['this Node', ''],
+	['a Node that cannot list them', "delete (await import('node:tls')).default.getCACertificates;"],
+]) {
+	test(`client: system's CAs: the library trusts them on ${name}`, async () => {
+		const script = `${prelude} const { Client } = await import('${import.meta.resolve('../../src/client/node.ts')}');
+			const client = new Client({ endpoints: ['${url}'], timeoutMs: 60000 }); await client.put('library', 'v'); client.close();`;
+		const { code, stderr } = await run(process.execPath, ['--import', import.meta.resolve('tsx'), '--input-type=module', '-e', script], { env });
+		assert.equal(code, 0, stderr);
+	});
+}
+
+test("proxy: system's CAs: calls and pages are passed on", async (t) => {
+	const address = `127.0.0.1:${await freePort()}`;
+	const command = quorateCommand(['grpc-proxy', 'start', `--endpoints=${url}`, `--listen-addr=${address}`]);
+	const proxy = new ServerProcess({ name: 'grpc-proxy', ...command, env, isReady: (line) => line.includes('ready to serve') });
+	t.after(() => proxy.kill());
+	await proxy.start();
+	await mustEtcdctl([address], [...PATIENT, 'put', 'proxy', 'v']);
+	assert.equal((await fetch(`http://${address}/metrics`)).status, 200);
+});
