@@ -26,7 +26,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 	},
 	data_dir_foreign: {
 		meaning: 'The data directory belongs to another member or cluster',
-		remedy: 'Check `--name`, `--initial-cluster-token` and `--data-dir`.',
+		remedy: 'Check `--name` and `--data-dir`.',
 	},
 	data_dir_unusable: {
 		meaning: 'The data directory cannot be read or written, or has an unknown format',

@@ -7,6 +7,7 @@ import { readConfigFile } from '../config/file-on-disk.ts';
 import { loadConfig, type ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
 import { endWithCode } from './end.ts';
+import { hasData } from './machine/has-data.ts';
 import { withJoinedBefore } from './machine/joined.ts';
 
 export type ConfigCheck =
@@ -41,7 +42,7 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	}
 	const [first] = rest;
 	const isFile = first !== undefined && !first.startsWith('-');
-	const loaded = loadConfig(isFile ? ['--config-file', first, ...rest.slice(1)] : rest, environment, readFile);
+	const loaded = loadConfig(isFile ? ['--config-file', first, ...rest.slice(1)] : rest, environment, readFile, hasData);
 	if (loaded.kind === 'error') {
 		return loaded;
 	}

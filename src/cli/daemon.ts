@@ -10,6 +10,7 @@ import { turnFlushesOff } from '../disk/flushes.ts';
 import { beginProcess } from './begin.ts';
 import { runCommand } from './commands.ts';
 import { endWithCode } from './end.ts';
+import { hasData } from './machine/has-data.ts';
 import { takeTestPipe } from './test-variable.ts';
 
 /** Process uptime at which the code cache is written: after the start, since writing blocks this thread for some milliseconds. */
@@ -43,7 +44,7 @@ async function main(): Promise<void> {
 	if (await runCommand(process.argv.slice(2))) {
 		return;
 	}
-	const loaded = loadConfig(process.argv.slice(2), process.env, readConfigFile);
+	const loaded = loadConfig(process.argv.slice(2), process.env, readConfigFile, hasData);
 	switch (loaded.kind) {
 		case 'help':
 		case 'version':

@@ -13,7 +13,7 @@ import { foundCluster } from '../runtime/founding.ts';
 /** fill makes log and store. What it leaves when it fails goes, so that all can be tried again. */
 export async function foundDirectory<T>(config: Config, fill: (dataDirectory: string, founding: BootstrapBody) => T | Promise<T>): Promise<T> {
 	const { name, initialClusterToken, dataDir } = config;
-	const directory = await openDataDirectory({ path: dataDir, name, initialClusterToken, takesOver: false });
+	const directory = await openDataDirectory({ path: dataDir, name, takesOver: false });
 	try {
 		if (directory.identity !== null) {
 			throw new FatalError('data_dir_unusable', `--data-dir=${dataDir}: it must be empty, and holds the member "${directory.identity.name}"`);

@@ -30,12 +30,13 @@ export async function settleJoin(configured: Configured): Promise<Configured> {
 		throw new FatalError('bad_config', '--join-token: it must be the whole token that `quorate member add --join` has printed: NAME:SECRET...');
 	}
 	const given = textOf(configured, 'name');
-	if (token !== null && given !== '' && given !== token.name) {
+	const directory = directoryOf(configured);
+	const hasIdentity = existsSync(join(directory, IDENTITY_FILE));
+	if (token !== null && given !== '' && given !== token.name && !hasIdentity) {
 		throw new FatalError('bad_config', `--name: ${JSON.stringify(given)} must be the name that the token is for: ${JSON.stringify(token.name)}`);
 	}
-	const directory = directoryOf(configured);
 	if (!hasJoined(directory)) {
-		if (existsSync(join(directory, IDENTITY_FILE))) {
+		if (hasIdentity) {
 			if (token !== null && given === '') {
 				// With its defaults it would serve this data without the certificates and rules that it joined with.
 				const remedy = `after a restore, copy ${JOINED_FILE} and the folder ${JOINED_CERTIFICATES} from the old data directory into it`;

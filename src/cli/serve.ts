@@ -11,6 +11,7 @@ import type { Configured } from '../config/load.ts';
 import type { LogSettings } from '../config/settings/log.ts';
 import { type DataDirectory, openDataDirectory } from '../disk/directory/data-directory.ts';
 import { defaultDirectory } from '../disk/directory/default-directory.ts';
+import { identityWarnings } from '../disk/directory/member-identity.ts';
 import { readV2Default, writeV2Default } from '../disk/directory/v2-default.ts';
 import { logMetrics, openJsonLogger, reopenLogFiles } from '../logs/json-logger.ts';
 import { LogRotation } from '../logs/rotation.ts';
@@ -50,9 +51,9 @@ export async function serve(
 	rotateLogs(configured.logging, logger);
 	await openCertificates(configured, logger);
 	await claimPorts(configured.socketReusePort, claimsOf(configured));
-	const { dataDir, name, initialClusterToken } = configured;
-	const directory = await openDataDirectory({ path: dataDir, name, initialClusterToken, takesOver: true });
+	const directory = await openDataDirectory({ path: configured.dataDir, name: configured.name, takesOver: true });
 	notice.opening();
+	await refuseWrongName(configured, directory);
 	const v2Flag = settings.some((setting) => setting.name === 'enable-v2') ? configured.enableV2 : null;
 	await settleWithEtcd({ ...configured, v2Flag }, directory, logger);
 	const found = await findFounders(await keepCertificates({ ...configured, dataDir: directory.path }), directory, logger);
@@ -175,9 +176,16 @@ function rotateLogs({ files: [file], rotation }: LogSettings, logger: Logger): v
 	}
 }
 
+async function refuseWrongName(config: Config, { identity }: DataDirectory): Promise<void> {
+	if (identity !== null && identity.name !== config.name) {
+		const { refuseNameOfOther } = await import('./machine/renaming.ts');
+		refuseNameOfOther(config, identity);
+	}
+}
+
 /**
  * On the first boot the identity follows from the options, or is what the cluster gave to this member, and is written; later it is read,
- * and the bootstrap options are ignored.
+ * the bootstrap options are ignored, and a new name is stored.
  */
 async function settleSelf(
 	config: Config,
@@ -199,6 +207,12 @@ async function settleSelf(
 		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot });
 	}
 	const identity = must(directory.identity, 'an identity after the first boot');
+	for (const warning of identityWarnings(config, identity)) {
+		logger.log('warn', warning);
+	}
+	if (identity.name !== config.name) {
+		directory.rename(config.name);
+	}
 	if (!isFirstBoot && !isSame(founding, identity)) {
 		logger.log('info', 'the options of the first boot are ignored: this directory has a member', { 'local-member-id': identity.memberId });
 	}

@@ -4,7 +4,6 @@
  */
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
-import { checkSettings } from './check.ts';
 import type { Config } from './config.ts';
 import { helpText } from './help.ts';
 import { type Environment, readEnvironment } from './read-environment.ts';
@@ -12,6 +11,7 @@ import { type FileSettings, readFileSettings } from './read-file.ts';
 import { readFlags } from './read-flags.ts';
 import { badConfig, type ConfigProblem, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 import { fitSettings } from './sources/fit.ts';
+import { checkForStart, type HasData } from './sources/later-start.ts';
 import { quoteShort, readValues } from './values.ts';
 
 /** The file's text, or why there is none. */
@@ -31,7 +31,7 @@ export type Loaded =
 	| { readonly kind: 'error'; readonly exitCode: number; readonly line: string };
 
 /** argv: without node and the script. */
-export function loadConfig(argv: readonly string[], environment: Environment, readFile: ReadFile): Loaded {
+export function loadConfig(argv: readonly string[], environment: Environment, readFile: ReadFile, hasData: HasData = () => false): Loaded {
 	const flags = readFlags(argv);
 	if (!flags.ok) {
 		return toError(flags.problem);
@@ -57,7 +57,7 @@ export function loadConfig(argv: readonly string[], environment: Environment, re
 		return toError({ exit: 'bad_config', line: `${refused.label}: ${quoteShort(refused.text)} is refused: ${refused.option.why}` });
 	}
 	const fitted = fitSettings(settings.own);
-	const checked = checkSettings(fitted.settings);
+	const checked = checkForStart(fitted.settings, hasData);
 	if (!checked.ok) {
 		return toError(checked.problem);
 	}

@@ -63,6 +63,15 @@ const OPENSSL_NAMES: ReadonlyMap<string, string> = new Map([
 	['TLS_RSA_WITH_AES_128_CBC_SHA', 'AES128-SHA'],
 	['TLS_RSA_WITH_AES_256_CBC_SHA', 'AES256-SHA'],
 ]);
+/** Go knows these too. Those of TLS 1.3 are always on, there as here. */
+const TLS13_SUITES = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
+const BROKEN_SUITES = [
+	'TLS_RSA_WITH_3DES_EDE_CBC_SHA',
+	'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',
+	'TLS_RSA_WITH_RC4_128_SHA',
+	'TLS_ECDHE_RSA_WITH_RC4_128_SHA',
+	'TLS_ECDHE_ECDSA_WITH_RC4_128_SHA',
+];
 
 /** The first rule that is broken; null: none is. */
 export function brokenSecurity(values: Values): BrokenRule | null {
@@ -90,6 +99,10 @@ const RULES: readonly Rule[] = [
 		const read = readCipherSuites(wordsOf(values['cipher-suites']));
 		return read.ok ? null : { option: 'cipher-suites', rule: `has the unexpected TLS cipher suite ${JSON.stringify(read.name)}` };
 	},
+	(values) =>
+		values['tls-max-version'] === 'TLS1.2' && leavesNoSuite(values)
+			? { option: 'cipher-suites', rule: 'must have a usable suite of TLS 1.2 with --tls-max-version=TLS1.2' }
+			: null,
 	(values) =>
 		values['tls-max-version'] === 'TLS1.2' && values['tls-min-version'] === 'TLS1.3'
 			? { option: 'tls-max-version', rule: 'must be at least --tls-min-version (TLS1.3)' }
@@ -135,10 +148,33 @@ function namesRule(values: Values, use: Use): BrokenRule | null {
 	return values[names] !== '' && values[hosts] !== '' ? { option: names, rule: `and --${hosts} are mutually exclusive` } : null;
 }
 
+/** Then only TLS 1.3 can be spoken. An empty list of suites would allow all of TLS 1.2 instead. */
+function leavesNoSuite(values: Values): boolean {
+	const names = wordsOf(values['cipher-suites']);
+	return names.length > 0 && !names.some((name) => OPENSSL_NAMES.has(name));
+}
+
 export function securityWarnings(values: Values): string[] {
+	return [...listenerWarnings(values), ...suiteWarnings(values)];
+}
+
+function suiteWarnings(values: Values): string[] {
+	const names = wordsOf(values['cipher-suites']);
+	const broken = names.filter((name) => BROKEN_SUITES.includes(name));
+	const fixed = names.filter((name) => TLS13_SUITES.includes(name));
+	return [
+		...(broken.length === 0 ? [] : [`--cipher-suites: ${broken.join(', ')}: left out: 3DES and RC4 are insecure`]),
+		...(fixed.length === 0 ? [] : [`--cipher-suites: ${fixed.join(', ')}: ignored: all suites of TLS 1.3 are always allowed`]),
+		...(leavesNoSuite(values) ? ['--cipher-suites: has no usable suite of TLS 1.2: --tls-min-version=TLS1.3 is in force'] : []),
+	];
+}
+
+function listenerWarnings(values: Values): string[] {
 	return (['client', 'peer'] as const).flatMap((use) => {
 		const { cert, auth, ca } = NAMES[use];
-		const plain = values[cert] === '' && !values[auth] ? [] : LISTEN[use].flatMap((option) => values[option].filter((url) => !isSecureUrl(url)));
+		// Plain metrics beside a secured client port are what --listen-metrics-urls is for.
+		const listeners = LISTEN[use].filter((option) => option !== 'listen-metrics-urls');
+		const plain = values[cert] === '' && !values[auth] ? [] : listeners.flatMap((option) => values[option].filter((url) => !isSecureUrl(url)));
 		const anyone = `--${auth}: any certificate counts whose CA the system trusts: name your own by --${ca}`;
 		const open = values[cert] !== '' && values[auth] && values[ca] === '' ? [anyone] : [];
 		const ignored = plain.map((url) => {
@@ -167,7 +203,7 @@ export function tlsSettingsOf(values: Values, use: Use): TlsSettings {
 		allowedNames: wordsOf(values[names]),
 		allowedHosts: wordsOf(values[hosts]),
 		checksAddress: use === 'peer' && !values['peer-skip-client-san-verification'],
-		minVersion: VERSIONS[values['tls-min-version']],
+		minVersion: VERSIONS[leavesNoSuite(values) ? 'TLS1.3' : values['tls-min-version']],
 		maxVersion: VERSIONS[values['tls-max-version']],
 		ciphers: read.ciphers,
 	};
@@ -178,12 +214,12 @@ export function goNameOfCipher(cipher: string): string {
 	return [...OPENSSL_NAMES].find(([, name]) => name === cipher)?.[0] ?? cipher;
 }
 
-/** OpenSSL's names, or the first name that is in no row. */
+/** OpenSSL's names, or the first name that Go does not know. */
 function readCipherSuites(
 	names: readonly string[],
 ): { readonly ok: true; readonly ciphers: readonly string[] } | { readonly ok: false; readonly name: string } {
-	const unknown = names.find((name) => !OPENSSL_NAMES.has(name));
-	return unknown === undefined ? { ok: true, ciphers: names.map((name) => OPENSSL_NAMES.get(name) ?? '') } : { ok: false, name: unknown };
+	const unknown = names.find((name) => !OPENSSL_NAMES.has(name) && !TLS13_SUITES.includes(name) && !BROKEN_SUITES.includes(name));
+	return unknown === undefined ? { ok: true, ciphers: names.flatMap((name) => OPENSSL_NAMES.get(name) ?? []) } : { ok: false, name: unknown };
 }
 
 function isSecureUrl(url: string): boolean {

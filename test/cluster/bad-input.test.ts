@@ -166,15 +166,6 @@ test('cluster: bad input: one port for clients and peers is refused', async () =
 	assert.match(line, /--listen-peer-urls: "http:\/\/0.0.0.0/);
 });
 
-test('cluster: bad input: a data directory of another member is refused, and is as it was', async () => {
-	const dataDir = await usedDirectory();
-	const earlier = digestDirectory(dataDir);
-	const { 'listen-peer-urls': peer } = await goodFlags();
-	const flags = { name: 'm2', 'initial-cluster': `m2=${peer}`, 'initial-advertise-peer-urls': `${peer}`, 'data-dir': dataDir };
-	assert.match(await refuse('data_dir_foreign', flags), /--data-dir=.*: --name=m2: the data directory belongs to the member "m1"/);
-	assert.equal(digestDirectory(dataDir), earlier);
-});
-
 test('cluster: bad input: a data directory that is a file is refused', async () => {
 	const file = join(makeTempDirectory('bad-input-file'), 'file');
 	writeFileSync(file, 'x');

@@ -3,11 +3,12 @@
  * start is join-by-token.ts.
  */
 import { FatalError } from '../../base/exit-codes.ts';
-import { checkSettings } from '../../config/check.ts';
 import type { Configured } from '../../config/load.ts';
 import type { OptionName } from '../../config/options.ts';
 import type { Setting } from '../../config/setting.ts';
+import { checkForStart } from '../../config/sources/later-start.ts';
 import { hasJoined, readJoined } from '../../disk/directory/joined-file.ts';
+import { hasData } from './has-data.ts';
 
 const LABEL = '--join';
 /** Groups of options that depend on or exclude each other: if one is configured here, none of its group is taken from the cluster. */
@@ -49,12 +50,12 @@ export function withJoined(configured: Configured, directory: string): Configure
 		.filter(([name]) => !given.has(name) && !own.some((each) => each === name))
 		.map(([name, text]): Setting => ({ name: name as OptionName, text, label: `${name} (of ${LABEL})` }));
 	const all = [...settings.filter(({ name }) => given.has(name)), ...more];
-	const checked = checkSettings(all);
+	const checked = checkForStart(all, hasData);
 	if (!checked.ok) {
 		throw new FatalError('bad_config', checked.problem.line);
 	}
 	// What was warned of before may be answered by what came with the token.
-	const alone = checkSettings(settings);
+	const alone = checkForStart(settings, hasData);
 	const answered = new Set(alone.ok ? alone.value.warnings : []);
 	const kept = warnings.filter((warning) => !answered.has(warning));
 	return { config: checked.value.config, settings: all, warnings: [...kept, ...checked.value.warnings] };

@@ -1,12 +1,12 @@
 /**
- * The data directory as a whole: made or opened for this process alone, checked to be this member's, and given its identity on the first boot.
+ * The data directory as a whole: made or opened for this process alone, checked to hold a member's data or none, and given its identity on the first boot.
  * What is in it (log, store) is for others. Called by main before any actor starts; refuses with one line and an exit code, and until
  * every check has passed it changes nothing but to make a directory that was not there.
  */
 import { accessSync, chmodSync, constants, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { assert } from '../../base/assert.ts';
+import { assert, must } from '../../base/assert.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
@@ -15,15 +15,15 @@ import { ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, placeEtcdBarrier } from './et
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
 import { type DirectoryLock, hasLockFile, isOfLock, lockDirectory } from './lock.ts';
-import { decodeIdentity, encodeIdentity, foreignBecause, IDENTITY_FILE, type MemberIdentity } from './member-identity.ts';
+import { decodeIdentity, encodeIdentity, IDENTITY_FILE, type MemberIdentity } from './member-identity.ts';
 import { describeHolder } from './socket-lock.ts';
 import { readTakeoverRecord, TAKEOVER_FILE } from './takeover-record.ts';
 import { V2_DISABLED_FILE } from './v2-default.ts';
 
 export interface DataDirectoryOptions {
 	readonly path: string;
+	/** For the lock, which says who holds it. */
 	readonly name: string;
-	readonly initialClusterToken: string;
 	/** Whether a directory that etcd has left may be opened: then it is for the caller to take it over before anything else. */
 	readonly takesOver: boolean;
 }
@@ -45,6 +45,8 @@ export interface DataDirectory {
 	readonly warnings: readonly string[];
 	/** Once, on the first boot, before a log or a store is made: a directory with data and without an identity is nobody's. Durable on return. */
 	writeIdentity(identity: MemberIdentity): void;
+	/** Of a directory with an identity. Durable on return. */
+	rename(name: string): void;
 	/** Releases the directory to other processes. Last of all, when log and store are closed. */
 	close(): Promise<void>;
 }
@@ -133,6 +135,14 @@ class OpenDirectory implements DataDirectory {
 
 	writeIdentity(identity: MemberIdentity): void {
 		assert(this.#identity === null, () => `an identity is written once: ${this.path} has one`);
+		this.#store(identity);
+	}
+
+	rename(name: string): void {
+		this.#store({ ...must(this.#identity, 'an identity to rename'), name });
+	}
+
+	#store(identity: MemberIdentity): void {
 		try {
 			replaceFile(join(this.path, IDENTITY_FILE), encodeIdentity(identity));
 		} catch (error) {
@@ -212,15 +222,11 @@ export function inspectDirectory(options: DataDirectoryOptions): Inspected {
 	}
 }
 
-/** Throws for data that is not this member's. Changes nothing. */
+/** Throws for data that no member can use. Changes nothing. */
 function inspect(path: string, flag: string, options: DataDirectoryOptions): Inspected {
 	const names = readdirSync(path);
 	if (names.includes(IDENTITY_FILE)) {
 		const identity = decodeIdentity(readFileSync(join(path, IDENTITY_FILE)), `${flag}: ${IDENTITY_FILE}`);
-		const why = foreignBecause(options, identity);
-		if (why !== null) {
-			throw new FatalError('data_dir_foreign', `${flag}: ${why}`);
-		}
 		const wasEtcds = hasEtcdData(path);
 		if (wasEtcds && !names.includes(TAKEOVER_FILE)) {
 			const fact = `etcd has run here beside the data of quorate, and has its own data in ${ETCD_FOLDER}/`;

@@ -1,5 +1,5 @@
 /**
- * Whose data directory it is: member.json, written once on the first boot and read at each later one. JSON, so that a person can read it,
+ * Whose data directory it is: member.json, written on the first boot and when the member is renamed. JSON, so that a person can read it,
  * with a CRC, so that a damaged one is refused. Not here: the file operations and the directory (data-directory.ts).
  */
 import { crc32 } from 'node:zlib';
@@ -63,19 +63,18 @@ export function decodeIdentity(bytes: Uint8Array, path: string): MemberIdentity 
 	return member;
 }
 
-/**
- * Why a directory of this identity is not the configured member's; null if it is. The flags of the first boot are otherwise ignored at a
- * later one, as etcd does: peer URLs that would make another member id are no error, and nor is a token that was not given.
- */
-export function foreignBecause(configured: ConfiguredIdentity, stored: MemberIdentity): string | null {
+/** Lines for the log, about what the options say otherwise than the directory. A token that was not given says nothing. */
+export function identityWarnings(configured: ConfiguredIdentity, stored: MemberIdentity): readonly string[] {
+	const warnings: string[] = [];
 	if (configured.name !== stored.name) {
-		return `--name=${configured.name}: the data directory belongs to the member "${stored.name}" (${stored.memberId})`;
+		warnings.push(`--name=${configured.name}: the member ${stored.memberId} was called "${stored.name}", and takes the new name`);
 	}
 	const token = configured.initialClusterToken;
 	if (token !== DEFAULT_CLUSTER_TOKEN && token !== stored.initialClusterToken) {
-		return `--initial-cluster-token=${token}: the data directory belongs to the cluster "${stored.initialClusterToken}" (${stored.clusterId})`;
+		const founded = `the cluster ${stored.clusterId} of the data directory was founded with "${stored.initialClusterToken}"`;
+		warnings.push(`--initial-cluster-token=${token}: has no effect: ${founded}`);
 	}
-	return null;
+	return warnings;
 }
 
 function parse(bytes: Uint8Array): IdentityFile | null {

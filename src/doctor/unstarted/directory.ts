@@ -17,7 +17,6 @@ import { findingsOf } from './fatal-finding.ts';
 export interface PlacedMember {
 	readonly name: string;
 	readonly dataDir: string;
-	readonly initialClusterToken: string;
 	/** Negative: none. */
 	readonly quotaBackendBytes: number;
 }

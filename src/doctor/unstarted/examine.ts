@@ -6,9 +6,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openCertificates } from '../../cli/machine/certificates.ts';
 import { claimsOf } from '../../cli/machine/port-claims.ts';
+import { refuseNameOfOther } from '../../cli/machine/renaming.ts';
 import type { Config } from '../../config/config.ts';
 import type { Environment } from '../../config/read-environment.ts';
-import type { MemberIdentity } from '../../disk/directory/member-identity.ts';
+import { identityWarnings, type MemberIdentity } from '../../disk/directory/member-identity.ts';
 import { claimPorts } from '../../net/bind-url.ts';
 import type { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { SILENT } from '../../ports/logger.ts';
@@ -24,6 +25,8 @@ import { readStartOptions } from './options.ts';
 
 /** What is said of every start, and says nothing of what is wrong. */
 const HARMLESS = /: ignored: |^--unsafe-no-fsync/;
+/** Findings after which log and store cannot be read. */
+const UNREADABLE = /^(log|store|dataDir|foreignFiles)/;
 
 export async function examineUnstarted(argv: readonly string[], environment: Environment): Promise<Diagnosis> {
 	const options = readStartOptions(argv, environment);
@@ -72,7 +75,10 @@ function withoutMember(dataDir: string): Finding {
 
 async function examineMember(config: Config): Promise<readonly Finding[]> {
 	const { name } = config;
-	const { inspected, isHeld, findings } = await examineDirectory(config);
+	const { inspected, isHeld, findings: ofDirectory } = await examineDirectory(config);
+	const identity = inspected?.identity ?? null;
+	const isReadable = !isHeld && !ofDirectory.some((finding) => UNREADABLE.test(finding.name));
+	const findings = [...ofDirectory, ...(identity !== null && isReadable ? await examineIdentity(config, identity) : [])];
 	let tls: TlsMaterial | null = null;
 	const certificates = await findingsOf(name, async () => {
 		tls = (await openCertificates(config, SILENT)).peer;
@@ -91,8 +97,13 @@ async function examineMember(config: Config): Promise<readonly Finding[]> {
 	const claims = claimsOf(config).map(({ option, urls }) => ({ option, urls: urls.filter((url) => !url.startsWith('unix')) }));
 	const ports = await findingsOf(name, () => claimPorts(config.socketReusePort, claims));
 	const canAsk = certificates.length === 0 && ports.length === 0 && !findings.some(({ name: found }) => found === 'dataDirForeign');
-	const neighbours = canAsk ? await examineNeighbours({ config, identity: inspected?.identity ?? null, tls }) : [];
+	const neighbours = canAsk ? await examineNeighbours({ config, identity, tls }) : [];
 	return [...own, ...ports, ...neighbours];
+}
+
+async function examineIdentity(config: Config, identity: MemberIdentity): Promise<readonly Finding[]> {
+	const refusals = identity.name === config.name ? [] : await findingsOf(config.name, () => refuseNameOfOther(config, identity));
+	return refusals.length > 0 ? refusals : identityWarnings(config, identity).map((line) => warned(config.name, line));
 }
 
 function warned(where: string, line: string): Finding {

@@ -1,6 +1,7 @@
 /** What a member on this machine is started with, as the person who asks gives it: its flags and environment, or its data directory alone. */
 
 import { FatalError } from '../../base/exit-codes.ts';
+import { hasData } from '../../cli/machine/has-data.ts';
 import { directoryOf, textOf, withJoined } from '../../cli/machine/joined.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfigFile } from '../../config/file-on-disk.ts';
@@ -24,7 +25,7 @@ export function readStartOptions(argv: readonly string[], environment: Environme
 	if (path !== undefined) {
 		return { kind: 'directory', path };
 	}
-	const loaded = loadConfig(argv, environment, readConfigFile);
+	const loaded = loadConfig(argv, environment, readConfigFile, hasData);
 	if (loaded.kind === 'error') {
 		return { kind: 'refused', finding: fatalFinding('', loaded.exitCode === BAD_CONFIG ? 'bad_config' : 'bad_flag', loaded.line) };
 	}

@@ -16,7 +16,7 @@ import { findingsOf } from '../unstarted/fatal-finding.ts';
 import { identityIn } from '../unstarted/identity.ts';
 import { readStartOptions } from '../unstarted/options.ts';
 
-type Placed = Pick<Config, 'name' | 'dataDir' | 'initialClusterToken'>;
+type Placed = Pick<Config, 'name' | 'dataDir'>;
 
 const IGNORED = /: ignored: /;
 
@@ -27,7 +27,7 @@ export async function checkMemberUpgrade(argv: readonly string[], environment: E
 		return { seen: 'the options', findings: [options.finding], unseen: [], plan: [] };
 	}
 	const isAlone = options.kind === 'directory';
-	const placed: Placed = isAlone ? { name: '', dataDir: options.path, initialClusterToken: '' } : options.config;
+	const placed: Placed = isAlone ? { name: '', dataDir: options.path } : options.config;
 	const { name, dataDir } = placed;
 	const seen = `${isAlone ? '' : 'the options and '}the data directory ${dataDir}`;
 	const ignored = isAlone ? [] : options.warnings.filter((line) => IGNORED.test(line)).map((line) => withoutEffect(name, line));
@@ -46,11 +46,10 @@ function withoutEffect(where: string, line: string): Finding {
 }
 
 /** Throws FatalError, as a start would, for what this version does not know. */
-function planFor({ name, dataDir, initialClusterToken }: Placed): readonly string[] {
+function planFor({ name, dataDir }: Placed): readonly string[] {
 	const path = resolve(dataDir);
 	const identity = identityIn(path);
-	const own = name === '' && identity !== null ? identity : { name, initialClusterToken };
-	const { isEtcds, wasEtcds } = inspectDirectory({ path: dataDir, name: own.name, initialClusterToken: own.initialClusterToken, takesOver: true });
+	const { isEtcds, wasEtcds } = inspectDirectory({ path: dataDir, name, takesOver: true });
 	if (isEtcds) {
 		return [
 			`${QUORATE_VERSION} takes over what etcd has left in ${dataDir}: keys, leases, users and members`,

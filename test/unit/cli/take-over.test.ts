@@ -29,7 +29,7 @@ function etcdDirectory(options = LEFT): string {
 }
 
 function open(path: string): Promise<DataDirectory> {
-	return openDataDirectory({ path, name: 'm1', initialClusterToken: 'etcd-cluster', takesOver: true });
+	return openDataDirectory({ path, name: 'm1', takesOver: true });
 }
 
 async function takeOverAt(path: string, flags: readonly string[] = []): Promise<void> {

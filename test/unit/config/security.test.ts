@@ -104,12 +104,13 @@ test('config: security: each broken rule names option, value and rule', () => {
 		[[...CERT, '--client-crl-file', 'crl'], /--client-crl-file: "crl" needs --trusted-ca-file/],
 		[[...PEER_CERT, '--peer-cert-allowed-cn', 'a'], /--peer-cert-allowed-cn: "a" needs --peer-trusted-ca-file/],
 		[[...PEER_CERT, '--peer-ca-file', 'ca', '--peer-cert-allowed-cn', 'a', '--peer-cert-allowed-hostname', 'b'], /mutually exclusive/],
-		[['--cipher-suites', 'TLS_RSA_WITH_RC4_128_SHA'], /unexpected TLS cipher suite "TLS_RSA_WITH_RC4_128_SHA"/],
+		[['--cipher-suites', 'TLS_RSA_WITH_ROT13'], /unexpected TLS cipher suite "TLS_RSA_WITH_ROT13"/],
 		[
 			['--cipher-suites', 'TLS_RSA_WITH_AES_128_GCM_SHA256', '--tls-min-version', 'TLS1.3'],
 			/--cipher-suites: .* cannot be chosen with --tls-min-version=TLS1.3/,
 		],
 		[['--tls-min-version', 'TLS1.3', '--tls-max-version', 'TLS1.2'], /--tls-max-version: "TLS1.2" must be at least/],
+		[['--cipher-suites', 'TLS_RSA_WITH_RC4_128_SHA', '--tls-max-version', 'TLS1.2'], /must have a usable suite of TLS 1.2/],
 		[['--tls-min-version', 'TLS1.1'], /--tls-min-version: "TLS1.1" must be one of TLS1.2, TLS1.3/],
 	];
 	for (const [argv, line] of broken) {
@@ -120,4 +121,10 @@ test('config: security: each broken rule names option, value and rule', () => {
 test('config: security: --auto-tls stands for a certificate, and is ignored beside one', () => {
 	assert.equal(served(load([...HTTPS, '--auto-tls'])).config.clientTls.isSelfSigned, true);
 	assert.equal(served(load([...HTTPS, ...CERT, '--auto-tls'])).config.clientTls.isSelfSigned, false);
+});
+
+test('config: security: a plain metrics URL beside client certificates, as kubeadm sets it, causes no warning', () => {
+	const urls = ['--listen-client-urls=https://127.0.0.1:2379', '--advertise-client-urls=https://127.0.0.1:2379'];
+	const kubeadm = [...urls, ...CERT, '--client-cert-auth', '--trusted-ca-file=ca', '--listen-metrics-urls=http://127.0.0.1:2381'];
+	assert.deepEqual(served(load(kubeadm)).warnings, []);
 });

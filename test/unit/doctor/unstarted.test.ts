@@ -74,8 +74,8 @@ describe('doctor: a member that does not start', () => {
 		assert.deepEqual(await found({ 'listen-metrics-urls': `http://127.0.0.1:${taken}` }), ['critical listenFailed m']);
 	});
 
-	test("doctor: unstarted: another member's directory", async () => {
-		assert.deepEqual(await found({ name: 'other', 'data-dir': await data() }), ['critical dataDirForeign other']);
+	test('doctor: unstarted: a new name for the member of the directory', async () => {
+		assert.deepEqual(await found({ name: 'other', 'data-dir': await data() }), ['warning configuration other']);
 	});
 
 	test('doctor: unstarted: nothing is found beside one that has its options from a join token', async () => {

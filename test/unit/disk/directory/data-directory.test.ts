@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fs, { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -19,8 +19,8 @@ function freshPath(): string {
 	return join(base, `d${++made}`);
 }
 
-function open(path: string, parts: { name?: string; initialClusterToken?: string; takesOver?: boolean } = {}) {
-	return openDataDirectory({ path, name: 'm1', initialClusterToken: 'tok', takesOver: false, ...parts });
+function open(path: string, parts: { name?: string; takesOver?: boolean } = {}) {
+	return openDataDirectory({ path, name: 'm1', takesOver: false, ...parts });
 }
 
 async function found(path: string): Promise<void> {
@@ -71,23 +71,15 @@ test('data directory: mode: one that is open to others is made private', async (
 	await directory.close();
 });
 
-test('data directory: another member: it is refused by the name of the option, and nothing in it changes', async () => {
+test('data directory: a new name is stored, and the rest of the identity stays', async () => {
 	const path = freshPath();
 	await found(path);
-	chmodSync(path, 0o755);
-	const before = readFileSync(join(path, 'member.json'));
-	await assert.rejects(open(path, { name: 'm2' }), { reason: 'data_dir_foreign', message: /--data-dir=.*--name=m2.*"m1"/ });
-	assert.deepEqual(
-		[readdirSync(path), readFileSync(join(path, 'member.json')), statSync(path).mode & 0o777],
-		[['lock.file', 'member', 'member.json'], before, 0o755],
-	);
-});
-
-test('data directory: another member: after the refusal the right one may open it', async () => {
-	const path = freshPath();
-	await found(path);
-	await assert.rejects(open(path, { initialClusterToken: 'other' }), { reason: 'data_dir_foreign' });
-	await (await open(path)).close();
+	const renamed = await open(path, { name: 'm2' });
+	renamed.rename('m2');
+	await renamed.close();
+	const directory = await open(path);
+	assert.deepEqual(directory.identity, { ...identity, name: 'm2' });
+	await directory.close();
 });
 
 test('data directory: foreign files: they are named, and left alone', async () => {

@@ -4,7 +4,7 @@ import {
 	DEFAULT_CLUSTER_TOKEN,
 	decodeIdentity,
 	encodeIdentity,
-	foreignBecause,
+	identityWarnings,
 	type MemberIdentity,
 } from '../../../../src/disk/directory/member-identity.ts';
 
@@ -34,18 +34,16 @@ test('member identity: file: a format of a later version is refused as such', ()
 	assert.throws(() => decodeIdentity(new TextEncoder().encode(later), '/d/member.json'), /format 2; this version reads format 1/);
 });
 
-test('member identity: foreign: the same name and token are the member itself', () => {
-	assert.equal(foreignBecause({ name: 'm1', initialClusterToken: 'tok' }, identity), null);
+test('member identity: warnings: the same name and token cause none, nor does a token that was not given', () => {
+	for (const initialClusterToken of ['tok', DEFAULT_CLUSTER_TOKEN]) {
+		assert.deepEqual(identityWarnings({ name: 'm1', initialClusterToken }, identity), []);
+	}
 });
 
-test('member identity: foreign: another name is another member, and the message names both', () => {
-	assert.match(foreignBecause({ name: 'm2', initialClusterToken: 'tok' }, identity) ?? '', /--name=m2: .* "m1"/);
+test('member identity: warnings: that of another name has both', () => {
+	assert.match(identityWarnings({ name: 'm2', initialClusterToken: 'tok' }, identity).join(), /--name=m2: .* "m1"/);
 });
 
-test('member identity: foreign: another token is another cluster, and the message names both', () => {
-	assert.match(foreignBecause({ name: 'm1', initialClusterToken: 'other' }, identity) ?? '', /--initial-cluster-token=other: .* "tok"/);
-});
-
-test('member identity: foreign: a token that was not given says nothing', () => {
-	assert.equal(foreignBecause({ name: 'm1', initialClusterToken: DEFAULT_CLUSTER_TOKEN }, identity), null);
+test('member identity: warnings: that of another token has both', () => {
+	assert.match(identityWarnings({ name: 'm1', initialClusterToken: 'other' }, identity).join(), /--initial-cluster-token=other: .* "tok"/);
 });
