@@ -38,6 +38,8 @@ export async function getBackup({ where, name, file }: GetJob): Promise<ListedBa
 export async function sendBackup({ where, name }: SendJob, to: Writable): Promise<ListedBackup> {
 	const { target, found } = await choose(where, name);
 	await pipeline(target.get(found.name), to, { end: false });
+	// The pipeline resolves while the last bytes may still be queued, and the process is killed as soon as this returns.
+	await new Promise<void>((resolve, reject) => to.write('', (error) => (error ? reject(error) : resolve())));
 	return found;
 }
 
