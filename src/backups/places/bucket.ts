@@ -82,7 +82,7 @@ export class BucketPlace implements BackupTarget {
 			}
 			await this.#complete(upload);
 		} catch (error) {
-			// Else its parts would take room for ever. Where that fails too, a rule of the bucket removes them (docs/backups.md).
+			// Else its parts would take room for ever. Where that fails too, a rule of the bucket removes them (docs/backup-targets.md).
 			await this.#client()
 				.then((client) => client.abortMultipartUpload(key, upload.id))
 				.catch(() => {});
