@@ -36,6 +36,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, turn }) =>
 		clusterId: self.clusterId,
 		incomingDirectory: join(config.dataDir, 'incoming'),
 		versionText: ETCD_API_VERSION,
+		servesV2: config.enableV2,
 		timing: peerTiming(config.heartbeatInterval),
 		tls: await TlsMaterial.openIfSecured(config.peerTls, logger),
 		random: new SeededRandom(self.seed),

@@ -34,6 +34,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly turn: Turn;
 	/** Default: certificates are renewed elsewhere. */
 	readonly renew?: Renew | null;
+	/** Default: the member serves the v2 API. */
+	readonly servesV2?: boolean;
 }
 
 export interface PeerNetwork {
@@ -63,6 +65,7 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			logger: options.logger,
 			versionText: options.versionText,
 			renew: options.renew ?? null,
+			servesV2: options.servesV2 ?? true,
 			stream: (from, channel, socket, head) => links.accept(from, channel, socket, head),
 			snapshot: (from, request, response) => void receiver.receive(from, request, response),
 			put: (work) => options.turn.run(() => work(links.events)),

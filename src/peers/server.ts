@@ -10,7 +10,7 @@ import type { Logger } from '../ports/logger.ts';
 import type { PeerEvents } from '../ports/peer-links.ts';
 import { CHANNEL, type Channel } from '../protocol/messages.ts';
 import { PEER_PROTOCOL } from './link.ts';
-import { MEMBERS_PATH, membersJson } from './members-page.ts';
+import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { BACKUPS, DISK, HASH, LEASES, PAST, PROGRESS, type Question, STATE, TRANSFER } from './questions.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
@@ -32,6 +32,7 @@ export interface PeerServerPorts {
 	snapshot(from: Slot, request: IncomingMessage, response: ServerResponse): void;
 	/** For members whose certificates expire; null: this one has no authority. */
 	readonly renew: Renew | null;
+	readonly servesV2: boolean;
 	/** Puts a question, as a step of a turn. */
 	put(work: (events: PeerEvents) => void): void;
 }
@@ -187,6 +188,9 @@ function answer(ports: PeerServerPorts, request: IncomingMessage, response: Serv
 		if (roster.clusterId === null) {
 			refuse(request, response, 503, 'this member does not know its cluster yet');
 		} else {
+			if (!ports.servesV2) {
+				response.setHeader(V2_DISABLED_HEADER, 'true');
+			}
 			respondJson(response, membersJson(roster));
 		}
 		return;
