@@ -4,5 +4,6 @@
  */
 export const REBUILD =
 	'keep the data directory, of which the rest may be whole. If most of the other members run, ' +
-	"rebuild this member from its peers: 'etcdctl member remove ID', move its data directory away, 'etcdctl member add NAME --peer-urls=URL', " +
-	'and start it with --initial-cluster-state existing. If not, import the last snapshot into a new directory';
+	"rebuild this member from its peers: move its data directory away, run 'quorate member replace NAME' and start it as that command says " +
+	"(or 'etcdctl member remove ID', 'etcdctl member add NAME --peer-urls=URL' and --initial-cluster-state existing). " +
+	'If not, import the last snapshot into a new directory';

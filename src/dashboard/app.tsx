@@ -94,10 +94,11 @@ interface ViewProps {
 function View({ place, live, state, alerts }: ViewProps) {
 	const ways = waysOf(state, live.looks);
 	const loud = alerts.filter(({ name }) => !QUIET.has(name));
+	const isOutdated = live.isDisconnected || live.silentSeconds > 0;
 	const isFirst = place.view === 'latency';
 	return (
 		<>
-			{(isFirst || (loud.length > 0 && place.view !== 'alerts')) && <Headline state={state} alerts={loud} ways={ways} isShort={!isFirst} />}
+			{(isFirst || ((loud.length > 0 || isOutdated) && place.view !== 'alerts')) && <Headline state={state} alerts={loud} ways={ways} isShort={!isFirst} isOutdated={isOutdated} />}
 			{isFirst ? (
 				<LatencyView state={state} live={live} ways={ways} alerts={loud} words={place.words} />
 			) : (

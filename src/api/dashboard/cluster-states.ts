@@ -49,6 +49,8 @@ export class ClusterStates {
 	readonly #floods = new Floods();
 	/** Questions that are still open, at most one a member. */
 	readonly #asked = new Set<string>();
+	/** Members whose last question has failed. */
+	readonly #failed = new Set<string>();
 	#timer: NodeJS.Timeout | null = null;
 	#latest: ClusterState | null = null;
 	/** When members were first asked for those that look now; performance.now(). */
@@ -116,6 +118,7 @@ export class ClusterStates {
 		} else {
 			this.#latest = null;
 			this.#told.clear();
+			this.#failed.clear();
 			this.#causes.forget();
 			this.#floods.forget();
 		}
@@ -128,7 +131,10 @@ export class ClusterStates {
 		this.#asked.add(member.id);
 		const state = isSelf ? await this.#ports.own.tell() : await this.#askOther(member);
 		this.#asked.delete(member.id);
-		if (state !== null) {
+		if (state === null) {
+			this.#failed.add(member.id);
+		} else {
+			this.#failed.delete(member.id);
 			const at = performance.now();
 			this.#told.set(member.id, { state, at });
 			this.#causes.note(state, at);
@@ -153,8 +159,9 @@ export class ClusterStates {
 			const told = this.#told.get(record.id);
 			const ageMs = now - (told?.at ?? this.#began);
 			const { name, peerUrls, clientUrls, learner } = record;
-			// Of one that has told nothing yet the others may know better.
-			const isStale = ageMs > STALE_MILLISECONDS || (told === undefined && unreached.has(record.id));
+			// A failed question and a lost connection together show that it is gone, without waiting for its report to age.
+			const isGone = (told === undefined || this.#failed.has(record.id)) && unreached.has(record.id);
+			const isStale = ageMs > STALE_MILLISECONDS || isGone;
 			return { id: record.id, name, peerUrls, clientUrls, learner, isSelf: record.id === memberId, state: told?.state ?? null, ageMs, isStale };
 		});
 		members.sort((a, b) => (a.name + a.id < b.name + b.id ? -1 : 1));

@@ -1,6 +1,7 @@
 /** Who is in the cluster, in which role, how far, and how full. */
 import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow } from '../../ports/dashboard-state.ts';
+import { entriesBehind } from '../data/follower-figures.ts';
 import { leaderOf } from '../data/heard.ts';
 import type { Live } from '../data/live.ts';
 import { type Look, samplesOf, totalOf } from '../data/metric-lines.ts';
@@ -41,7 +42,7 @@ export function ClusterView({ state, live }: { readonly state: ClusterState; rea
 					class: member.isStale ? 'stale' : '',
 					data: { member: titleOf(member) },
 					cells: cellsOf(member, {
-						last: leader?.state?.lastIndex ?? null,
+						behind: entriesBehind(member, leader?.state ?? null),
 						lag: member.id === leader?.id ? 0 : lagOf(member, leaderLooks),
 						looks: live.looks.get(member.id) ?? [],
 					}),
@@ -83,13 +84,13 @@ function lagOf({ state }: MemberRow, leaderLooks: readonly Look[]): number | nul
 }
 
 interface CellsProps {
-	/** The leader's last entry. */
-	readonly last: number | null;
+	/** In entries. */
+	readonly behind: number | null;
 	readonly lag: number | null;
 	readonly looks: readonly Look[];
 }
 
-function cellsOf(member: MemberRow, { last, lag, looks }: CellsProps): readonly ComponentChildren[] {
+function cellsOf(member: MemberRow, { behind, lag, looks }: CellsProps): readonly ComponentChildren[] {
 	const { state, isStale, ageMs, clientUrls } = member;
 	const name = (
 		<>
@@ -107,12 +108,12 @@ function cellsOf(member: MemberRow, { last, lag, looks }: CellsProps): readonly 
 		state.term,
 		state.version,
 		<span key="age" class="whole">
-			{showAge(Date.now() - state.startedAt)}
+			{isStale ? '–' : showAge(Date.now() - state.startedAt)}
 		</span>,
 		<>
 			{state.lastIndex} <Curve values={ratesOf(looks, 'quorate_raft_applied_index')} />
 		</>,
-		last === null ? '–' : Math.max(0, last - state.lastIndex),
+		behind ?? '–',
 		lag === null ? '–' : lag === 0 ? '0' : `≤ ${lag.toFixed(0)}`,
 		state.revision,
 		<>

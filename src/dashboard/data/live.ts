@@ -14,6 +14,8 @@ import { listenWhileSeen } from './stream.ts';
 export interface Live extends Heard {
 	/** Seconds since the last event, once they are too many; else 0. */
 	readonly silentSeconds: number;
+	/** The stream has ended, and no event has come since. */
+	readonly isDisconnected: boolean;
 	/** null: the members have not told of it yet. */
 	readonly past: PastSeen | null;
 	readonly tail: TailSeen;
@@ -28,6 +30,7 @@ export function useLive(): Live {
 	const [heard, setHeard] = useState<Heard>(NOTHING_HEARD);
 	const [past, setPast] = useState<PastSeen | null>(null);
 	const [silentSeconds, setSilentSeconds] = useState(0);
+	const [isDisconnected, setDisconnected] = useState(false);
 	const [followed, follow] = useState<string | null>(null);
 	const [tail, setTail] = useState<TailSeen>(NO_TAIL);
 	useEffect(() => {
@@ -47,6 +50,7 @@ export function useLive(): Live {
 		};
 		const hear = (data: string): void => {
 			heardAt = performance.now();
+			setDisconnected(false);
 			const told = JSON.parse(data) as ClusterEvent;
 			newest = withEvent(newest, told, heardAt);
 			if (told.isWhole) {
@@ -72,6 +76,7 @@ export function useLive(): Live {
 			resumed: () => {
 				heardAt = performance.now();
 			},
+			lost: () => setDisconnected(true),
 			heard: { message: hear, tail: hearTail },
 		});
 		const clock = setInterval(show, CLOCK_MILLISECONDS);
@@ -80,5 +85,5 @@ export function useLive(): Live {
 			clearInterval(clock);
 		};
 	}, [followed]);
-	return { ...heard, past, tail, follow, silentSeconds };
+	return { ...heard, past, tail, follow, silentSeconds, isDisconnected };
 }

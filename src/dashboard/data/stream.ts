@@ -8,6 +8,8 @@ export interface StreamListener {
 	readonly address: () => string;
 	/** The page is seen again: what comes continues what was heard before. */
 	readonly resumed: () => void;
+	/** The connection has ended or could not be made. It is tried again. */
+	readonly lost: () => void;
 	/** By the type of event: what is done with its data. */
 	readonly heard: Readonly<Record<string, (data: string) => void>>;
 }
@@ -15,7 +17,7 @@ export interface StreamListener {
 const AGAIN_MILLISECONDS = 1_000;
 
 /** Until the function given back is called. */
-export function listenWhileSeen({ address, resumed, heard }: StreamListener): () => void {
+export function listenWhileSeen({ address, resumed, lost, heard }: StreamListener): () => void {
 	let source: EventSource | null = null;
 	let again: ReturnType<typeof setTimeout> | undefined;
 	const close = (): void => {
@@ -31,6 +33,7 @@ export function listenWhileSeen({ address, resumed, heard }: StreamListener): ()
 		// Browsers would go on with the old address, and not at all after a refusal.
 		source.onerror = () => {
 			close();
+			lost();
 			again = setTimeout(open, AGAIN_MILLISECONDS);
 		};
 	};

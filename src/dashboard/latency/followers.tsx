@@ -1,5 +1,6 @@
 /** The followers in figures: round trips of the last minute and hour, and what else the leader knows of them. */
 import type { LinkState, MemberRow, MemberState } from '../../ports/dashboard-state.ts';
+import { currentTrip, entriesBehind } from '../data/follower-figures.ts';
 import type { Live } from '../data/live.ts';
 import { showMs } from '../parts/format.ts';
 import { titleOf } from '../parts/member-title.ts';
@@ -44,7 +45,7 @@ export function Followers({ members, leader, told, live }: FollowersProps) {
 
 function rowOf(member: MemberRow, told: MemberState, acknowledged: Acknowledged | undefined) {
 	const link = told.links.find(({ id }) => id === member.id);
-	const progress = told.progress.find(({ id }) => id === member.id);
+	const trip = currentTrip(link);
 	const longest = link === undefined ? 0 : Math.max(link.maximum, link.isLate ? (link.unanswered ?? told.electionMs) : 0);
 	const isLate = link === undefined || link.isLate;
 	const isKnown = link !== undefined && link.count > 0;
@@ -55,13 +56,13 @@ function rowOf(member: MemberRow, told: MemberState, acknowledged: Acknowledged 
 		cells: [
 			`${titleOf(member)}${member.learner ? ' (learner)' : ''}`,
 			describe(link),
-			isKnown ? showMs(link.current) : '–',
+			trip === null ? '–' : showMs(trip),
 			showSpread(link),
 			isKnown ? showMs(link.jitter) : '–',
 			showSpread(link?.hour),
 			link === undefined ? '–' : `${link.hour.late}, ${link.hour.lost}`,
-			acknowledged === undefined ? '–' : `${showMs(acknowledged.p50)} / ${showMs(acknowledged.p99)}`,
-			progress === undefined ? '–' : Math.max(0, told.lastIndex - progress.match),
+			acknowledged === undefined || isLate ? '–' : `${showMs(acknowledged.p50)} / ${showMs(acknowledged.p99)}`,
+			entriesBehind(member, told) ?? '–',
 			link?.losses ?? '–',
 			`${Math.round(Math.min(100, (100 * longest) / told.electionMs))} %`,
 		],

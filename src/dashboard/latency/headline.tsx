@@ -13,10 +13,12 @@ interface HeadlineProps {
 	readonly ways: Ways;
 	/** Without figures: above views that have their own subject. */
 	readonly isShort?: boolean;
+	/** The member that serves the page does not answer: the state is of the past. */
+	readonly isOutdated: boolean;
 }
 
-export function Headline({ state, alerts, ways, isShort = false }: HeadlineProps) {
-	const [first] = alerts;
+export function Headline({ state, alerts, ways, isShort = false, isOutdated }: HeadlineProps) {
+	const [first] = isOutdated ? [outdated(state)] : alerts;
 	if (first === undefined) {
 		return (
 			<section class="headline good" aria-label="State of the cluster" data-headline="good">
@@ -37,12 +39,24 @@ export function Headline({ state, alerts, ways, isShort = false }: HeadlineProps
 				</p>
 				{!isShort && (
 					<p class="faint">
-						{first.cause} {alerts.length > 1 && <a href={addressOf('alerts')}>{alerts.length - 1} more</a>}
+						{first.cause} {!isOutdated && alerts.length > 1 && <a href={addressOf('alerts')}>{alerts.length - 1} more</a>}
 					</p>
 				)}
 			</div>
 		</section>
 	);
+}
+
+function outdated({ members }: ClusterState): Alert {
+	const self = members.find(({ isSelf }) => isSelf);
+	return {
+		name: 'pageOutdated',
+		severity: 'critical',
+		member: self?.id ?? '',
+		what: `${self === undefined ? 'The member' : titleOf(self)}, which serves this page, does not answer`,
+		remedy: 'check that it runs, or open the dashboard of another member',
+		cause: 'The figures below are from before the connection was lost.',
+	};
 }
 
 export function Sign({ kind }: { readonly kind: 'good' | 'warn' | 'bad' }) {
