@@ -98,7 +98,9 @@ function View({ place, live, state, alerts }: ViewProps) {
 	const isFirst = place.view === 'latency';
 	return (
 		<>
-			{(isFirst || ((loud.length > 0 || isOutdated) && place.view !== 'alerts')) && <Headline state={state} alerts={loud} ways={ways} isShort={!isFirst} isOutdated={isOutdated} />}
+			{(isFirst || ((loud.length > 0 || isOutdated) && place.view !== 'alerts')) && (
+				<Headline state={state} alerts={loud} ways={ways} isShort={!isFirst} isOutdated={isOutdated} />
+			)}
 			{isFirst ? (
 				<LatencyView state={state} live={live} ways={ways} alerts={loud} words={place.words} />
 			) : (

@@ -3,12 +3,15 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { formatOf } from '../global-flags.ts';
 import { memberText } from '../ids.ts';
 import { CLUSTER } from '../methods.ts';
+import { checkAlarms } from './alarms.ts';
 import { checkInvitation, invite, joinLines, type Member } from './invitation.ts';
+import { findLeftOut } from './left-out.ts';
 
 export async function addByToken(context: Context, name: string, peerUrls: readonly string[]): Promise<void> {
 	const { session, flags, out } = context;
 	const isJson = formatOf(flags) === 'json';
 	await checkInvitation(context, name, peerUrls);
+	await checkAlarms(session, null);
 	const before = (await session.call(CLUSTER.list, { linearizable: true })).message.members ?? [];
 	const others = before.filter(({ peerURLs }) => peerURLs?.join() !== peerUrls.join());
 	if (others.some((member) => member.name === name)) {
@@ -24,14 +27,15 @@ export async function addByToken(context: Context, name: string, peerUrls: reado
 		members: [...others, member],
 		becomes: flags.isOn('learner') ? 'learner' : 'voter',
 	});
+	const leftOut = await findLeftOut(context, invited.addresses, invited.newcomer);
 	if (isJson) {
-		out.line(JSON.stringify({ id: memberText(member.ID), name, join: invited.addresses, token: invited.token, leftOut: invited.leftOut }));
+		out.line(JSON.stringify({ id: memberText(member.ID), name, join: invited.addresses, token: invited.token, leftOut }));
 		return;
 	}
 	out.lines([
 		`Member ${memberText(member.ID)} is added without a vote${flags.isOn('learner') ? '' : ', which it gets once it has caught up'}.`,
 		'Start it on its machine, where quorate is installed. The token is good once:',
 		'',
-		...joinLines(invited),
+		...joinLines(invited, leftOut),
 	]);
 }

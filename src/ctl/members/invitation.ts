@@ -17,7 +17,7 @@ import { showDuration } from '../duration.ts';
 import { memberText } from '../ids.ts';
 import { KV, LEASE } from '../methods.ts';
 import { type JoinBundle, MEMBER_NAME, makeToken, proofOf, seal, writeToken } from './join-token.ts';
-import { findLeftOut } from './left-out.ts';
+import type { Newcomer } from './left-out.ts';
 
 export type Member = pb.Member.$Properties;
 
@@ -36,8 +36,7 @@ export interface Invited {
 	readonly token: string;
 	/** Client URLs, any of which the new machine may ask. */
 	readonly addresses: readonly string[];
-	/** Settings of the other members that the token does not carry. */
-	readonly leftOut: readonly string[];
+	readonly newcomer: Newcomer;
 	/** The token is good for nothing afterwards. */
 	withdraw(): Promise<void>;
 }
@@ -89,7 +88,7 @@ export async function invite(context: Context, member: NewMember): Promise<Invit
 	// A cluster may have TLS between its members only: then there is no certificate at these addresses to verify.
 	const isSecure = addresses.some((url) => url.startsWith('https:'));
 	const authority = isSecure ? (certificates?.authority ?? authorityOf(context, clientUrls)) : null;
-	const leftOut = await findLeftOut(context, addresses, { clientUrls, peerUrls: member.peerUrls, hasCertificate: certificates !== null });
+	const newcomer = { clientUrls, peerUrls: member.peerUrls, hasCertificate: certificates !== null };
 	const token = makeToken(member.name, authority);
 	const invitation: Invitation = { authority, sealed: seal({ options: optionsOf(member, clientUrls, addresses), certificates }, token) };
 	const seconds = Math.ceil(flags.milliseconds('join-ttl') / 1_000);
@@ -99,11 +98,11 @@ export async function invite(context: Context, member: NewMember): Promise<Invit
 		value: Buffer.from(JSON.stringify(invitation)),
 		lease: ID,
 	});
-	return { token: writeToken(token), addresses, leftOut, withdraw: async () => void (await session.call(LEASE.revoke, { ID })) };
+	return { token: writeToken(token), addresses, newcomer, withdraw: async () => void (await session.call(LEASE.revoke, { ID })) };
 }
 
 /** The command for the new machine, and what the operator must add to it. */
-export function joinLines({ token, addresses, leftOut }: Invited): readonly string[] {
+export function joinLines({ token, addresses }: Invited, leftOut: readonly string[]): readonly string[] {
 	const missing =
 		leftOut.length === 0 ? [] : ['', 'Not included, so add it to that command at every start:', ...leftOut.map((line) => `  * ${line}`)];
 	return [`  quorate --join ${addresses.join(',')} --join-token ${token}`, ...missing];

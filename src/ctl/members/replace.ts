@@ -12,7 +12,9 @@ import { memberText } from '../ids.ts';
 import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { type Session, textOfError } from '../session.ts';
+import { checkAlarms, disarmCorrupt } from './alarms.ts';
 import { checkInvitation, type Invited, invite, joinLines, type Member } from './invitation.ts';
+import { findLeftOut } from './left-out.ts';
 
 const LOOK_MILLISECONDS = 500;
 const ASK_MILLISECONDS = 2_000;
@@ -46,6 +48,9 @@ export async function replace(context: Context): Promise<void> {
 		await untilReplaced(context, { comer: comer.member, old: plan.old }, stop);
 	} catch (error) {
 		await undo(context, comer);
+		if (plan.isRebuilt) {
+			context.warn(`${nameOf(plan.old)} stays removed. To try again: quorate member add ${plan.name} --join --peer-urls ${plan.peerUrls.join()}`);
+		}
 		throw error;
 	}
 	// At the same address the new member may have the old one's path as well, and nobody is to delete that.
@@ -103,9 +108,14 @@ interface Comer {
 
 async function addComer(context: Context, { old, name, peerUrls, isRebuilt }: Plan): Promise<Comer> {
 	const { session, out } = context;
+	const isCorrupt = await checkAlarms(session, isRebuilt ? old : null);
 	if (isRebuilt) {
 		await guarded(old, () => session.call(CLUSTER.remove, { ID: idOf(old) }));
 		out.line(`${nameOf(old)} is removed, since the new member has its address`);
+	}
+	if (isCorrupt) {
+		await disarmCorrupt(session, old);
+		out.line('Its alarm CORRUPT is disarmed');
 	}
 	const { member, members } = (await guarded(old, () => session.call(CLUSTER.add, { peerURLs: [...peerUrls], isLearner: true }))).message;
 	const added = member ?? {};
@@ -117,7 +127,8 @@ async function addComer(context: Context, { old, name, peerUrls, isRebuilt }: Pl
 			members: members ?? [],
 			becomes: 'learner',
 		});
-		out.lines([`${name} is added without a vote. Start it on its machine, where quorate is installed:`, '', ...joinLines(invited), '']);
+		const leftOut = await findLeftOut(context, invited.addresses, invited.newcomer);
+		out.lines([`${name} is added without a vote. Start it on its machine, where quorate is installed:`, '', ...joinLines(invited, leftOut), '']);
 		out.flush();
 		return { member: added, invited };
 	} catch (error) {
