@@ -6,7 +6,7 @@ import type { AuthSettings } from './settings/auth.ts';
 type Options = Readonly<Record<string, string>>;
 
 /** By option name, without empty values. The CAs and revocation lists travel beside these, by content. */
-export function securityOfAll({ clientTls, peerTls, auth, access, enableGrpcGateway }: Config): Options {
+export function securityOfAll({ clientTls, peerTls, auth, access, enableGrpcGateway, enableV2 }: Config): Options {
 	return withoutEmpty({
 		'client-cert-auth': String(auth.namesByCertificate),
 		'client-cert-allowed-cn': clientTls.allowedNames.join(),
@@ -25,6 +25,7 @@ export function securityOfAll({ clientTls, peerTls, auth, access, enableGrpcGate
 		cors: access.origins.join(),
 		'host-whitelist': access.hosts.join(),
 		'enable-grpc-gateway': String(enableGrpcGateway),
+		'enable-v2': enableV2 ? '' : 'false',
 	});
 }
 

@@ -5,7 +5,7 @@ import { showMs } from '../../dashboard/parts/format.ts';
 import type { Alert, ClusterState, MemberRow } from '../../ports/dashboard-state.ts';
 import { type Finding, listOf } from '../finding.ts';
 import type { MemberFacts } from '../member/facts.ts';
-import { meaningOfDifference } from '../member/told-options.ts';
+import { meaningOfDifference, UNREPORTED } from '../member/told-options.ts';
 import { described, groupsOf } from './groups.ts';
 
 /** What a member says its clock is, and what ours was meanwhile. */
@@ -173,7 +173,7 @@ export function judgeDifferences(heard: readonly Heard[]): readonly Finding[] {
 	const names = [...new Set(heard.flatMap(({ facts }) => Object.keys(facts.options)))];
 	const options = names.flatMap((name): readonly Finding[] => {
 		const told = heard.flatMap(({ facts }) => {
-			const value = facts.options[name];
+			const value = facts.options[name] ?? UNREPORTED[name];
 			return value === undefined ? [] : [{ name: facts.name, value }];
 		});
 		const groups = groupsOf(told);

@@ -41,6 +41,7 @@ const TOLD: Readonly<Record<string, Told>> = {
 		effect: 'whether there are backups, and where, depends on who leads',
 	},
 	'auth-token': { value: ({ auth }) => auth.token.kind, effect: 'a token of one member is refused by another' },
+	'enable-v2': { value: ({ enableV2 }) => String(enableV2), effect: 'the v2 API is closed at some members and open at others' },
 	'v2-anonymous-access': { value: ({ auth }) => String(auth.v2AnonymousAccess), effect: 'what one member refuses another serves to anybody' },
 	'client-cert-auth': {
 		value: ({ clientTls }) => String(clientTls.requiresCertificate),
@@ -88,6 +89,9 @@ const TOLD: Readonly<Record<string, Told>> = {
 	},
 	'enable-grpc-gateway': { value: ({ enableGrpcGateway }) => String(enableGrpcGateway), effect: 'only some members serve the JSON gateway' },
 };
+
+/** What a member of version 0.1.0 does without reporting it. */
+export const UNREPORTED: Readonly<Record<string, string>> = { 'enable-v2': 'true' };
 
 export function toldOptions(config: Config): Readonly<Record<string, string>> {
 	return Object.fromEntries(

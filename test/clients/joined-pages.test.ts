@@ -1,0 +1,102 @@
+/**
+ * A cluster with certificates and members that joined by a token, by the commands of docs/cluster.md, joined-members.md, certificates.md and recovery.md:
+ * what is revoked is refused by every member after each procedure, and the data stays the same.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+
+const cluster = new Page('cluster.md');
+const joined = new Page('joined-members.md');
+const certificates = new Page('certificates.md');
+const recovery = new Page('recovery.md');
+
+/** m3 is rebuilt by a token first, so that m1 and m2 are the members with files of their own. */
+const HELPERS = `accepts() { curl -sf -o /dev/null --cacert pki/ca.crt --cert $2.crt --key $2.key https://10.0.0.$1:2379/version; }
+refuse() { local name=$1; shift; for n in "$@"; do accepts $n pki/root; if accepts $n $name; then echo "m$n accepts $name" >&2; return 1; fi; done; }
+copy_trust() { for n in 1 2; do cp pki/ca.crt pki/crl.pem m$n/pki; done; cp pki/ca.crt pki/crl.pem m3/quorate/certificates; }`;
+
+const FOUND = [
+	cluster.block('quorate pki init'),
+	'quorate pki issue client app later',
+	'for n in 1 2 3; do mkdir m$n/pki; cp pki/ca.crt pki/crl.pem pki/m$n.* m$n/pki; done',
+	...[1, 2, 3].map((machine) => `start ${machine} ${as(machine, cluster.block('--cert-file'))} --tls-min-version TLS1.3 --audit-log audit.log`),
+	`SCHEME=https; export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 ${cluster.inline('ETCDCTL_CACERT')}`,
+	'ready 1 2 3; write_leased; write first',
+];
+
+const REVOKE = [
+	certificates.block('pki revoke app'),
+	'for n in 1 2 3; do cp pki/crl.pem m$n/pki; done; cp pki/m1.crt m1/pki',
+	'refuse pki/app 1 2 3',
+];
+
+/** Its data directory is given relative to its working directory at first. */
+const REBUILD = [
+	'stop 3; rm -r m3/*',
+	`${recovery.block('quorate member replace m3')} ${recovery.inline('--pki pki')} > replace.txt 2>&1 &\nreplacing=$!`,
+	'start 3 $(printed replace.txt) --data-dir quorate',
+	'wait $replacing; cat replace.txt',
+	'refuse pki/app 1 2 3; same_data 1 2 3',
+	'doctor_finds optionsDiffer; grep -o "[-a-z]* is not the same" doctor.json',
+	'stop 3; mkdir m3/elsewhere',
+	on(3, "start 3 env -C elsewhere quorate --data-dir /var/lib/quorate $(grep -o -- '--audit-log .*' replace.txt)"),
+	'ready 3',
+	`${on(3, joined.block('config check'))} | grep -E '^(tls-min-version|client-crl-file):'`,
+];
+
+const REVOKE_LATER = [
+	'quorate pki revoke later; cp pki/crl.pem m1/pki; cp pki/crl.pem m2/pki',
+	'doctor_finds revocationsDiffer',
+	on(3, joined.block('cp pki/crl.pem')),
+	'refuse pki/later 1 2 3',
+];
+
+const ADD = [
+	`${cluster.block('--pki pki')} > add.txt`,
+	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate --audit-log audit.log'),
+	'eventually has_voters 4; refuse pki/app 4; refuse pki/later 4; same_data 4',
+	joined.inline('quorate pki renew m4'),
+	on(4, joined.block('cp pki/m4.crt')),
+	'doctor_finds',
+	'etcdctl member remove $(etcdctl member list | grep ", m4," | cut -d, -f1); ended 4; ready 1',
+	// A revoked certificate is not handed to a new member.
+	`quorate pki revoke m4; copy_trust; if ${cluster.block('--pki pki')} 2>&1; then false; fi`,
+];
+
+const STOLEN_KEY = [
+	'quorate pki revoke m1; mkdir stolen; mv pki/m1.* stolen',
+	cluster.block('quorate pki init').split('\n')[1] ?? '',
+	'cp pki/m1.* m1/pki; copy_trust; refuse stolen/m1 1 2 3',
+];
+
+const REPLACE_CA = [
+	'mkdir old; cp pki/root.* old',
+	certificates.block('pki init --dir new').replace('member m1', 'member m1 m2 m3 --san 10.0.0.1,10.0.0.2,10.0.0.3,127.0.0.1'),
+	certificates.block('cat new/ca.crt'),
+	'copy_trust; refuse pki/app 1 2 3',
+	'cp new/m1.* m1/pki; cp new/m2.* m2/pki; for end in crt key; do cp new/m3.$end m3/quorate/certificates/member.$end; done',
+	certificates.block('cp new/m1.*'),
+	certificates.block('cp new/* pki/'),
+	'copy_trust; refuse old/root 1 2 3; same_data 1 2 3',
+];
+
+const RESTORE = [
+	recovery.inline('snapshot save FILE').replace('http:', 'https:'),
+	'stop 1 2 3; for n in 1 2 3; do mv m$n/quorate m$n/quorate.old; done',
+	...[1, 2, 3].map((machine) => as(machine, recovery.block('quorate import FILE').replaceAll('http:', 'https:'))),
+	// The command that it joined with does not serve the restored data with default settings.
+	on(3, 'if timeout 60 $(printed replace.txt) --data-dir /var/lib/quorate 2>&1; then false; fi'),
+	on(3, recovery.block('joined.json')),
+	'usual 1 2 3; ready 1 2 3; same_data 1 2 3; refuse old/root 1 2 3; doctor_finds',
+];
+
+test('clients: the pages on certificates and joined members: every member refuses what is revoked, and keeps the data, after each procedure', async () => {
+	const steps = [HELPERS, ...FOUND, ...REVOKE, ...REBUILD, ...REVOKE_LATER, ...ADD, ...STOLEN_KEY, ...REPLACE_CA, ...RESTORE];
+	const { stdout, told } = await runOnMachines(steps);
+	assert.match(stdout, /^Not included.*\n {2}\* --audit-log audit\.log\n\n/m, told);
+	assert.deepEqual(stdout.match(/^\S+ is not the same$/gm), ['--audit-log is not the same'], told);
+	assert.match(stdout, /^tls-min-version: "TLS1.3"/m, told);
+	assert.match(stdout, /pki\/m4\.crt is revoked: move/, told);
+	assert.match(stdout, /it holds data, but not the settings that came with --join-token/, told);
+});

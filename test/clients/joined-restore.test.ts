@@ -1,0 +1,51 @@
+/**
+ * A founder and a member that joined by a token are restored from the cluster's own backups by the commands of docs/recovery.md: from a directory and from a
+ * real S3 server, with and without encryption. The joined member gets its backup flags from what `member add --join` lists as not included.
+ */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { generateX25519Identity } from 'age-encryption';
+import { REGION, startBucketServer } from '../support/bucket-server.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+
+const cluster = new Page('cluster.md');
+const recovery = new Page('recovery.md');
+const bucket = await startBucketServer(['backups']);
+const keyFile = join(makeTempDirectory('key'), 'backup.key');
+writeFileSync(keyFile, `${await generateX25519Identity()}\n`, { mode: 0o600 });
+
+const S3 = `--backup-s3-endpoint ${bucket.endpoint} --backup-s3-region ${REGION} --backup-s3-credentials-file ${bucket.credentialsFile}`;
+const CASES = [
+	{ title: 'a directory', target: makeTempDirectory('backups'), more: '' },
+	{ title: 'a directory, encrypted', target: makeTempDirectory('backups'), more: `--backup-key-file ${keyFile}` },
+	{ title: 'a bucket', target: 's3://backups/plain', more: S3 },
+	{ title: 'a bucket, encrypted', target: 's3://backups/encrypted', more: `${S3} --backup-key-file ${keyFile}` },
+];
+
+/** The pages have three founders. */
+const withOthers = (command: string, others: string): string => command.replace(/,m2=\S+/, others);
+
+for (const { title, target, more } of CASES) {
+	test(`clients: the page on recovery: a founder and a joined member are restored from ${title}, with equal data`, async () => {
+		const flags = `--backup-target ${target} ${more}`;
+		const latest = recovery.inline('quorate import latest').replace('--backup-target ...', flags);
+		const restore = withOthers(recovery.block('quorate import FILE'), ',m4=http://10.0.0.4:2380').replace('quorate import FILE', latest);
+		const { stdout, told } = await runOnMachines([
+			`start 1 ${as(1, withOthers(cluster.block('--name m1'), ''))} ${flags}`,
+			'export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379; ready 1',
+			`${cluster.block('member add m4 --join')} | tee add.txt`,
+			on(4, `start 4 $(printed add.txt) --data-dir /var/lib/quorate ${flags}`),
+			'eventually has_voters 2; write_leased; write first; same_data 4',
+			'eventually quorate backup now',
+			'stop 1 4; for n in 1 4; do mv m$n/quorate m$n/quorate.old; done',
+			as(1, restore),
+			as(4, restore),
+			on(4, recovery.block('joined.json')),
+			'usual 1 4; ready 1 4; same_data 1 4; has_voters 2',
+		]);
+		assert.ok(stdout.includes(`  * --backup-target ${target}, and the other --backup- flags\n`), told);
+	});
+}

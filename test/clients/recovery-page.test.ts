@@ -1,0 +1,90 @@
+/** The procedures of docs/recovery.md, with the commands that it prints, on one cluster of three. Each ends by comparing the data. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+
+const ALTER_STORE = new URL('../support/alter-store.ts', import.meta.url).href;
+const cluster = new Page('cluster.md');
+const recovery = new Page('recovery.md');
+
+const FOUND = [
+	'export ETCD_QUOTA_BACKEND_BYTES=4000000 ETCD_CORRUPT_CHECK_TIME=2s',
+	...[1, 2, 3].map((machine) => `start ${machine} ${as(machine, cluster.block('--name m1'))}`),
+	'ready 1 2 3',
+	recovery.block('export ETCDCTL_API=3'),
+	'write_leased; write first',
+];
+
+const NO_LEADER = [
+	'stop 2 3',
+	`at 1 ${recovery.inline('--consistency=s').replace('KEY', '/app/first/1')}`,
+	`${recovery.inline('curl http://10.0.0.1:2379/health')} 2> /dev/null`,
+	'usual 2 3; ready 1 2 3; same_data 1 2 3',
+];
+
+const NOSPACE = [
+	'fill() { head -c 500000 /dev/urandom | base64 | etcdctl put big || true; etcdctl alarm list | grep NOSPACE; }',
+	'eventually fill',
+	// A member command that cannot store its token changes nothing.
+	`if ${cluster.block('member add m4 --join')} 2>&1; then false; fi`,
+	'[ "$(etcdctl member list | wc -l)" = 3 ]',
+	on(1, recovery.block('etcdctl compaction')),
+	'no_alarm() { [ -z "$(etcdctl alarm list)" ]; }',
+	'eventually no_alarm; same_data 1 2 3; write roomy',
+];
+
+const REBUILD = [
+	`${recovery.block('quorate member replace m3')} > replace.txt 2>&1 &\nreplacing=$!`,
+	`start 3 $(printed replace.txt) ${on(3, recovery.inline('--data-dir /var/lib/quorate'))}`,
+	'wait $replacing; cat replace.txt',
+	recovery.block('endpoint hashkv'),
+];
+
+const CORRUPT = [
+	'stop 3',
+	`'${process.execPath}' --input-type=module -e "(await import('${ALTER_STORE}')).alterValue('m3/quorate', '/app/first/1', 'altered')"`,
+	'usual 3',
+	'is_corrupt() { etcdctl alarm list | grep CORRUPT; }',
+	'eventually is_corrupt',
+	'stop 3; mv m3/quorate m3/quorate.damaged',
+	...REBUILD,
+	'no_alarm; same_data 1 2 3; write rebuilt; doctor_finds',
+];
+
+/** Of four members two are left, and m2 is behind. The steps that `recover` prints are run as they are printed. */
+const LOST_MAJORITY = [
+	`${cluster.block('member add m4 --join')} > add.txt`,
+	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate'),
+	'eventually has_voters 4',
+	'stop 2; ready 1; write last; stop 1 3 4; rm -r m3/quorate m4/quorate',
+	'cp -a m2/quorate tmp/quorate-of-m2',
+	`echo y | ${on(1, recovery.block('quorate recover /var'))} | tee recover.txt`,
+	'mv m2/quorate m2/quorate.before-recovery; cp -a tmp/quorate-of-m2 m2/quorate',
+	'usual 1 2; ready 1',
+	'export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379',
+	"eventually $(grep -o 'etcdctl member promote .*' recover.txt)",
+	...[3, 4].flatMap((machine) => [
+		`eventually $(grep -o 'quorate member add m${machine} .*' recover.txt); cp last.txt add.txt`,
+		on(machine, `start ${machine} $(printed add.txt) --data-dir /var/lib/quorate`),
+		`eventually has_voters ${machine}`,
+	]),
+	'same_data 1 2 3 4; doctor_finds',
+];
+
+/** Now m3, which joined by a token, is the one that is behind. */
+const LOST_AGAIN = [
+	'stop 3; ready 1; write again; stop 1 2 4',
+	'quorate recover m1/quorate m3/quorate --yes | tee recover.txt',
+	"if grep 'member promote' recover.txt; then false; fi",
+	'usual 1 3; ready 1; eventually has_voters 2; same_data 1 3',
+];
+
+const FORCED = ['stop 1 3', `eval "start 1 \${last[1]} ${recovery.inline('--force-new-cluster')}"`, 'ready 1; has_voters 1; same_data 1'];
+
+test('clients: the page on recovery: no leader, NOSPACE, CORRUPT and a lost majority are repaired by its commands, with equal data', async () => {
+	const { stdout, told } = await runOnMachines([...FOUND, ...NO_LEADER, ...NOSPACE, ...CORRUPT, ...LOST_MAJORITY, ...LOST_AGAIN, ...FORCED]);
+	assert.match(stdout, /^\/app\/first\/1\nfirst 1$/m, told);
+	assert.match(stdout, /no member was changed: the alarm NOSPACE/, told);
+	assert.match(stdout, /^Its alarm CORRUPT is disarmed$/m, told);
+	assert.match(stdout, /Start m3 on .* It gets its vote automatically/, told);
+});

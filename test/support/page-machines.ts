@@ -1,0 +1,95 @@
+/**
+ * Runs commands of the operator's pages, taken from their text, on several machines. Machine N is the directory mN and the address 127.0.0.1N, with the same two
+ * free ports on each. Only addresses and absolute paths are replaced. The script itself runs on the operator's machine.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { freePorts } from './free-ports.ts';
+import { withFreshPorts } from './member.ts';
+import { blockWith, runScript } from './shell-pages.ts';
+
+/**
+ * start N COMMAND...: in the background, in the machine's directory; `usual N` repeats its last start. printed FILE: the words of the join command in it.
+ * digest N: all keys with their values, revisions and leases, as that member has them. doctor_finds NAME...: these findings and nothing else, apart from
+ * those about the test machine.
+ */
+const PRELUDE = `set -E -e -o pipefail
+export PATH="$PWD:$PATH" ETCDCTL_API=3 ETCDCTL_COMMAND_TIMEOUT=60s ETCD_HEARTBEAT_INTERVAL=200 ETCD_ELECTION_TIMEOUT=2000
+ROOT=$PWD
+SCHEME=http
+declare -A pid last
+mkdir m1 m2 m3 m4 tmp
+trap 'kill -9 $(jobs -rp) 2> /dev/null || true' EXIT
+trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2; tail -qn 2 "$ROOT"/m?.log | cut -c1-400 >&2' ERR
+eventually() { local until=$((SECONDS + 90)); until "$@" > "$ROOT/last.txt" 2>&1; do [ $SECONDS -lt $until ] || { echo "never: $*" >&2; cat "$ROOT/last.txt" >&2; return 1; }; sleep 0.3; done; }
+at() { local n=$1; shift; ETCDCTL_ENDPOINTS=$SCHEME://10.0.0.$n:2379 "$@"; }
+start() { local n=$1; shift; last[$n]=$(printf '%q ' "$@"); (cd "$ROOT/m$n" && exec "$@") >> "$ROOT/m$n.log" 2>&1 & pid[$n]=$!; }
+usual() { for n in "$@"; do eval "start $n \${last[$n]}"; done; }
+ready() { for n in "$@"; do eventually at $n env ETCDCTL_COMMAND_TIMEOUT=5s ETCDCTL_DIAL_TIMEOUT=1s etcdctl get ready; done; }
+ended() { for n in "$@"; do wait \${pid[$n]} || true; done; }
+stop() { for n in "$@"; do kill \${pid[$n]}; done; ended "$@"; }
+printed() { eventually grep -q -- --join-token "$1"; grep -- '^  quorate --join' "$1"; }
+has_voters() { [ "$(at 1 etcdctl member list | grep -c ', started,.*, false$')" = $1 ]; }
+digest() { at $1 etcdctl get --prefix /app/ --write-out json | sed 's/^{"header":{[^}]*}//' | sha256sum; }
+same_data() { for n in "$@"; do [ "$(digest $n)" = "$DATA" ] || { echo "m$n has other data" >&2; return 1; }; done; }
+write() { for i in 1 2 3 4 5; do at 1 etcdctl put /app/$1/$i "$1 $i" > /dev/null; done; DATA=$(digest 1); }
+write_leased() { at 1 etcdctl put /app/leased yes --lease "$(at 1 etcdctl lease grant 3600 | cut -d' ' -f2)" > /dev/null; }
+doctor_says() {
+	at 1 quorate doctor --json > "$ROOT/doctor.json" || true
+	cat "$ROOT/doctor.json"
+	local found=$(grep -o '"name":"[A-Za-z]*"' "$ROOT/doctor.json" | cut -d'"' -f4 | grep -vxE "$OF_MACHINE" | sort -u | xargs)
+	[ "$found" = "$*" ] && grep -q '"unseen":\\[\\]' "$ROOT/doctor.json"
+}
+doctor_finds() { eventually doctor_says "$@"; }
+OF_MACHINE='slowDisk|slowNetwork|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'
+`;
+
+export class Page {
+	readonly #text: string;
+
+	constructor(name: string) {
+		this.#text = readFileSync(fileURLToPath(new URL(`../../docs/${name}`, import.meta.url)), 'utf8');
+	}
+
+	/** The first code block with these words. Of a transcript, the command. */
+	block(words: string): string {
+		const block = blockWith(this.#text, words);
+		return /^\$ (.*)/.exec(block)?.[1] ?? block;
+	}
+
+	/** The first command within a line that has these words. */
+	inline(words: string): string {
+		const found = [...this.#text.matchAll(/`([^`\n]+)`/g)].map(([, command = '']) => command).find((command) => command.includes(words));
+		assert.ok(found !== undefined, `the page has a command with ${words}`);
+		return found;
+	}
+}
+
+/** With the paths of that machine. */
+export function on(machine: number, commands: string): string {
+	return commands.replaceAll('/var/lib/quorate', () => `"$ROOT"/m${machine}/quorate`).replaceAll('/tmp/quorate', () => '"$ROOT"/tmp/quorate');
+}
+
+/** A command that is printed for m1, "with its own name and addresses". */
+export function as(machine: number, commands: string): string {
+	const own = commands
+		.replace('--name m1', `--name m${machine}`)
+		.replaceAll('pki/m1.', `pki/m${machine}.`)
+		.replace(/(urls https?:\/\/10\.0\.0\.)1/g, `$1${machine}`);
+	return on(machine, machine === 1 ? own : own.replace(/,https?:\/\/127\.0\.0\.1:2379/, ''));
+}
+
+/** Every command must succeed. */
+export function runOnMachines(steps: readonly string[]): Promise<{ readonly stdout: string; readonly told: string }> {
+	return withFreshPorts(async () => {
+		const [client, peer] = await freePorts(2);
+		const script = `${PRELUDE}${steps.join('\n')}\n`;
+		return runScript(
+			script
+				.replaceAll('10.0.0.', '127.0.0.1')
+				.replace(/:2379\b/g, `:${client}`)
+				.replace(/:2380\b/g, `:${peer}`),
+		);
+	});
+}

@@ -1,0 +1,127 @@
+/** What a member that joins by a token makes of the security settings of the member that answers. */
+import assert from 'node:assert/strict';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+import { type Handed, settleSecurity } from '../../../src/cli/machine/join-security.ts';
+import { withJoined } from '../../../src/cli/machine/joined.ts';
+import type { Config } from '../../../src/config/config.ts';
+import { type Configured, loadConfig } from '../../../src/config/load.ts';
+import { optionsOfAll } from '../../../src/config/options-of-all.ts';
+import { securityOfAll } from '../../../src/config/security-of-all.ts';
+import { readJoined, writeJoined } from '../../../src/disk/directory/joined-file.ts';
+import { writeSummedFile } from '../../../src/disk/directory/summed-file.ts';
+import { examineAuthority } from '../../../src/doctor/member/authority.ts';
+import { securityFacts } from '../../../src/doctor/member/security.ts';
+import { toldOptions } from '../../../src/doctor/member/told-options.ts';
+import { readTrust } from '../../../src/net/tls/trust-files.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { securityFlags } from '../../support/secure-members.ts';
+import { type CertificateFiles, TestPki } from '../../support/test-pki.ts';
+
+type Flags = Readonly<Record<string, string>>;
+
+const URLS = {
+	'listen-client-urls': 'https://10.0.0.2:2379',
+	'advertise-client-urls': 'https://10.0.0.2:2379',
+	'listen-peer-urls': 'https://10.0.0.2:2380',
+	'initial-advertise-peer-urls': 'https://10.0.0.2:2380',
+};
+let pki: TestPki;
+let clients: TestPki;
+let own: CertificateFiles;
+let usual: Flags;
+
+before(async () => {
+	[pki, clients] = [await TestPki.make(), await TestPki.make('clients')];
+	own = await pki.issue('m2');
+	await pki.revoke(await pki.issue('gone'));
+	await clients.revoke(await clients.issue('a'), await clients.issue('b'));
+	usual = { ...URLS, ...securityFlags(await pki.issue('m1'), pki.ca), 'client-crl-file': pki.crl, 'peer-crl-file': pki.crl };
+});
+
+function configured(flags: Flags): Configured {
+	const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+	const loaded = loadConfig(words, {}, () => ({ ok: false, problem: 'no file' }));
+	assert.ok(loaded.kind === 'serve', JSON.stringify(loaded));
+	return loaded;
+}
+
+async function sealed(): Promise<Handed['certificates']> {
+	const { revocations } = await examineAuthority(pki.directory, 'm2');
+	const [authority = '', certificate = '', key = ''] = [pki.ca, own.cert, own.key].map((file) => readFileSync(file, 'utf8'));
+	return { authority, certificate, key, ...(revocations === null ? {} : { revocations }) };
+}
+
+/** The configuration of a member that joins the one with `theirs`, and has the flags `local` itself. */
+function joining(theirs: Config, handed: Partial<Handed>, local: Flags = {}): Config {
+	const security = { options: securityOfAll(theirs), client: readTrust(theirs.clientTls), peer: readTrust(theirs.peerTls) };
+	const admission = { options: optionsOfAll(theirs), security };
+	const { options, files } = settleSecurity({ admission, options: URLS, certificates: null, isVerified: true, ...handed });
+	const directory = makeTempDirectory('joined');
+	writeJoined(directory, { options }, files);
+	return withJoined(configured(local), directory).config;
+}
+
+/** All that doctor compares. */
+async function compared(config: Config): Promise<unknown> {
+	return JSON.parse(JSON.stringify([toldOptions(config), await securityFacts(config)], (name, value) => (name === 'file' ? undefined : value)));
+}
+
+test('cli: join: the new member has the revocation lists and every rule of the member that answered', async () => {
+	const { config } = configured({
+		...usual,
+		'client-cert-allowed-cn': 'root,app',
+		'peer-cert-allowed-hostname': 'members.test',
+		'peer-skip-client-san-verification': 'true',
+		'cipher-suites': 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384',
+		'tls-max-version': 'TLS1.2',
+		'auth-token-ttl': '30',
+		'bcrypt-cost': '12',
+		cors: 'https://app.test',
+		'host-whitelist': 'm1.test',
+		'enable-grpc-gateway': 'false',
+		'enable-v2': 'false',
+	});
+	const joined = joining(config, { certificates: await sealed() });
+	assert.deepEqual(await compared(joined), await compared(config));
+	assert.deepEqual(joined.access.hosts, ['m1.test', '10.0.0.2']);
+	assert.equal(joined.clientTls.crlFile, join(joined.dataDir, 'certificates/crl.pem'));
+});
+
+test('cli: join: a member with its own certificate gets the CAs and lists of each port, also from DER', async () => {
+	const der = join(clients.directory, 'crl.der');
+	writeFileSync(der, Buffer.from(readFileSync(clients.crl, 'utf8').replace(/-----.*-----/g, ''), 'base64'));
+	const { config } = configured({ ...usual, 'trusted-ca-file': clients.ca, 'client-crl-file': der, 'client-cert-auth': 'false' });
+	const local = { 'cert-file': own.cert, 'key-file': own.key, 'peer-cert-file': own.cert, 'peer-key-file': own.key };
+	assert.deepEqual(await compared(joining(config, {}, local)), await compared(config));
+});
+
+test("cli: join: the authority's list counts where the member that answered hands over none", async () => {
+	const { config } = configured(usual);
+	const joined = joining(config, { certificates: await sealed(), admission: { options: optionsOfAll(config) } });
+	assert.deepEqual(await compared(joined), await compared(config));
+});
+
+test('cli: join: a private key in the CA file is not handed over', () => {
+	const both = join(pki.directory, 'both.pem');
+	writeFileSync(both, readFileSync(pki.ca, 'utf8') + readFileSync(join(pki.directory, 'ca.key'), 'utf8'));
+	assert.equal(readTrust({ trustedCaFile: both, crlFile: '' }).authorities, readFileSync(pki.ca, 'utf8'));
+});
+
+test('cli: join: a revoked certificate is not given to a new member', async () => {
+	assert.match((await examineAuthority(pki.directory, 'gone')).problem ?? '', /gone\.crt is revoked/);
+	assert.equal((await examineAuthority(pki.directory, 'm2')).problem, null);
+});
+
+test('cli: join: paths in a joined.json of 0.1.0 are found from any working directory, and after a move', () => {
+	const directory = makeTempDirectory('joined');
+	const options = { 'cert-file': 'd2/certificates/member.crt', 'trusted-ca-file': '/old/place/certificates/ca.crt' };
+	writeSummedFile(directory, { name: 'joined.json', field: 'joined', rule: '', inOrder: (content) => content }, { options });
+	const moved = join(makeTempDirectory('moved'), 'data');
+	renameSync(directory, moved);
+	assert.deepEqual(readJoined(moved)?.options, {
+		'cert-file': join(moved, 'certificates/member.crt'),
+		'trusted-ca-file': join(moved, 'certificates/ca.crt'),
+	});
+});
