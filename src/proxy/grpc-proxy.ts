@@ -44,10 +44,14 @@ export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | 
 			reads.clear();
 			logger.log('warn', 'the watch stream to the cluster has ended, and is opened anew', { reason: String(error) });
 		},
+		restored: (revision) => {
+			reads.restart();
+			logger.log('warn', 'the cluster was restored: all watchers are cancelled as compacted', { revision });
+		},
 	});
 	const reads = new CachedReads(watches);
 	const stopGivingBack = giveBackMemory(() => watches.counts.watchers);
-	const checks = new WatchChecks(channel);
+	const checks = new WatchChecks(channel, () => watches.expectRevision());
 	const leases = new KeepAlives(channel);
 	const members = membersOf(settings, logger);
 	const services = new ProxyServices(cluster, {

@@ -135,6 +135,12 @@ export class CachedReads implements WatchListener {
 		}
 	}
 
+	/** The cluster was restored: its revisions may be lower than those that were written before. */
+	restart(): void {
+		this.clear();
+		this.#written = 0;
+	}
+
 	// ---- what the watches say
 
 	response(bytes: Uint8Array): boolean {

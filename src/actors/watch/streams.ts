@@ -42,6 +42,11 @@ export class WatchStreams {
 		return this.#watchers;
 	}
 
+	/** Of the streams that are open. */
+	allWatchers(): readonly Watcher[] {
+		return this.#lanes.flatMap((lane) => [...lane.values()].flatMap((stream) => [...stream.watchers.values()]));
+	}
+
 	find(lane: number, number: number): WatchStream | null {
 		return this.#lanes[lane]?.get(number) ?? null;
 	}

@@ -51,12 +51,15 @@ const TOLD_A_TURN = 64;
 
 export class WatchChecks {
 	readonly #channel: Channel;
+	readonly #expectRevision: () => (revision: number) => void;
 	/** Those that are not asked yet, by question. */
 	readonly #waiting = new Map<string, OpenCheck>();
 	readonly #asked = new Set<string>();
 
-	constructor(channel: Channel) {
+	/** expectRevision: called before each read; its result is given the revision of the response. */
+	constructor(channel: Channel, expectRevision: () => (revision: number) => void = () => () => {}) {
 		this.#channel = channel;
+		this.#expectRevision = expectRevision;
 	}
 
 	ask(question: CheckQuestion, waiter: Waiter): Check {
@@ -97,9 +100,11 @@ export class WatchChecks {
 	async #check({ token, key, rangeEnd }: CheckQuestion): Promise<CheckOutcome> {
 		const request = etcdserverpb.RangeRequest.encode({ key, range_end: rangeEnd, limit: 1, keys_only: true } as never).finish();
 		const metadata = token === '' ? {} : { token };
+		const saw = this.#expectRevision();
 		try {
 			const answer = await this.#channel.unary(RANGE, request, { timeoutMs: TIMEOUT_MILLISECONDS, metadata });
 			const { header } = etcdserverpb.RangeResponse.decode(answer);
+			saw(header?.revision?.toNumber() ?? 0);
 			return {
 				kind: 'allowed',
 				ids: makeHeaderIds(header?.cluster_id ? bigintFromLong(header.cluster_id) : 0n, header?.member_id ? bigintFromLong(header.member_id) : 0n),

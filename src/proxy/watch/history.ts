@@ -8,11 +8,14 @@
 
 import type { FeedParts, WatchHistory } from '../../actors/watch/feed.ts';
 import { assert } from '../../base/assert.ts';
+import { etcdserverpb } from '../../rpc/generated/messages.js';
+import { longFromBigint } from '../../rpc/long-id.ts';
 import type { HeaderIds } from '../../rpc/response-header.ts';
 import { encodeWatchCanceled, encodeWatchCompacted } from '../../rpc/watch-responses.ts';
 import type { Interest } from '../../watch/interest.ts';
 import { WatchIndex } from '../../watch/watch-index.ts';
 import { WATCH_FLAG, type Watcher } from '../../watch/watcher.ts';
+import { RESTORED_REASON } from './continuity.ts';
 import type { WatchLink } from './link.ts';
 import type { Links } from './links.ts';
 import { gather, Source, sizeOf } from './source.ts';
@@ -179,6 +182,35 @@ export class ProxyHistory implements WatchHistory {
 		this.#ports.links.ask();
 	}
 
+	/** A stream has ended. What is remembered may be of a history that a restore abandons, so new watchers get it from the cluster. */
+	forget(): void {
+		for (const source of this.#sources.all) {
+			source.forgetAll();
+		}
+		this.#remembered = [];
+		this.#forgotten = 0;
+		this.#rememberedBytes = 0;
+	}
+
+	/** The cluster was restored, and is at this revision. Every watcher is cancelled as compacted, which makes clients read their keys again. */
+	abandon(revision: number): void {
+		const { streams, delivery } = this.#parts;
+		const canceled = { header: { revision }, canceled: true, compact_revision: Math.max(1, revision), cancel_reason: RESTORED_REASON };
+		for (const watcher of streams.allWatchers()) {
+			this.remove(watcher);
+			streams.removeCompacted(watcher);
+			delivery.answer(
+				watcher.stream,
+				etcdserverpb.WatchResponse.encode({ ...canceled, watch_id: longFromBigint(BigInt(watcher.id)) } as never).finish(),
+			);
+		}
+		this.forget();
+		for (const source of [...this.#sources.all]) {
+			this.#dissolve(source);
+		}
+		this.#ports.links.restart();
+	}
+
 	/** The cluster refuses the sources: they go on with the token of another watcher, and whoever has no other is refused. */
 	lostRights(sources: readonly Source[], reason: string): void {
 		const { streams, delivery } = this.#parts;
@@ -299,7 +331,8 @@ export class ProxyHistory implements WatchHistory {
 		}
 		const { streams, delivery } = this.#parts;
 		for (const watcher of source.watchers()) {
-			if (Math.max(watcher.next, source.position + 1) < compactRevision) {
+			// A source that was resumed may have missed a deletion at the compacted revision itself (link.ts).
+			if (Math.max(watcher.next, source.position + 1) < compactRevision + (source.resumedAt === null ? 0 : 1)) {
 				this.#take(watcher);
 				streams.removeCompacted(watcher);
 				delivery.answer(watcher.stream, encodeWatchCompacted(delivery.header, watcher.id, compactRevision));

@@ -1,11 +1,12 @@
 /**
  * One Watch stream to the cluster, for all sources with the rights of one user. It is opened anew, at another endpoint if need be, when it breaks, and the sources go
- * on from where they were: their watchers notice nothing.
+ * on from where they were: their watchers notice nothing, unless the cluster was restored meanwhile (continuity.ts).
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Channel } from '../../client/channel.ts';
 import type { Call } from '../../client/connection.ts';
 import { etcdserverpb } from '../../rpc/generated/messages.js';
+import { findRestore, RESTORED_REASON } from './continuity.ts';
 import type { Source } from './source.ts';
 import { readUpstreamResponse, type UpstreamResponse } from './upstream-response.ts';
 
@@ -31,11 +32,17 @@ export interface LinkEvents {
 	refused(sources: readonly Source[], reason: string): void;
 	/** The stream has ended; it is tried again. */
 	broken(error: unknown): void;
+	/** The highest revision that the cluster is known to have reached. */
+	newest(): number;
+	/** The cluster has another history now, and is at this revision. */
+	restored(revision: number): void;
 }
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 const RETRY_MILLISECONDS_MIN = 50;
 const RETRY_MILLISECONDS_MAX = 2_000;
+/** A source that is resumed asks again for so many of the revisions in which it had no events. The member has to scan them. */
+const RECHECKED_REVISIONS_MAX = 1_000;
 
 const { WatchRequest } = etcdserverpb;
 
@@ -54,8 +61,12 @@ export class WatchLink {
 	readonly #events: LinkEvents;
 	/** Asked for on this stream, and not answered. */
 	readonly #creating = new Set<Source>();
+	/** The cluster has responded about them at some time. */
+	readonly #known = new WeakSet<Source>();
 	readonly #end = new AbortController();
 	#call: Call | null = null;
+	/** The last response with events, as it came. */
+	#lastEvents: Uint8Array | null = null;
 
 	constructor(options: LinkOptions, events: LinkEvents) {
 		this.#options = options;
@@ -123,8 +134,18 @@ export class WatchLink {
 		this.#end.abort();
 	}
 
-	#create(source: Source): void {
-		const { id, keys, withPrevious, position } = source;
+	/**
+	 * Not from the revision after its position, but from one that it has passed. An event where it had none shows another history. And etcd before 3.4.34
+	 * and 3.5.16 accepts a watch from the compacted revision, but omits a deletion made at it: this way the watch is cancelled as compacted.
+	 */
+	#resume(source: Source): void {
+		const { position, quietSince } = source;
+		source.resumedAt = position;
+		this.#create(source, Math.max(1, Math.min(position, quietSince + 1), position + 1 - RECHECKED_REVISIONS_MAX));
+	}
+
+	#create(source: Source, start = source.position + 1): void {
+		const { id, keys, withPrevious } = source;
 		const { keyspace } = this.#options;
 		const key = Buffer.from(keys.lo, 'latin1');
 		const rangeEnd = keys.single ? Buffer.alloc(0) : keys.hi === null ? Buffer.alloc(1) : Buffer.from(keys.hi, 'latin1');
@@ -132,7 +153,7 @@ export class WatchLink {
 			watch_id: id,
 			key: keyspace.key(key),
 			range_end: keyspace.rangeEnd(key, rangeEnd),
-			start_revision: position + 1,
+			start_revision: start,
 			prev_kv: withPrevious,
 		};
 		if (this.#call !== null) {
@@ -145,21 +166,32 @@ export class WatchLink {
 		const { channel, token } = this.#options;
 		const { signal } = this.#end;
 		const metadata = { hasleader: 'true', ...(token === '' ? {} : { token }) };
+		let isFirst = true;
 		for (let wait = RETRY_MILLISECONDS_MIN; !signal.aborted; wait = Math.min(2 * wait, RETRY_MILLISECONDS_MAX)) {
 			let reason: unknown = 'the member has ended it';
 			try {
-				this.#call = await channel.stream(WATCH, { signal, metadata });
+				const call = await channel.stream(WATCH, { signal, metadata });
+				if (!isFirst) {
+					await this.#checkHistory(call);
+				}
+				this.#call = call;
 				this.#creating.clear();
 				for (const source of [...this.sources.values()]) {
-					this.#create(source);
+					// One that has heard nothing yet has no history to compare, and may begin exactly at the compacted revision.
+					if (this.#known.has(source)) {
+						this.#resume(source);
+					} else {
+						this.#create(source);
+					}
 				}
-				for await (const message of this.#call.messages) {
+				for await (const message of call.messages) {
 					wait = RETRY_MILLISECONDS_MIN;
 					this.#hear(message);
 				}
 			} catch (error) {
 				reason = error;
 			}
+			isFirst = false;
 			this.#call = null;
 			if (!signal.aborted) {
 				this.#events.broken(reason);
@@ -168,7 +200,26 @@ export class WatchLink {
 		}
 	}
 
+	/** After the stream is open: a restore that comes later ends that stream, and is found before the next one is used. */
+	async #checkHistory(call: Call): Promise<void> {
+		const { channel, token, keyspace } = this.#options;
+		const [source] = this.sources.values();
+		const key = keyspace.key(Buffer.from(source?.keys.lo || '\0', 'latin1'));
+		try {
+			const revision = await findRestore(channel, { token, key, revision: this.#events.newest(), response: this.#lastEvents });
+			if (revision !== null && !this.#end.signal.aborted) {
+				this.#events.restored(revision);
+			}
+		} catch (error) {
+			call.cancel();
+			throw error;
+		}
+	}
+
 	#hear(message: Uint8Array): void {
+		if (this.#end.signal.aborted) {
+			return;
+		}
 		const response = readUpstreamResponse(message, this.#options.keyspace.bytes);
 		if (response === null) {
 			throw new Error('a response of the cluster cannot be read');
@@ -185,7 +236,22 @@ export class WatchLink {
 		// What was on its way when a source was closed is nobody's.
 		if (source !== undefined) {
 			this.#creating.delete(source);
-			this.#events.response(source, response);
+			this.#known.add(source);
+			this.#lastEvents = response.events.length > 0 ? message : this.#lastEvents;
+			this.#pass(source, response);
+		}
+	}
+
+	/** Without the events that a resumed source has had before. */
+	#pass(source: Source, response: UpstreamResponse): void {
+		const { resumedAt, quietSince } = source;
+		const events = resumedAt === null ? response.events : response.events.filter(({ event }) => event.revision > quietSince);
+		const isUnexpected = resumedAt !== null && (events[0]?.event.revision ?? Number.POSITIVE_INFINITY) <= resumedAt;
+		if (isUnexpected || response.reason === RESTORED_REASON) {
+			this.#events.restored(isUnexpected ? response.revision : response.compactRevision);
+		} else if (events.length > 0 || response.events.length === 0) {
+			source.quietSince = events.at(-1)?.event.revision ?? quietSince;
+			this.#events.response(source, events === response.events ? response : { ...response, events });
 		}
 	}
 }

@@ -13,6 +13,8 @@ export interface LinksEvents {
 	response(link: WatchLink, source: Source | null, response: UpstreamResponse): void;
 	refused(sources: readonly Source[], reason: string): void;
 	broken(error: unknown): void;
+	newest(): number;
+	restored(revision: number): void;
 }
 
 export class Links {
@@ -40,6 +42,11 @@ export class Links {
 		return this.#floor;
 	}
 
+	/** After a restore, once all sources are gone: the only time that the floor falls. */
+	restart(): void {
+		this.#floor = 0;
+	}
+
 	get isConnected(): boolean {
 		return [...this.#links.values()].every((link) => link.isOpen);
 	}
@@ -59,6 +66,8 @@ export class Links {
 					response: (to, response) => this.#events.response(made, to, response),
 					refused: (sources, reason) => this.#events.refused(sources, reason),
 					broken: (error) => this.#events.broken(error),
+					newest: () => this.#events.newest(),
+					restored: (revision) => this.#events.restored(revision),
 				},
 			);
 			link = made;

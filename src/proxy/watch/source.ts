@@ -31,6 +31,10 @@ export class Source extends WatchIndex {
 	token: string;
 	/** Invariant: its watchers have been sent all their events up to here. */
 	position: number;
+	/** The revision of its last event, or the one before its first: from there up to `position` it has had no events. */
+	quietSince: number;
+	/** Its position when it was last resumed on a new stream; null: it never was. */
+	resumedAt: number | null = null;
 	/** Watchers of all its keys: without one of them it is wider than anybody wants. */
 	wide = 0;
 	/** How often the upkeep has found it idle, or wider than anybody wants. */
@@ -50,6 +54,7 @@ export class Source extends WatchIndex {
 		this.withPrevious = withPrevious;
 		this.token = token;
 		this.position = from - 1;
+		this.quietSince = from - 1;
 		this.#oldest = from;
 	}
 
@@ -81,6 +86,13 @@ export class Source extends WatchIndex {
 			this.#first = 0;
 		}
 		return sizeOf(gone);
+	}
+
+	/** Watchers are served only what comes after its position. */
+	forgetAll(): void {
+		this.#events = [];
+		this.#first = 0;
+		this.#oldest = Math.max(this.#oldest, this.position + 1);
 	}
 
 	/** What is remembered from this revision on. */

@@ -25,6 +25,8 @@ export interface ProxyWatchesOptions {
 	readonly keyspace: Keyspace;
 	/** A stream to the cluster has ended, and is opened anew. */
 	broken(error: unknown): void;
+	/** The cluster was restored, and is at this revision. All watchers have been cancelled. */
+	restored?(revision: number): void;
 	/** Of its clock. Default: a second. */
 	readonly tickMilliseconds?: number;
 }
@@ -68,6 +70,10 @@ export class ProxyWatches implements Watches {
 	#mail: Routes['api']['watch'][] = [];
 	#isScheduled = false;
 	#revision = 0;
+	/** The highest revision in any response of the cluster since it was last restored. */
+	#newest = 0;
+	#restores = 0;
+	readonly #options: ProxyWatchesOptions;
 	#ticks = 0;
 	readonly #timer: NodeJS.Timeout;
 	/** By the lane's number; most clusters have no users, and then there are none. */
@@ -76,8 +82,10 @@ export class ProxyWatches implements Watches {
 	#creating: Tokened | null = null;
 
 	constructor(options: ProxyWatchesOptions) {
+		this.#options = options;
 		this.#links = new Links(options, {
 			response: (link, source, response) => {
+				this.#newest = Math.max(this.#newest, response.revision);
 				this.#known.hear(link, source, response);
 				this.#schedule();
 			},
@@ -85,7 +93,12 @@ export class ProxyWatches implements Watches {
 				this.#known.lostRights(sources, reason);
 				this.#schedule();
 			},
-			broken: (error) => options.broken(error),
+			broken: (error) => {
+				this.#known.forget();
+				options.broken(error);
+			},
+			newest: () => this.#newest,
+			restored: (revision) => this.#restored(revision),
 		});
 		this.#keyspace = options.keyspace;
 		this.#pacer = new ProgressPacer(options.channel, () => {
@@ -143,6 +156,20 @@ export class ProxyWatches implements Watches {
 		}
 	}
 
+	/**
+	 * To be called before a linearizable read; the result takes the revision of its response. A lower one than was known before shows a restore, also at a
+	 * time when there is no stream to the cluster that could have ended.
+	 */
+	expectRevision(): (revision: number) => void {
+		const [known, restores] = [this.#newest, this.#restores];
+		return (revision) => {
+			if (revision < known && restores === this.#restores) {
+				this.#restored(revision);
+			}
+			this.#newest = Math.max(this.#newest, revision);
+		};
+	}
+
 	/** The cluster says what changes. */
 	get isConnected(): boolean {
 		return this.#links.isConnected;
@@ -166,6 +193,17 @@ export class ProxyWatches implements Watches {
 
 	get #known(): ProxyHistory {
 		return must(this.#history, 'the history is made with the actor');
+	}
+
+	#restored(revision: number): void {
+		// Creations that are on their way to the actor are of the old history too.
+		this.#turn(() => {});
+		this.#known.abandon(revision);
+		this.#revision = 0;
+		this.#newest = revision;
+		this.#restores += 1;
+		this.#options.restored?.(revision);
+		this.#schedule();
 	}
 
 	#post(message: Routes['api']['watch']): void {

@@ -47,16 +47,33 @@ export class FakeCluster {
 		}
 	}
 
+	/** Goes back to this revision. */
+	restore(revision: number): void {
+		this.history.length = revision - 1;
+		this.breakAll();
+	}
+
 	/** What a proxy has of a channel. */
 	get channel(): never {
 		return {
-			unary: async () => pb.RangeResponse.encode({ header: this.header } as never).finish(),
+			unary: async (_: string, request: Uint8Array) => this.#read(pb.RangeRequest.decode(request)),
 			stream: async () => {
 				const stream = new FakeStream(this, () => this.#streams.delete(stream));
 				this.#streams.add(stream);
 				return stream;
 			},
 		} as never;
+	}
+
+	/** Of one key. */
+	#read({ key, revision }: pb.RangeRequest): Uint8Array {
+		const at = Number(revision) === 0 ? this.revision : Number(revision);
+		if (at < this.compacted) {
+			throw new RpcError(GRPC.outOfRange, 'etcdserver: mvcc: required revision has been compacted');
+		}
+		const last = this.history.findLast((each) => each.key === textOf(key) && each.revision <= at);
+		const kvs = last === undefined || last.isDelete ? [] : [eventOf(last, this.valueBytes).kv];
+		return pb.RangeResponse.encode({ header: this.header, kvs } as never).finish();
 	}
 
 	get header(): object {
@@ -156,7 +173,7 @@ export function isIn({ lo, hi }: Pick<Upstream, 'lo' | 'hi'>, key: string): bool
 	return hi === null ? key === lo : key >= lo && (hi === '' || key < hi);
 }
 
-function eventOf({ revision, key, isDelete }: Happened, valueBytes: number): object {
+function eventOf({ revision, key, isDelete }: Happened, valueBytes: number): { readonly type?: number; readonly kv: object } {
 	const kv = { key: Buffer.from(key), mod_revision: revision };
 	return isDelete ? { type: 1, kv } : { kv: { ...kv, create_revision: revision, version: 1, value: Buffer.alloc(valueBytes) } };
 }
