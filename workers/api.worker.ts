@@ -41,6 +41,7 @@ import { LargeAnswers } from '../src/front/limits/large-answers.ts';
 import { minTtlSeconds } from '../src/lease/ttl-bounds.ts';
 import { openJsonLogger, setLogLevel } from '../src/logs/json-logger.ts';
 import { list } from '../src/members/table.ts';
+import { readStoreState } from '../src/mvcc/store-state.ts';
 import { isSecureUrl } from '../src/net/bind-url.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
@@ -318,6 +319,7 @@ async function openBackups(config: Config, self: Self, { lane, actor, readers, a
 			return member === undefined ? null : ask(BACKUPS, order, addresseeOf(member), STATE_MILLISECONDS);
 		},
 		isCurrent: () => new Promise((resolve) => actor.awaitLinearizable((code) => resolve(code === 0))),
+		revision: () => actor.reader.read(readStoreState).revision,
 		store: () => ({ store: readers.settle(), usedBytes: readers.sizes().usedBytes }),
 		logger,
 	});

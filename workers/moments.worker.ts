@@ -13,10 +13,14 @@ export default async function run(task: ArchiveTask): Promise<void> {
 	const { LogArchive } = await import('../src/backups/moments/log-archive.ts');
 	const { placeOf } = await import('../src/backups/places/open.ts');
 	const { openJsonLogger } = await import('../src/logs/json-logger.ts');
+	const { readRestoreMarker } = await import('../src/backups/restores/marker.ts');
+	const { openLogFigures } = await import('../src/backups/schedule/log-health.ts');
 	const { port, beatMilliseconds } = task;
 	const { target } = placeOf(task.place);
 	const logger = openJsonLogger(task.logLevel, 'moments', task.logging);
-	const archive = new LogArchive(task, { target, logger, now: () => Date.now(), chance: () => randomInt(2 ** 32) });
+	const importedAt = readRestoreMarker(task.dataDirectory)?.importedAt ?? 0;
+	const figures = openLogFigures(task.dataDirectory);
+	const archive = new LogArchive({ ...task, importedAt }, { target, logger, now: () => Date.now(), chance: () => randomInt(2 ** 32) });
 	const looks = setInterval(() => archive.look(), LOOK_MILLISECONDS);
 	const end = new AbortController();
 	void once(port, 'message').then(() => end.abort());
@@ -24,11 +28,13 @@ export default async function run(task: ArchiveTask): Promise<void> {
 	while (!end.signal.aborted) {
 		const began = performance.now();
 		await archive.beat();
+		figures.postMessage(archive.figures);
 		port.postMessage(archive.figures);
 		await pause(began + beatMilliseconds - performance.now(), end.signal);
 	}
 	clearInterval(looks);
 	await archive.close();
+	figures.close();
 	port.close();
 }
 

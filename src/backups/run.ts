@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { BackupPlace } from '../config/settings/backups.ts';
 import type { PlaceFaultKind } from './places/fault.ts';
+import type { RestoreMarker } from './restores/marker.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
 
 /** Where to look: a member's settings, or words as for a member's command line, which may be none. */
@@ -18,12 +19,16 @@ export interface ListedBackup {
 	readonly revision: number;
 	readonly clusterId: string;
 	readonly isEncrypted: boolean;
+	/** A restore went back to before it. Missing in the response of a member that does not know of restores. */
+	readonly isAbandoned?: boolean;
 }
 
 export interface LookJob {
 	readonly task: 'look';
 	readonly settings: BackupPlace;
 	readonly clusterId: string;
+	/** The restore that this cluster began with: it is recorded in the target first. Null: there was none. */
+	readonly marker: RestoreMarker | null;
 }
 export interface ListJob {
 	readonly task: 'list';
@@ -53,7 +58,7 @@ export type Job = MakeJob | LookJob | ListJob | GetJob | VerifyJob | SendJob;
 
 export interface Values {
 	readonly make: MadeBackup;
-	/** null: there is none. */
+	/** null: none was made since the last restore. */
 	readonly look: ListedBackup | null;
 	readonly list: { readonly place: string; readonly backups: readonly ListedBackup[] };
 	readonly get: ListedBackup;

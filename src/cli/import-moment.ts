@@ -1,10 +1,12 @@
 /** `quorate import --from PLACE`: the state of a cluster at a moment becomes a data directory (backups/moments/restore.ts). */
 import { momentsOf, showTime } from '../backups/moments/catalogue.ts';
 import { readCoverage } from '../backups/moments/keeper.ts';
-import { type Restored, readChains, restoreMoment } from '../backups/moments/restore.ts';
+import type { BaseName } from '../backups/moments/names.ts';
+import { type Restored, RevisionInOtherBase, readChains, restoreMoment } from '../backups/moments/restore.ts';
 import { PlaceFault } from '../backups/places/fault.ts';
-import { openPlace } from '../backups/places/open.ts';
-import type { BackupTarget } from '../backups/target.ts';
+import { type OpenPlace, openPlace } from '../backups/places/open.ts';
+import { writeRestoreMarker } from '../backups/restores/marker.ts';
+import { readRestores } from '../backups/restores/records.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { nowAndThen } from '../disk/etcd/import.ts';
 import type { Logger } from '../ports/logger.ts';
@@ -22,14 +24,15 @@ const LINES: Logger = {
 
 export async function importMoment(wanted: Wanted): Promise<void> {
 	try {
-		const { target } = await openPlace(wanted.place);
-		process.stdout.write(summary(wanted, await restore(wanted, target)));
+		const restored = await restore(wanted, await openPlace(wanted.place));
+		writeRestoreMarker(wanted.config.dataDir, restored);
+		process.stdout.write(summary(wanted, restored));
 	} catch (error) {
 		throw error instanceof PlaceFault ? new FatalError(error.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', error.message) : error;
 	}
 }
 
-async function restore({ config, moment, withoutAuth, bumpRevision }: Wanted, target: BackupTarget): Promise<Restored> {
+async function restore({ config, moment, withoutAuth, bumpRevision }: Wanted, { target, raw }: OpenPlace): Promise<Restored> {
 	if (moment === null) {
 		const chains = await readChains(target);
 		const there = chains.length === 0 ? 'none was kept there' : momentsOf(chains, await readCoverage(target));
@@ -38,9 +41,19 @@ async function restore({ config, moment, withoutAuth, bumpRevision }: Wanted, ta
 	const progress = nowAndThen((done, of) =>
 		writeLine(`quorate: executed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} entries of the log`),
 	);
-	return foundDirectory(config, (dataDirectory, founding) =>
-		restoreMoment({ moment, dataDirectory, founding, withoutAuth, bumpRevision }, { target, logger: LINES, progress }),
-	);
+	const restores = await readRestores(raw);
+	const attempt = (from: { readonly base?: BaseName }): Promise<Restored> =>
+		foundDirectory(config, (dataDirectory, founding) =>
+			restoreMoment({ moment, dataDirectory, founding, withoutAuth, bumpRevision, restores, ...from }, { target, logger: LINES, progress }),
+		);
+	try {
+		return await attempt({});
+	} catch (error) {
+		if (error instanceof RevisionInOtherBase) {
+			return attempt({ base: error.base });
+		}
+		throw error;
+	}
 }
 
 function summary({ config }: Wanted, { revision, hash, time }: Restored): string {

@@ -1,6 +1,7 @@
 /** `quorate import`: a snapshot of etcd's, or a moment that was kept (import-moment.ts), becomes a data directory. */
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { writeRestoreMarker } from '../backups/restores/marker.ts';
 import { runWork } from '../backups/run.ts';
 import { withoutRemains } from '../backups/unfinished.ts';
 import { FatalError } from '../base/exit-codes.ts';
@@ -44,7 +45,7 @@ async function importBackup(wanted: Extract<ImportArguments, { kind: 'import' }>
 		throw new FatalError(outcome.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
 	}
 	process.stdout.write(`Found ${outcome.value.name}\n`);
-	await importFile({ ...wanted, file }, openAndRemove(file));
+	await importFile({ ...wanted, file }, openAndRemove(file), outcome.value.at);
 }
 
 /** However this process ends, the file goes with it. */
@@ -56,7 +57,12 @@ function openAndRemove(file: string): EtcdSnapshotFile {
 	}
 }
 
-async function importFile(wanted: Extract<ImportArguments, { kind: 'import' }>, file = new EtcdSnapshotFile(wanted.file)): Promise<void> {
+/** stateAt: when the snapshot was made, if that is known. */
+async function importFile(
+	wanted: Extract<ImportArguments, { kind: 'import' }>,
+	file = new EtcdSnapshotFile(wanted.file),
+	stateAt: number | null = null,
+): Promise<void> {
 	try {
 		if (!wanted.skipHashCheck) {
 			file.verifyDigest();
@@ -65,6 +71,8 @@ async function importFile(wanted: Extract<ImportArguments, { kind: 'import' }>, 
 		const status = named(wanted.file, () => allAtOnce(inspectSnapshot(reader, reporter('checked'))));
 		const taken = wanted.withoutAuth ? { ...status, auth: null } : status;
 		const revision = await makeDirectory(wanted, reader, taken);
+		// The snapshot of a store without keys names no revision.
+		writeRestoreMarker(wanted.config.dataDir, { revision: Math.max(status.revision, 1), stateAt });
 		process.stdout.write(summary(wanted, taken, revision));
 	} finally {
 		file.close();

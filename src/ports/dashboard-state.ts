@@ -136,6 +136,16 @@ export interface BackupState {
 	readonly making: string;
 	/** What has gone wrong since the newest. */
 	readonly problem: BackupProblem | null;
+	/** Only in the response to `backup status`, and only with --backup-log-interval. */
+	readonly log?: BackupLogState;
+}
+
+/** The archived log, from which a point in time is restored. */
+export interface BackupLogState {
+	/** Unix milliseconds: the newest point in time that can be restored; 0: there is none yet. */
+	readonly covered: number;
+	/** Why it is not being archived; empty: it is. */
+	readonly problem: string;
 }
 
 export interface MemberState {

@@ -24,6 +24,7 @@ export interface PagesPorts {
 const HEALTH_MILLISECONDS = 1_000;
 const PAGE_MILLISECONDS = 5_000;
 const PAGE_BYTES_MAX = 16 * 2 ** 20;
+const NOT_FOUND = 404;
 const UNAVAILABLE = 503;
 const BAD_GATEWAY = 502;
 const MICROSECONDS = 1_000_000;
@@ -48,13 +49,29 @@ export function proxyPages(ports: PagesPorts): readonly HttpRoute[] {
 			path: '/metrics',
 			handle: (request, response) => {
 				request.resume();
-				askPage(ports, request).then(
+				askPage(ports, request, '/metrics').then(
 					(page) => sendText(response, page.status, page.text),
 					(error: unknown) => sendText(response, BAD_GATEWAY, `no member gives its metrics: ${reasonOf(error)}\n`),
 				);
 			},
 		},
+		...['/backups', '/backups/'].map((path) => ({ path, handle: backupStatus(ports) })),
 	];
+}
+
+/** Only the status is forwarded: a backup holds all keys, whatever --namespace says, and is too large for a page. */
+function backupStatus(ports: PagesPorts): HttpRoute['handle'] {
+	return (request, response) => {
+		request.resume();
+		if (request.method !== 'GET' || request.url !== '/backups') {
+			sendText(response, NOT_FOUND, 'this is a gRPC proxy, which forwards only `backup status`: give the URL of a member as --endpoints\n');
+			return;
+		}
+		askPage(ports, request, '/backups').then(
+			(page) => sendText(response, page.status, page.text),
+			(error: unknown) => sendText(response, BAD_GATEWAY, `no member gives the status of backups: ${reasonOf(error)}\n`),
+		);
+	};
 }
 
 /** Empty: it is well. A cluster that asks for a login answers. */
@@ -70,11 +87,15 @@ async function askHealth(channel: Channel): Promise<string> {
 }
 
 /** Of the first member that answers, with what the caller shows of himself. */
-async function askPage({ channel, tls }: PagesPorts, { headers }: IncomingMessage): Promise<{ readonly status: number; readonly text: string }> {
+async function askPage(
+	{ channel, tls }: PagesPorts,
+	{ headers }: IncomingMessage,
+	path: string,
+): Promise<{ readonly status: number; readonly text: string }> {
 	let failure: unknown = new Error('there is none with an address');
 	for (const endpoint of channel.endpoints.filter((each) => each.startsWith('http'))) {
 		try {
-			return await getPage(new URL('/metrics', endpoint), tls, headers.authorization);
+			return await getPage(new URL(path, endpoint), tls, headers.authorization);
 		} catch (error) {
 			failure = error;
 		}

@@ -1,5 +1,6 @@
 /** What moments a place has, and which files lead to one of them. Names say all of it (names.ts), so nothing is read. Pure. */
 import { FatalError } from '../../base/exit-codes.ts';
+import type { Period } from '../restores/lineage.ts';
 import { type BaseName, type Milliseconds, nameOf, type PieceName, parseName } from './names.ts';
 
 export type Moment =
@@ -80,6 +81,31 @@ export function wayTo(moment: Moment, all: readonly Chain[], covered: Coverage |
 	}
 	const beyond = pieces.findIndex(({ time }) => time > moment.time);
 	return { base, pieces: beyond < 0 ? pieces : pieces.slice(0, beyond + 1) };
+}
+
+/** The chains in which this revision, if they have it, belongs to the cluster's current history. Throws FatalError if only abandoned ones can have it. */
+export function chainsWithRevision(
+	revision: number,
+	chains: readonly Chain[],
+	covered: Coverage | null,
+	lineage: readonly Period[],
+): readonly Chain[] {
+	const current = chains.filter((chain) => {
+		const began = (chain.bases[0] as BaseName).time;
+		const period = lineage.find(({ lo, hi }) => endOf(chain, covered) >= lo && began <= hi);
+		return period !== undefined && revision <= period.revisionMax;
+	});
+	const beginsBefore = ({ bases }: Chain): boolean => (bases[0] as BaseName).revision <= revision;
+	if (!current.some(beginsBefore) && chains.some(beginsBefore)) {
+		const why = 'the cluster was restored, and the log of its current history does not have this revision. --at reaches the abandoned history too';
+		throw new FatalError('snapshot_unusable', `--at-revision=${revision}: ${why}: there are ${momentsOf(chains, covered)}`);
+	}
+	return current;
+}
+
+/** The newest base that was made at exactly this revision, or null. */
+export function baseAt(revision: number, chains: readonly Chain[]): BaseName | null {
+	return chains.flatMap(({ bases }) => bases).findLast((base) => base.revision === revision) ?? null;
 }
 
 /** The last entry that can be restored in a chain, from its newest base on. */

@@ -32,6 +32,8 @@ export interface LogArchiveOptions {
 	readonly baseMilliseconds: number;
 	/** How far back there are moments. */
 	readonly keepMilliseconds: number;
+	/** When an import made the data directory; default: none did. */
+	readonly importedAt?: Milliseconds;
 }
 
 export interface LogArchivePorts {
@@ -104,7 +106,7 @@ export class LogArchive {
 	/** Writes what is new if this member is the keeper, or sees whether there is one. Never two at a time. */
 	async beat(): Promise<void> {
 		try {
-			const heard = await readKeeper(this.#ports.target);
+			const heard = await this.#readKeeper();
 			this.#listen(heard);
 			if (this.#chain === null && this.#isMyTurn(heard)) {
 				this.#chain = this.#begin(heard);
@@ -129,6 +131,17 @@ export class LogArchive {
 		await this.#chain?.settled();
 		this.#journal.close();
 		this.#store.close();
+	}
+
+	/**
+	 * A record from before the import is of the history that was abandoned: there is no keeper to wait for, and no chain to continue. Waiting would leave
+	 * the first writes of the restored cluster out of the archive.
+	 */
+	async #readKeeper(): Promise<KeeperRecord | null> {
+		const { importedAt = 0, cluster } = this.#options;
+		const heard = await readKeeper(this.#ports.target);
+		const isStale = this.#chain === null && heard?.cluster === cluster && heard.covered > 0 && heard.covered < importedAt;
+		return isStale ? null : heard;
 	}
 
 	/** False: some of it is gone. */

@@ -27,9 +27,10 @@ import type { Logger } from '../../ports/logger.ts';
 import type { Turn } from '../../ports/turn.ts';
 import { isEncryptedName } from '../places/encryption.ts';
 import { noneIfMissing, PlaceFault } from '../places/fault.ts';
+import { lineageOf, type Restore } from '../restores/lineage.ts';
 import type { BackupTarget } from '../target.ts';
 import { hashOf } from '../work/opened.ts';
-import { type Chain, chainsOf, type Moment, type Way, wayTo } from './catalogue.ts';
+import { baseAt, type Chain, chainsOf, chainsWithRevision, type Moment, wayTo } from './catalogue.ts';
 import { readCoverage } from './keeper.ts';
 import { type BaseName, FOLDER, type Milliseconds, nameOf, type PieceName } from './names.ts';
 import { decodePiece, type Piece } from './piece.ts';
@@ -43,6 +44,10 @@ export interface MomentRestore {
 	readonly withoutAuth: boolean;
 	/** The revision begins so much higher, and all before it is compacted; 0: not. */
 	readonly bumpRevision: number;
+	/** As recorded in the target: a revision means the one of the current history. Default: none. */
+	readonly restores?: readonly Restore[];
+	/** The base to begin with; default: the best one. */
+	readonly base?: BaseName;
 }
 
 export interface RestorePorts {
@@ -62,6 +67,18 @@ export interface Restored {
 	/** When the last entry was written; null: the base has all of them. */
 	readonly time: Milliseconds | null;
 	readonly users: boolean;
+	/** When the cluster had this state. */
+	readonly stateAt: Milliseconds;
+}
+
+/** The log ends before the revision, which shows only when it is replayed. A base that was made after the gap has exactly that revision. */
+export class RevisionInOtherBase extends Error {
+	readonly base: BaseName;
+
+	constructor(base: BaseName) {
+		super(`revision ${base.revision} is in ${nameOf(base)}`);
+		this.base = base;
+	}
 }
 
 const TURN: Turn = { run: (work) => work() };
@@ -69,23 +86,35 @@ const TURN: Turn = { run: (work) => work() };
 /** Into a data directory without log and store. */
 export async function restoreMoment(wanted: MomentRestore, ports: RestorePorts): Promise<Restored> {
 	const { target, logger } = ports;
-	const findWay = async (from?: BaseName): Promise<Way> => wayTo(wanted.moment, await readChains(target), await readCoverage(target), from);
-	const { base, pieces } = await findWay();
+	const { moment, restores = [] } = wanted;
+	const [all, covered] = [await readChains(target), await readCoverage(target)];
+	const chains = moment.kind === 'revision' ? chainsWithRevision(moment.revision, all, covered, lineageOf(restores)) : all;
+	const { base, pieces } = wayTo(moment, chains, covered, wanted.base);
+	const lookAgain = async (): Promise<readonly PieceName[]> => wayTo(moment, await readChains(target), await readCoverage(target), base).pieces;
 	const environment = openDaemonStore(wanted.dataDirectory, true, { turn: TURN, now: () => performance.now(), logger });
 	try {
 		await loadBase(wanted.dataDirectory, base, environment, target);
 		const replay = new Replay(environment, wanted.moment, logger);
-		const time = await play(pieces, replay, { ...ports, lookAgain: async () => (await findWay(base)).pieces });
+		const time = await play(pieces, replay, { ...ports, lookAgain });
 		const { revision, appliedIndex: index, appliedTerm } = replay.state;
-		if (wanted.moment.kind === 'revision' && revision < wanted.moment.revision) {
-			throw new FatalError('snapshot_unusable', `--at-revision=${wanted.moment.revision}: the log that was kept ends at revision ${revision}`);
+		if (moment.kind === 'revision' && revision < moment.revision) {
+			const other = baseAt(moment.revision, chains);
+			const ends = `--at-revision=${moment.revision}: the log that was kept ends at revision ${revision}`;
+			throw other === null ? new FatalError('snapshot_unusable', ends) : new RevisionInOtherBase(other);
 		}
 		const { hash } = environment.engine.read(hashOf);
 		const point = { index: index as Index, term: appliedTerm as Term };
 		environment.engine.write((view) => found(view, { ...replay.state }, wanted));
 		environment.checkpointNow(point);
 		beginLog(wanted.dataDirectory, { after: point, hardState: { term: point.term, vote: NOBODY, commit: point.index }, entries: [] });
-		return { revision, hash, index, time, users: !wanted.withoutAuth };
+		return {
+			revision,
+			hash,
+			index,
+			time,
+			users: !wanted.withoutAuth,
+			stateAt: moment.kind === 'time' ? moment.time : Math.max(time ?? 0, base.time),
+		};
 	} finally {
 		environment.close();
 	}

@@ -3,14 +3,17 @@
  * a version that does not know one does not answer, and another member is asked.
  */
 import { join } from 'node:path';
+import type { BroadcastChannel } from 'node:worker_threads';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import type { BackupSettings } from '../../config/settings/backups.ts';
 import { VERIFY_FOLDER } from '../../disk/store/work-folders.ts';
-import type { BackupState } from '../../ports/dashboard-state.ts';
+import type { BackupLogState, BackupState } from '../../ports/dashboard-state.ts';
 import type { Logger } from '../../ports/logger.ts';
+import { readRestoreMarker } from '../restores/marker.ts';
 import { type Outcome, runWork, type SentBackup, sendWork, type Values } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
 import { BackupSchedule, type Order, type ScheduledMember } from './leader.ts';
+import { judgeLog, type LogFigures, openLogFigures } from './log-health.ts';
 import { BackupMaker, type MakerReport } from './maker.ts';
 
 /** tell, make, make_and_restore: a MakerReport answers. overview, want: a BackupState, of a member that leads. Never reused. */
@@ -34,6 +37,8 @@ export interface KeeperPorts {
 	/** By the number of an order; null: no answer. */
 	readonly askMember: (id: string, order: number) => Promise<string | null>;
 	readonly isCurrent: () => Promise<boolean>;
+	/** Of this member's store. */
+	readonly revision: () => number;
 	/** Where a reader in another process finds the store, with all that this one sees. */
 	readonly store: () => Pick<MakeJob, 'store' | 'usedBytes'>;
 	readonly logger: Logger;
@@ -45,6 +50,9 @@ export class BackupKeeper {
 	readonly #maker: BackupMaker;
 	readonly #schedule: BackupSchedule;
 	readonly #timer: NodeJS.Timeout;
+	readonly #logFigures: BroadcastChannel;
+	/** What this member reports besides the work of its maker. */
+	#more: Pick<MakerReport, 'marker' | 'log'>;
 	/** The store is closed, or about to be: what goes on meanwhile must not ask it. */
 	#isClosed = false;
 
@@ -55,6 +63,12 @@ export class BackupKeeper {
 		const { isCurrent, logger } = ports;
 		const leads = (): boolean => !this.#isClosed && ports.leads();
 		const members = (): readonly ScheduledMember[] => (this.#isClosed ? [] : ports.members());
+		const marker = readRestoreMarker(dataDirectory);
+		this.#more = marker === null ? {} : { marker };
+		this.#logFigures = openLogFigures(dataDirectory);
+		this.#logFigures.onmessage = ({ data }) => {
+			this.#more = { ...this.#more, log: data as LogFigures };
+		};
 		this.#maker = new BackupMaker({
 			isCurrent: async () => (await isCurrent()) && !this.#isClosed,
 			make: (restores) => runWork<'make'>({ task: 'make', settings, dataDirectory, clusterId, restores, ...ports.store() }),
@@ -64,7 +78,8 @@ export class BackupKeeper {
 			leads,
 			members,
 			ask: (id, order) => this.#order(id, order),
-			look: () => runWork<'look'>({ task: 'look', settings, clusterId }),
+			look: (restored) => runWork<'look'>({ task: 'look', settings, clusterId, marker: restored }),
+			revision: async () => ((await isCurrent()) && !this.#isClosed ? ports.revision() : null),
 			now: Date.now,
 			logger,
 		});
@@ -75,7 +90,7 @@ export class BackupKeeper {
 	answer(order: number): string {
 		switch (order) {
 			case ORDERS.tell:
-				return JSON.stringify(this.#maker.report);
+				return JSON.stringify(this.#report);
 			case ORDERS.make:
 			case ORDERS.make_and_restore:
 				return JSON.stringify(this.#maker.begin(order === ORDERS.make_and_restore));
@@ -99,7 +114,8 @@ export class BackupKeeper {
 		const order = wants ? ORDERS.want : ORDERS.overview;
 		const { leads, leader, askMember } = this.#ports;
 		const json = leads() ? this.answer(order) : await askMember(leader(), order);
-		return parse<BackupState>(json);
+		const state = parse<BackupState>(json);
+		return state === null || this.#options.settings.logMs === 0 ? state : { ...state, log: await this.#askLog() };
 	}
 
 	list(): Promise<Outcome<Values['list']>> {
@@ -133,6 +149,19 @@ export class BackupKeeper {
 	close(): void {
 		this.#isClosed = true;
 		clearInterval(this.#timer);
+		this.#logFigures.close();
+	}
+
+	get #report(): MakerReport {
+		return { ...this.#maker.report, ...this.#more };
+	}
+
+	/** Any member may be the one that archives the log. */
+	async #askLog(): Promise<BackupLogState> {
+		const members = this.#isClosed ? [] : this.#ports.members();
+		const asked = await Promise.all(members.map(async ({ id }) => [id, (await this.#order(id, 'tell'))?.log] as const));
+		const figures = new Map(asked.flatMap(([id, log]) => (log === undefined ? [] : [[id, log] as const])));
+		return judgeLog(figures, { intervalMs: this.#options.settings.logMs, now: Date.now() });
 	}
 
 	#overview(): string {
@@ -146,7 +175,7 @@ export class BackupKeeper {
 
 	async #order(id: string, order: Order): Promise<MakerReport | null> {
 		if (id === this.#options.selfId) {
-			return order === 'tell' ? this.#maker.report : this.#maker.begin(order === 'make_and_restore');
+			return order === 'tell' ? this.#report : this.#maker.begin(order === 'make_and_restore');
 		}
 		return this.#isClosed ? null : parse<MakerReport>(await this.#ports.askMember(id, ORDERS[order]));
 	}

@@ -5,6 +5,7 @@
 import type { BackupSettings } from '../../config/settings/backups.ts';
 import type { BackupProblem, BackupState } from '../../ports/dashboard-state.ts';
 import type { Logger } from '../../ports/logger.ts';
+import type { RestoreMarker } from '../restores/marker.ts';
 import type { ListedBackup, Outcome } from '../run.ts';
 import type { MadeBackup } from '../work/make.ts';
 import type { MakerReport } from './maker.ts';
@@ -23,8 +24,10 @@ export interface SchedulePorts {
 	readonly members: () => readonly ScheduledMember[];
 	/** This member too. null: it does not answer, is of a version before this, or has no settings for backups. */
 	readonly ask: (id: string, order: Order) => Promise<MakerReport | null>;
-	/** The newest backup in the place. */
-	readonly look: () => Promise<Outcome<ListedBackup | null>>;
+	/** The newest backup in the place that was made since the last restore. marker: of a restore that is recorded there first, unless it is already. */
+	readonly look: (marker: RestoreMarker | null) => Promise<Outcome<ListedBackup | null>>;
+	/** The cluster's current revision; null: it cannot be known now. */
+	readonly revision: () => Promise<number | null>;
 	/** Unix milliseconds. */
 	readonly now: () => number;
 	readonly logger: Logger;
@@ -59,6 +62,8 @@ export class BackupSchedule {
 	#isWanted = false;
 	#complainedAt = 0;
 	#isBusy = false;
+	/** A restore that may not be recorded in the place yet. A backup made before the record would count as abandoned. */
+	#unrecorded: RestoreMarker | null = null;
 
 	constructor(settings: BackupSettings, ports: SchedulePorts) {
 		this.#settings = settings;
@@ -136,9 +141,12 @@ export class BackupSchedule {
 
 	/** What was made before this member led. */
 	async #gather(): Promise<void> {
-		const { selfId, look, now } = this.#ports;
-		const [found, reports] = await Promise.all([look(), this.#reports()]);
+		const { selfId, now } = this.#ports;
+		const reports = await this.#reports();
 		const seen = [...reports.values()];
+		// The first import is the one that certainly came before the cluster ran: a member may have been imported later.
+		this.#unrecorded = seen.flatMap(({ marker }) => marker ?? []).toSorted((a, b) => a.importedAt - b.importedAt)[0] ?? null;
+		const found = await this.#look();
 		const known: BackupState['newest'][] = [found.ok ? found.value : null, ...seen.map(({ good }) => good)];
 		// A member whose clock is ahead must not put the next one off.
 		const dated = known.flatMap((backup) => (backup === null ? [] : [{ ...pick(backup), at: Math.min(backup.at, now()) }]));
@@ -153,6 +161,19 @@ export class BackupSchedule {
 		}
 	}
 
+	async #look(): Promise<Outcome<ListedBackup | null>> {
+		const { look, revision, now } = this.#ports;
+		let found = await look(this.#unrecorded);
+		const current = found.ok && found.value !== null ? await revision() : null;
+		// A backup from the future shows a restore by other means than an import. An empty store has lost its data instead, and must not hide its backups.
+		if (found.ok && found.value !== null && current !== null && current > 1 && current < found.value.revision) {
+			this.#unrecorded = { importedAt: now(), revision: current, stateAt: null };
+			found = await look(this.#unrecorded);
+		}
+		this.#unrecorded = found.ok ? null : this.#unrecorded;
+		return found;
+	}
+
 	/** Of those that answer. */
 	async #reports(): Promise<ReadonlyMap<string, MakerReport>> {
 		const { members, ask } = this.#ports;
@@ -162,6 +183,12 @@ export class BackupSchedule {
 
 	async #order(): Promise<void> {
 		const { selfId, members, ask, now } = this.#ports;
+		const found = this.#unrecorded === null ? null : await this.#look();
+		if (found?.ok === false) {
+			this.#isWanted = false;
+			this.#fail(selfId, found);
+			return;
+		}
 		const reports = await this.#reports();
 		const able = members().filter(({ id }) => reports.has(id));
 		const member = chooseMaker(able, { selfId, failed: this.#problem?.member ?? '' });

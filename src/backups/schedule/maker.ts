@@ -1,6 +1,8 @@
 /** What a member does for the backups of its cluster: it makes one when the leader orders it, one at a time, and tells how the last one went. */
+import type { RestoreMarker } from '../restores/marker.ts';
 import type { Failed, Outcome } from '../run.ts';
 import type { MadeBackup } from '../work/make.ts';
+import type { LogFigures } from './log-health.ts';
 
 export interface MakerReport {
 	/** Counts up with each order that was taken; 0: none yet. */
@@ -12,6 +14,10 @@ export interface MakerReport {
 	readonly good: MadeBackup | null;
 	/** When it was begun that was restored for a test last; 0: never. */
 	readonly restoredAt: number;
+	/** Only if the data directory of this member was made by an import. */
+	readonly marker?: RestoreMarker;
+	/** Only if this member archives the log. */
+	readonly log?: LogFigures;
 }
 
 export interface MakerPorts {

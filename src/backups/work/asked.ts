@@ -9,6 +9,8 @@ import { loadBackupTarget } from '../../config/sources/borrowed.ts';
 import { isEncryptedName, plainName } from '../places/encryption.ts';
 import { PlaceFault } from '../places/fault.ts';
 import { openPlace } from '../places/open.ts';
+import { isAbandoned, lastRestoreAt, lineageOf } from '../restores/lineage.ts';
+import { readRestores, recordRestore } from '../restores/records.ts';
 import type { GetJob, ListedBackup, ListJob, LookJob, SendJob, Values, VerifyJob, Where } from '../run.ts';
 import type { BackupEntry, BackupTarget } from '../target.ts';
 import { folderOf, readName, SNAPSHOTS } from './backup-name.ts';
@@ -18,15 +20,22 @@ import { NO_REST } from './rests.ts';
 
 const LATEST = 'latest';
 
-export async function findNewest({ settings, clusterId }: LookJob): Promise<ListedBackup | null> {
-	const { target } = await openPlace(settings);
-	return newestOf(toListed(await target.list(folderOf(clusterId)), settings.keyFile !== ''));
+/** None from before the last restore, so that a restored cluster makes one at once. */
+export async function findNewest({ settings, clusterId, marker }: LookJob): Promise<ListedBackup | null> {
+	const { raw } = await openPlace(settings);
+	const all = toListed(await raw.list(folderOf(clusterId)), false);
+	const restores = await (marker === null
+		? readRestores(raw, clusterId)
+		: recordRestore(raw, { clusterId, marker, newestAt: newestOf(all)?.at ?? 0 }));
+	const usable = all.filter(({ at, isEncrypted }) => at >= lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''));
+	const newest = newestOf(usable);
+	return newest === null ? null : { ...newest, name: plainName(newest.name) };
 }
 
 /** Those of other clusters and, without a key, the encrypted too. */
 export async function listBackups({ where }: ListJob): Promise<Values['list']> {
 	const { raw } = await openPlace({ ...settingsOf(where), keyFile: '' });
-	return { place: raw.place, backups: toListed(await raw.list(SNAPSHOTS), false) };
+	return { place: raw.place, backups: await withHistory(raw, toListed(await raw.list(SNAPSHOTS), false)) };
 }
 
 export async function getBackup({ where, name, file }: GetJob): Promise<ListedBackup> {
@@ -64,7 +73,8 @@ async function choose(where: Where, wanted: string) {
 	const settings = settingsOf(where);
 	const place = await openPlace(settings);
 	const { target, raw } = place;
-	const found = chosen(target, { wanted, backups: toListed(await target.list(SNAPSHOTS), settings.keyFile !== '') });
+	const backups = await withHistory(raw, toListed(await target.list(SNAPSHOTS), settings.keyFile !== ''));
+	const found = chosen(target, { wanted, backups });
 	if (found !== null) {
 		return { place, target, found };
 	}
@@ -87,7 +97,12 @@ function chosen({ place }: BackupTarget, { wanted, backups }: Choice): ListedBac
 		if (clusters.size > 1) {
 			throw new PlaceFault('missing', `${place} has backups of ${clusters.size} clusters (${[...clusters].join(', ')}): give the name of one`);
 		}
-		return newestOf(open);
+		const newest = newestOf(open.filter((backup) => backup.isAbandoned !== true));
+		if (newest === null && open.length > 0) {
+			const all = `all backups in ${place} belong to a history that a restore has abandoned`;
+			throw new PlaceFault('missing', `${all}: to use one anyway, give its name, such as ${newestOf(open)?.name}`);
+		}
+		return newest;
 	}
 	const asked = plainName(wanted);
 	const found = open.filter(({ name }) => name.includes(asked));
@@ -99,6 +114,12 @@ function chosen({ place }: BackupTarget, { wanted, backups }: Choice): ListedBac
 		);
 	}
 	return exact ?? found[0] ?? null;
+}
+
+async function withHistory(raw: BackupTarget, backups: readonly ListedBackup[]): Promise<readonly ListedBackup[]> {
+	const restores = await readRestores(raw);
+	const lineageFor = (id: string) => lineageOf(restores.filter(({ clusterId }) => clusterId === id));
+	return backups.map((backup) => ({ ...backup, isAbandoned: isAbandoned(backup, lineageFor(backup.clusterId)) }));
 }
 
 function newestOf(backups: readonly ListedBackup[]): ListedBackup | null {

@@ -14,11 +14,13 @@ import { BACKUP_FOLDER } from '../../disk/store/work-folders.ts';
 import { plainName } from '../places/encryption.ts';
 import { PlaceFault } from '../places/fault.ts';
 import { type OpenPlace, openPlace } from '../places/open.ts';
+import { isAbandoned, lastRestoreAt, lineageOf, type Restore } from '../restores/lineage.ts';
+import { readRestores } from '../restores/records.ts';
 import { folderOf, readName, writeName } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
 import { type Expected, hashOf, openBackup } from './opened.ts';
 import { type Rest, takeRests, withRests } from './rests.ts';
-import { outOfDate } from './retention.ts';
+import { outOfDateAfterRestores } from './retention.ts';
 
 export interface MakeJob {
 	readonly task: 'make';
@@ -51,15 +53,18 @@ const ROOM = { opened: 1.1, restored: 3 } as const;
 export async function makeBackup(job: MakeJob, now: () => number = Date.now): Promise<MadeBackup> {
 	const began = performance.now();
 	const rest = takeRests();
-	const at = Math.floor(now() / 1_000) * 1_000;
+	const time = Math.floor(now() / 1_000) * 1_000;
 	const place = await openPlace(job.settings);
+	const restores = await readRestores(place.raw, job.clusterId);
+	// A clock that is behind must not date it into the abandoned history.
+	const at = Math.max(time, Math.ceil(lastRestoreAt(restores) / 1_000) * 1_000);
 	const folder = join(job.dataDirectory, 'spool', BACKUP_FOLDER);
 	await rm(folder, { recursive: true, force: true });
 	checkRoom(job.dataDirectory, job.usedBytes, job.restores);
 	await mkdir(folder, { recursive: true, mode: 0o700 });
 	try {
 		// First, since a full place may have room then.
-		await prune(job, place, now());
+		await prune(job, place, restores, now());
 		const file = join(folder, 'snapshot.db');
 		const { digest, expected } = exportTo(file, job.store, rest);
 		const name = writeName({ clusterId: job.clusterId, at, ...expected });
@@ -67,7 +72,7 @@ export async function makeBackup(job: MakeJob, now: () => number = Date.now): Pr
 		await place.target.put(name, withRests(withDigest(file, digest), rest));
 		await rm(file);
 		await openOrRemove(place, name, () => verify({ place, name, folder, expected, restores: job.restores, rest }));
-		await prune(job, place, now());
+		await prune(job, place, restores, now());
 		const milliseconds = Math.round(performance.now() - began);
 		return { name, at, revision: expected.revision, bytes: size + digest.length, isRestored: job.restores, milliseconds };
 	} finally {
@@ -137,13 +142,14 @@ async function openOrRemove({ target }: OpenPlace, name: string, open: () => Pro
 }
 
 /** Of this cluster, encrypted or not: some may be of before there was a key. */
-async function prune({ settings, clusterId }: MakeJob, { raw }: OpenPlace, now: number): Promise<void> {
+async function prune({ settings, clusterId }: MakeJob, { raw }: OpenPlace, restores: readonly Restore[], now: number): Promise<void> {
+	const lineage = lineageOf(restores);
 	const entries = await raw.list(folderOf(clusterId));
 	const backups = entries.flatMap(({ name }) => {
 		const read = readName(plainName(name));
-		return read === null ? [] : [{ name, at: read.at }];
+		return read === null ? [] : [{ name, at: read.at, isAbandoned: isAbandoned(read, lineage) }];
 	});
-	for (const { name } of outOfDate(backups, settings, now)) {
+	for (const { name } of outOfDateAfterRestores(backups, settings, now)) {
 		await raw.remove(name);
 	}
 }

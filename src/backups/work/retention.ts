@@ -23,6 +23,16 @@ export function outOfDate<Backup extends { readonly at: number }>(
 	});
 }
 
+/** Backups of an abandoned history take the place of no other. They stay for as long as they would have without the restore, which may need undoing. */
+export function outOfDateAfterRestores<Backup extends { readonly at: number; readonly isAbandoned: boolean }>(
+	backups: readonly Backup[],
+	kept: Kept,
+	now: number,
+): readonly Backup[] {
+	const current = backups.filter(({ isAbandoned }) => !isAbandoned);
+	return [...outOfDate(current, kept, now), ...outOfDate(backups, kept, now).filter(({ isAbandoned }) => isAbandoned)];
+}
+
 function dayOf(at: number): number {
 	return Math.floor(at / DAY_MILLISECONDS);
 }

@@ -23,10 +23,20 @@ const IDLE_LOOKS_MAX = 6;
 const REPEATS = 25;
 /** A member reads a whole backup before it answers. */
 const VERIFY_MILLISECONDS = 24 * 3_600_000;
-const NO_BACKUPS = 'makes no backups: its members need --backup-target. To look into a place yourself, give --backup-target or --config-file';
+const NO_BACKUPS =
+	'makes no backups: its members need --backup-target. If it is a proxy, ask a member. To look into a place yourself, give --backup-target or --config-file';
 
 export async function status(context: Context): Promise<void> {
-	showState(context, await askState(context, 'GET'));
+	const state = await askState(context, 'GET');
+	showState(context, state);
+	const faults = [
+		...(state.isOverdue ? ['the backup is overdue'] : []),
+		...(state.problem === null ? [] : ['the last attempt to make a backup failed']),
+		...((state.log?.problem ?? '') === '' ? [] : ['the log is not being archived']),
+	];
+	if (faults.length > 0) {
+		throw new Failure(EXIT.error, faults.join('; '));
+	}
 }
 
 export async function now(context: Context): Promise<void> {
@@ -58,24 +68,25 @@ export async function list(context: Context): Promise<void> {
 			: resultOf(await runWork<'list'>({ task: 'list', where }));
 	const rows = backups
 		.toSorted((a, b) => a.at - b.at)
-		.map(({ name, at, revision, bytes, isEncrypted }) => [
+		.map(({ name, at, revision, bytes, isEncrypted, isAbandoned }) => [
 			name,
 			new Date(at).toISOString(),
 			String(revision),
 			showBytes(bytes),
 			isEncrypted ? 'yes' : 'no',
+			isAbandoned === true ? 'abandoned' : 'current',
 		]);
 	showList(context, {
 		simple: () => {
-			for (const [name = '', ...rest] of rows) {
-				out.line([name, ...rest.slice(0, -1)].join(', '));
+			for (const [name, time, revision, size, , history] of rows) {
+				out.line([name, time, revision, size, ...(history === 'abandoned' ? ['abandoned by a restore'] : [])].join(', '));
 			}
 			if (rows.length === 0) {
 				context.warn(`there is no backup in ${place}`);
 			}
 		},
 		json: () => out.line(JSON.stringify({ place, backups })),
-		table: () => out.write(tableOf(['name', 'time', 'revision', 'size', 'encrypted'], rows)),
+		table: () => out.write(tableOf(['name', 'time', 'revision', 'size', 'encrypted', 'history'], rows)),
 	});
 }
 
@@ -164,17 +175,25 @@ function atMost(args: readonly string[], most: number, rule: string): readonly s
 
 function showState(context: Context, state: BackupState): void {
 	const { out } = context;
-	const { newest, ageFrom, isOverdue, intervalMs, place, problem, making } = state;
+	const { newest, ageFrom, isOverdue, intervalMs, place, problem, making, log } = state;
 	showList(context, {
 		json: () => out.line(JSON.stringify(state)),
 		simple: () => {
 			out.line(newest === null ? `No backup is known in ${place}` : `${newest.name}, revision ${newest.revision}, ${showBytes(newest.bytes)}`);
-			out.line(`${showAge(Date.now() - ageFrom)} ago; one is to be made every ${showAge(intervalMs)}${isOverdue ? ': it is OVERDUE' : ''}`);
+			const age = showAge(Date.now() - ageFrom);
+			out.line(
+				`${newest === null ? `The leader has waited for one for ${age}` : `${age} ago`}; one is to be made every ${showAge(intervalMs)}${isOverdue ? ': it is OVERDUE' : ''}`,
+			);
 			if (making !== '') {
 				out.line(`Member ${making} makes one now`);
 			}
 			if (problem !== null) {
 				out.line(`Since then member ${problem.member} has failed: ${problem.reason}`);
+			}
+			if (log !== undefined) {
+				const newestPoint =
+					log.covered === 0 ? 'No point in time can be restored yet' : `The log is archived up to ${new Date(log.covered).toISOString()}`;
+				out.line(log.problem === '' ? newestPoint : `${newestPoint}; archiving is FAILING: ${log.problem}`);
 			}
 		},
 	});

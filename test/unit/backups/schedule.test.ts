@@ -1,6 +1,7 @@
 /** Who makes a backup, and when: the leader's part, with members and a clock that the test plays. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RestoreMarker } from '../../../src/backups/restores/marker.ts';
 import type { Failed, ListedBackup, Outcome } from '../../../src/backups/run.ts';
 import { BackupSchedule, chooseMaker, type Order } from '../../../src/backups/schedule/leader.ts';
 import type { MakerReport } from '../../../src/backups/schedule/maker.ts';
@@ -17,6 +18,9 @@ const FULL: Failed = { ok: false, kind: 'full', reason: 'it is full' };
 class Stage {
 	now = 1_000_000_000_000;
 	leads = true;
+	revision = 5;
+	/** What each look was to record. */
+	readonly markers: (RestoreMarker | null)[] = [];
 	found: Outcome<ListedBackup | null> = { ok: true, value: null };
 	readonly reports = new Map<string, MakerReport | null>([
 		['a', IDLE],
@@ -30,7 +34,11 @@ class Stage {
 		leads: () => this.leads,
 		members: () => [...this.reports.keys()].map((id) => ({ id, learner: false })),
 		ask: async (id, order) => this.answer(id, order),
-		look: async () => this.found,
+		look: async (marker) => {
+			this.markers.push(marker);
+			return marker === null || !this.found.ok ? this.found : { ok: true, value: null };
+		},
+		revision: async () => this.revision,
 		now: () => this.now,
 		logger: { isEnabled: () => true, log: (level, message) => void this.lines.push(`${level}: ${message}`) },
 	});
@@ -176,4 +184,27 @@ test('backups: schedule: of two members the one that leads steps in for a follow
 	assert.equal(chooseMaker(members, { selfId: 'a', failed: '' }), 'b');
 	assert.equal(chooseMaker(members, { selfId: 'a', failed: 'b' }), 'a');
 	assert.equal(chooseMaker([], { selfId: 'a', failed: '' }), 'a');
+});
+
+test('backups: schedule: a restore is recorded by its earliest import, and no backup is ordered before that has succeeded', async () => {
+	const stage = new Stage();
+	const marker = { importedAt: stage.now - 9_000, revision: 3, stateAt: null };
+	stage.reports.set('b', { ...IDLE, marker: { ...marker, importedAt: stage.now } });
+	stage.reports.set('c', { ...IDLE, marker });
+	stage.found = FULL;
+	await stage.pass(20);
+	assert.deepEqual(stage.orders, []);
+	stage.found = { ok: true, value: null };
+	await stage.pass(10);
+	assert.deepEqual([stage.orders.length, stage.markers.at(-1)], [1, marker]);
+});
+
+test('backups: schedule: a backup above the revision of the cluster shows a restore, unless the store is empty', async () => {
+	for (const revision of [1, 5]) {
+		const stage = new Stage();
+		stage.revision = revision;
+		stage.found = { ok: true, value: { name: 'abandoned', at: stage.now, bytes: 1, revision: 9, clusterId: '1', isEncrypted: false } };
+		await stage.pass(2);
+		assert.equal(stage.orders.length, revision === 1 ? 0 : 1);
+	}
 });

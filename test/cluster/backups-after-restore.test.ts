@@ -1,0 +1,120 @@
+/** A member with backups and an archived log is restored to before a wrong delete: what `latest`, `backup status` and `--at-revision` mean afterwards. */
+import assert from 'node:assert/strict';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import type { ListedBackup } from '../../src/backups/run.ts';
+import type { BackupState } from '../../src/ports/dashboard-state.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { eventually } from '../support/eventually.ts';
+import { type Member, quorateCommand, startMember } from '../support/member.ts';
+import { startProxy } from '../support/proxies.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
+import { restoreMember } from '../support/restore-member.ts';
+import { type RunResult, run } from '../support/run.ts';
+
+/** Backups are made by processes of the least priority. */
+const PATIENCE_MS = 300_000;
+const target = join(makeTempDirectory('backups'), 'target');
+
+let member: Member;
+let restoredTo: number;
+let abandoned: string;
+
+async function stateWhen(what: string, isReached: (state: BackupState) => boolean): Promise<BackupState> {
+	const look = async (): Promise<BackupState | null> => {
+		const state = (await (await fetch(`${member.clientUrl}/backups`)).json()) as BackupState;
+		return isReached(state) ? state : null;
+	};
+	return eventually(look, { what, withinMs: PATIENCE_MS, everyMs: 200 });
+}
+
+function archived(): Promise<BackupState> {
+	const now = Date.now() + 1_000;
+	return stateWhen('the log to be archived', ({ log }) => (log?.covered ?? 0) > now);
+}
+
+function importElsewhere(source: readonly string[]): Promise<RunResult> {
+	const { command, args } = quorateCommand(['import', ...source, '--data-dir', join(makeTempDirectory('import'), 'data')], 'launcher');
+	return run(command, args);
+}
+
+async function assertRestores(revision: number): Promise<void> {
+	const { hash } = await member.client.hashKv(revision);
+	const { stdout, stderr } = await importElsewhere(['--from', target, '--at-revision', String(revision)]);
+	assert.match(stdout, new RegExp(`all machines: ${hash}\n`), stderr);
+}
+
+before(async () => {
+	mkdirSync(target);
+	member = await startMember({ flags: { 'backup-target': target, 'backup-log-interval': '1s', 'backup-restore-test': '0' } });
+	await stateWhen('the first backup', ({ newest }) => newest !== null);
+	await archived();
+	restoredTo = await member.client.put('kept', '1');
+	await member.client.delete('kept');
+	await member.client.put('other', 'abandoned');
+	assert.equal((await quorateCtl(member.clientUrl, ['backup', 'now'], { withinMs: PATIENCE_MS })).code, 0);
+	abandoned = (await archived()).newest?.name ?? '';
+	await restoreMember(member, ['--from', target, '--at-revision', String(restoredTo)]);
+});
+
+after(async () => {
+	member.client.close();
+	await member.kill();
+});
+
+test('backups: after a restore: a backup is made at once, and the status never shows the abandoned one', async () => {
+	const { newest } = await stateWhen('a backup', (state) => state.newest !== null);
+	assert.equal(newest?.revision, restoredTo);
+});
+
+test('backups: after a restore: the list marks the abandoned backup, and latest passes over it even without a newer one', async () => {
+	const { stdout } = await quorateCtl('', ['backup', 'list', '--backup-target', target, '-w', 'json']);
+	const { backups } = JSON.parse(stdout) as { readonly backups: readonly ListedBackup[] };
+	assert.deepEqual(
+		backups.map(({ name, isAbandoned }) => [name === abandoned, isAbandoned]),
+		[false, true, false].map((is) => [is, is]),
+	);
+	rmSync(join(target, backups[2]?.name ?? ''));
+	assert.match((await importElsewhere(['latest', '--backup-target', target])).stdout, new RegExp(`^Found ${backups[0]?.name}`));
+});
+
+test('backups: after a restore: a revision that is written a second time means the new one', async () => {
+	await archived();
+	const revision = await member.client.put('other', 'restored');
+	await archived();
+	await assertRestores(restoredTo);
+	await assertRestores(revision);
+});
+
+test('backups: after a restore: a revision that only the copy of the store after a gap has is restored', async () => {
+	await member.stop();
+	const off = await startMember({ dataDir: member.dataDir });
+	const revision = await off.client.put('unarchived', '1');
+	off.client.close();
+	await off.stop();
+	rmSync(join(target, 'moments', 'keeper'));
+	await member.start();
+	await archived();
+	await assertRestores(revision);
+});
+
+test('backups: status: it works through the proxy, and fails with the reason while the log cannot be archived', async (t) => {
+	const proxy = await startProxy({ endpoints: [member.clientUrl] });
+	t.after(() => proxy.kill());
+	const well = await quorateCtl(proxy.clientUrl, ['backup', 'status']);
+	assert.deepEqual([well.code, /The log is archived up to/.test(well.stdout)], [0, true], well.stderr);
+	assert.match((await quorateCtl(proxy.clientUrl, ['backup', 'list'])).stderr, /this is a gRPC proxy/);
+	await eventually(
+		() => {
+			// The member makes the folder again if it comes between these two steps.
+			renameSync(join(target, 'moments'), join(makeTempDirectory('away'), 'moments'));
+			writeFileSync(join(target, 'moments'), '');
+			return true;
+		},
+		{ what: 'a file in the way of the log' },
+	);
+	await stateWhen('the failure', ({ log }) => log?.problem !== '');
+	const failing = await quorateCtl(proxy.clientUrl, ['backup', 'status']);
+	assert.deepEqual([failing.code, /archiving is FAILING: /.test(failing.stdout)], [1, true], failing.stdout);
+});
