@@ -243,7 +243,7 @@ function mutate(exchange: Admitted): void {
 			sendRaftError(exchange, CODES.disk_short.code);
 			return;
 		}
-		lane.propose(COMMAND_KIND.v2, body, (code, answer) => {
+		exchange.door.writer(lane).propose(COMMAND_KIND.v2, body, (code, answer) => {
 			if (code === CODES.ok.code) {
 				sendTreeAnswer(exchange, answer);
 			} else {

@@ -21,6 +21,7 @@ import { LARGE_LISTINGS_MAX } from './large-listing.ts';
 import { locate } from './location.ts';
 import { handleMachines, handleMembers, v2LeaderRoute } from './members.ts';
 import { modulesRoute } from './modules/modules-route.ts';
+import { V2QuotaShare, type V2ShareOptions, type V2Sizes } from './quota-share.ts';
 import { Redirects } from './redirects.ts';
 import { refuseKeys, refuseMessage, send, TEXT_TYPE } from './reply.ts';
 import { ReadCounts, v2StatsRoute } from './stats.ts';
@@ -61,6 +62,8 @@ export interface V2RoutesPorts {
 	later(milliseconds: number, work: () => void): void;
 	/** Of all lanes: see Redirects. Default: of this one alone. */
 	readonly redirects?: SharedArrayBuffer;
+	/** For v2's share of the quota. Default: it has no limit. */
+	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
 	/** Large answers on their way, by address. Default: nobody counts. */
 	readonly loadOf?: V2Options['loadOf'];
 }
@@ -74,9 +77,10 @@ const CHANGEABLE = /^\/v2\/members(?:\/|$)/;
 /** Of a discovery token: 32 hex digits, as the classic service's had. */
 const TOKEN_BYTES = 16;
 
-export function v2Routes({ lane, changes, account, later, redirects, loadOf }: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
+export function v2Routes({ lane, changes, account, later, redirects, loadOf, quota }: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
 	const { credentials: passwords, audit, v3Users } = account;
-	const door = new V2Door(options, { lane, passwords, v3Users });
+	const share = quota === undefined ? undefined : new V2QuotaShare(quota, lane, quota.sizes);
+	const door = new V2Door(options, { lane, passwords, v3Users, share });
 	const reads = new ReadCounts();
 	const stats = v2StatsRoute({
 		lane,
