@@ -3,7 +3,7 @@
 name: quorate
 
 x-member: &member
-  image: ${QUORATE_IMAGE:-quorate:0.1.0}
+  image: ${QUORATE_IMAGE:-quorate:0.2.0}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

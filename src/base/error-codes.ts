@@ -59,6 +59,9 @@ export const CODES = {
 	corrupt: row(23, GRPC.dataLoss, 'etcdserver: corrupt cluster'),
 	invalid_downgrade_target: row(64, GRPC.invalidArgument, 'etcdserver: invalid downgrade target version'),
 	wrong_downgrade_format: row(65, GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format'),
+	downgrade_in_progress: row(70, GRPC.failedPrecondition, 'etcdserver: cluster has a downgrade job in progress'),
+	/** quorate's own. The message goes on with the feature and the members that are too old for it (versions/features.ts). */
+	cluster_too_old: row(71, GRPC.failedPrecondition, 'etcdserver: cluster version is too low'),
 	no_inflight_downgrade: row(66, GRPC.failedPrecondition, 'etcdserver: no inflight downgrade job'),
 	bad_transferee: row(24, GRPC.failedPrecondition, 'etcdserver: bad leader transferee'),
 	unhealthy: row(25, GRPC.unavailable, 'etcdserver: unhealthy cluster'),

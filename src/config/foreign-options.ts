@@ -50,7 +50,7 @@ const IGNORED: readonly Family[] = [
 	{ why: 'the gRPC histograms that extensive adds are always reported', values: 'metrics' },
 	{ why: 'addresses are always reused', booleans: 'socket-reuse-address' },
 	{ why: 'a connection between members is closed after fifty heartbeat intervals without data', values: 'raft-read-timeout raft-write-timeout' },
-	{ why: 'downgrades are not supported', values: 'downgrade-check-time experimental-downgrade-check-time' },
+	{ why: 'members report their versions when they start', values: 'downgrade-check-time experimental-downgrade-check-time' },
 	{ why: 'members of different versions always work together', booleans: 'next-cluster-version-compatible' },
 	{ why: 'a member waits for its cluster without a time limit', values: 'experimental-wait-cluster-ready-timeout' },
 	{

@@ -13,6 +13,10 @@ export interface PublishBody {
 	readonly id: string;
 	readonly name: string;
 	readonly clientUrls: readonly string[];
+	/** Absent in those of releases before 0.2.0. This field and the next two are explained in version-commands.ts. */
+	readonly protocolVersion?: number;
+	readonly versions?: unknown;
+	readonly downgradeTo?: number;
 }
 
 /** Body of COMMAND_KIND.add_member. The member's slot is given by the store, unless it is in it. */

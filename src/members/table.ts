@@ -9,6 +9,7 @@ import type { Membership } from '../raft/state.ts';
 import type { BootstrapBody, PublishBody } from './commands.ts';
 import type { MemberRecord } from './record.ts';
 import { isId, isStorable, isTexts, putCluster, putMember, readCluster, readMembers, readRemoved } from './storage.ts';
+import { clearVersions } from './versions.ts';
 
 const NO_MEMBERSHIP: Membership = {
 	index: 0 as Index,
@@ -25,6 +26,7 @@ export function bootstrap(view: WriteView, body: BootstrapBody, index: Index): b
 	if (clusterId(view) !== null || !storable) {
 		return false;
 	}
+	clearVersions(view);
 	for (const member of body.members) {
 		putMember(view, member);
 	}

@@ -91,6 +91,17 @@ export const BACKUPS: Question<number, string> = {
 	check: (text) => (text === '' ? null : text),
 };
 
+/** This member's protocol version and its table of versions, as JSON (versions/survey.ts); empty: it cannot say. Asked by ask-version.ts. */
+export const VERSIONS: Question<Nothing, string> = {
+	...NO_WORDS,
+	method: 'GET',
+	path: '/raft/versions',
+	subject: 'versions',
+	keepsConnection: false,
+	put: (events, _asked, tell) => events.versionsAsked(tell),
+	check: (text) => (text.trim() === '' ? null : text),
+};
+
 /** How long this member's round trips took in the last hour and day, for a dashboard. */
 export const PAST: Question<Nothing, readonly PastFigures[]> = {
 	...NO_WORDS,
@@ -211,7 +222,7 @@ export function isSlot(value: unknown): value is Slot {
 	return isCount(value, 1) && value <= SLOT_MAX;
 }
 
-function parseObject(text: string): Readonly<Record<string, unknown>> | null {
+export function parseObject(text: string): Readonly<Record<string, unknown>> | null {
 	const value = parse(text);
 	return isObject(value) ? value : null;
 }

@@ -11,7 +11,7 @@ import type { PeerEvents } from '../ports/peer-links.ts';
 import { CHANNEL, type Channel } from '../protocol/messages.ts';
 import { PEER_PROTOCOL } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
-import { BACKUPS, DISK, HASH, LEASES, PAST, PROGRESS, type Question, STATE, TRANSFER } from './questions.ts';
+import { BACKUPS, DISK, HASH, LEASES, PAST, PROGRESS, type Question, STATE, TRANSFER, VERSIONS } from './questions.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
 
@@ -96,6 +96,7 @@ const FOR_MEMBERS: ReadonlyMap<string, Answer> = new Map<string, Answer>([
 	row(STATE),
 	row(BACKUPS),
 	row(PAST),
+	row(VERSIONS),
 	row(DISK),
 ]);
 
@@ -180,7 +181,7 @@ function answer(ports: PeerServerPorts, request: IncomingMessage, response: Serv
 		return;
 	}
 	if (request.method === 'GET' && request.url === '/downgrade/enabled') {
-		// There is no version to go down to.
+		// For members of etcd, which can never be in this cluster. A downgrade of quorate is shown by Maintenance.Status.
 		respondText(response, 'false');
 		return;
 	}

@@ -43,6 +43,8 @@ export interface PeerEvents {
 	/** A member asks about backups, or orders one; done at most once, with JSON, or empty where this member has no settings for them. */
 	backupsAsked(order: number, done: (json: string) => void): void;
 	diskAsked(done: (disk: DiskState) => void): void;
+	/** A member asks for this one's protocol version and its table of versions; done at most once, with JSON, or empty where it cannot say. */
+	versionsAsked(done: (json: string) => void): void;
 	/** A member asks for the past of this one's round trips, for its dashboard. */
 	pastAsked(done: (past: readonly PastFigures[]) => void): void;
 	/** This member is no longer one of the cluster: a peer has said so a while ago. */

@@ -403,6 +403,8 @@ export interface Answers {
 	readonly state: string;
 	/** Lane 0, about an order (backups/schedule/keeper.ts): what this member says of backups, as JSON; empty: it has no settings for them. */
 	readonly backups: string;
+	/** Lane 0: this member's protocol version and its table of versions, a VersionAnswer (versions/survey.ts) as JSON; empty: the lane cannot say. */
+	readonly versions: string;
 	/** The store, about a revision: the hash of this member's store there; 0: at its current one. */
 	readonly hash: PeerHash;
 	/** The store: where its space and its writes are. */

@@ -9,7 +9,7 @@ export interface Routes {
 		readonly raft: m.Propose | m.ReadIndex | m.TransferLeader | m.Ask<'api', 'status' | 'progress' | 'stages'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchTaken | m.WatchClose;
 		readonly store: m.AskLeases | m.ReadsHeld | QuorumRoom | m.Ask<'api', 'space'>;
-		readonly peer: DiskChanged | m.Ask<'api', 'figures' | 'past'> | m.Told<'state' | 'backups'>;
+		readonly peer: DiskChanged | m.Ask<'api', 'figures' | 'past'> | m.Told<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;
@@ -28,7 +28,7 @@ export interface Routes {
 	readonly peer: {
 		readonly raft: m.Received | m.LinkDown | m.SnapshotSent | m.SnapshotReceived | m.TransferLeader | m.Ask<'peer', 'progress'>;
 		readonly store: m.AskLeases | m.Ask<'peer', 'hash'> | m.Told<'hashes'>;
-		readonly api: m.Ask<'peer', 'state' | 'backups'> | m.Told<'figures' | 'past'>;
+		readonly api: m.Ask<'peer', 'state' | 'backups' | 'versions'> | m.Told<'figures' | 'past'>;
 	};
 	readonly watch: { readonly api: m.WatchResponses; readonly store: m.AskRevision };
 }

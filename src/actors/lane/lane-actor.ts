@@ -21,6 +21,7 @@ import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../.
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { Answered, PastFigures, PeerFigures, RaftStatus, RoleChanged, Settled, SpaceFigures } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
+import { FEATURES } from '../../versions/features.ts';
 import type { Actor } from '../actor.ts';
 import { Questions } from '../questions.ts';
 import { LaneAdmission } from './admission.ts';
@@ -37,6 +38,7 @@ import { LaneStages } from './stages.ts';
 import { LanePublication, LaneStanding } from './standing.ts';
 import { LaneStore } from './store.ts';
 import { LaneV2Watches } from './v2-watches.ts';
+import { LaneVersions } from './versions.ts';
 import { LaneWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
@@ -61,6 +63,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 	readonly #leases: LaneLeases;
 	readonly #holds: LaneHolds;
 	readonly #standing: LaneStanding;
+	readonly #versions: LaneVersions;
 	readonly #elections = new LaneElections();
 	/** Null on lanes that leave it to another. */
 	readonly #leaderNews: LeaderNews | null;
@@ -102,6 +105,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 			askMember: (leader, question, done) => this.#askMember(leader, question, done),
 			wake,
 		});
+		this.#versions = this.#makeVersions();
 		this.#holds = new LaneHolds((oldest) => outbox.post('store', { kind: 'reads_held', lane: options.lane, oldest }));
 		this.watches = new LaneWatches(options.lane, {
 			post: (message) => outbox.post('watch', message, options.watchLane),
@@ -158,6 +162,16 @@ export class LaneActor implements Actor<'api'>, Lane {
 	}
 
 	#propose(proposal: NewProposal): void {
+		if (FEATURES.has(proposal.kind)) {
+			this.#versions.admit(proposal.kind, (code, reason) =>
+				code === CODES.ok.code ? this.#proposeAllowed({ ...proposal, deadline: this.#admission.deadline }) : proposal.done(code, reason),
+			);
+		} else {
+			this.#proposeAllowed(proposal);
+		}
+	}
+
+	#proposeAllowed(proposal: NewProposal): void {
 		const refusal = this.#admit(proposal.body.length);
 		if (refusal === 0) {
 			this.#proposals.add(proposal, !this.#standing.hasLeader);
@@ -249,6 +263,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 			counter('etcd_debugging_store_watch_requests_total', 'Requested v2 watches.', requests),
 			gauge('etcd_server_is_learner', '1 if this member is a learner, otherwise 0.', Number(this.isLearner), 'max'),
 			...this.stages.metrics(),
+			...(this.#options.publication === null || !this.isServing || this.isStopping ? [] : this.#versions.metrics()),
 			...this.disk.metrics(),
 		];
 	}
@@ -293,6 +308,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 				break;
 			case 'standing_changed':
 				this.#standing.isLearner = message.learner;
+				this.#versions.membersChanged();
 				break;
 			case 'storage_waits':
 				this.disk.waitedMilliseconds = message.milliseconds;
@@ -320,6 +336,9 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.#store.tick();
 		if (this.#standing.hasLeader) {
 			this.#retry();
+		}
+		if (this.#standing.hasLeader && this.isServing && this.disk.waitedMilliseconds === 0) {
+			this.#versions.tick();
 		}
 		if (this.#admission.isDrainOver) {
 			this.#giveUp();
@@ -369,6 +388,22 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.#admission.now += disk === undefined ? 0 : Math.floor(blockedMilliseconds / disk.tickMilliseconds);
 	}
 
+	#makeVersions(): LaneVersions {
+		const { publication, selfSlot, readRepeatTicks } = this.#options;
+		const { askVersion, turn, logger } = this.#ports;
+		return new LaneVersions(
+			{ selfSlot, checkTicks: publication === null || askVersion === undefined ? null : readRepeatTicks },
+			{
+				read: (work) => this.reader.read(work),
+				isStopping: () => this.isStopping,
+				awaitLinearizable: (done) => this.awaitLinearizable(done),
+				propose: (kind, body, done) => this.#proposeAllowed({ kind, body, deadline: this.#admission.deadline, done, plain: false, who: THE_MEMBER }),
+				ask: askVersion ?? ((_member, done) => turn.run(() => done(null))),
+				logger,
+			},
+		);
+	}
+
 	/** A request that comes from a socket comes outside a turn: this brings the turn whose flush sends what it left. */
 	#wake(): void {
 		if (!this.#awake) {
@@ -415,6 +450,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 		// Before any answer: whoever has it may read at once, and must find what was answered.
 		if (this.#store.settled(message.generation, message.upTo)) {
 			this.#proposals.loseExecuted();
+			this.#versions.storeReplaced();
 		}
 		this.#settleAll(message);
 		this.#reads.appliedTo(this.#store.applied);
@@ -435,7 +471,9 @@ export class LaneActor implements Actor<'api'>, Lane {
 		const tell = (json: string): void => this.#ports.turn.run(() => this.#ports.outbox.post('peer', { kind: 'told', requestId, answer: json }));
 		const { describe, describeBackups } = this.#ports;
 		const say = topic === 'backups' ? describeBackups && ((done: typeof tell) => describeBackups(about, done)) : describe;
-		if (say === undefined) {
+		if (topic === 'versions') {
+			tell(this.isStopping || this.disk.waitedMilliseconds > 0 ? '' : this.#versions.describe());
+		} else if (say === undefined) {
 			tell('');
 		} else {
 			say(tell);

@@ -9,6 +9,7 @@ import type { Turn } from '../../ports/turn.ts';
 import type { Outbox } from '../actor.ts';
 import type { LaneDiskOptions } from './disk.ts';
 import type { ListCacheOptions } from './store.ts';
+import type { AskVersion } from './versions.ts';
 
 export interface LaneOptions extends ListCacheOptions {
 	readonly lane: number;
@@ -46,6 +47,8 @@ export interface LanePorts {
 	readonly clock?: Clock;
 	/** Another member's lessor. */
 	readonly askLeader: AskLeader;
+	/** Another member's protocol version. Default: nobody is asked, and members count as what they publish. */
+	readonly askVersion?: AskVersion;
 	/** What another member's dashboard is told of this one, as JSON; empty: it cannot be said. Default: that. */
 	readonly describe?: (done: (json: string) => void) => void;
 	/** The same of backups, about an order. Default: this member has no settings for them. */

@@ -145,6 +145,11 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		done(this.#disk);
 	}
 
+	versionsAsked(done: (json: string) => void): void {
+		const post = (requestId: RequestId): void => this.#outbox.post('api', { kind: 'ask', requestId, by: 'peer', topic: 'versions', about: 0 }, 0);
+		this.#questions.ask({ topic: 'versions', most: QUESTIONS_MAX }, post, (json: string | null) => done(json ?? ''));
+	}
+
 	pastAsked(done: (past: readonly PastFigures[]) => void): void {
 		done(this.#links.past());
 	}

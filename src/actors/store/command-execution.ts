@@ -31,6 +31,7 @@ import { keepOnly } from '../../members/forced.ts';
 import { replaceMember } from '../../members/replacement.ts';
 import { bootstrap, publish } from '../../members/table.ts';
 import { executeTune } from '../../members/tuning-record.ts';
+import { executeVersionCommand, recordOwnVersion } from '../../members/version-commands.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../mvcc/execute.ts';
 import type { KeyspaceCounts } from '../../mvcc/keyspace-counts.ts';
 import { LATEST } from '../../mvcc/latest-tree.ts';
@@ -92,8 +93,8 @@ export interface ExecutionContext {
 	readonly watched?: PrefixCounts;
 }
 
-/** names: a member has told its name and client URLs. times: the cluster has given itself others. auth: users, roles, or whether they count. */
-export type Changed = 'tenants' | 'members' | 'names' | 'times' | 'alarms' | 'auth';
+/** names: a member has told its name and client URLs. versions: of members, or a downgrade. times: the cluster has given itself others. auth: users, roles, or whether they count. */
+export type Changed = 'tenants' | 'members' | 'names' | 'versions' | 'times' | 'alarms' | 'auth';
 
 export interface Executed {
 	/** 0, or why it did not happen. */
@@ -144,13 +145,7 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 			return decoded === null ? null : done(EMPTY_BYTES, bootstrap(context.view, decoded, context.index) ? 'members' : null);
 		},
 	],
-	[COMMAND_KIND.publish]: [
-		checkMember,
-		(context, body) => {
-			const decoded = parsed(decodePublish, body);
-			return decoded === null ? null : publish(context.view, decoded) ? done(EMPTY_BYTES, 'names') : refused(CODES.member_not_found.code);
-		},
-	],
+	[COMMAND_KIND.publish]: [checkMember, publication],
 	[COMMAND_KIND.add_member]: [checkRoot, changeMembers(decodeAddMember, addMember)],
 	[COMMAND_KIND.remove_member]: [checkRoot, changeMembers(decodeMemberId, removeMember)],
 	[COMMAND_KIND.update_member]: [checkRoot, changeMembers(decodeUpdateMember, updateMember)],
@@ -208,6 +203,18 @@ function done(response: Uint8Array, changed: Changed | null = null): Executed {
 /** With a response that says nothing of a result but the keyspace's revision, if this member answers. */
 function answered({ ids, state, term }: ExecutionContext, encode: (header: ResponseHeader) => Uint8Array, changed: Changed | null = null): Executed {
 	return done(ids === null ? EMPTY_BYTES : encode({ ids, revision: state.revision, term }), changed);
+}
+
+function publication({ view, index }: ExecutionContext, body: Uint8Array): Executed | null {
+	const decoded = parsed(decodePublish, body);
+	if (decoded === null) {
+		return null;
+	}
+	if (publish(view, decoded)) {
+		recordOwnVersion(view, decoded, index);
+		return done(EMPTY_BYTES, 'names');
+	}
+	return executeVersionCommand(view, decoded, index) ? done(EMPTY_BYTES, 'versions') : refused(CODES.member_not_found.code);
 }
 
 function changeMembers<Body extends object>(

@@ -24,7 +24,7 @@ export type LeaderDone = (outcome: LeaderOutcome) => void;
 export interface LeaderProposer {
 	/** The term that this member leads, once the store has applied an entry of it, and with that all that was acknowledged before; else null. */
 	readonly leadingTerm: Term | null;
-	/** False: this member may not decide, or too much is outstanding. Else done is called once, in a later message of the store's. */
+	/** False: this member may not decide, too much is outstanding, or the cluster version is too low. Else done is called once, in a later message of the store's. */
 	propose(kind: CommandKind, body: Uint8Array, done: LeaderDone): boolean;
 }
 
@@ -33,6 +33,8 @@ export interface LeaderCommandsPorts {
 	/** NOBODY while this member is not in its own table. */
 	readonly slot: () => Slot;
 	readonly post: (message: Propose) => void;
+	/** Whether the cluster version allows commands of this kind. Default: it does. */
+	readonly isAllowed?: (kind: CommandKind) => boolean;
 }
 
 export class LeaderCommands implements LeaderProposer {
@@ -60,7 +62,7 @@ export class LeaderCommands implements LeaderProposer {
 	propose(kind: CommandKind, body: Uint8Array, done: LeaderDone): boolean {
 		const term = this.leadingTerm;
 		const slot = this.#ports.slot();
-		if (term === null || slot === NOBODY || this.#outstanding.size >= LEADER_COMMANDS_MAX) {
+		if (term === null || slot === NOBODY || this.#outstanding.size >= LEADER_COMMANDS_MAX || this.#ports.isAllowed?.(kind) === false) {
 			return false;
 		}
 		const requestId = this.nextRequestId();

@@ -22,6 +22,7 @@ import type { Inbox } from '../../protocol/routes.ts';
 import type { Membership } from '../../raft/state.ts';
 import { totalsOf } from '../../space/folder-totals.ts';
 import { readV2Stats } from '../../v2/stats.ts';
+import { FEATURES, refusalOf } from '../../versions/features.ts';
 import type { Actor, UrgentOutbox } from '../actor.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
 import { type ExecutedBatch, type OwedAnswer, StoreEntries } from './entries.ts';
@@ -109,6 +110,7 @@ export class StoreActor implements Actor<'store'> {
 			boot: options.boot,
 			slot: () => this.#entries.slot,
 			post: (message) => ports.outbox.post('raft', message),
+			isAllowed: (kind) => !FEATURES.has(kind) || ports.environment.engine.read((view) => refusalOf(view, kind)) === null,
 		});
 		this.#lessor = this.#makeLessor();
 		this.#snapshots = new StoreSnapshots({
@@ -345,7 +347,7 @@ export class StoreActor implements Actor<'store'> {
 			// Who hears from this member that it is removed ends for good. Were a crash to undo the removal here, this one would need that one's vote.
 			environment.checkpointNow(this.#applied);
 		}
-		if (membership !== null || batch.changes.includes('names')) {
+		if (membership !== null || batch.changes.includes('names') || batch.changes.includes('versions')) {
 			this.#words.members();
 		}
 		if (batch.changes.includes('names')) {

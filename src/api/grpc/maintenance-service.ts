@@ -1,4 +1,4 @@
-/** etcdserverpb.Maintenance. Snapshot is snapshot-service.ts. */
+/** etcdserverpb.Maintenance. Snapshot is snapshot-service.ts, Downgrade is downgrade-call.ts. */
 import { ALARM_ACTION } from '../../alarms/execute.ts';
 import { listAlarms } from '../../alarms/table.ts';
 import { proposerFor } from '../../auth/check-user.ts';
@@ -7,12 +7,12 @@ import { NOBODY } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { ETCD_API_VERSION, ETCD_CLUSTER_VERSION, ETCD_STORAGE_VERSION } from '../../base/version.ts';
+import { ETCD_API_VERSION, ETCD_STORAGE_VERSION } from '../../base/version.ts';
 import { list } from '../../members/table.ts';
 import { findCompactionHash } from '../../mvcc/compaction-hash.ts';
 import { HashKv, type HashKvResult } from '../../mvcc/hash-kv.ts';
 import { hashSmallTrees } from '../../mvcc/hash-small-trees.ts';
-import { currentRevision, readStoreState } from '../../mvcc/store-state.ts';
+import { readStoreState } from '../../mvcc/store-state.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import type { SnapshotExports } from '../../ports/snapshot-exports.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
@@ -22,15 +22,11 @@ import { etcdserverpb } from '../../rpc/generated/messages.js';
 import { encodeHashKvResponse } from '../../rpc/kv-responses.ts';
 import { hexFromLong, longFromHex, longFromNumber } from '../../rpc/long-id.ts';
 import type { Served } from '../access/gate.ts';
+import { downgrade, downgradeInfo } from './downgrade-call.ts';
 import { answering, decodeFor, failMalformed, failWithCode, headerAt, headerMessage, type ServiceContext } from './service-context.ts';
 import { SnapshotCall } from './snapshot-service.ts';
 
-const { DowngradeRequest, DowngradeResponse, MoveLeaderRequest, StatusResponse } = etcdserverpb;
-
-/** Major and minor, as etcd tells it for Downgrade. */
-const CLUSTER_LEVEL = ETCD_CLUSTER_VERSION.replace(/\.\d+$/, '');
-/** etcd takes 3.6 as well as 3.6.0. */
-const VERSION = /^\d{1,9}\.\d{1,9}(\.\d{1,9})?$/;
+const { MoveLeaderRequest, StatusResponse } = etcdserverpb;
 
 export function maintenanceMethods(context: ServiceContext, snapshots: SnapshotExports): Served<'etcdserverpb.Maintenance'> {
 	return {
@@ -75,7 +71,7 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 		errors: [...(raft.leader === NOBODY ? [CODES.no_leader.text] : []), ...diskErrors(context), ...listAlarms(view).map(alarmText)],
 		isLearner: self?.learner ?? false,
 		storageVersion: ETCD_STORAGE_VERSION,
-		downgradeInfo: {},
+		downgradeInfo: downgradeInfo(view),
 	}).finish();
 }
 
@@ -108,20 +104,6 @@ function moveLeader(context: ServiceContext, request: Uint8Array, call: RpcCall)
 		return;
 	}
 	lane.moveLeader(member.slot, (code) => (code === 0 ? call.succeed(EMPTY_BYTES) : failWithCode(call, code)));
-}
-
-/**
- * There is no lower version whose data this one could leave behind, so that no target is one to go to; and to cancel where there is no job is to be sure that there
- * is none, which goes well, as in etcd.
- */
-function downgrade(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
-	const asked = decodeFor(call, () => DowngradeRequest.decode(request));
-	if (asked?.action === DowngradeRequest.DowngradeAction.CANCEL) {
-		const header = headerMessage(context, context.lane.reader.read(currentRevision));
-		call.succeed(DowngradeResponse.encode({ header, version: CLUSTER_LEVEL }).finish());
-	} else if (asked !== null) {
-		failWithCode(call, VERSION.test(asked.version) ? CODES.invalid_downgrade_target.code : CODES.wrong_downgrade_format.code);
-	}
 }
 
 const { HashKVRequest, HashResponse } = etcdserverpb;

@@ -65,6 +65,8 @@ export function answering(call: RpcCall): (code: number, response: Uint8Array) =
 	return (code, response) => {
 		if (code === CODES.ok.code) {
 			call.succeed(response);
+		} else if (code === CODES.cluster_too_old.code) {
+			call.fail(CODES.cluster_too_old.grpc, `${CODES.cluster_too_old.text}: ${new TextDecoder().decode(response)}`);
 		} else {
 			failWithCode(call, code);
 		}

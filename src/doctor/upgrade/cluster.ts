@@ -5,6 +5,7 @@ import { type ClusterPorts, watch } from '../cluster/examine.ts';
 import { ofAlert, titleOf } from '../cluster/rules.ts';
 import { type Diagnosis, type Finding, inOrder, type Unseen } from '../finding.ts';
 import { judgePause, judgeVersions, orderOf } from './rules.ts';
+import { describeVersions } from './versions.ts';
 
 /** The member's command line, without its secrets. */
 const VARS_PATH = '/debug/vars';
@@ -16,12 +17,21 @@ export async function checkClusterUpgrade(ports: Pick<ClusterPorts, 'events' | '
 	const { members, alerts } = state;
 	const told = await Promise.all(members.filter(({ isStale }) => !isStale).map((member) => checkFlags(member, ports)));
 	const pressing = alerts.filter(({ severity }) => severity === 'critical').map((alert) => ofAlert(alert, members));
+	const metrics = await Promise.all(members.filter(({ isStale }) => !isStale).map((member) => readMetrics(member, ports)));
+	const steps = pressing.length > 0 ? ['mend what is critical first: a member less may be one too few'] : orderOf(state);
 	return {
 		seen: `versions, flags and health of ${members.length} ${members.length === 1 ? 'member' : 'members'}`,
 		findings: inOrder([...pressing, ...judgeVersions(state), ...judgePause(state), ...told.flatMap(({ findings }) => findings)]),
 		unseen: told.flatMap(({ unseen }) => unseen),
-		plan: pressing.length > 0 ? ['mend what is critical first: a member less may be one too few'] : orderOf(state),
+		plan: [...describeVersions(members, metrics), ...steps],
 	};
+}
+
+/** Empty: the member does not serve them here. */
+async function readMetrics({ clientUrls }: MemberRow, { page }: Pick<ClusterPorts, 'page'>): Promise<string> {
+	const url = clientUrls.find((each) => !each.startsWith('unix'));
+	const answer = url === undefined ? null : await page(url, '/metrics').catch(() => null);
+	return answer?.status === OK ? answer.text : '';
 }
 
 interface Checked {

@@ -20,7 +20,7 @@ function run(cwd: string, argv: readonly string[]): { code: number | null; out: 
 }
 
 test('cli: version: two lines and exit code 0', (t) => {
-	assert.deepEqual(run(temporaryDirectory(t), ['--version']), { code: 0, out: 'quorate Version: 0.1.0\netcd Version: 3.7.0\n', errors: '' });
+	assert.deepEqual(run(temporaryDirectory(t), ['--version']), { code: 0, out: 'quorate Version: 0.2.0\netcd Version: 3.7.0\n', errors: '' });
 });
 
 test('cli: help: the table on standard output and exit code 0', (t) => {

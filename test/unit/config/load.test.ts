@@ -66,7 +66,7 @@ test('config: help and version: they win over everything that would be refused',
 	assert.equal(help.kind, 'help');
 	assert.match('text' in help ? help.text : '', /--listen-client-urls/);
 	const version = load(['--version', '--election-timeout', '1']);
-	assert.deepEqual(version, { kind: 'version', text: 'quorate Version: 0.1.0\netcd Version: 3.7.0\n' });
+	assert.deepEqual(version, { kind: 'version', text: 'quorate Version: 0.2.0\netcd Version: 3.7.0\n' });
 });
 
 test('config: environment: ETCD_ for the options of etcd, QUORATE_ for the own ones, empty is unset', () => {

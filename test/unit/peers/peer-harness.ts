@@ -115,6 +115,7 @@ export class TestCluster {
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
 			diskAsked: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
+			versionsAsked: (done: (json: string) => void) => done('{"version":7,"stored":null}'),
 			backupsAsked: (_order: number, done: (json: string) => void) => done('{}'),
 			stateAsked: (done: (json: string) => void) => done('{}'),
 			pastAsked: (done) => done(network.links.past()),

@@ -1,0 +1,86 @@
+/** Earlier releases, built from this repository's history with this checkout's packages, and clusters whose members can be switched between releases. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { crc32 } from 'node:zlib';
+import { makeTempDirectory } from './cleanup.ts';
+import type { ClusterOptions } from './cluster.ts';
+import { type Command, type Member, quorateCommand } from './member.ts';
+import { run } from './run.ts';
+
+export type Release = '9ac9c4e' | '97e76144' | 'current';
+
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
+const NODE = join(PACKAGES, '.bin', 'node');
+const BUILD_MS = 10 * 60_000;
+/** What `npm run build` of each does for the server. */
+const BUILD_STEPS = {
+	'9ac9c4e': 'node src/rpc/proto/generate.mjs && tsc -p tsconfig.build.json --noCheck && node src/rpc/proto/copy-generated.mjs',
+	'97e76144': 'node src/rpc/proto/generate.mjs && node src/cli/bundle.mjs',
+} as const;
+
+/** The command that runs a member of the release. It is built once for each checkout, in the temporary folder. */
+export async function releaseCommand(release: Release): Promise<Command> {
+	if (release === 'current') {
+		return quorateCommand([]);
+	}
+	const folder = join(tmpdir(), `quorate-release-${release}-${crc32(PACKAGES).toString(16)}`);
+	if (!existsSync(folder)) {
+		await build(release, folder);
+	}
+	return { command: NODE, args: [join(folder, 'dist', 'src', 'cli', 'main.js')] };
+}
+
+async function build(commit: keyof typeof BUILD_STEPS, folder: string): Promise<void> {
+	const work = mkdtempSync(`${folder}-`);
+	symlinkSync(PACKAGES, join(work, 'node_modules'));
+	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --exclude=test --exclude=bench; ${BUILD_STEPS[commit]}`;
+	try {
+		const { code, stdout, stderr } = await run('bash', ['-c', script, ROOT], { cwd: work, withinMs: BUILD_MS });
+		assert.equal(code, 0, `commit ${commit} is built from the history of this repository, which a shallow clone lacks:\n${stdout}${stderr}`);
+		// Another test file may have built it meanwhile.
+		if (!existsSync(folder)) {
+			renameSync(work, folder);
+		}
+	} finally {
+		rmSync(work, { recursive: true, force: true });
+	}
+}
+
+export function shellWords({ command, args }: Command): string {
+	return [command, ...args].map((word) => `'${word}'`).join(' ');
+}
+
+/** Which release is installed for each member of a cluster. A member runs the one that is installed when it starts. */
+export class Installations {
+	readonly #directory = makeTempDirectory('releases');
+
+	static async of(releases: Readonly<Record<string, Release>>): Promise<Installations> {
+		const installations = new Installations();
+		for (const [name, release] of Object.entries(releases)) {
+			await installations.install(name, release);
+		}
+		return installations;
+	}
+
+	/** For ClusterOptions. */
+	readonly wrap: NonNullable<ClusterOptions['wrap']> = (_command, args) => {
+		const flags = args.slice(args.findIndex((word) => word.startsWith('--name=')));
+		return { command: 'bash', args: [join(this.#directory, flags[0]?.replace('--name=', '') ?? ''), ...flags] };
+	};
+
+	async install(name: string, release: Release): Promise<void> {
+		writeFileSync(join(this.#directory, name), `exec ${shellWords(await releaseCommand(release))} "$@"\n`);
+	}
+
+	/** Stops the member, which must have been running and must exit with code 0, and starts the other release on its data. */
+	async switchTo(member: Member, release: Release): Promise<void> {
+		assert.ok(member.isRunning, `${member.name} has exited by itself`);
+		assert.deepEqual(await member.stop(), { code: 0, signal: null }, `${member.name} stops in order`);
+		await this.install(member.name, release);
+		await member.start();
+	}
+}
