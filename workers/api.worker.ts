@@ -24,7 +24,7 @@ import type { BackupKeeper } from '../src/backups/schedule/keeper.ts';
 import { toSlot } from '../src/base/brand.ts';
 import type { Metric } from '../src/base/metric.ts';
 import { ticksOf } from '../src/base/ticks.ts';
-import { QUORATE_VERSION } from '../src/base/version.ts';
+import { PROTOCOL_VERSION, QUORATE_VERSION } from '../src/base/version.ts';
 import { withoutSecrets } from '../src/config/command-line.ts';
 import type { Config } from '../src/config/config.ts';
 import { optionsOfAll } from '../src/config/options-of-all.ts';
@@ -45,6 +45,7 @@ import { readStoreState } from '../src/mvcc/store-state.ts';
 import { isSecureUrl } from '../src/net/bind-url.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
+import { askVersion } from '../src/peers/ask-version.ts';
 import { KeptConnections } from '../src/peers/http-client.ts';
 import { checkBeforeServing } from '../src/peers/initial-corrupt-check.ts';
 import { type Addressee, ask, BACKUPS, DISK, introduce, LEASES, PAST, PROGRESS, STATE, TRANSFER } from '../src/peers/questions.ts';
@@ -66,6 +67,8 @@ const LEADERLESS_ELECTIONS = 3;
 const ASK_MILLISECONDS = 400;
 /** For a member to tell of itself: it waits for probes to come back. */
 const STATE_MILLISECONDS = 2_000;
+/** For a member to report its version. A request that needs the answer waits so long for a member that hangs. */
+const VERSION_MILLISECONDS = 2_000;
 const SLOW_TICK_MILLISECONDS = 1_000;
 const LOOK_MILLISECONDS = 1_000;
 /** For a leader to answer about leases: it may have to end one, or to commit a renewal. */
@@ -100,6 +103,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		roomBytes: () => readers.sizes().roomBytes,
 		describe: (done) => (dashboard === null ? done('') : dashboard.describe(done)),
 		describeBackups: (order, done) => done(keeper?.answer(order) ?? ''),
+		askVersion: (member, done) => void askVersion(addresseeOf(member), VERSION_MILLISECONDS).then(done),
 		askLeader: (leader, question, done) => void ask(LEASES, question, addresseeOf(leader), LEASES_MILLISECONDS).then(done),
 	});
 	keeper = await openBackups(config, self, { lane, actor, readers, addresseeOf, logger });
@@ -123,7 +127,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		askPast: (member) => ask(PAST, {}, addresseeOf(member), ASK_MILLISECONDS),
 	});
 	dashboard = opened;
-	const backups = config.backups === null ? [] : backupRoutes(keeper);
+	const backups = config.backups === null ? [] : backupRoutes(keeper, actor);
 	const otherRoutes = [slow.route, openVars(self, actor), openFacts(config, self, readers), logLevelRoute(setLogLevel), ...backups, ...v2];
 	const accept = async (): Promise<void> => {
 		looks.begin();
@@ -405,6 +409,7 @@ function actorOptions(config: Config, self: Self, { lane, generation }: { readon
 			measureTicks: ticks(LOOK_MILLISECONDS),
 			stalledMilliseconds: STALLED_MILLISECONDS + config.electionTimeout,
 		},
-		publication: lane === 0 ? { id: self.memberId, name: config.name, clientUrls: config.advertiseClientUrls } : null,
+		publication:
+			lane === 0 ? { id: self.memberId, name: config.name, clientUrls: config.advertiseClientUrls, protocolVersion: PROTOCOL_VERSION } : null,
 	};
 }

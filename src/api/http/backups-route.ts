@@ -9,7 +9,10 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
+import { clusterVersions } from '../../members/versions.ts';
 import type { BackupState } from '../../ports/dashboard-state.ts';
+import type { Lane } from '../../ports/lane.ts';
+import { describeMember } from '../../versions/features.ts';
 import { allowOnly, type HttpRoute, parametersOf, pathOf, sendJson, sendText } from './router.ts';
 
 /** value: plain data. */
@@ -33,10 +36,12 @@ export interface AskedBackups {
 
 /** Each is a process, which may have the memory of a large store. */
 const UNDER_WAY_MAX = 4;
+/** The first whose leaders schedule backups. */
+const BACKUPS_PROTOCOL_VERSION = 2;
 const STATUS: Readonly<Record<string, number>> = { missing: 404, settings: 500, damaged: 500, away: 502, full: 507 };
 
 /** backups: null on a lane that does not see to them, but is of a member that does. */
-export function backupRoutes(backups: AskedBackups | null): readonly HttpRoute[] {
+export function backupRoutes(backups: AskedBackups | null, lane: Pick<Lane, 'reader' | 'leaderView'>): readonly HttpRoute[] {
 	let underWay = 0;
 	const bounded = (response: ServerResponse, work: () => Promise<void>): void => {
 		if (underWay === UNDER_WAY_MAX) {
@@ -59,7 +64,7 @@ export function backupRoutes(backups: AskedBackups | null): readonly HttpRoute[]
 		if (backups === null) {
 			sendText(response, 503, 'another lane of this member sees to backups: ask again\n', { Connection: 'close' });
 		} else if (path === '/backups') {
-			void backups.ask(request.method === 'POST').then((state) => tellState(response, state));
+			void backups.ask(request.method === 'POST').then((state) => tellState(response, state, lane));
 		} else if (path === '/backups/list') {
 			bounded(response, async () => tell(response, await backups.list()));
 		} else if (path === '/backups/verify') {
@@ -78,12 +83,22 @@ const METHODS: ReadonlyMap<string, string | readonly string[]> = new Map<string,
 	['/backups/verify', 'POST'],
 ]);
 
-function tellState(response: ServerResponse, state: BackupState | null): void {
+function tellState(response: ServerResponse, state: BackupState | null, lane: Pick<Lane, 'reader' | 'leaderView'>): void {
 	if (state === null) {
-		sendText(response, 503, 'no leader tells of backups: there is none now, or it has no --backup-target\n');
+		sendText(response, 503, `${whyNoState(lane)}\n`);
 	} else {
 		sendJson(response, 200, JSON.stringify(state));
 	}
+}
+
+function whyNoState({ reader, leaderView }: Pick<Lane, 'reader' | 'leaderView'>): string {
+	const leader = reader.read(clusterVersions).members.find(({ slot }) => slot === leaderView.leader);
+	if (leader === undefined) {
+		return 'backups are scheduled by the leader, and there is none now';
+	}
+	return leader.version !== null && leader.version < BACKUPS_PROTOCOL_VERSION
+		? `backups are scheduled by the leader, and ${describeMember(leader)}, which has none: upgrade it, or move leadership with etcdctl move-leader`
+		: `backups are scheduled by the leader, and ${leader.name || leader.id} does not answer or has no --backup-target`;
 }
 
 function tell(response: ServerResponse, outcome: Outcome): void {
