@@ -458,3 +458,10 @@ test('dashboard: elections: one appears, with its term and why', async () => {
 		leader.resume();
 	}
 });
+
+test('dashboard: headline: the page does not say that all is well once its own member is killed', async () => {
+	const follower = await cluster.follower();
+	const { page } = await reopenDashboard(browser, follower.clientUrl);
+	await follower.kill();
+	await page.locator('[data-headline="pageOutdated"]', { hasText: follower.name }).waitFor();
+});

@@ -1,5 +1,6 @@
 /** What `top` shows, of what was heard from the members: the figures of the dashboard, put together for one screen. */
 
+import { entriesBehind } from '../../dashboard/data/follower-figures.ts';
 import { type Heard, leaderOf } from '../../dashboard/data/heard.ts';
 import { increases, type Look, type MetricSample, millisecondsOf, totalOf } from '../../dashboard/data/metric-lines.ts';
 import { acknowledgedBy } from '../../dashboard/latency/acknowledgements.ts';
@@ -165,7 +166,6 @@ function memberOf(member: MemberRow, leader: MemberRow | null, looks: ReadonlyMa
 	const { id, state, isStale } = member;
 	const own = looks.get(id) ?? [];
 	const link = leader?.state?.links.find((each) => each.id === id);
-	const match = leader?.state?.progress.find((each) => each.id === id)?.match;
 	return {
 		name: titleOf(member),
 		role: member.learner ? 'learner' : (state?.role ?? 'unknown'),
@@ -173,7 +173,7 @@ function memberOf(member: MemberRow, leader: MemberRow | null, looks: ReadonlyMa
 		trip: link === undefined || link.count === 0 ? null : { p50: link.p50, p99: link.p99 },
 		acknowledged: acknowledgedBy(looks.get(leader?.id ?? '') ?? []).get(id) ?? null,
 		flush: quantilesOf(own, 'etcd_disk_wal_fsync_duration_seconds'),
-		behind: match === undefined || leader?.state === null || leader === null ? null : Math.max(0, leader.state.lastIndex - match),
+		behind: id === leader?.id ? null : entriesBehind(member, leader?.state ?? null),
 		callsPerSecond: rateOf(own, HANDLED),
 		cpu: rateOf(own, 'process_cpu_seconds_total'),
 		memoryBytes: own.length === 0 ? 0 : totalOf((own.at(-1) as Look).samples, 'process_resident_memory_bytes'),

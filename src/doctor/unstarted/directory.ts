@@ -8,6 +8,7 @@ import { measureFlush } from '../../cli/machine/flushes.ts';
 import { showMs } from '../../dashboard/parts/format.ts';
 import { type Inspected, inspectDirectory } from '../../disk/directory/data-directory.ts';
 import { whoHolds } from '../../disk/directory/lock.ts';
+import { IDENTITY_FILE } from '../../disk/directory/member-identity.ts';
 import { describeHolder } from '../../disk/directory/socket-lock.ts';
 import type { Finding } from '../finding.ts';
 import { diskFacts } from '../member/machine.ts';
@@ -32,6 +33,7 @@ export interface SeenDirectory {
 const FLUSHES = 50;
 const SLOW_MILLISECONDS = 10;
 const FILES_SHOWN = 3;
+const OTHERS_WRITE = 0o022;
 
 export async function examineDirectory(member: PlacedMember): Promise<SeenDirectory> {
 	const { name, dataDir } = member;
@@ -73,8 +75,12 @@ function running(name: string, dataDir: string, holder: string): Finding {
 
 /** Left by a start as another user, as root for one: the member's own user cannot write them. */
 function foreignFiles(name: string, path: string): readonly Finding[] {
-	const { uid } = statSync(path);
-	const foreign = filesBelow(path).filter((file) => statSync(join(path, file), { throwIfNoEntry: false })?.uid !== uid);
+	const directory = statSync(path);
+	// A volume that others may write, as with fsGroup of Kubernetes, belongs to root while its files belong to the member.
+	const identity = (directory.mode & OTHERS_WRITE) === 0 ? undefined : statSync(join(path, IDENTITY_FILE), { throwIfNoEntry: false });
+	const { uid } = identity ?? directory;
+	const reference = identity === undefined ? path : join(path, IDENTITY_FILE);
+	const foreign = filesBelow(path).filter((file) => file !== 'lost+found' && statSync(join(path, file), { throwIfNoEntry: false })?.uid !== uid);
 	if (foreign.length === 0) {
 		return [];
 	}
@@ -83,9 +89,9 @@ function foreignFiles(name: string, path: string): readonly Finding[] {
 			name: 'foreignFiles',
 			severity: 'critical',
 			where: name,
-			what: `Files in ${path} belong to another user than the directory`,
+			what: `Files in ${path} belong to another user than ${identity === undefined ? 'the directory' : IDENTITY_FILE}`,
 			why: `${foreign.slice(0, FILES_SHOWN).join(', ')}${foreign.length > FILES_SHOWN ? ', ...' : ''}: somebody has started the member as another user, often root. Its own user cannot write them.`,
-			remedy: `give them back: chown -R --reference=${path} ${path}`,
+			remedy: `give them back: chown -R --reference=${reference} ${path}`,
 		},
 	];
 }

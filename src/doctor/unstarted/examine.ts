@@ -3,12 +3,12 @@
  * after the first that fails. argv and environment are the member's own.
  */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { openCertificates } from '../../cli/machine/certificates.ts';
 import { claimsOf } from '../../cli/machine/port-claims.ts';
 import { refuseNameOfOther } from '../../cli/machine/renaming.ts';
 import type { Config } from '../../config/config.ts';
 import type { Environment } from '../../config/read-environment.ts';
+import { hasEtcdData } from '../../disk/directory/etcd-barrier.ts';
 import { identityWarnings, type MemberIdentity } from '../../disk/directory/member-identity.ts';
 import { claimPorts } from '../../net/bind-url.ts';
 import type { TlsMaterial } from '../../net/tls/tls-material.ts';
@@ -60,7 +60,7 @@ async function examineDataAlone(dataDir: string): Promise<Diagnosis> {
 }
 
 function withoutMember(dataDir: string): Finding {
-	const isEtcds = existsSync(join(dataDir, 'member'));
+	const isEtcds = hasEtcdData(dataDir);
 	return {
 		name: 'noMember',
 		severity: 'warning',

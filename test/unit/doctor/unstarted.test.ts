@@ -115,6 +115,8 @@ describe('doctor: a member that does not start', () => {
 		assert.ok(existsSync(file));
 		writeFileSync(file, Buffer.alloc(statSync(file).size));
 		assert.deepEqual(await found({ 'data-dir': directory }), ['critical storeDamaged m']);
+		const { findings } = await examineUnstarted([`--data-dir=${directory}`], {});
+		assert.match(findings.find(({ name }) => name === 'storeDamaged')?.remedy ?? '', /run quorate member replace m against/);
 	});
 
 	test('doctor: unstarted: a certificate without its key, and one that other members refuse', async () => {
