@@ -32,7 +32,17 @@ export async function run(task: ThreadTask): Promise<void> {
 	const { auditMetrics } = await import('../src/front/access/audit-log.ts');
 	const { logMetrics } = await import('../src/logs/json-logger.ts');
 	const { writeLastWords } = await import('../src/logs/unblocked.ts');
+	await keepLogsOffDataDisk(task);
 	return runActorThread(task, OPENERS, { lastWords: writeLastWords, metrics: () => [...logMetrics(), ...auditMetrics()] });
+}
+
+/** A thread without the log or the store answers clients and peers while the data disk hangs, also if a log file is on that disk. */
+async function keepLogsOffDataDisk({ actors, config }: ThreadTask): Promise<void> {
+	if (actors.every(({ role }) => role !== 'log' && role !== 'store')) {
+		const { deviceThatCanHang } = await import('../src/disk/freeze-probe.ts');
+		const { neverBlockOnDevice } = await import('../src/logs/line-output.ts');
+		neverBlockOnDevice(deviceThatCanHang(config.dataDir));
+	}
 }
 
 /** Where the actors run on the process's own thread, a test reaches into their classes: those of this file, once it is built. */

@@ -6,7 +6,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { etcdserverpb } from '../rpc/generated/messages.js';
 import { type Call, type CallOptions, Connection } from './connection.ts';
 import { ReplayedCall } from './replayed-call.ts';
-import { GRPC, isFromLearner, isOldAuthRevision, RpcError } from './rpc-error.ts';
+import { GRPC, isForAnotherMember, isOldAuthRevision, RpcError } from './rpc-error.ts';
 
 const { AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
 
@@ -153,8 +153,8 @@ export class Channel {
 			return;
 		}
 		const isSilent = error.code === GRPC.deadlineExceeded && timeoutMs >= SILENT_MILLISECONDS;
-		const isLearner = isFromLearner(error) && this.endpoints.length > 1;
-		if (!connection.open || isSilent || isLearner || error.message === 'etcdserver: no leader') {
+		const isRefused = isForAnotherMember(error) && this.endpoints.length > 1;
+		if (!connection.open || isSilent || isRefused || error.message === 'etcdserver: no leader') {
 			connection.retire();
 			this.#retired = [...this.#retired.filter(({ ended }) => !ended), connection];
 			this.#connection = null;
@@ -217,7 +217,7 @@ function mayRepeat(error: unknown, attempts: Attempts): boolean {
 		return attempts.loginsLeft-- > 0;
 	}
 	const isUnreached = error instanceof RpcError && error.outcome === 'unsent' && error.code === GRPC.unavailable;
-	return (isUnreached || isFromLearner(error)) && attempts.endpointsLeft-- > 0;
+	return (isUnreached || isForAnotherMember(error)) && attempts.endpointsLeft-- > 0;
 }
 
 function wantsNewToken(error: unknown): boolean {

@@ -35,12 +35,19 @@ const WITHOUT_EFFECT: ReadonlySet<number> = new Set([
 const FROM_LEARNER = 'etcdserver: rpc not supported for learner';
 const OLD_AUTH_REVISION = 'etcdserver: revision of auth store is old';
 
+/** One member's disk is in trouble. It refuses before it proposes anything. */
+const DISK_TROUBLE: ReadonlySet<string> = new Set([
+	'etcdserver: this member is short of disk space; try another member',
+	'etcdserver: the storage of this member is stalled; try another member',
+]);
+
 /** With these too, whatever the status: who asked may ask again. */
 const NOT_BEGUN: ReadonlySet<string> = new Set([
 	'etcdserver: no leader',
 	'etcdserver: leader changed',
 	'etcdserver: not leader',
 	'etcdserver: too many requests',
+	...DISK_TROUBLE,
 	FROM_LEARNER,
 	OLD_AUTH_REVISION,
 ]);
@@ -69,6 +76,11 @@ export function isTemporary(error: RpcError): boolean {
 /** A learner rejects a request before it does anything with it: another endpoint may serve it, even if it is a write. */
 export function isFromLearner(error: unknown): boolean {
 	return error instanceof RpcError && error.message === FROM_LEARNER;
+}
+
+/** The member did nothing with the request, for a reason of its own: another endpoint may serve it, even if it is a write. */
+export function isForAnotherMember(error: unknown): boolean {
+	return isFromLearner(error) || (error instanceof RpcError && DISK_TROUBLE.has(error.message));
 }
 
 /** Users or roles changed between the check of the credentials and the execution, and the request was not executed. */

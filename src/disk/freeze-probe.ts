@@ -4,7 +4,14 @@
  */
 import fs from 'node:fs';
 
+const TMPFS = 0x01021994;
 const NO_BYTES = new Uint8Array(0);
+
+/** The device number of a directory's file system; null for one in memory, or a directory that is not there. */
+export function deviceThatCanHang(directory: string): number | null {
+	const stats = fs.statSync(directory, { throwIfNoEntry: false });
+	return stats === undefined || fs.statfsSync(directory).type === TMPFS ? null : stats.dev;
+}
 
 export class FreezeProbe {
 	readonly #file: string;

@@ -1,9 +1,9 @@
 /**
  * One place where log lines go: standard error, standard output or a file. A line is written at once, by the thread that has it. What is not taken, by a
  * full disk or a pipe that nobody reads, waits up to a bound; beyond it lines are lost and counted, and how many is told once there is room again.
- * (pino's own destinations sleep until there is room, or keep everything.)
+ * A thread that must outlast a hang of the data disk hands lines for files on that disk to libuv's thread pool instead. (pino's own destinations sleep until there is room, or keep everything.)
  */
-import { closeSync, constants, openSync, writeSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 import { isWaiting, unblocked, waitWhile } from './unblocked.ts';
 
 export type OutputPlace = { readonly descriptor: number } | { readonly file: string };
@@ -18,6 +18,14 @@ const OWNER_ONLY = 0o600;
 /** O_NONBLOCK: a named pipe refuses what it has no room for. */
 const FOR_APPENDING = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | (constants.O_NONBLOCK ?? 0);
 
+/** Of this thread: the device that it must not block on. */
+let unsafeDevice: number | null = null;
+
+/** For the outputs that this thread opens from now on. */
+export function neverBlockOnDevice(device: number | null): void {
+	unsafeDevice = device;
+}
+
 export class LineOutput {
 	readonly #place: OutputPlace;
 	readonly #tellLost: (lines: number) => void;
@@ -26,6 +34,9 @@ export class LineOutput {
 	#waiting: Buffer[] = [];
 	#waitingBytes = 0;
 	#isFirstBegun = false;
+	readonly #isOffThread: boolean;
+	/** The descriptor that the thread pool is writing to. */
+	#inFlightTo: number | null = null;
 	/** Runs while anything waits. */
 	#timer: NodeJS.Timeout | null = null;
 	#retryMilliseconds = RETRY_MILLISECONDS_MIN;
@@ -38,6 +49,8 @@ export class LineOutput {
 		this.#place = place;
 		this.#tellLost = tellLost;
 		this.#descriptor = 'file' in place ? openSync(place.file, FOR_APPENDING, OWNER_ONLY) : unblocked(place.descriptor);
+		const stats = unsafeDevice === null ? null : fstatSync(this.#descriptor);
+		this.#isOffThread = stats?.isFile() === true && stats.dev === unsafeDevice;
 	}
 
 	get lost(): number {
@@ -54,7 +67,7 @@ export class LineOutput {
 		this.#waiting.push(bytes);
 		this.#waitingBytes += bytes.length + LINE_BYTES;
 		if (this.#timer === null) {
-			this.#drain();
+			this.#writeWaiting();
 		}
 	}
 
@@ -82,7 +95,49 @@ export class LineOutput {
 		} catch {
 			return;
 		}
-		closeSync(old);
+		if (old !== this.#inFlightTo) {
+			closeSync(old);
+		}
+	}
+
+	#writeWaiting(): void {
+		if (!this.#isOffThread) {
+			this.#drain();
+		} else if (this.#inFlightTo === null && this.#waiting.length > 0) {
+			this.#writeOffThread();
+		}
+	}
+
+	/** All that waits, in one append. */
+	#writeOffThread(): void {
+		const bytes = Buffer.concat(this.#waiting);
+		const descriptor = this.#descriptor;
+		this.#waiting = [];
+		this.#waitingBytes = 0;
+		this.#isFirstBegun = false;
+		this.#inFlightTo = descriptor;
+		write(descriptor, bytes, (error, written) => {
+			this.#inFlightTo = null;
+			if (descriptor !== this.#descriptor) {
+				closeSync(descriptor);
+			}
+			const rest = bytes.subarray(error === null ? written : 0);
+			if (rest.length > 0) {
+				this.#keepRest(rest);
+				return;
+			}
+			this.#retryMilliseconds = RETRY_MILLISECONDS_MIN;
+			this.#reportLost();
+			this.#writeWaiting();
+		});
+	}
+
+	/** What the file did not take counts against the bound again. */
+	#keepRest(rest: Buffer): void {
+		this.#waiting.unshift(rest);
+		this.#waitingBytes += rest.length + LINE_BYTES;
+		this.#isFirstBegun = true;
+		this.#retryLater();
 	}
 
 	/** Line by line: the kernel keeps a line whole among those of other threads, up to 4 kB on a pipe. */
@@ -103,12 +158,16 @@ export class LineOutput {
 			this.#retryLater();
 			return isWaiting(error) ? 'unread' : 'refused';
 		}
+		this.#reportLost();
+		return 'done';
+	}
+
+	#reportLost(): void {
 		if (this.#lostLately > 0) {
 			const lines = this.#lostLately;
 			this.#lostLately = 0;
 			this.#tellLost(lines);
 		}
-		return 'done';
 	}
 
 	#retryLater(): void {
@@ -117,7 +176,7 @@ export class LineOutput {
 		}
 		this.#timer = setTimeout(() => {
 			this.#timer = null;
-			this.#drain();
+			this.#writeWaiting();
 		}, this.#retryMilliseconds).unref();
 		this.#retryMilliseconds = Math.min(2 * this.#retryMilliseconds, RETRY_MILLISECONDS_MAX);
 	}

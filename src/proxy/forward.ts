@@ -7,7 +7,7 @@ import type { RpcPath } from '../api/rpc-table.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Channel } from '../client/channel.ts';
 import type { Call } from '../client/connection.ts';
-import { GRPC, isFromLearner, RpcError } from '../client/rpc-error.ts';
+import { GRPC, isForAnotherMember, RpcError } from '../client/rpc-error.ts';
 import type { RpcCall, RpcPeer, RpcStream, RpcStreamEvents } from '../ports/rpc-engine.ts';
 import type { Translation, Translations } from './translations.ts';
 import { Shortcut } from './upstream/shortcut.ts';
@@ -99,12 +99,12 @@ export class Cluster {
 			try {
 				return await fast;
 			} catch (error) {
-				const isLearner = isFromLearner(error);
-				if (isLearner || (error instanceof RpcError && error.code === GRPC.unavailable)) {
-					// A learner, or a member without a leader, would refuse all that comes, and others may serve it.
+				const isRefused = isForAnotherMember(error);
+				if (isRefused || (error instanceof RpcError && error.code === GRPC.unavailable)) {
+					// A learner, or a member without a leader or a sound disk, would refuse all that comes, and others may serve it.
 					this.#shortcut.leave();
 				}
-				if (!isLearner && !(error instanceof RpcError && error.outcome === 'unsent')) {
+				if (!isRefused && !(error instanceof RpcError && error.outcome === 'unsent')) {
 					throw error;
 				}
 			}

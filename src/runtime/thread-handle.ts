@@ -3,10 +3,12 @@
  * A thread that ends unasked, or says that it failed, is reported once and never restarted: actors hold state.
  */
 import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
+import { must } from '../base/assert.ts';
 import type { MetricsScope } from '../base/shown-metrics.ts';
 import type { OffloadJob, OffloadResult } from '../protocol/offload-jobs.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, Numbered, ThreadTask } from './control.ts';
 import { toFailure } from './failure.ts';
+import { PatientQuestion } from './patient-question.ts';
 import type { ThreadPool } from './thread-pool.ts';
 import type { Load } from './turn-meter.ts';
 
@@ -34,11 +36,15 @@ export interface ThreadStart {
 	readonly pool: ThreadPool;
 }
 
+/** Well below the 10 s that Prometheus waits for a page. */
+const METRICS_MILLISECONDS = 3_000;
+
 export class ThreadHandle {
 	readonly #pool: ThreadPool;
 	readonly #control: MessagePort;
 	readonly #waiting = new Map<number, (done: Done) => void>();
 	readonly #ended: Promise<void>;
+	readonly #metrics = new Map<MetricsScope, PatientQuestion<string>>();
 	#nextId = 1;
 	#ending = false;
 
@@ -63,6 +69,14 @@ export class ThreadHandle {
 			this.#waiting.set(id, resolve);
 			this.#control.postMessage({ id, request } satisfies Numbered);
 		});
+	}
+
+	/** The thread's metrics as JSON; its previous ones while it is blocked. One call at a time for each scope. */
+	metrics(scope: MetricsScope): Promise<string> {
+		const ask = async (): Promise<string> => must((await this.request({ kind: 'tell_metrics', scope })).metrics, 'the metrics of a thread');
+		const question = this.#metrics.get(scope) ?? new PatientQuestion(ask, { milliseconds: METRICS_MILLISECONDS, fallback: '[]' });
+		this.#metrics.set(scope, question);
+		return question.answer();
 	}
 
 	/** Ends the task and closes the pool. */

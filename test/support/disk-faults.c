@@ -3,7 +3,8 @@
  * $FAULT_DIRECTORY. What it does is read at each call from the file $FAULT_CONTROL, mapped, which a test writes while the process runs
  * (disk-faults.ts has the same layout):
  *
- *   0 mode u32: 0 nothing, 1 delay, 2 refuse, 3 kill before the call, 4 kill after it     4 calls u32: 1 flush, 2 write, 4 rename
+ *   0 mode u32: 0 nothing, 1 delay, 2 refuse, 3 kill before the call, 4 kill after it, 5 hang until the mode changes
+ *   4 calls u32: 1 flush, 2 write, 4 rename
  *   8 argument u32: milliseconds, or the errno     12 skip u32: so many calls pass first     16 hits u32: counted here     32 a part of the path, 0
  */
 #define _GNU_SOURCE
@@ -23,7 +24,7 @@
 #include <unistd.h>
 
 enum { FLUSH = 1, WRITE = 2, RENAME = 4 };
-enum { NOTHING = 0, DELAY = 1, REFUSE = 2, KILL_BEFORE = 3, KILL_AFTER = 4 };
+enum { NOTHING = 0, DELAY = 1, REFUSE = 2, KILL_BEFORE = 3, KILL_AFTER = 4, HANG = 5 };
 
 struct control {
 	volatile uint32_t mode, calls, argument, skip, hits, unused[3];
@@ -89,6 +90,8 @@ static int before(int mode) {
 		struct timespec time = {control->argument / 1000, (control->argument % 1000) * 1000000L};
 		nanosleep(&time, NULL);
 	}
+	while (mode == HANG && control->mode == HANG)
+		usleep(20000);
 	if (mode == KILL_BEFORE)
 		kill(getpid(), SIGKILL);
 	if (mode == REFUSE)

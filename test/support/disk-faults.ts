@@ -9,7 +9,7 @@ export const CALLS = { flush: 1, write: 2, rename: 4 } as const;
 export const ERRNO = { EIO: 5, ENOSPC: 28 } as const;
 
 export interface Fault {
-	readonly kind: 'delay' | 'refuse' | 'kill_before' | 'kill_after';
+	readonly kind: 'delay' | 'refuse' | 'kill_before' | 'kill_after' | 'hang';
 	readonly calls: readonly (keyof typeof CALLS)[];
 	/** Of the paths that it concerns; default: all below the directory. */
 	readonly part?: string;
@@ -19,7 +19,7 @@ export interface Fault {
 	readonly argument?: number;
 }
 
-const KINDS = { delay: 1, refuse: 2, kill_before: 3, kill_after: 4 } as const;
+const KINDS = { delay: 1, refuse: 2, kill_before: 3, kill_after: 4, hang: 5 } as const;
 const CONTROL_BYTES = 256;
 const AT = { mode: 0, calls: 4, argument: 8, skip: 12, hits: 16, part: 32 } as const;
 const SOURCE = fileURLToPath(new URL('./disk-faults.c', import.meta.url));

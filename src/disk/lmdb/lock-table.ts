@@ -9,10 +9,10 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
+import { deviceThatCanHang } from '../freeze-probe.ts';
 
 const LOCK_FILE = 'lock.mdb';
 const SHARED_MEMORY = '/dev/shm';
-const TMPFS = 0x01021994;
 /** Holds LMDB's header and 1,024 readers. Written in advance, since a page fault in a full tmpfs is a SIGBUS. */
 const TABLE_BYTES = 68 * 2 ** 10;
 
@@ -23,7 +23,7 @@ export function moveLockTableToMemory(directory: string): string | null {
 	}
 	let home: string | null = null;
 	try {
-		if (fs.statfsSync(directory).type === TMPFS) {
+		if (deviceThatCanHang(directory) === null) {
 			return null;
 		}
 		home = fs.mkdtempSync(prefixOf(directory));

@@ -1,11 +1,12 @@
 /** An output that does not take what it is given: a named pipe that is read when the test says so, and /dev/full. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, constants, openSync, readSync } from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, readSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { LineOutput } from '../../../src/logs/line-output.ts';
+import { LineOutput, neverBlockOnDevice } from '../../../src/logs/line-output.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const MIB = 2 ** 20;
 /** Room for all that a pipe and the bound hold. */
@@ -88,3 +89,19 @@ if (process.platform === 'linux') {
 		assert.ok(output.lost >= 8_900, `${output.lost} lines were lost`);
 	});
 }
+
+test('line output: a file on the data disk is written off the thread, in order, also across a rotation', async () => {
+	const directory = makeTempDirectory('off-thread');
+	const file = join(directory, 'log');
+	neverBlockOnDevice(statSync(directory).dev);
+	const output = new LineOutput({ file }, () => assert.fail('no line is lost'));
+	neverBlockOnDevice(null);
+	output.write('one\n');
+	output.write('two\n');
+	renameSync(file, `${file}.1`);
+	output.reopen();
+	output.write('three\n');
+	assert.equal(readFileSync(file, 'utf8'), '', 'this thread has written nothing');
+	await eventually(() => readFileSync(file, 'utf8') === 'two\nthree\n', { what: 'the lines behind the first' });
+	assert.equal(readFileSync(`${file}.1`, 'utf8'), 'one\n');
+});

@@ -31,7 +31,7 @@ function watching(alarms: readonly Alarm[], used: number, quotaBytes = QUOTA_BYT
 			return [memberId, alarm];
 		});
 	};
-	return { environment, proposer, run };
+	return { environment, proposer, watch, run };
 }
 
 const OWN = { kind: ALARM.noSpace, memberId: 5n } as const;
@@ -77,4 +77,13 @@ test('quota watch: it stays while the disk has hardly any room, quota or not', (
 	assert.deepEqual(watching([OWN], 10, QUOTA_BYTES, 2 ** 20).run(200), []);
 	assert.deepEqual(watching([OWN], 10, -1, -5).run(200), []);
 	assert.equal(watching([OWN], 10, -1, 2 ** 30).run(30).length, 1);
+});
+
+test("quota watch: the disks of a majority decide, not the leader's own", () => {
+	const clearedWith = (own: number, quorum: number): number => {
+		const { watch, run } = watching([OWN], 0, QUOTA_BYTES, own);
+		watch.setQuorumRoom(quorum);
+		return run(30).length;
+	};
+	assert.deepEqual([clearedWith(2 ** 30, -1), clearedWith(-1, 2 ** 30)], [0, 1]);
 });

@@ -1,0 +1,69 @@
+/**
+ * A leader whose disk stops responding (support/disk-faults.c): the others go on, its own clients get errors, and it recovers. With real mounts, and for
+ * a disk that is nearly full: proofs/one-bad-disk.test.ts.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Client } from '../../src/client/node.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { Cluster } from '../support/cluster.ts';
+import { DiskFaults } from '../support/disk-faults.ts';
+import { eventually } from '../support/eventually.ts';
+import { LeaseClient } from '../support/lease-client.ts';
+import { clusterSpec, Member, makeAddresses, spellPeers, withFreshPorts } from '../support/member.ts';
+
+const DEADLINE_MS = 30_000;
+
+async function withFaultyMembers(work: (cluster: Cluster, faults: readonly DiskFaults[]) => Promise<void>): Promise<void> {
+	const directory = makeTempDirectory('stalled-disk');
+	const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
+	const faults = addresses.map(({ dataDir }) => new DiskFaults(dataDir));
+	const optionsOf = (i: number) => ({ flags: { placement: 'own' }, env: faults[i]?.environment ?? {} });
+	const members = addresses.map((each, i) => new Member(clusterSpec(each, optionsOf(i), spellPeers(addresses)), each));
+	const cluster = new Cluster(members, {}, directory);
+	try {
+		await cluster.startAll();
+		await work(cluster, faults);
+	} finally {
+		await cluster.destroy();
+	}
+}
+
+const page = async (member: Member, path: string): Promise<string> => (await fetch(`${member.clientUrl}${path}`)).text();
+
+async function assertGoesOnWithout(victim: Member, other: Member): Promise<void> {
+	const { memberId } = await victim.client.status(DEADLINE_MS);
+	await eventually(async () => (await page(victim, '/health')).includes('STORAGE STALLED'), { what: 'a failing health check' });
+	await assert.rejects(victim.client.put('refused', 'v', DEADLINE_MS), /storage of this member is stalled/);
+	await assert.rejects(victim.client.get('k', { serializable: true, deadlineMs: DEADLINE_MS }), /storage of this member is stalled/);
+	assert.match(await page(victim, '/v2/keys/k'), /storage of this member is stalled/);
+	assert.match(await page(victim, '/metrics'), /^quorate_storage_stalled 1$/m);
+	await eventually(async () => ![memberId, '0'].includes((await other.client.status(DEADLINE_MS)).leader), { what: 'another leader' });
+	const leases = new LeaseClient(victim.clientUrl);
+	assert.equal(await leases.renew(1n, DEADLINE_MS), 600);
+	leases.close();
+	// The library repeats a refused write at the next endpoint.
+	const client = new Client({ endpoints: [victim.clientUrl, other.clientUrl] });
+	await client.put('elsewhere', 'v').finally(() => client.close());
+	assert.equal(await other.client.get('refused', { deadlineMs: DEADLINE_MS }), null);
+}
+
+test('stalled disk: a leader whose log or store hangs hands over, refuses its clients, forwards renewals, and recovers', () =>
+	withFreshPorts(() =>
+		withFaultyMembers(async (cluster, faults) => {
+			const leases = new LeaseClient((await cluster.leader()).clientUrl);
+			await leases.grant(1n, 600, DEADLINE_MS).finally(() => leases.close());
+			for (const part of ['/journal/', '/store/1/data.mdb']) {
+				const [victim, other] = [await cluster.leader(), await cluster.follower()];
+				const disk = faults[cluster.members.indexOf(victim)] as DiskFaults;
+				disk.begin({ kind: 'hang', calls: ['write', 'flush'], part });
+				// Acknowledged or timed out, but answered by the member.
+				const proposed = victim.client.put('k', 'v', DEADLINE_MS).then(String, String);
+				await assertGoesOnWithout(victim, other);
+				assert.match(await proposed, /^\d+$|request timed out|is stalled/);
+				disk.end();
+				await eventually(async () => (await page(victim, '/health')).includes('"true"'), { what: 'health again' });
+				await cluster.assertEqualStores();
+			}
+		}),
+	));

@@ -1,0 +1,59 @@
+/** Three members of quorate or of etcd with their default timeouts, each on a loop mount of its own. */
+import { join } from 'node:path';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { Cluster } from '../support/cluster.ts';
+import { clusterSpec, etcdSpec, Member, type MemberAddresses, makeAddresses, spellPeers, withFreshPorts } from '../support/member.ts';
+import { LoopDisk } from './loop-disk.ts';
+
+export interface DiskClusterOptions {
+	readonly flags: Readonly<Record<string, string>>;
+	/** The path of etcd; default: the members are quorate's. */
+	readonly etcd?: string;
+	/** Each member also logs to a file on its own disk. */
+	readonly logsToDisk?: boolean;
+}
+
+export type DiskOf = (member: Member) => LoopDisk;
+
+function makeMember(addresses: MemberAddresses, disk: LoopDisk, initialCluster: string, options: DiskClusterOptions): Member {
+	const outputs = options.logsToDisk === true ? { 'log-outputs': `stderr,${join(disk.path, 'log')}` } : {};
+	const flags = { 'election-timeout': '1000', ...outputs, ...options.flags };
+	if (options.etcd === undefined) {
+		return new Member(clusterSpec(addresses, { flags }, initialCluster), addresses);
+	}
+	const spec = etcdSpec(addresses, { flags }, initialCluster);
+	const args = spec.args.filter((arg) => !arg.startsWith('--enable-v2'));
+	return new Member({ ...spec, command: options.etcd, args, isReady: (line) => line.includes('serving client traffic') }, addresses);
+}
+
+export function withDiskCluster(options: DiskClusterOptions, work: (cluster: Cluster, diskOf: DiskOf) => Promise<void>): Promise<void> {
+	return withFreshPorts(async () => {
+		const directory = makeTempDirectory('disk-cluster');
+		const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
+		const disks = new Map<Member, LoopDisk>();
+		for (const each of addresses) {
+			const disk = new LoopDisk();
+			disks.set(makeMember({ ...each, dataDir: join(disk.path, 'data') }, disk, spellPeers(addresses), options), disk);
+		}
+		const cluster = new Cluster([...disks.keys()], {}, directory);
+		try {
+			await cluster.startAll();
+			await work(cluster, (member) => disks.get(member) as LoopDisk);
+		} catch (error) {
+			console.log(`logs kept in ${cluster.saveLogs()}`);
+			throw error;
+		} finally {
+			// A process with a thread in a frozen file system cannot end.
+			for (const disk of disks.values()) {
+				disk.thaw();
+			}
+			if (options.etcd === undefined) {
+				await cluster.stopAll();
+			}
+			await cluster.destroy();
+			for (const disk of disks.values()) {
+				disk.close();
+			}
+		}
+	});
+}

@@ -1,0 +1,149 @@
+/**
+ * One member's disk is nearly full, or frozen by fsfreeze, under load: writes through the others succeed, its own clients get errors, it does not lead,
+ * and it recovers by itself. Real ext4 mounts, so it needs root. The short form with injected faults is cluster/stalled-disk.test.ts.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CODES } from '../../src/base/error-codes.ts';
+import type { Cluster } from '../support/cluster.ts';
+import { delay, eventually } from '../support/eventually.ts';
+import { RpcError } from '../support/grpc-client.ts';
+import { LeaseClient } from '../support/lease-client.ts';
+import type { Member } from '../support/member.ts';
+import { PutWorkload } from '../support/put-workload.ts';
+import { withDiskCluster } from './disk-cluster.ts';
+
+const FREE_BYTES = 200_000_000;
+/** Twice the request timeout: an error that takes so long is the client's own. */
+const DEADLINE_MS = 14_000;
+const PUTS = 100;
+/** Longer than the pause between two attempts to hand over, and than the leader needs to clear an alarm. */
+const OBSERVED_MS = 7_000;
+const TWO_THREADS = 'raft+peer+watch+api,log+store';
+const UNAVAILABLE = [CODES.timeout, CODES.timeout_leader_fail, CODES.storage_stalled].map(({ text }) => text);
+
+type Role = 'leader' | 'follower';
+
+/** The message of the error; empty if it succeeded. */
+function errorOf(request: Promise<unknown>): Promise<string> {
+	return request.then(
+		() => '',
+		(error: unknown) => (error instanceof RpcError ? error.message : String(error)),
+	);
+}
+
+async function http(member: Member, path: string, init: RequestInit = {}): Promise<{ readonly status: number; readonly body: string }> {
+	const response = await fetch(`${member.clientUrl}${path}`, { ...init, signal: AbortSignal.timeout(DEADLINE_MS) });
+	return { status: response.status, body: await response.text() };
+}
+
+async function untilLedByAnother(others: readonly Member[], victimId: string): Promise<void> {
+	const isLed = async (member: Member): Promise<boolean> => ![victimId, '0'].includes((await member.client.status()).leader);
+	await eventually(async () => (await Promise.all(others.map(isLed))).every(Boolean), { what: 'another leader' });
+}
+
+async function putThroughEach(members: readonly Member[]): Promise<void> {
+	for (let i = 0; i < PUTS; i++) {
+		await Promise.all(members.map((member) => member.client.put(`${member.name}/${i}`, 'v', DEADLINE_MS)));
+	}
+}
+
+async function pick(cluster: Cluster, role: Role) {
+	const victim = await cluster[role]();
+	return { victim, victimId: (await victim.client.status()).memberId, others: cluster.members.filter((member) => member !== victim) };
+}
+
+async function untilRecovered(cluster: Cluster, victim: Member): Promise<void> {
+	await eventually(async () => (await errorOf(victim.client.put('again', 'v'))) === '', { what: `a put through ${victim.name}` });
+	await cluster.assertEqualStores();
+}
+
+/** One request of each kind, all at once, the moment the disk is frozen. */
+async function requestAll(victim: Member, label: string): Promise<void> {
+	const leases = new LeaseClient(victim.clientUrl);
+	const began = performance.now();
+	const v2 = http(victim, '/v2/keys/k?value=v', { method: 'PUT' });
+	const errors = await Promise.all([victim.client.put('k', 'v', DEADLINE_MS), leases.grant(0n, 60, DEADLINE_MS)].map(errorOf));
+	const { status } = await v2;
+	console.log(`figure: ${label}: its put, lease grant and v2 write had failed after ${((performance.now() - began) / 1_000).toFixed(1)} s`);
+	leases.close();
+	assert.deepEqual([errors.map((error) => UNAVAILABLE.some((text) => error.includes(text))), status], [[true, true], 500], errors.join('; '));
+}
+
+async function assertRefusesAndReports(victim: Member): Promise<void> {
+	const { client } = victim;
+	for (const request of [() => client.put('k', 'v'), () => client.get('k'), () => client.get('k', { serializable: true })]) {
+		assert.match(await errorOf(request()), /storage of this member is stalled/);
+	}
+	assert.match((await http(victim, '/v2/keys/k')).body, /storage of this member is stalled/);
+	assert.match((await http(victim, '/health')).body, /STORAGE STALLED/);
+	assert.deepEqual([(await http(victim, '/readyz')).status, (await http(victim, '/livez')).status], [503, 200]);
+	assert.match((await http(victim, '/metrics')).body, /^quorate_storage_stalled 1$/m);
+}
+
+for (const placement of ['own', 'single']) {
+	for (const role of ['follower', 'leader'] as const) {
+		test(`one bad disk: ${placement}: a ${role} with 200 MB free refuses its own puts, and the others go on`, () =>
+			withDiskCluster({ flags: { placement } }, async (cluster, diskOf) => {
+				const { victim, victimId, others } = await pick(cluster, role);
+				diskOf(victim).fillUpTo(FREE_BYTES);
+				await eventually(async () => (await errorOf(victim.client.put('k', 'v'))).includes(CODES.disk_short.text), { what: 'a refusal' });
+				await untilLedByAnother(others, victimId);
+				await Promise.all([putThroughEach(others), putThroughEach([victim]).then(assert.fail, () => {})]);
+				assert.match((await http(victim, '/health')).body, /DISK NEARLY FULL/);
+				assert.deepEqual(await others[0]?.client.errors(), []);
+				diskOf(victim).makeRoom();
+				await untilRecovered(cluster, victim);
+			}));
+	}
+}
+
+test('one bad disk: with all members short of disk NOSPACE is raised and stays, the leader stays, and room on a majority clears it', () =>
+	withDiskCluster({ flags: { placement: 'own' } }, async (cluster, diskOf) => {
+		const { victim, others } = await pick(cluster, 'leader');
+		for (const member of [...others, victim]) {
+			diskOf(member).fillUpTo(FREE_BYTES);
+		}
+		await eventually(async () => (await errorOf(victim.client.put('k', 'v'))).includes(CODES.no_space.text), { what: 'NOSPACE' });
+		await delay(OBSERVED_MS / 2);
+		const { raftTerm } = await victim.client.status();
+		await delay(OBSERVED_MS);
+		assert.equal((await victim.client.status()).raftTerm, raftTerm);
+		assert.equal(cluster.members.filter(({ lines }) => lines.some((line) => line.includes('clearing the alarm'))).length, 0);
+		for (const member of others) {
+			diskOf(member).makeRoom();
+		}
+		await untilRecovered(cluster, others[0] as Member);
+	}));
+
+for (const placement of ['own', TWO_THREADS, 'single']) {
+	for (const role of ['follower', 'leader'] as const) {
+		// With one thread, that thread is in the kernel until the thaw: docs/disks.md.
+		const answers = placement !== 'single';
+		test(`one bad disk: ${placement}: a ${role} is frozen: the others go on${answers ? ', and its clients get errors' : ''}`, () =>
+			withDiskCluster({ flags: { placement, 'v2-write-routing': 'forward' }, logsToDisk: true }, async (cluster, diskOf) => {
+				const { victim, victimId, others } = await pick(cluster, role);
+				const workload = new PutWorkload({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl), writers: 6, isPaced: true });
+				workload.start();
+				try {
+					await workload.progress(PUTS);
+					await diskOf(victim).freeze();
+					const own = answers ? requestAll(victim, `${placement}, frozen ${role}`).then(() => assertRefusesAndReports(victim)) : null;
+					await Promise.all([own, untilLedByAnother(others, victimId).then(() => putThroughEach(others))]);
+				} finally {
+					diskOf(victim).thaw();
+					await workload.stop();
+				}
+				await untilRecovered(cluster, victim);
+				assert.deepEqual(await workload.missingAt(victim.client), []);
+			}));
+	}
+}
+
+test('one bad disk: own: an idle leader that is frozen notices it without a write, and hands over', () =>
+	withDiskCluster({ flags: { placement: 'own' } }, async (cluster, diskOf) => {
+		const { victim, victimId, others } = await pick(cluster, 'leader');
+		await diskOf(victim).freeze();
+		await untilLedByAnother(others, victimId);
+		await eventually(async () => (await http(victim, '/health')).status === 503, { what: 'a failing health check' });
+	}));

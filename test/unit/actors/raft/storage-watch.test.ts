@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type StorageProgress, StorageWatch } from '../../../../src/actors/raft/storage-watch.ts';
+
+const IDLE: StorageProgress = { flushTicks: 0, applied: 0 };
+
+/** What is reported in so many ticks of 100 ms. */
+function reports(watch: StorageWatch, ticks: number, progress: (tick: number) => StorageProgress = () => IDLE): number[] {
+	return Array.from({ length: ticks }, (_, tick) => watch.tick(progress(tick))).filter((each) => each !== null);
+}
+
+test('storage watch: a flush that is overdue is reported on each tick, and its end once', () => {
+	const watch = new StorageWatch(100, null);
+	assert.deepEqual(
+		reports(watch, 9, (tick) => ({ flushTicks: tick < 5 ? tick : 0, applied: 0 })),
+		[200, 300, 400, 0],
+	);
+});
+
+test('storage watch: a store that applies nothing is reported after a grace of 2 s', () => {
+	const watch = new StorageWatch(100, null);
+	watch.handed(1);
+	assert.deepEqual(reports(watch, 23), [200, 300]);
+});
+
+test('storage watch: a store that is behind but makes progress is not reported', () => {
+	const watch = new StorageWatch(100, null);
+	watch.handed(1_000);
+	assert.deepEqual(
+		reports(watch, 100, (tick) => ({ flushTicks: 0, applied: Math.floor(tick / 10) })),
+		[],
+	);
+});
+
+test('storage watch: a probe that does not return is reported while nothing is written, and no second one is sent', () => {
+	const probes: (() => void)[] = [];
+	const watch = new StorageWatch(100, (done) => probes.push(done));
+	assert.deepEqual([reports(watch, 8), probes.length], [[200, 300, 400], 1]);
+	probes[0]?.();
+	assert.deepEqual(reports(watch, 1), [0]);
+});
