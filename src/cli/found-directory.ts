@@ -9,10 +9,12 @@ import { openDataDirectory } from '../disk/directory/data-directory.ts';
 import { removeMadeData } from '../disk/directory/made-data.ts';
 import type { BootstrapBody } from '../members/commands.ts';
 import { foundCluster } from '../runtime/founding.ts';
+import { refuseOtherPeerUrls } from './machine/own-peer-urls.ts';
 
 /** fill makes log and store. What it leaves when it fails goes, so that all can be tried again. */
 export async function foundDirectory<T>(config: Config, fill: (dataDirectory: string, founding: BootstrapBody) => T | Promise<T>): Promise<T> {
 	const { name, initialClusterToken, dataDir } = config;
+	await refuseOtherPeerUrls(config);
 	const directory = await openDataDirectory({ path: dataDir, name, takesOver: false });
 	try {
 		if (directory.identity !== null) {

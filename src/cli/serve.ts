@@ -30,6 +30,7 @@ import { joinCluster, refuseIfKnown } from './join.ts';
 import type { LauncherPipe } from './launcher-pipe.ts';
 import type { LogArchiveThread } from './log-archive.ts';
 import { keepCertificates, openCertificates } from './machine/certificates.ts';
+import { refuseOtherPeerUrls } from './machine/own-peer-urls.ts';
 import { claimsOf } from './machine/port-claims.ts';
 import type { CertificateRenewal, RenewalPorts } from './renewal.ts';
 import { onStopSignals } from './stop-signals.ts';
@@ -53,7 +54,7 @@ export async function serve(
 	await claimPorts(configured.socketReusePort, claimsOf(configured));
 	const directory = await openDataDirectory({ path: configured.dataDir, name: configured.name, takesOver: true });
 	notice.opening();
-	await refuseWrongName(configured, directory);
+	await refuseWrongMember(configured, directory);
 	const v2Flag = settings.some((setting) => setting.name === 'enable-v2') ? configured.enableV2 : null;
 	await settleWithEtcd({ ...configured, v2Flag }, directory, logger);
 	const found = await findFounders(await keepCertificates({ ...configured, dataDir: directory.path }), directory, logger);
@@ -176,8 +177,10 @@ function rotateLogs({ files: [file], rotation }: LogSettings, logger: Logger): v
 	}
 }
 
-async function refuseWrongName(config: Config, { identity }: DataDirectory): Promise<void> {
-	if (identity !== null && identity.name !== config.name) {
+async function refuseWrongMember(config: Config, { identity, isNew }: DataDirectory): Promise<void> {
+	if (isNew) {
+		await refuseOtherPeerUrls(config);
+	} else if (identity !== null && identity.name !== config.name) {
 		const { refuseNameOfOther } = await import('./machine/renaming.ts');
 		refuseNameOfOther(config, identity);
 	}

@@ -15,6 +15,7 @@ import { brokenSecurity, securityWarnings, tlsSettingsOf } from './security-chec
 import { type BrokenRule, badConfig, good, type Result, type Setting } from './setting.ts';
 import { tracingOf } from './tracing-options.ts';
 import { profileOf } from './tuning-profile.ts';
+import { mayBeSameUrl } from './urls.ts';
 import { quoteShort, readValues, type Values } from './values.ts';
 
 const HEARTBEATS_PER_ELECTION_MIN = 5;
@@ -141,14 +142,14 @@ function tuningAgrees({ values, given }: Facts): BrokenRule | null {
 	return profile === null || option === undefined ? null : { option, rule: `contradicts --tuning: ${values.tuning}, which is ${profile[option]}` };
 }
 
-/** etcd compares after resolving names; here the words must be the same, since member ids are hashes of the words. */
+/** Host names are resolved and compared later, at the first start. Member ids are hashes of the URLs in the list. */
 function clusterNamesThisMember({ values, initialCluster }: Facts): BrokenRule | null {
 	const self = initialCluster.find((member) => member.name === values.name);
 	if (self === undefined) {
 		return { option: 'initial-cluster', rule: `must list this member's name (${JSON.stringify(values.name)})` };
 	}
 	const advertised = values['initial-advertise-peer-urls'];
-	if (self.urls.join() !== advertised.join()) {
+	if (self.urls.length !== advertised.length || !self.urls.every((url) => advertised.some((each) => mayBeSameUrl(each, url)))) {
 		return {
 			option: 'initial-cluster',
 			rule: `must list for ${values.name} the URLs of --initial-advertise-peer-urls (${advertised.join()})`,

@@ -41,6 +41,15 @@ export function splitUrl(url: string): UrlParts | null {
 	return isValidHost && port <= 65_535 ? { scheme: match[1] ?? '', host, port } : null;
 }
 
+/** Whether they are equal, or would be if their host names resolved to one address. */
+export function mayBeSameUrl(url: string, other: string): boolean {
+	const [a, b] = [splitUrl(url), splitUrl(other)];
+	if (url === other || a === null || b === null) {
+		return url === other;
+	}
+	return a.scheme === b.scheme && a.port === b.port && [a, b].some(({ host }) => !isIpv4(host));
+}
+
 function brokenRule(url: string, use: UrlUse): string | null {
 	if (/^unixs?:/.test(url)) {
 		return /^unixs?:\/\/[^?#]+$/.test(url) ? null : 'must be a URL of the form unix://path or unixs://path';

@@ -29,6 +29,8 @@ Set each option as a flag, as an environment variable, or in a configuration fil
 
 * With \`--config-file\`, all other flags and the environment are ignored, as in etcd.
 * The same option as a flag and as a variable is an error.
+* Where an option of etcd is beyond a limit of quorate, the member starts with that limit and logs it:
+  [Options of etcd](etcd-options.md).
 * An invalid value stops the start before the data is touched. The message names option, value and rule.
 * \`quorate config check [FILE]\` prints the settings in force and where each comes from.
 * [config/default.yml](../config/default.yml) is a file with every option and its default.

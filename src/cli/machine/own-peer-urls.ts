@@ -1,0 +1,47 @@
+/** At a first start, --initial-cluster may name this member's hosts otherwise than --initial-advertise-peer-urls does, if both resolve to one address. */
+import { lookup } from 'node:dns/promises';
+import { setTimeout as pause } from 'node:timers/promises';
+import { FatalError } from '../../base/exit-codes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { Config } from '../../config/config.ts';
+import { mayBeSameUrl, splitUrl } from '../../config/urls.ts';
+
+export interface Resolving {
+	readonly addressesOf: (host: string) => Promise<readonly string[]>;
+	/** A second apart: the name of a new pod or machine may not be in DNS yet. */
+	readonly attempts: number;
+}
+
+const PAUSE_MILLISECONDS = 1_000;
+export const SYSTEM_RESOLVING: Resolving = {
+	addressesOf: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+	attempts: 30,
+};
+
+/** Resolves nothing where the URLs are spelled alike. Throws FatalError bad_config. */
+export async function refuseOtherPeerUrls(config: Config, resolving = SYSTEM_RESOLVING): Promise<void> {
+	const { name, initialCluster, initialAdvertisePeerUrls: advertised } = config;
+	const listed = initialCluster.find((member) => member.name === name)?.urls ?? [];
+	for (const url of listed.filter((each) => !advertised.includes(each))) {
+		const own = await addressesOf(url, resolving);
+		const others = await Promise.all(advertised.filter((each) => mayBeSameUrl(each, url)).map((each) => addressesOf(each, resolving)));
+		if (!others.flat().some((address) => own.includes(address))) {
+			const rule = `must list for ${name} the URLs of --initial-advertise-peer-urls (${advertised.join()})`;
+			throw new FatalError('bad_config', `--initial-cluster: ${rule}, and ${url} resolves to another address (${own.join(', ')})`);
+		}
+	}
+}
+
+async function addressesOf(url: string, resolving: Resolving): Promise<readonly string[]> {
+	for (let attempt = 1; ; attempt++) {
+		try {
+			return await resolving.addressesOf(splitUrl(url)?.host ?? '');
+		} catch (error) {
+			if (attempt >= resolving.attempts) {
+				const problem = `${url} cannot be resolved: ${reasonOf(error)}`;
+				throw new FatalError('bad_config', `--initial-cluster: differs from --initial-advertise-peer-urls for this member, and ${problem}`);
+			}
+		}
+		await pause(PAUSE_MILLISECONDS);
+	}
+}

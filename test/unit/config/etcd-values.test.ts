@@ -1,0 +1,157 @@
+/** Values that etcd starts with: zero, empty, very large, other spellings. */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { hasData } from '../../../src/cli/machine/has-data.ts';
+import { refuseOtherPeerUrls } from '../../../src/cli/machine/own-peer-urls.ts';
+import type { Config } from '../../../src/config/config.ts';
+import { effectiveFields } from '../../../src/config/effective.ts';
+import { type Configured, type Loaded, loadConfig } from '../../../src/config/load.ts';
+import { environmentName, OPTION_NAMES, type OptionName, optionSpec } from '../../../src/config/options.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+
+function load(argv: readonly string[], environment: Readonly<Record<string, string>> = {}, text = ''): Loaded {
+	return loadConfig(argv, environment, () => ({ ok: true, text }), hasData);
+}
+
+function served(...given: Parameters<typeof load>): Configured {
+	const loaded = load(...given);
+	assert.ok(loaded.kind === 'serve', JSON.stringify(loaded));
+	return loaded;
+}
+
+/** Option, text, the value in force as the log shows it, and whether a warning names it. */
+const FITTED: readonly (readonly [OptionName, string, unknown, 'warns' | 'quiet'])[] = [
+	['max-request-bytes', '104857600', 33_554_432, 'warns'],
+	['max-request-bytes', '0', 1024, 'warns'],
+	['max-request-bytes', '0x200000', 2_097_152, 'quiet'],
+	['max-txn-ops', '10000000', 1_000_000, 'warns'],
+	['max-learners', '-1', 0, 'warns'],
+	['max-concurrent-streams', '0', 4_294_967_295, 'warns'],
+	['snapshot-count', '0', 10_000, 'warns'],
+	['bcrypt-cost', '0', 10, 'warns'],
+	['bcrypt-cost', '32', 10, 'warns'],
+	['auth-token-ttl', '0', 300, 'warns'],
+	['auth-token', '', 'simple', 'warns'],
+	['corrupt-check-time', '48h', '24h', 'warns'],
+	['watch-progress-notify-interval', '0', '10m', 'warns'],
+	['watch-progress-notify-interval', '1ms', '100ms', 'warns'],
+	['grpc-keepalive-timeout', '0', '20s', 'warns'],
+	['grpc-keepalive-interval', '-1s', '0s', 'warns'],
+	['auto-compaction-retention', '100ms', '1s', 'warns'],
+	['auto-compaction-retention', '1000000', '87600h', 'warns'],
+	['auto-compaction-retention', '', '0', 'quiet'],
+	['auto-compaction-mode', '', 'periodic', 'quiet'],
+	['tls-min-version', '', 'TLS1.2', 'quiet'],
+	['log-format', '', 'json', 'quiet'],
+	['log-outputs', '', 'default', 'quiet'],
+	['log-level', 'DEBUG', 'debug', 'quiet'],
+	['log-level', 'Warning', 'warn', 'quiet'],
+	['log-level', 'dpanic', 'panic', 'quiet'],
+	['listen-peer-urls', '', ['http://localhost:2380'], 'quiet'],
+	['listen-peer-urls', 'http://127.0.0.1:1,http://127.0.0.1:1', ['http://127.0.0.1:1'], 'quiet'],
+	['listen-metrics-urls', 'unix:/run/metrics.sock', ['unix:///run/metrics.sock'], 'quiet'],
+];
+
+for (const [name, text, inForce, warning] of FITTED) {
+	test(`config: values of etcd: --${name}=${text} starts with ${inForce}, as a flag, a variable and a key`, () => {
+		const ways = [served([`--${name}=${text}`]), served(['--config-file=f'], {}, `${name}: "${text}"`)];
+		// An empty variable is not set.
+		for (const configured of text === '' ? ways : [...ways, served([], { [environmentName(name)]: text })]) {
+			assert.deepEqual(effectiveFields(configured)[name], inForce);
+			assert.equal(
+				configured.warnings.some((line) => line.endsWith(' is in force')),
+				warning === 'warns',
+				configured.warnings.join(),
+			);
+		}
+	});
+}
+
+test("config: values of etcd: each of its numbers and times starts at the ends of Go's types", () => {
+	const ends = { integer: ['0', '1', '4294967295', '9223372036854775807'], duration: ['0', '1ns', '-1s', '2562047h'] };
+	for (const name of OPTION_NAMES.filter((each) => each !== 'heartbeat-interval' && each !== 'election-timeout')) {
+		const { type, group } = optionSpec(name);
+		for (const text of group !== 'quorate' && (type === 'integer' || type === 'duration') ? ends[type] : []) {
+			served([`--${name}=${text}`]);
+		}
+	}
+	served(['--config-file=f'], {}, 'snapshot-count: 18446744073709551615\ncorrupt-check-time: 9223372036854775807');
+});
+
+test('config: values of etcd: what etcd refuses stays refused', () => {
+	for (const flag of ['--snapshot-count=-1', '--max-txn-ops=', '--election-timeout=50001', '--heartbeat-interval=0', '--initial-cluster-state=']) {
+		assert.equal(load([flag]).kind, 'error', flag);
+	}
+});
+
+const USABLE = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
+const suitesOf = ({ clientTls }: Config): unknown => [clientTls.ciphers, clientTls.minVersion];
+
+/** Flags, what to look at, its value, and the warning. */
+const PARTLY_USED: readonly (readonly [string, (config: Config) => unknown, unknown, RegExp])[] = [
+	[`--cipher-suites=TLS_AES_128_GCM_SHA256,${USABLE}`, suitesOf, [['ECDHE-RSA-AES128-GCM-SHA256'], 'TLSv1.2'], /always allowed/],
+	[`--cipher-suites=${USABLE},TLS_RSA_WITH_3DES_EDE_CBC_SHA`, suitesOf, [['ECDHE-RSA-AES128-GCM-SHA256'], 'TLSv1.2'], /3DES_EDE_CBC_SHA: left out/],
+	['--cipher-suites=TLS_AES_256_GCM_SHA384', suitesOf, [[], 'TLSv1.3'], /TLS1.3 is in force/],
+	['--host-whitelist=db:2379', ({ access }) => access.hosts, ['db:2379'], /matches no request/],
+	['--auth-token=simple,ttl=1s', ({ auth }) => auth.token, { kind: 'simple', ttlSeconds: 300 }, /"ttl" is ignored/],
+	['--auth-token=jwt,sign-method=RS256,pub-key=a,ttl=0,aud=x', ({ auth }) => 'ttlMs' in auth.token && auth.token.ttlMs, 300_000, /"aud" is ignored/],
+	[
+		'--auto-compaction-mode=revision --auto-compaction-retention=1h',
+		({ autoCompaction }) => autoCompaction,
+		{ mode: 'revision', revisions: 3_600_000_000_000 },
+		/3600000000000 is in force/,
+	],
+	[
+		'--enable-log-rotation --log-outputs=stderr,a.log --log-rotation-config-json={"MaxSize":5,"maxage":null,"filename":"b"}',
+		({ logging }) => logging.rotation?.megabytesMax,
+		5,
+		/"filename" is ignored/,
+	],
+];
+
+for (const [flags, part, expected, warning] of PARTLY_USED) {
+	test(`config: values of etcd: ${flags} starts, with a warning`, () => {
+		const { config, warnings } = served(flags.split(' '));
+		assert.deepEqual(part(config), expected);
+		assert.match(warnings.join('\n'), warning);
+	});
+}
+
+test('config: values of etcd: a file may set listen-client-urls without advertise-client-urls', () => {
+	assert.match(served(['--config-file=f'], {}, 'listen-client-urls: http://127.0.0.1:1').warnings.join(), /--advertise-client-urls: is not set/);
+});
+
+test('config: values of etcd: lines of a file may end in a carriage return alone', () => {
+	for (const text of ['# member\rname: n1\rdata-dir: d\r', '{\r"name": "n1",\r"data-dir": "d"\r}\r']) {
+		const { name, dataDir } = served(['--config-file=f'], {}, text).config;
+		assert.deepEqual([name, dataDir], ['n1', 'd']);
+	}
+});
+
+test('config: values of etcd: a list that could not found the member is refused without data, and ignored with data of quorate or etcd', () => {
+	for (const file of ['member.json', 'member/wal/0000000000000000-0000000000000000.wal']) {
+		const directory = makeTempDirectory('etcd-values');
+		mkdirSync(join(directory, 'member', 'wal'), { recursive: true });
+		const lists = ['other=http://localhost:2380', 'default=http://localhost:9', 'default=http://:2380'];
+		const starts = lists.map((list) => [`--data-dir=${directory}`, `--initial-cluster=${list}`]);
+		assert.deepEqual(
+			starts.map((argv) => load(argv).kind),
+			['error', 'error', 'error'],
+		);
+		writeFileSync(join(directory, file), '');
+		for (const argv of starts) {
+			assert.match(served(argv).warnings.join(), /--initial-cluster: ignored: the data directory has data/);
+		}
+	}
+});
+
+test("config: values of etcd: the list may have a host name for the member's advertised address, if it resolves to that address", async () => {
+	const { config } = served(['--initial-advertise-peer-urls=http://127.0.0.2:2380', '--initial-cluster=default=http://m1.test:2380']);
+	const resolving = (address: string) => ({ attempts: 1, addressesOf: async (host: string) => [host === 'm1.test' ? address : host] });
+	await refuseOtherPeerUrls(config, resolving('127.0.0.2'));
+	await assert.rejects(refuseOtherPeerUrls(config, resolving('127.0.0.3')), { reason: 'bad_config', message: /m1.test:2380 resolves to another/ });
+	const failing = { attempts: 1, addressesOf: () => Promise.reject(new Error('ENOTFOUND')) };
+	await assert.rejects(refuseOtherPeerUrls(config, failing), { reason: 'bad_config', message: /cannot be resolved: ENOTFOUND/ });
+});
