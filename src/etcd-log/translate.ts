@@ -162,7 +162,19 @@ export function clusterVersionOf({ type, data }: EtcdEntry): string | null {
 	if (fields.some(({ number }) => number === FIELD.clusterVersion)) {
 		return decoder.decode(bytesOf(readProtoFields(bytesOf(fields, FIELD.clusterVersion)) ?? [], 1));
 	}
-	return decoder.decode(bytesOf(fields, V2_FIELD.path)) === '/0/version' ? decoder.decode(bytesOf(fields, V2_FIELD.value)) : null;
+	return valueAt('/0/version', fields);
+}
+
+/** Whether an entry turns the access control of the v2 API on or off; null: neither. */
+export function v2AuthOf({ type, data }: EtcdEntry): boolean | null {
+	const value = valueAt('/2/enabled', (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? []);
+	return value === null ? null : value === 'true';
+}
+
+/** What a v2 request puts at this path of etcd's v2 store; null: it is another request. */
+function valueAt(path: string, fields: readonly ProtoField[]): string | null {
+	const text = (number: number): string => decoder.decode(bytesOf(fields, number));
+	return text(V2_FIELD.method) === 'PUT' && text(V2_FIELD.path) === path ? text(V2_FIELD.value) : null;
 }
 
 /** Whether an entry is a client's write to a key of the v2 API. */

@@ -4,7 +4,6 @@
  *
  *   method 2 | path 3 | value 4 | dir 5 | prevValue 6 | prevIndex 7 | prevExist 8 | expiration 9 (nanoseconds since 1970) | recursive 12 | time 15 | refresh 17
  */
-import { FatalError } from '../base/exit-codes.ts';
 import type { ProtoField } from '../bbolt/proto-fields.ts';
 import { encodePublish } from '../members/commands.ts';
 import { COMMAND_KIND } from '../protocol/command.ts';
@@ -51,18 +50,9 @@ export function meaningOfV2(entry: { readonly index: number }, fields: readonly 
 		case '0':
 			return meaningOfOwn(entry, path, bytesOf(fields, FIELD.value));
 		case '2':
-			refuseUsers(path, decoder.decode(bytesOf(fields, FIELD.value)));
 			return { ...NOTHING, v2Indexes: 1 };
 		default:
 			throw unknownEntry(entry, `a v2 request for ${path}`);
-	}
-}
-
-/** Throws if the users of the v2 API count: without them its keys would be open to everybody. */
-export function refuseUsers(path: string, value: string): void {
-	if (path === '/2/enabled' && value === 'true') {
-		const advice = 'switch it off (etcdctl auth disable, with ETCDCTL_API=2), and on again in quorate once its users are made anew';
-		throw new FatalError('data_dir_unusable', `access control of the v2 API is on, and cannot be taken over: ${advice}`);
 	}
 }
 

@@ -216,3 +216,11 @@ for (const [what, version, rows, flags, more, isServed] of [
 		assert.equal(readV2Default(path), isServed);
 	});
 }
+
+test('take over: access control of the v2 API is refused while it is on, since its keys would be open, and not once it is off again', async () => {
+	const set = (index: number, value: string) => walEntry({ index, term: 1, data: message([1, 5], [2, 'PUT'], [3, '/2/enabled'], [4, value]) });
+	await assert.rejects(takeOverAt(etcdDirectory({ rows: [set(2, 'true')], index: 2, keys: [] })), /access control of the v2 API is on/);
+	const path = etcdDirectory({ rows: [set(2, 'true'), set(3, 'false')], index: 3, keys: [] });
+	await takeOverAt(path);
+	assert.equal(await identityAt(path), '8211f1d0f64f3269');
+});

@@ -72,10 +72,6 @@ test('etcd log: a password in plain, as etcd 3.4 has it there, is refused and no
 	);
 });
 
-test('etcd log: access control of the v2 API, once it is on, is refused: its keys would be open', () => {
-	assert.throws(() => translate(message([2, 'PUT'], [3, '/2/enabled'], [4, 'true'])), /access control of the v2 API is on/);
-});
-
 test("etcd log: a member's attributes and the cluster version are recognized with and without a header before them", () => {
 	const requests = [[1301, message([1, 7])] as const, [1300, message([1, '3.7.0'])] as const, [1100, 'x'] as const, [4, 'x'] as const];
 	const touches = (data: Uint8Array): boolean => touchesOtherStores({ index: 9, term: 1, type: 0, data });

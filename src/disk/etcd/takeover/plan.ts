@@ -4,7 +4,7 @@ import { NOBODY } from '../../../base/brand.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type Meaning, NOTHING } from '../../../etcd-log/meaning.ts';
 import { findClash, slotOf } from '../../../etcd-log/slots.ts';
-import { isV2Write, meaningOf, type SharedOptions } from '../../../etcd-log/translate.ts';
+import { isV2Write, meaningOf, type SharedOptions, v2AuthOf } from '../../../etcd-log/translate.ts';
 import { ETCD_ENTRY } from '../../../etcd-log/wal.ts';
 import { decodeAddMember, encodeAddMember } from '../../../members/commands.ts';
 import { SLOT_MAX } from '../../../members/storage.ts';
@@ -14,7 +14,7 @@ import { ENTRY_KIND, type EntryId, type HardState } from '../../../raft/state.ts
 import type { NewEntry, NewLog } from '../new-log.ts';
 import { type Membership, wasAdmitted } from './membership.ts';
 import type { EtcdSource } from './source.ts';
-import { hasUserKeys, membersOf, removedOf } from './v2-store.ts';
+import { childOf, hasUserKeys, membersOf, removedOf } from './v2-store.ts';
 
 export interface PastEntry {
 	readonly index: Index;
@@ -48,6 +48,7 @@ const PLAIN: ReadonlySet<Meaning['kind']> = new Set<CommandKind>([
 /** Throws for an entry that cannot be taken over, before anything is written. */
 export function planTakeover(source: EtcdSource, shared: SharedOptions): TakeoverPlan {
 	const { wal, base, store, point, hasV2, updateDirectories, isAheadOfWal } = source;
+	refuseV2Auth(source);
 	const found = wal.entries
 		.filter(({ index }) => index > base && (!isAheadOfWal || index <= point.index))
 		.map((entry) => {
@@ -70,6 +71,15 @@ export function planTakeover(source: EtcdSource, shared: SharedOptions): Takeove
 		return { membership: { ...source.membership, index: isAheadOfWal ? point.index : lastChange }, past: [], log, hasV2Keys };
 	}
 	return { membership: { ...snapshotMembership(source), index: base }, past, log, hasV2Keys };
+}
+
+/** Without its users, the keys of the v2 API would be open to everybody. Only the last change counts. */
+function refuseV2Auth({ wal, base, store, hasV2 }: EtcdSource): void {
+	const logged = wal.entries.map((entry) => (entry.index > base ? v2AuthOf(entry) : null)).findLast((isOn) => isOn !== null);
+	if (hasV2 && (logged ?? childOf(childOf(store?.Root ?? null, '2'), 'enabled')?.Value === 'true')) {
+		const advice = 'switch it off (etcdctl auth disable, with ETCDCTL_API=2), and on again in quorate once its users are made anew';
+		throw new FatalError('data_dir_unusable', `access control of the v2 API is on, and cannot be taken over: ${advice}`);
+	}
 }
 
 function snapshotMembership({ store }: EtcdSource): Membership {

@@ -1,6 +1,5 @@
 /** Users' keys of etcd's v2 store, and its newest events, on their way into ours: each with the indexes and the time to live that it had. */
 import type { WriteView } from '../../../base/engine.ts';
-import { refuseUsers } from '../../../etcd-log/v2-request.ts';
 import { addDeadline, freeDeadlineIndex } from '../../../v2/deadlines.ts';
 import type { NodeFace, V2Action } from '../../../v2/event.ts';
 import { addEvent } from '../../../v2/event-history.ts';
@@ -21,7 +20,6 @@ export function importV2(view: WriteView, store: V2Store | null): void {
 		writeState(view, { index: 0, nextContainer: FIRST_FREE_CONTAINER });
 		return;
 	}
-	refuseUsers('/2/enabled', childOf(childOf(store.Root, '2'), 'enabled')?.Value ?? '');
 	const nextContainer = importNodes(view, childOf(store.Root, '1'));
 	writeState(view, { index: store.CurrentIndex, nextContainer });
 	const events = (store.WatcherHub?.EventHistory?.Queue?.Events ?? []).filter((event) => event !== null);
