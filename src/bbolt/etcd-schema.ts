@@ -21,6 +21,9 @@ export type EtcdBucket = (typeof ETCD_BUCKETS)[number];
 /** The version in a snapshot response: the oldest etcd that reports one, and that restores the file. The file itself names no version. */
 export const ETCD_FILE_VERSION = '3.6.0';
 
+/** etcd 3.5 is the last that has the v2 API. */
+export const LAST_MINOR_WITH_V2 = 5;
+
 export const ETCD_META = {
 	/** As text; etcd has it from 3.6 on. */
 	storageVersion: 'storageVersion',
@@ -29,6 +32,8 @@ export const ETCD_META = {
 	finishedCompact: 'finishedCompactRev',
 	scheduledCompact: 'scheduledCompactRev',
 	term: 'term',
+	/** quorate's own, without a value: the member served the v2 API only if a flag asked for it. */
+	v2Disabled: 'quorate_v2_disabled',
 } as const;
 
 export interface EtcdRevision {
@@ -52,6 +57,11 @@ const scratch = {
 	plain: encodeRevision({ main: 0, sub: 0, tombstone: false }),
 	tombstone: encodeRevision({ main: 0, sub: 0, tombstone: true }),
 };
+
+/** Of a version such as 3.5.0; 0 for text that is none. */
+export function minorOf(version: string): number {
+	return Number(/^3\.(\d+)/.exec(version)?.[1] ?? 0);
+}
 
 export function encodeRevision({ main, sub, tombstone }: EtcdRevision): Uint8Array {
 	const bytes = new Uint8Array(tombstone ? REVISION_BYTES + 1 : REVISION_BYTES);

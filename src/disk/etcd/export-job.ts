@@ -8,6 +8,7 @@ import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { readMainAt, readSubAt } from '../../mvcc/history.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import type { ExportSnapshotJob } from '../../protocol/offload-jobs.ts';
+import { readV2Default } from '../directory/v2-default.ts';
 import { openLmdbReader } from '../lmdb/engine.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { type EachHistory, exportSnapshot } from './export.ts';
@@ -44,7 +45,8 @@ export function exportStore({ store, file, progress: memory }: Omit<ExportSnapsh
 				progress.wrote(written, size);
 				rest();
 			};
-			const target = { path: file, isWanted, wrote };
+			// A generation lies in store/ of the data directory.
+			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(path.resolve(store, '..', '..')) };
 			// What a compaction has not swept yet is looked up record by record, which LMDB does faster.
 			const isSwept = state.sweptRevision === state.compactRevision;
 			look(isSwept ? view : pin);

@@ -50,11 +50,17 @@ export interface ExportFile {
 	readonly isWanted: () => boolean;
 	/** So much of it can be read. */
 	readonly wrote?: (written: number, size: number) => void;
+	/** The v2 API is off by default on this member, and stays so on one that is restored from the file. */
+	readonly isV2Disabled?: boolean;
 }
 
 /** The file's SHA-256 in hex; null: it was no longer wanted, and is gone. eachHistory: a faster way than the view's own. */
-export function exportSnapshot(view: ReadView, { path, isWanted, wrote }: ExportFile, eachHistory = historyOf(view)): string | null {
-	const source = { view, state: readStoreState(view), eachHistory, isWanted };
+export function exportSnapshot(
+	view: ReadView,
+	{ path, isWanted, wrote, isV2Disabled = false }: ExportFile,
+	eachHistory = historyOf(view),
+): string | null {
+	const source = { view, state: readStoreState(view), eachHistory, isWanted, isV2Disabled };
 	const metaPages = writeBuckets(source, new BboltFileWriter(null));
 	if (metaPages === null) {
 		return null;
@@ -89,12 +95,13 @@ interface Source {
 	readonly view: ReadView;
 	readonly state: StoreState;
 	readonly eachHistory: EachHistory;
+	readonly isV2Disabled: boolean;
 	readonly isWanted: () => boolean;
 }
 
 /** The meta pages; null if nobody wants it any more. */
 function writeBuckets(source: Source, writer: BboltFileWriter): Uint8Array | null {
-	const { view, state, isWanted } = source;
+	const { view, isWanted } = source;
 	for (const bucket of ETCD_BUCKETS) {
 		writer.beginBucket(bucket);
 		switch (bucket) {
@@ -119,7 +126,7 @@ function writeBuckets(source: Source, writer: BboltFileWriter): Uint8Array | nul
 				putAll(writer, alarmRecords(view));
 				break;
 			case 'meta':
-				putAll(writer, metaRecords(view, state));
+				putAll(writer, metaRecords(source));
 				break;
 			default:
 				break;
@@ -159,7 +166,7 @@ function alarmRecords(view: ReadView): readonly Pair[] {
 }
 
 /** No storageVersion: the file is then one of etcd 3.5, which all of 3.4 to 3.7 restore. etcd 3.4.31 and later 3.4 panic on a higher version. */
-function metaRecords(view: ReadView, state: StoreState): readonly Pair[] {
+function metaRecords({ view, state, isV2Disabled }: Source): readonly Pair[] {
 	const members = list(view);
 	const ids = (learner: boolean): bigint[] => members.filter((each) => each.learner === learner).map(({ id }) => hexToId(id));
 	const compacted = encodeRevision({ main: state.compactRevision, sub: 0, tombstone: false });
@@ -168,6 +175,9 @@ function metaRecords(view: ReadView, state: StoreState): readonly Pair[] {
 		[ETCD_META.consistentIndex, encodeUint64(BigInt(state.appliedIndex))],
 		[ETCD_META.term, encodeUint64(BigInt(state.appliedTerm))],
 	];
+	if (isV2Disabled) {
+		records.push([ETCD_META.v2Disabled, EMPTY_BYTES]);
+	}
 	if (state.compactRevision >= 0) {
 		records.push([ETCD_META.finishedCompact, compacted], [ETCD_META.scheduledCompact, compacted]);
 	}

@@ -7,7 +7,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { NOBODY } from '../../base/brand.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import type { Engine, WriteView } from '../../base/engine.ts';
-import { ETCD_META } from '../../bbolt/etcd-schema.ts';
+import { ETCD_META, LAST_MINOR_WITH_V2, minorOf } from '../../bbolt/etcd-schema.ts';
 import type { BboltFileReader, Entry } from '../../bbolt/file-reader.ts';
 import { damagedFile } from '../../bbolt/format.ts';
 import type { BootstrapBody } from '../../members/commands.ts';
@@ -19,6 +19,7 @@ import type { NewRecord } from '../../mvcc/record-append.ts';
 import { type StoreState, writeStoreState } from '../../mvcc/store-state.ts';
 import { SILENT } from '../../ports/logger.ts';
 import type { AppliedPoint } from '../../ports/store-environment.ts';
+import { writeV2Default } from '../directory/v2-default.ts';
 import { openDaemonStore } from '../store/daemon-store.ts';
 import type { StoreDirectory } from '../store/directory.ts';
 import { type ImportedAuth, importAuth, readEtcdAuth } from './auth.ts';
@@ -144,8 +145,24 @@ export function* importSnapshot(
 		{ dataDirectory, point: FOUNDED, keepsRemaining: false, v2: { withAccess: withV2Access }, finish },
 		progress,
 	);
+	writeV2Default(dataDirectory, mayServeV2(reader, auth));
 	beginLog(dataDirectory, { after: FOUNDED, hardState: { term: FOUNDED.term, vote: NOBODY, commit: FOUNDED.index }, entries: [] });
 	return revision;
+}
+
+/**
+ * Without --enable-v2. quorate's snapshots say so, and have no cluster version. Those of etcd do not tell whether it served v2: from 3.6 on it did not, and
+ * earlier only if asked to, which is too little to open an API without a login on a cluster that has users.
+ */
+function mayServeV2(reader: BboltFileReader, auth: ImportedAuth | null): boolean {
+	const version = readClusterVersion(reader);
+	return version === null ? find(reader, 'meta', ETCD_META.v2Disabled) === null : minorOf(version) <= LAST_MINOR_WITH_V2 && auth?.enabled !== true;
+}
+
+/** null: the cluster has not agreed on one yet, or the file is quorate's. */
+export function readClusterVersion(reader: BboltFileReader): string | null {
+	const found = find(reader, 'cluster', 'clusterVersion');
+	return found === null ? null : Buffer.from(found.value).toString();
 }
 
 export interface StoreImport {

@@ -4,12 +4,10 @@
  *
  *   members           id in hex -> JSON: peerURLs, isLearner, name, clientURLs
  *   members_removed   id in hex -> "removed"
- *   cluster           clusterVersion -> text
  */
 import type { BboltFileReader } from '../../../bbolt/file-reader.ts';
 import { damagedPage } from '../../../bbolt/format.ts';
 import { isId } from '../../../members/storage.ts';
-import { find } from '../import.ts';
 import { type StoredMember, toStoredMember } from './v2-store.ts';
 
 export interface Membership {
@@ -37,12 +35,6 @@ export function readMembership(reader: BboltFileReader): Membership {
 /** Whether the id is, or once was, a member's. */
 export function wasAdmitted({ members, removed }: Membership, id: string): boolean {
 	return removed.includes(id) || members.some((member) => member.id === id);
-}
-
-/** null: the cluster has not agreed on one yet. */
-export function readClusterVersion(reader: BboltFileReader): string | null {
-	const found = find(reader, 'cluster', 'clusterVersion');
-	return found === null ? null : decoder.decode(found.value);
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | null {

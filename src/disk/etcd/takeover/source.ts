@@ -10,17 +10,17 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
-import { ETCD_META } from '../../../bbolt/etcd-schema.ts';
+import { ETCD_META, LAST_MINOR_WITH_V2, minorOf } from '../../../bbolt/etcd-schema.ts';
 import { BboltFileReader } from '../../../bbolt/file-reader.ts';
 import type { Writer } from '../../../etcd-log/meaning.ts';
 import { clusterVersionOf, isV2Write, touchesOtherStores } from '../../../etcd-log/translate.ts';
 import { ETCD_ENTRY, type EtcdPoint, EtcdWal } from '../../../etcd-log/wal.ts';
 import { damagedWal } from '../../../etcd-log/wal-records.ts';
-import { find } from '../import.ts';
+import { find, readClusterVersion } from '../import.ts';
 import { EtcdSnapshotFile } from '../snapshot-file.ts';
 import type { Steps } from '../steps.ts';
 import type { MemberFolder } from './member-folder.ts';
-import { type Membership, readClusterVersion, readMembership, wasAdmitted } from './membership.ts';
+import { type Membership, readMembership, wasAdmitted } from './membership.ts';
 import { childOf, readSnapshotFile, type V2Store } from './v2-store.ts';
 
 export interface EtcdSource extends Writer {
@@ -45,7 +45,6 @@ export interface EtcdSource extends Writer {
 
 /** The highest that this version knows; a later one may keep things elsewhere. */
 const STORAGE_VERSION_MAX = [3, 7] as const;
-const LAST_MINOR_WITH_V2 = 5;
 /** Names begin with a term or the number of the file; then comes the index of an entry. */
 const SNAPSHOT = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/;
 const WAL = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
@@ -93,7 +92,7 @@ interface Database extends Pick<EtcdSource, 'reader' | 'databaseFile' | 'close'>
 function writerOf({ reader, storageVersion }: Database, { wal, store }: EtcdLog): Pick<EtcdSource, 'hasV2' | 'updateDirectories'> {
 	const logged = wal.entries.map(clusterVersionOf).findLast((version) => version !== null);
 	const version = logged ?? readClusterVersion(reader) ?? childOf(childOf(store?.Root ?? null, '0'), 'version')?.Value ?? '';
-	const [, minor = 0] = version.split('.').map(Number);
+	const minor = minorOf(version);
 	// A new cluster has 3.0 until all its members have reported their versions.
 	if (minor > 0) {
 		return { hasV2: minor <= LAST_MINOR_WITH_V2, updateDirectories: minor < LAST_MINOR_WITH_V2 };
