@@ -64,7 +64,14 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows:
 			'three members of etcd 3.4, 3.5, 3.6 and 3.7 are killed under load; quorate goes on with their data: nothing acknowledged is lost, equal hashes, and etcd starts again',
 		files: ['test/cluster/take-over.test.ts'],
-		environment: { ETCD_VERSIONS: 'Debian,3.5.36,3.6.17,3.7.4', PUTS: '5000' },
+		environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
+		programs: [GO],
+	},
+	'etcd-restores': {
+		shows:
+			'a snapshot restored by etcd 3.4, 3.5, 3.6 and 3.7: each serves the same keys, and is taken over again; each fails on a directory of quorate',
+		files: ['test/proofs/etcd-restores.test.ts', 'test/cluster/beside-etcd.test.ts'],
+		environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4' },
 		programs: [GO],
 	},
 	'follower-snapshot': {

@@ -7,6 +7,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'clients/ctl-processes': 'clients/ctl-examples',
 	'clients/joined-pages': 'cluster/join-token',
 	'clients/joined-restore': 'cluster/join-token',
+	'clients/from-etcd-page': 'cluster/take-over',
 	'clients/member-changes': 'cluster/membership',
 	'clients/operator-pages': 'clients/tutorial-page',
 	'clients/proxy-etcdctl': 'cluster/grpc-proxy',

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stampsOf } from '../support/directory-digest.ts';
 import { type EtcdCluster, startEtcdCluster } from '../support/etcd-cluster.ts';
-import { buildEtcd } from '../support/etcd-from-go.ts';
+import { buildEtcd, DEBIAN, ETCD_VERSIONS, hasV2Api } from '../support/etcd-from-go.ts';
 import { etcdctl, mustEtcdctl } from '../support/etcdctl.ts';
 import { delay, eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
@@ -18,8 +18,6 @@ import { PutWorkload } from '../support/put-workload.ts';
 import { killAll } from '../support/server-process.ts';
 import { readStoreContent, type StoreTree } from '../support/store-content.ts';
 
-const DEBIAN = 'Debian';
-const VERSIONS = (process.env['ETCD_VERSIONS'] ?? DEBIAN).split(',');
 const PUTS = Number(process.env['PUTS'] ?? 60);
 /** Those that are acknowledged while all other kinds of entries are written go into six logs. */
 const PUTS_PER_SECOND = isFullForm ? 200 : 50;
@@ -32,11 +30,11 @@ const TREES: readonly StoreTree[] = ['leases', 'auth', 'alarms', 'members', 'v2_
 /** Which entry last changed the members: of a change before etcd's last snapshot nobody knows. */
 const LAST_CHANGE = `members ${Buffer.from('c').toString('hex')}`;
 
-for (const version of VERSIONS) {
+for (const version of ETCD_VERSIONS) {
 	test(`take-over: members of etcd ${version} that are killed under load go on as quorate, with all that was acknowledged`, async () => {
-		const hasV2 = version === DEBIAN || version.startsWith('3.5');
+		const hasV2 = hasV2Api(version);
 		const etcd = await startEtcdCluster(3, {
-			command: version === DEBIAN ? 'etcd' : await buildEtcd(version),
+			command: await buildEtcd(version),
 			hasV2,
 			// Else members are not added within 5 s of a start.
 			flags: { 'snapshot-count': '50', 'strict-reconfig-check': 'false' },
@@ -45,7 +43,7 @@ for (const version of VERSIONS) {
 		const cluster = etcd.asQuorate();
 		const workload = new PutWorkload({ endpoints: etcd.clientUrls, writers: 8, valueBytes: 200, isPaced: true, putsPerSecond: PUTS_PER_SECOND });
 		try {
-			const { sure, lease, members } = await writeAndKill(etcd, workload, { hasV2, hasUsers: version !== DEBIAN });
+			const { sure, lease, members } = await writeAndKill(etcd, workload, { hasV2, hasUsers: version !== DEBIAN && !version.startsWith('3.4.') });
 			const stamps = etcd.members.map(({ dataDir }) => stampsOf(join(dataDir, 'member')));
 			await cluster.startAll();
 			for (const { client, name } of cluster.members) {

@@ -7,11 +7,35 @@ import { run } from './run.ts';
 
 export const ETCD_VERSION = '3.7.4';
 
+/** Debian's 3.4.23, which is on the PATH. */
+export const DEBIAN = 'Debian';
+/** Those that a test runs against: Debian's, unless ETCD_VERSIONS lists others. */
+export const ETCD_VERSIONS: readonly string[] = (process.env['ETCD_VERSIONS'] ?? DEBIAN).split(',');
+
+/** The module of 3.4 has no /v3 in its path, so Go knows its releases only by their commits. */
+const COMMITS_OF_3_4: Readonly<Record<string, string>> = { '3.4.34': '0.0.0-20240911181550-c123b3ea3db3' };
 const BUILD_MS = 15 * 60_000;
 
 /** The path of the program. It is built once a machine. Throws, with what Go said, where it cannot be. */
 export function buildEtcd(version = ETCD_VERSION): Promise<string> {
-	return build('etcd', { module: 'go.etcd.io/etcd/server/v3', version });
+	if (version === DEBIAN) {
+		return Promise.resolve('etcd');
+	}
+	return build('etcd', version.startsWith('3.4.') ? sourceOf34(version, '') : { module: 'go.etcd.io/etcd/server/v3', version });
+}
+
+/** The program of that version that has `snapshot restore`: etcdctl in 3.4, then etcdutl. */
+export function buildRestoreTool(version: string): Promise<string> {
+	if (version === DEBIAN) {
+		return Promise.resolve('etcdctl');
+	}
+	return version.startsWith('3.4.')
+		? build('etcdctl', sourceOf34(version, '/etcdctl'))
+		: build('etcdutl', { module: 'go.etcd.io/etcd/etcdutl/v3', version });
+}
+
+export function hasV2Api(version: string): boolean {
+	return version === DEBIAN || /^3\.[45]\./.test(version);
 }
 
 /** The same of its command line. */
@@ -19,17 +43,34 @@ export function buildEtcdctl(): Promise<string> {
 	return build('etcdctl', { module: 'go.etcd.io/etcd/etcdctl/v3', version: ETCD_VERSION });
 }
 
-async function build(name: string, { module, version }: { readonly module: string; readonly version: string }): Promise<string> {
+interface GoSource {
+	readonly module: string;
+	readonly version: string;
+	/** Default: the version. */
+	readonly moduleVersion?: string;
+	/** Of the program. Default: the module's own. */
+	readonly packagePath?: string;
+}
+
+function sourceOf34(version: string, folder: string): GoSource {
+	const moduleVersion = COMMITS_OF_3_4[version];
+	if (moduleVersion === undefined) {
+		throw new Error(`etcd ${version}: add the pseudo-version of its commit to COMMITS_OF_3_4`);
+	}
+	return { module: 'go.etcd.io/etcd', version, moduleVersion, packagePath: `go.etcd.io/etcd${folder}` };
+}
+
+async function build(name: string, { module, version, moduleVersion = version, packagePath = module }: GoSource): Promise<string> {
 	const folder = join(tmpdir(), `quorate-etcd-${version}`);
 	const program = join(folder, name);
 	if (existsSync(program)) {
 		return program;
 	}
 	const work = makeTempDirectory('etcd-build');
-	writeFileSync(join(work, 'go.mod'), `module reference\n\ngo 1.26\n\nrequire ${module} v${version}\n`);
+	writeFileSync(join(work, 'go.mod'), `module reference\n\ngo 1.26\n\nrequire ${module} v${moduleVersion}\n`);
 	const built = join(work, name);
 	const options = { cwd: work, env: { GOFLAGS: '-mod=mod' }, withinMs: BUILD_MS };
-	const result = await run('go', ['build', '-o', built, module], options).catch((error: unknown) => {
+	const result = await run('go', ['build', '-o', built, packagePath], options).catch((error: unknown) => {
 		throw new Error(`${name} ${version} is built by Go, which is not there`, { cause: error });
 	});
 	if (result.code !== 0) {

@@ -1,0 +1,197 @@
+/**
+ * The procedures of docs/from-etcd.md, by the commands that it prints, with Debian's etcd. Each machine is a directory here that stands for its /var/lib,
+ * and its addresses are ports of this one. Each procedure ends by comparing the data.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { EXIT_CODES } from '../../src/base/exit-codes.ts';
+import { freePorts } from '../support/free-ports.ts';
+import { withFreshPorts } from '../support/member.ts';
+import { blockWith, runScript } from '../support/shell-pages.ts';
+
+const PAGE = readFileSync(new URL('../../docs/from-etcd.md', import.meta.url), 'utf8');
+const MACHINES = [1, 2, 3] as const;
+const ALL = 'm1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380';
+
+const PRELUDE = `set -e -o pipefail
+export PATH="$PWD:$PATH" ETCDCTL_API=3
+declare -A member
+trap 'kill -9 $(jobs -rp) 2> /dev/null || true' EXIT
+trap 'tail -n 5 *.log >&2' ERR
+mkdir machine1 machine2 machine3 machine4
+ready() { curl -s -o /dev/null --retry 100 --retry-delay 1 --retry-all-errors --fail "$1/health"; }
+stop() { for i in "$@"; do kill \${member[$i]}; wait \${member[$i]} || true; done; }
+ctl() { etcdctl --endpoints http://10.0.0.1:2379 --command-timeout 30s "$@"; }
+keys() { ctl get --prefix '' | paste -s -d ' '; }
+v2keys() { curl -s 'http://10.0.0.1:2379/v2/keys/?recursive=true&sorted=true' | grep -oE '"(key|value)":"[^"]*"' | paste -s -d ' '; }
+hashes() { sed -E 's/^[^,]*, ([0-9]+).*/\\1/' | sort -u | paste -s -d ' '; }
+`;
+
+const block = (words: string): string => blockWith(PAGE, words);
+
+/** A command in the midst of a line. */
+function inline(words: string): string {
+	const found = [...PAGE.matchAll(/`([^`\n]+)`/g)].map(([, command = '']) => command).find((command) => command.includes(words));
+	assert.ok(found !== undefined, `the page has a command with ${words}`);
+	return found;
+}
+
+/** What is printed for the first machine, with the name, addresses and directories of another. */
+function as(machine: number, commands: string): string {
+	const own = commands.replace('--name m1', `--name m${machine}`).replaceAll('urls http://10.0.0.1', `urls http://10.0.0.${machine}`);
+	return own.replaceAll('/var/lib/', `machine${machine}/`);
+}
+
+const SWAPPED = block('quorate --name m1');
+/** etcd has the flags that the page gives to quorate, and those of a first start. */
+const etcdOf = (cluster: string): string =>
+	`${SWAPPED.replace('quorate', 'etcd')} --enable-v2 --initial-advertise-peer-urls http://10.0.0.1:2380 --initial-cluster ${cluster}`;
+const ETCD = etcdOf(ALL);
+const ETCD_ALONE = etcdOf('m1=http://10.0.0.1:2380');
+
+function start(command: string, machines: readonly number[] = MACHINES): string {
+	const started = machines.map((machine) => `${as(machine, command)} 2>> m${machine}.log &\nmember[${machine}]=$!`);
+	return [...started, ...machines.map((machine) => `ready http://10.0.0.${machine}:2379`)].join('\n');
+}
+
+const onEach = (command: string): string => MACHINES.map((machine) => as(machine, command)).join('\n');
+const inVarLib = (command: string): string => MACHINES.map((machine) => `(cd machine${machine} && ${command})`).join('\n');
+/** Prints a line that the test reads: the label, and the output of the commands. */
+const note = (label: string, commands: string): string => `noted=$(${commands})\necho "@${label}=$noted"`;
+/** Notes the exit code of a start, if its last line has these words. */
+const refusal = (label: string, command: string, words: string): string =>
+	note(label, `${as(1, command)} 2> refused.log || { code=$?; tail -n 1 refused.log | grep -qF '${words}' && echo $code; }`);
+
+async function follow(steps: readonly string[]): Promise<Readonly<Record<string, string>>> {
+	const addresses = [...MACHINES, 4].flatMap((machine) => [`10.0.0.${machine}:2379`, `10.0.0.${machine}:2380`]);
+	const { stdout } = await withFreshPorts(async () => {
+		const free = await freePorts(addresses.length);
+		return runScript(addresses.reduce((text, address, i) => text.replaceAll(address, `127.0.0.1:${free[i]}`), `${PRELUDE}${steps.join('\n')}\n`));
+	});
+	return Object.fromEntries([...stdout.matchAll(/^@(\w+)=(.*)$/gm)].map(([, label, value]) => [label, value]));
+}
+
+const FILL = `ctl put a 1
+curl -sf http://10.0.0.1:2379/v2/keys/dir/k%20k -X PUT -d value=old
+curl -sf http://10.0.0.1:2379/v2/keys/timed -X PUT -d value=t -d ttl=5000`;
+const V2_KEYS = '"key":"/dir" "key":"/dir/k k" "value":"old" "key":"/timed" "value":"t"';
+/** A follower hashes what it has applied: a linearizable read makes it catch up first. */
+const CATCH_UP = MACHINES.map((machine) => `etcdctl --endpoints http://10.0.0.${machine}:2379 get a`).join('\n');
+const clusterHash = (label: string): string =>
+	`${CATCH_UP}\n${note(label, `ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 ${inline('endpoint hashkv --cluster')} | hashes`)}`;
+
+test('clients: from-etcd.md: swap the program, go back with and without the new data, and choose between two histories', async () => {
+	const { before, after, ...noted } = await follow([
+		start(ETCD),
+		FILL,
+		`printf 'name: m1\\nenable-v2: true\\n' > FILE\n${inline('config check FILE')}`,
+		clusterHash('before'),
+		'stop 1 2 3',
+		start(SWAPPED),
+		clusterHash('after'),
+		note('v2', 'v2keys'),
+		'ctl put b 2',
+		inline('snapshot save quorate.db'),
+		'stop 1 2 3',
+		onEach(block('snapshot restore quorate.db')),
+		start(ETCD.replace('/var/lib/etcd', '/var/lib/etcd.new')),
+		note('restored', 'keys'),
+		'stop 1 2 3',
+		start(ETCD),
+		note('back', 'keys'),
+		'ctl put c 3\nstop 1 2 3',
+		refusal('twoHistories', SWAPPED, 'etcd has run on it'),
+		inVarLib('cp -a etcd both'),
+		inVarLib(inline('mv etcd/member etcd-member.old')),
+		start(SWAPPED),
+		note('quorates', 'keys'),
+		'stop 1 2 3',
+		inVarLib('rm -r etcd && mv both etcd'),
+		inVarLib(inline('mv etcd etcd.old')),
+		start(SWAPPED),
+		note('etcds', 'keys'),
+	]);
+	assert.match(before ?? '', /^\d+$/);
+	assert.equal(after, before);
+	const twoHistories = String(EXIT_CODES.data_dir_foreign);
+	assert.deepEqual(noted, { v2: V2_KEYS, restored: 'a 1 b 2', back: 'a 1', twoHistories, quorates: 'a 1 b 2', etcds: 'a 1 c 3' });
+});
+
+test('clients: from-etcd.md: move by a snapshot, with the v2 keys', async () => {
+	const [save = '', hash = ''] = block('snapshot save etcd.db').split('\n');
+	const { before, after, ...noted } = await follow([
+		start(ETCD_ALONE, [1]),
+		FILL,
+		inline('export ETCDCTL_API=3'),
+		save,
+		note('before', `${hash} | hashes`),
+		inline('> v2.json'),
+		'stop 1',
+		onEach(block('quorate import')),
+		start(`${ETCD.replace('etcd', 'quorate').replace(/--data-dir \S+/, inline('--data-dir /var/lib/quorate'))}`),
+		note('after', `${hash} | hashes`),
+		`cat > copy-v2.mjs <<'END'\n${block('readFileSync')}\nEND`,
+		inline('node copy-v2.mjs'),
+		note('keys', 'keys'),
+		// The member may be a follower, which applies the writes later.
+		`timeout 60 bash -c "until curl -sf http://10.0.0.1:2379/v2/keys/timed && curl -sf http://10.0.0.1:2379/v2/keys/dir/k%20k; do sleep 0.1; done"`,
+		note('v2', 'v2keys'),
+	]);
+	assert.match(before ?? '', /^\d+$/);
+	assert.equal(after, before);
+	assert.deepEqual(noted, { keys: 'a 1', v2: V2_KEYS });
+});
+
+test('clients: from-etcd.md: move by a mirror', async () => {
+	const mirrored = 'etcdctl --endpoints http://10.0.0.4:2379 get';
+	const noted = await follow([
+		start(ETCD_ALONE, [1]),
+		'ctl put a 1',
+		start(SWAPPED, [4]),
+		`${inline('make-mirror')} &`,
+		`timeout 60 bash -c "until ${mirrored} a | grep -q 1; do sleep 0.1; done"`,
+		'ctl put b 2',
+		`timeout 60 bash -c "until ${mirrored} b | grep -q 2; do sleep 0.1; done"`,
+		note('keys', `${mirrored} --prefix '' | paste -s -d ' '`),
+	]);
+	assert.deepEqual(noted, { keys: 'a 1 b 2' });
+});
+
+test('clients: from-etcd.md: a start that is refused succeeds after what the table says', async () => {
+	const etcd = `${ETCD_ALONE} --wal-dir "$PWD/wal"`;
+	const v2ctl = 'ETCDCTL_API=2 etcdctl --endpoints http://10.0.0.1:2379';
+	const noted = await follow([
+		start(etcd, [1]),
+		FILL,
+		`${v2ctl} user add root:PASSWORD\n${v2ctl} auth enable`,
+		refusal('running', SWAPPED.replaceAll('10.0.0.1', '10.0.0.4'), inline('it is open in')),
+		'stop 1',
+		refusal('walDir', SWAPPED, inline('it has no log in')),
+		as(1, inline('ln -s')).replace('/path/of/wal-dir', '"$PWD/wal"'),
+		refusal('v2Auth', SWAPPED, inline('access control of the v2 API')),
+		start(etcd, [1]),
+		`ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 ${inline('auth disable')}`,
+		// The database from before the user is what a kill at that moment leaves.
+		'stop 1\ncp machine1/etcd/member/snap/db db.early',
+		start(etcd, [1]),
+		'ctl user add ann:secret\nstop 1\nmv db.early machine1/etcd/member/snap/db',
+		refusal('password', SWAPPED, inline('has not hashed yet')),
+		start(etcd, [1]),
+		'stop 1',
+		start(SWAPPED, [1]),
+		note('users', 'ctl user list'),
+		note('keys', 'keys'),
+		note('v2', 'v2keys'),
+	]);
+	const unusable = String(EXIT_CODES.data_dir_unusable);
+	assert.deepEqual(noted, {
+		running: String(EXIT_CODES.data_dir_busy),
+		walDir: unusable,
+		v2Auth: unusable,
+		password: unusable,
+		users: 'ann',
+		keys: 'a 1',
+		v2: V2_KEYS,
+	});
+});

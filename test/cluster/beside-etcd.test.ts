@@ -1,0 +1,114 @@
+/**
+ * etcd and quorate, started on each other's data directories and snapshots, as real processes: neither serves wrong data or opens what the other kept closed.
+ * ETCD_VERSIONS: more than Debian's, built from their Go modules.
+ */
+import assert from 'node:assert/strict';
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { EXIT_CODES } from '../../src/base/exit-codes.ts';
+import { runImport } from '../../src/cli/import.ts';
+import { readV2Default } from '../../src/disk/directory/v2-default.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { startEtcdCluster } from '../support/etcd-cluster.ts';
+import { buildEtcd, ETCD_VERSIONS, hasV2Api } from '../support/etcd-from-go.ts';
+import { saveSnapshot } from '../support/etcd-snapshot.ts';
+import { initialClusterOf, mustEtcdctl } from '../support/etcdctl.ts';
+import { clusterSpec, etcdSpec, Member, type MemberAddresses, makeAddresses, spellPeers, startMember } from '../support/member.ts';
+import { run } from '../support/run.ts';
+import { killAll } from '../support/server-process.ts';
+
+const v2Status = async ({ clientUrl }: Member): Promise<number> => (await fetch(`${clientUrl}/v2/keys/`)).status;
+
+async function otherAddresses(dataDir: string): Promise<MemberAddresses> {
+	const [addresses] = await makeAddresses(['m1'], '');
+	return { ...(addresses as MemberAddresses), dataDir };
+}
+
+/** How etcd ends on a directory. One that serves does not end, and fails the test by the time limit of run. */
+async function assertEtcdFails(command: string, dataDir: string): Promise<void> {
+	const addresses = await otherAddresses(dataDir);
+	const args = etcdSpec(addresses, {}, spellPeers([addresses])).args.filter((arg) => !arg.startsWith('--enable-v2'));
+	const { code, stderr } = await run(command, args);
+	assert.notEqual(code, 0);
+	assert.match(stderr, /member.*not a directory/);
+}
+
+/** The data directory that `quorate import` makes of a snapshot of the member. */
+async function importFrom(member: Member): Promise<string> {
+	const directory = makeTempDirectory('beside');
+	await saveSnapshot(member, join(directory, 'snapshot.db'));
+	await runImport([join(directory, 'snapshot.db'), '--data-dir', join(directory, 'imported'), '--name', 'm1']);
+	return join(directory, 'imported');
+}
+
+async function end(members: readonly Member[]): Promise<void> {
+	for (const { client } of members) {
+		client.close();
+	}
+	await killAll(members.filter((member) => member.isRunning));
+}
+
+test('beside etcd: etcd fails on a directory that quorate has created or imported', async () => {
+	const member = await startMember({ flags: { 'enable-v2': 'false' } });
+	try {
+		assert.equal(await v2Status(member), 404);
+		const imported = await importFrom(member);
+		assert.equal(readV2Default(imported), true, 'a flag holds for one start');
+		await member.kill();
+		for (const version of ETCD_VERSIONS) {
+			await assertEtcdFails(await buildEtcd(version), member.dataDir);
+			await assertEtcdFails(await buildEtcd(version), imported);
+		}
+		const open = readdirSync(member.dataDir).filter((name) => (statSync(join(member.dataDir, name)).mode & 0o077) !== 0);
+		assert.deepEqual(open, [], 'all that is inside is private, should the directory itself not be');
+	} finally {
+		await end([member]);
+	}
+});
+
+for (const version of ETCD_VERSIONS) {
+	test(`beside etcd: etcd ${version} is taken over only once it has stopped, and its closed v2 API stays closed`, async () => {
+		const command = await buildEtcd(version);
+		const etcd = await startEtcdCluster(1, { command, hasV2: false });
+		const cluster = etcd.asQuorate();
+		const [member] = cluster.members as readonly [Member];
+		const others: Member[] = [];
+		try {
+			await etcd.first().client.put('a', '1');
+			const addresses = await otherAddresses(member.dataDir);
+			const early = clusterSpec(addresses, {}, spellPeers([addresses]));
+			const refused = await run(early.command, early.args);
+			assert.deepEqual([refused.code, /it is open in/.test(refused.stderr)], [EXIT_CODES.data_dir_busy, true], refused.stderr);
+
+			assert.equal(readV2Default(await importFrom(etcd.first())), hasV2Api(version), "after an import of etcd's snapshot");
+			await etcd.first().stop();
+			await member.start();
+			const locked = await run('flock', ['--nonblock', '--exclusive', join(member.dataDir, 'member', 'snap', 'db'), 'true']);
+			assert.equal(locked.code, 1, 'the lock that etcd needs is held');
+			assert.equal(await v2Status(member), 404);
+
+			assert.equal(readV2Default(await importFrom(member)), false, 'after a restore');
+			const newcomer = await cluster.address('m2');
+			const added = await mustEtcdctl([member.clientUrl], ['member', 'add', 'm2', '--learner', '--peer-urls', newcomer.peerUrl]);
+			const joined = await cluster.join(newcomer, initialClusterOf(added));
+			assert.equal(await v2Status(joined), 404, 'at a member that joins');
+			await joined.kill();
+
+			rmSync(join(member.dataDir, 'member'), { recursive: true });
+			await member.stop();
+			await assertEtcdFails(command, member.dataDir);
+			await member.start();
+			assert.deepEqual([await member.client.get('a'), await v2Status(member)], ['1', 404], 'at a later start');
+			await member.kill();
+			const opened = new Member(clusterSpec(member, { flags: { 'enable-v2': 'true' } }, etcd.initialCluster), member);
+			others.push(opened);
+			await opened.start();
+			assert.equal(await v2Status(opened), 200);
+		} finally {
+			await end(others);
+			await etcd.end();
+			await cluster.destroy();
+		}
+	});
+}
