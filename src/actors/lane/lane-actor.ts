@@ -419,6 +419,9 @@ export class LaneActor implements Actor<'api'>, Lane {
 		// A name that no user can have is nobody's, whatever a certificate says: the envelope has no room for more.
 		const teller = who.user.length > AUTH_NAME_BYTES_MAX ? ANONYMOUS : who;
 		const data = encodeCommand({ kind, origin, term: 0 as Term, who: teller, body }, this.#take);
+		if (kind === COMMAND_KIND.publish) {
+			this.#standing.publicationSent(requestId);
+		}
 		this.#ports.outbox.post('raft', { kind: 'propose', onlyTerm: null, requestId, entryKind: entryKindOf(kind), data });
 		return requestId;
 	}
@@ -451,6 +454,12 @@ export class LaneActor implements Actor<'api'>, Lane {
 		if (this.#store.settled(message.generation, message.upTo)) {
 			this.#proposals.loseExecuted();
 			this.#versions.storeReplaced();
+			this.#standing.publicationMayBeLost();
+		}
+		if (!this.isServing) {
+			message.requestIds.forEach((requestId, i) => {
+				this.#standing.executed(requestId, message.codes[i] as number, this.#admission.now);
+			});
 		}
 		this.#settleAll(message);
 		this.#reads.appliedTo(this.#store.applied);

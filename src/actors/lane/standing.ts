@@ -2,13 +2,14 @@
  * What one api lane knows of its member's place in the cluster: who leads, whether the member may vote, whether it is published and serves;
  * and who wants to hear when there has been no leader for long.
  */
-import { assert } from '../../base/assert.ts';
-import { NOBODY, type Term } from '../../base/brand.ts';
+import { NOBODY, type RequestId, type Term } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { encodePublish, type PublishBody } from '../../members/commands.ts';
 import type { LeaderView } from '../../ports/lane.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { RoleChanged } from '../../protocol/messages.ts';
+
+const ATTEMPTS_REMEMBERED_MAX = 1_024;
 
 export interface StandingOptions {
 	/** Three election timeouts. */
@@ -52,6 +53,7 @@ export class LaneStanding {
 	roleChanged({ role, term, leader }: RoleChanged): void {
 		if (leader !== this.#view.leader || term !== this.#view.term) {
 			this.#ticksOfLeader = 0;
+			this.publicationMayBeLost();
 		}
 		this.#view = { role, term, leader };
 		if (this.hasLeader) {
@@ -62,6 +64,22 @@ export class LaneStanding {
 	/** The body to propose now, or null. */
 	takePublication(now: number): Uint8Array | null {
 		return this.#options.publication?.take(now) ?? null;
+	}
+
+	publicationSent(requestId: RequestId): void {
+		this.#options.publication?.sent(requestId);
+	}
+
+	/** It may have gone with a leader, or be inside a snapshot, which answers nothing. */
+	publicationMayBeLost(): void {
+		this.#options.publication?.repeat();
+	}
+
+	/** The store has executed this request. An attempt that timed out counts too, or a member that lags by more than the timeout would never serve. */
+	executed(requestId: RequestId, code: number, now: number): void {
+		if (code === CODES.ok.code && this.#options.publication?.wasSent(requestId) === true) {
+			this.published(code, now);
+		}
 	}
 
 	published(code: number, now: number): void {
@@ -114,6 +132,8 @@ export class LanePublication {
 	readonly #restTicks: number;
 	#state: 'due' | 'proposed' | 'done' = 'due';
 	#notBefore = 0;
+	/** The first attempts: a member that is behind executes them in order. */
+	readonly #attempts = new Set<RequestId>();
 
 	/** restTicks: each refusal cost the cluster an entry, so the next one is not proposed at once. */
 	constructor(content: PublishBody, restTicks: number, logger: Logger) {
@@ -135,9 +155,26 @@ export class LanePublication {
 		return encodePublish(this.#content);
 	}
 
+	sent(requestId: RequestId): void {
+		if (this.#attempts.size < ATTEMPTS_REMEMBERED_MAX) {
+			this.#attempts.add(requestId);
+		}
+	}
+
+	wasSent(requestId: RequestId): boolean {
+		return this.#attempts.has(requestId);
+	}
+
+	/** Without waiting for the attempt that is on its way. */
+	repeat(): void {
+		this.#state = this.#state === 'proposed' ? 'due' : this.#state;
+	}
+
 	/** A time-out says unknown, and publishing twice does no harm. */
 	settled(code: number, now: number): void {
-		assert(this.#state === 'proposed', 'an answer to a publication that is not on its way');
+		if (this.isDone) {
+			return;
+		}
 		const { id, name, clientUrls } = this.#content;
 		if (code === CODES.ok.code) {
 			this.#state = 'done';

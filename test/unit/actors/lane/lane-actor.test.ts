@@ -306,6 +306,27 @@ test('api: publication: it is repeated until it has settled', () => {
 	assert.deepEqual([harness.serving, harness.take('propose')], [1, []]);
 });
 
+test('api: publication: a member that lags by more than the request timeout serves once it executes an attempt that timed out', () => {
+	const harness = new ApiHarness({ publication: { id: 'abc', name: 'one', clientUrls: [] } });
+	harness.leader(OTHER);
+	const first = harness.takeProposal();
+	harness.ticks(REQUEST_TICKS + 1);
+	harness.settled(1, [[first.requestId, 0, '']]);
+	assert.equal(harness.serving, 1);
+});
+
+test('api: publication: it is repeated without waiting for its timeout after a snapshot, and under another leader', () => {
+	const harness = new ApiHarness({ publication: { id: 'abc', name: 'one', clientUrls: [] } });
+	harness.leader(OTHER);
+	harness.takeProposal();
+	harness.engines.set(2, storeAt(20));
+	harness.settled(20, [], 2);
+	harness.ticks(1);
+	harness.takeProposal();
+	harness.leader(SELF);
+	harness.takeProposal();
+});
+
 test('api: publication: one that was refused rests before it is repeated', () => {
 	const harness = new ApiHarness({ publication: { id: 'abc', name: 'one', clientUrls: [] }, readRepeatTicks: 2 });
 	harness.leader(OTHER);
