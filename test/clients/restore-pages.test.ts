@@ -1,0 +1,317 @@
+/**
+ * The procedures of docs/backups.md and docs/backup-targets.md, as they are printed: on a directory and on a real S3 server, with and without encryption.
+ * Each cluster is restored twice, from its latest backup and to a point in time, and must then show a client what it showed before. A mirror
+ * of it runs throughout. The short form has two of the four targets and two of the three members, and only the bucket gets more than 32 MiB.
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { readCoverage } from '../../src/backups/moments/keeper.ts';
+import { placeOf } from '../../src/backups/places/open.ts';
+import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, TARGETS, WITHIN_MS } from '../support/backup-site.ts';
+import { startBucketServer } from '../support/bucket-server.ts';
+import { eventually } from '../support/eventually.ts';
+import { isFullForm } from '../support/full-form.ts';
+import { KvClient } from '../support/kv-client.ts';
+import { type Member, QUICK_ENVIRONMENT, startMember } from '../support/member.ts';
+import type { ServerProcess } from '../support/server-process.ts';
+
+type Report = (text: string) => void;
+
+const MIB = 2 ** 20;
+/** Values of 1 MiB in base64: compressed, they still take more than two parts of 16 MiB. */
+const LARGE_VALUES = 45;
+/** In the short form they are not mirrored, and compared by the hash of the store alone. */
+const LARGE_PREFIX = isFullForm ? '/app/large' : '/large';
+const RUNNING = isFullForm ? MACHINES : MACHINES.slice(0, 2);
+/** This machine has a configuration file in place of flags. */
+const CONFIGURED = 2;
+const SETTINGS = { 'bcrypt-cost': '4', placement: QUICK_ENVIRONMENT['QUORATE_PLACEMENT'] ?? 'own' };
+const READY = /ready to serve client requests/;
+const KEY_FILE = '/etc/quorate/backup.key';
+const PRINTED_TIME = '2026-12-24T03:00:04Z';
+/** The archive notes a write a little later than its client gets the response. */
+const LATER_MS = 1_000;
+
+/** All that a restore must bring back, as clients see it. The remaining time of a lease differs. */
+const SHOW_STATE = `
+etcdctl endpoint hashkv -w fields | grep -E '"(Revision|Hash)"'
+etcdctl get /app/ --prefix -w fields | grep -E '^"(Key|Value|CreateRevision|ModRevision|Version|Lease)"' | sha256sum
+for user in $(etcdctl user list); do etcdctl user get $user --detail; done
+for lease in $(etcdctl lease list | tail -n +2 | sort); do etcdctl lease timetolive $lease --keys | sed -E 's/remaining[^,]*//'; done
+ETCDCTL_USER=app:app-secret etcdctl get /app/color
+ETCDCTL_USER= etcdctl get /app/color 2>&1 | grep -o 'user name is empty' | head -1 || true
+quorate tenant list
+curl --silent --show-error --fail --location $ETCDCTL_ENDPOINTS/v2/keys/old`;
+
+const server = await startBucketServer([BUCKET]);
+
+class Operator {
+	readonly #site: BackupSite;
+	readonly #report: Report;
+	readonly #standby: Member;
+	#members: readonly ServerProcess[] = [];
+	#mirror: ServerProcess | null = null;
+	#restores = 0;
+
+	constructor(site: BackupSite, standby: Member, report: Report) {
+		this.#site = site;
+		this.#standby = standby;
+		this.#report = report;
+	}
+
+	async setUp(values: number): Promise<void> {
+		const site = this.#site;
+		if (site.options.isEncrypted) {
+			await site.run(1, TARGETS.block('age-keygen -o /etc'));
+			this.#copyToAll((machine) => site.on(machine, KEY_FILE));
+		}
+		await this.#startAll(BACKUPS.block('--backup-target'));
+		const client = new KvClient(site.clientUrl(1));
+		for (let i = 0; i < values; i++) {
+			await client.put(`${LARGE_PREFIX}/${i}`, randomBytes((MIB * 3) / 4).toString('base64'), WITHIN_MS);
+		}
+		client.close();
+		await site.run(
+			1,
+			`curl --silent --show-error --fail --location -X PUT $ETCDCTL_ENDPOINTS/v2/keys/old -d value=v2
+			etcdctl role add app; etcdctl role grant-permission app readwrite /app/ --prefix
+			etcdctl user add app:app-secret; etcdctl user grant-role app app
+			etcdctl role add root; etcdctl user add root:secret; etcdctl user grant-role root root; etcdctl auth enable`,
+		);
+		site.user = 'root:secret';
+		await this.#addTenant('a');
+		await this.#startMirror('');
+	}
+
+	async putOneKeyBack(): Promise<void> {
+		const site = this.#site;
+		const revision = /"Revision" : (\d+)/.exec(await site.run(1, 'etcdctl put /app/color blue -w fields'))?.[1] ?? '';
+		await site.run(1, 'etcdctl put /app/color mistake');
+		const [tail = '', putBack = ''] = BACKUPS.block('ctl tail').split('\n');
+		await (await site.start(1, tail, /mistake/)).kill('SIGINT');
+		await site.run(1, putBack.replace('1233', revision));
+		assert.equal(await site.run(1, 'etcdctl get /app/color --print-value-only'), 'blue\n');
+	}
+
+	/** Returns the size of the file. */
+	async backUp(): Promise<number> {
+		const site = this.#site;
+		// The backup that a new cluster makes at once must not be taken for the one that is asked for.
+		await eventually(async () => /^snapshots/.test(await site.run(1, BACKUPS.inline('backup status'))), { what: 'a first backup', withinMs: WITHIN_MS, everyMs: 1_000 });
+		const [name = ''] = /^snapshots\/[^,]+/.exec(await site.run(1, BACKUPS.inline('backup now'))) ?? [];
+		assert.ok((await site.run(1, BACKUPS.inline('backup list'))).includes(name));
+		assert.match(await site.run(1, BACKUPS.inline('backup verify')), /is good: .* restored with the same keys/);
+		await site.run(1, `${BACKUPS.inline('backup get')}; etcdctl snapshot status backup.db`);
+		const file = readFileSync(join(site.home(1), 'backup.db'));
+		if (site.options.isEncrypted) {
+			await writeFile(join(site.home(SPARE), 'BACKUP.db.age'), placeOf(site.place).raw.get(`${name}.age`));
+			await site.run(SPARE, TARGETS.block('age --decrypt'));
+			assert.ok(readFileSync(join(site.home(SPARE), 'backup.db')).equals(file), 'age decrypts the same file');
+		}
+		return file.length;
+	}
+
+	async restoreLatest(): Promise<void> {
+		const site = this.#site;
+		const expected = await site.run(1, SHOW_STATE);
+		await this.#makeMistake();
+		await this.#stopAll();
+		assert.match(await site.run(CONFIGURED, BACKUPS.inline('backup list --config-file')), /^snapshots\//);
+		const target = site.options.bucket === null ? DIRECTORY : 's3://';
+		const withFlags = site.adapted(BACKUPS.block(`import latest --backup-target ${target}`));
+		const withFile = BACKUPS.inline('import latest --config-file');
+		const printed = await Promise.all(RUNNING.map((machine) => site.run(machine, machine === CONFIGURED ? withFile : withFlags)));
+		assert.equal(new Set(printed.map((text) => /snapshots\/\S+/.exec(text)?.[0] ?? assert.fail(text))).size, 1);
+		await this.#startAll(BACKUPS.block('--backup-log-interval'));
+		await this.#expect(expected);
+	}
+
+	/** While the log is archived: a restore then needs both keys. */
+	async rotateKey(): Promise<void> {
+		const site = this.#site;
+		await this.#archived(KEY_FILE);
+		await site.run(1, TARGETS.block('age-keygen -o new.key'));
+		this.#copyToAll((machine) => join(site.home(machine), 'new.key'));
+		for (const step of ['cat new.key >>', 'cp -p']) {
+			await Promise.all([...MACHINES, SPARE].map((machine) => site.run(machine, TARGETS.block(step))));
+		}
+		await this.#archived(join(site.home(1), 'new.key'));
+	}
+
+	async restorePointInTime(): Promise<void> {
+		const site = this.#site;
+		const keyFile = site.options.isEncrypted ? KEY_FILE : '';
+		await this.#archived(keyFile);
+		await this.#addTenant('b');
+		const expected = await site.run(1, SHOW_STATE);
+		const time = new Date(await this.#archived(keyFile)).toISOString();
+		await this.#makeMistake();
+		await this.#archived(keyFile);
+		await this.#lookAt(time, expected);
+		await this.#stopAll();
+		const command = site.adapted(BACKUPS.block(`--at ${PRINTED_TIME} --name m1`)).replace(PRINTED_TIME, time);
+		for (const printed of await Promise.all(RUNNING.map((machine) => site.run(machine, command)))) {
+			assert.ok(expected.includes(`"Hash" : ${/machines: (\d+)/.exec(printed)?.[1]}\n`), printed);
+		}
+		await this.#startAll(BACKUPS.block('--backup-log-interval'));
+		await this.#expect(expected);
+	}
+
+	/** By revision, while the cluster runs. */
+	async #lookAt(time: string, expected: string): Promise<void> {
+		const site = this.#site;
+		const [printed = '', start = ''] = BACKUPS.block('then.quorate').split('\n');
+		const at = (moment: string): string => site.adapted(printed).replace(`--at ${PRINTED_TIME}`, moment);
+		assert.match((await site.attempt(SPARE, at(''))).stderr, /revisions? \d+/);
+		const byRevision = BACKUPS.inline('--at-revision 1233').replace('1233', /"Revision" : (\d+)/.exec(expected)?.[1] ?? '');
+		const [byTime = '', other = ''] = [await site.run(SPARE, at(`--at ${time}`)), await site.run(1, at(byRevision))];
+		assert.equal(/machines: \d+/.exec(other)?.[0], /machines: \d+/.exec(byTime)?.[0] ?? assert.fail(byTime));
+		// The default ports may be taken.
+		const urls = { ETCD_LISTEN_CLIENT_URLS: site.clientUrl(SPARE), ETCD_ADVERTISE_CLIENT_URLS: site.clientUrl(SPARE) };
+		const peers = { ETCD_LISTEN_PEER_URLS: site.on(SPARE, `http://10.0.0.${SPARE}:2380`) };
+		const member = await site.start(SPARE, start, READY, { ...urls, ...peers, QUORATE_PLACEMENT: SETTINGS.placement });
+		assert.equal(await site.run(SPARE, SHOW_STATE), expected);
+		await member.stop();
+	}
+
+	async #addTenant(name: string): Promise<void> {
+		await this.#site.run(
+			1,
+			`etcdctl user add team-${name}:secret; etcdctl user grant-role team-${name} app
+			quorate tenant set team-${name} --prefix /app/${name}/ --for-user team-${name} --max-keys 100 --max-leases 5
+			export ETCDCTL_USER=team-${name}:secret
+			etcdctl put /app/${name}/leased yes --lease $(etcdctl lease grant 86400 | cut -d' ' -f2)`,
+		);
+	}
+
+	/** Changes every kind of state. The mirror follows, so that it is ahead of what will be restored. */
+	async #makeMistake(): Promise<void> {
+		await this.#site.run(
+			1,
+			`etcdctl put /app/color wrong; etcdctl put /app/stray wrong; etcdctl del ${LARGE_PREFIX}/0
+			etcdctl lease revoke $(etcdctl lease list | tail -1); etcdctl user delete team-a; quorate tenant remove team-a`,
+		);
+		assert.equal(await this.#mirrorOutcome(), 'equal');
+	}
+
+	async #expect(expected: string): Promise<void> {
+		const site = this.#site;
+		assert.match(expected, /"Hash" : \d+\n[\s\S]*User: team-a[\s\S]*\/app\/a\/leased[\s\S]*blue\nuser name is empty\n[\s\S]*team-a[\s\S]*"v2"/);
+		for (const machine of RUNNING) {
+			assert.equal(await site.run(machine, SHOW_STATE), expected, `machine ${machine}`);
+		}
+		// Past the mirror's revision: revisions alone do not show the restore any more.
+		await site.run(1, `for i in 1 2 3 4 5 6; do etcdctl put /app/after/$i ${this.#restores}; done`);
+		const outcome = await this.#mirrorOutcome();
+		this.#report(`restore ${this.#restores}: equal on ${RUNNING.length} members; the mirror is ${outcome}`);
+		if (outcome === 'stopped') {
+			assert.notEqual((await this.#mirror?.ended)?.code, 0);
+			await this.#startMirror('--replace');
+		}
+	}
+
+	#mirrorOutcome(): Promise<'equal' | 'stopped'> {
+		const digest = 'etcdctl get /app/ --prefix | sha256sum';
+		const both = `${digest}; ETCDCTL_USER= ETCDCTL_ENDPOINTS=${this.#standby.clientUrl} ${digest}`;
+		return eventually(
+			async () => {
+				const [source, destination] = (await this.#site.run(1, both)).split('\n');
+				return this.#mirror?.isRunning === false ? 'stopped' : source === destination && 'equal';
+			},
+			{ what: 'the mirror to become equal or to stop', everyMs: 1_000, withinMs: WITHIN_MS },
+		);
+	}
+
+	async #startMirror(flags: string): Promise<void> {
+		const printed = new Page('mirror.md').block('quorate mirror --endpoints').replace('http://10.1.0.1:2379', this.#standby.clientUrl);
+		this.#mirror = await this.#site.start(SPARE, `env -u ETCDCTL_ENDPOINTS ${printed} ${flags}`, /following the changes/);
+	}
+
+	/** Waits until the archived log has all writes so far and opens with that key. Returns a time that it covers, after those writes. */
+	async #archived(keyFile: string): Promise<number> {
+		const { target } = placeOf({ ...this.#site.place, keyFile: this.#site.on(1, keyFile) });
+		const time = Date.now() + LATER_MS;
+		await eventually(async () => ((await readCoverage(target))?.until ?? 0) > time, {
+			what: 'the log to be archived',
+			everyMs: 250,
+			withinMs: WITHIN_MS,
+		});
+		return time;
+	}
+
+	/** The pages print the flags for backups; those for addresses are in cluster.md, and their form in a file in operations.md. */
+	async #startAll(printed: string): Promise<void> {
+		const site = this.#site;
+		const addresses = new Page('cluster.md').block('--name m1').replace(/^.*\n/, '');
+		const settings = Object.entries(site.options.settings);
+		const withFlags = `${site.adapted(printed)} ${addresses} ${settings.map(([name, value]) => `--${name} ${value}`).join(' ')}`;
+		const logInterval = /--backup-log-interval (\S+)/.exec(printed)?.[1];
+		const lines = [
+			new Page('operations.md').block('name: m1'),
+			site.options.bucket === null ? `backup-target: ${DIRECTORY}` : TARGETS.block('backup-target:'),
+			...(site.options.isEncrypted ? [`backup-key-file: ${KEY_FILE}`] : []),
+			...(logInterval === undefined ? [] : [`backup-log-interval: ${logInterval}`]),
+			...settings.map(([name, value]) => `${name}: ${value}`),
+		];
+		writeFileSync(site.on(CONFIGURED, '/etc/quorate.yml'), site.on(CONFIGURED, lines.join('\n')));
+		const command = (machine: number): string => (machine === CONFIGURED ? 'quorate --config-file /etc/quorate.yml' : withFlags);
+		this.#members = await Promise.all(RUNNING.map((machine) => site.start(machine, command(machine), READY)));
+	}
+
+	/** And moves their data away. */
+	async #stopAll(): Promise<void> {
+		await Promise.all(this.#members.map((member) => member.stop()));
+		this.#restores += 1;
+		await Promise.all(RUNNING.map((machine) => this.#site.run(machine, `mv /var/lib/quorate before-restore-${this.#restores}`)));
+	}
+
+	#copyToAll(pathOn: (machine: number) => string): void {
+		for (const machine of [...MACHINES.slice(1), SPARE]) {
+			copyFileSync(pathOn(1), pathOn(machine));
+		}
+	}
+}
+
+async function followPages(isBucket: boolean, isEncrypted: boolean, report: Report): Promise<void> {
+	const bucket = isBucket ? { ...server, folder: isEncrypted ? 'encrypted' : 'plain' } : null;
+	const site = await BackupSite.make({ bucket, isEncrypted, settings: SETTINGS });
+	const standby = await startMember();
+	const isLarge = isFullForm || isBucket;
+	try {
+		const operator = new Operator(site, standby, report);
+		await operator.setUp(isLarge ? LARGE_VALUES : 1);
+		await operator.putOneKeyBack();
+		report(`a backup of ${await operator.backUp()} bytes`);
+		await operator.restoreLatest();
+		if (isEncrypted) {
+			await operator.rotateKey();
+		}
+		await operator.restorePointInTime();
+		const stored = await placeOf(site.place).raw.list('');
+		for (const kind of isLarge ? ['snapshots/', '.base.'] : []) {
+			assert.ok(
+				stored.some(({ name, bytes }) => name.includes(kind) && bytes > 32 * MIB),
+				`a file with ${kind} in its name is above 32 MiB`,
+			);
+		}
+	} catch (error) {
+		throw new Error(`${String(error)}\n${site.tails()}`, { cause: error });
+	} finally {
+		await Promise.all([site.close(), standby.stop()]);
+	}
+}
+
+// Most of the time is spent waiting for the archive's interval.
+describe('clients: the pages on backups', { concurrency: 2 }, () => {
+	for (const isBucket of [true, false]) {
+		for (const isEncrypted of isFullForm ? [true, false] : [isBucket]) {
+			const target = `${isEncrypted ? 'an encrypted' : 'a plain'} ${isBucket ? 'bucket' : 'directory'}`;
+			test(`from ${target}, the latest backup and a point in time are restored with equal keys, users, leases and tenants`, () =>
+				followPages(isBucket, isEncrypted, (text) => console.log(`figure: ${target}: ${text}`)));
+		}
+	}
+});

@@ -1,0 +1,173 @@
+/**
+ * Three machines that run the commands of docs/backups.md and docs/backup-targets.md as they are printed. Each machine is a directory, and its addresses
+ * are free ports. Beyond paths and addresses, a command is changed only as the pages tell the reader to: for a bucket, and for a key.
+ */
+import assert from 'node:assert/strict';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { BackupPlace } from '../../src/config/settings/backups.ts';
+import { type BucketServer, CREDENTIALS, REGION } from './bucket-server.ts';
+import { makeTempDirectory } from './cleanup.ts';
+import { freePorts } from './free-ports.ts';
+import { quorateCommand } from './member.ts';
+import { type RunResult, run } from './run.ts';
+import { QUICK_GO } from './run-in-turn.ts';
+import { ServerProcess } from './server-process.ts';
+import { blockWith } from './shell-pages.ts';
+
+export interface SiteOptions {
+	/** null: the target is a directory. */
+	readonly bucket: (BucketServer & { readonly folder: string }) | null;
+	readonly isEncrypted: boolean;
+	/** Of all members, as flags without the dashes. */
+	readonly settings: Readonly<Record<string, string>>;
+}
+
+export const MACHINES = [1, 2, 3] as const;
+/** Has no member of the cluster. */
+export const SPARE = 4;
+export const BUCKET = 'my-backups';
+export const DIRECTORY = '/mnt/backups/quorate';
+/** Backups are made at the lowest priority, which takes minutes on a busy machine. */
+export const WITHIN_MS = 600_000;
+/** For busy machines. etcdctl 3.4 starts the timeout of a command before it reads its variables, so this must be a flag. */
+const PATIENT_ETCDCTL = 'etcdctl() { command etcdctl --dial-timeout 60s --command-timeout 120s "$@"; }';
+
+export class Page {
+	readonly #text: string;
+
+	constructor(name: string) {
+		this.#text = readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
+	}
+
+	block(words: string): string {
+		return blockWith(this.#text, words);
+	}
+
+	/** A command or flag in the midst of a line. */
+	inline(words: string): string {
+		const found = [...this.#text.matchAll(/`([^`\n]+)`/g)].map(([, text = '']) => text).find((text) => text.includes(words));
+		assert.ok(found !== undefined, `the page has a command with ${words}`);
+		return found;
+	}
+}
+
+export const BACKUPS = new Page('backups.md');
+export const TARGETS = new Page('backup-targets.md');
+
+export class BackupSite {
+	readonly options: SiteOptions;
+	readonly #root = makeTempDirectory('backup-site');
+	readonly #ports: readonly number[];
+	readonly #processes: ServerProcess[] = [];
+	/** NAME:PASSWORD of all clients; empty: none. */
+	user = '';
+
+	static async make(options: SiteOptions): Promise<BackupSite> {
+		return new BackupSite(options, await freePorts(2 * SPARE));
+	}
+
+	private constructor(options: SiteOptions, ports: readonly number[]) {
+		this.options = options;
+		this.#ports = ports;
+		const { command, args } = quorateCommand([], 'launcher');
+		const quorate = join(this.#root, 'quorate');
+		writeFileSync(quorate, `#!/bin/bash\nexec ${[command, ...args].map((word) => `'${word}'`).join(' ')} "$@"\n`);
+		chmodSync(quorate, 0o755);
+		mkdirSync(this.on(1, DIRECTORY));
+		const credentials = TARGETS.block('[default]')
+			.replace('= ID', `= ${CREDENTIALS.accessKeyId}`)
+			.replace('= KEY', `= ${CREDENTIALS.secretAccessKey}`);
+		for (const machine of [...MACHINES, SPARE]) {
+			mkdirSync(this.on(machine, '/etc/quorate/'), { recursive: true });
+			writeFileSync(this.on(machine, '/etc/quorate/s3'), credentials);
+		}
+	}
+
+	/** The target, without a key. */
+	get place(): BackupPlace {
+		const { bucket } = this.options;
+		return {
+			target: this.on(1, bucket === null ? DIRECTORY : `s3://${BUCKET}/quorate`),
+			keyFile: '',
+			s3Endpoint: bucket?.endpoint ?? '',
+			s3Region: bucket === null ? '' : REGION,
+			s3CredentialsFile: bucket?.credentialsFile ?? '',
+			s3UrlStyle: 'path',
+		};
+	}
+
+	/** The working directory of its commands. */
+	home(machine: number): string {
+		return join(this.#root, `machine${machine}`);
+	}
+
+	clientUrl(machine: number): string {
+		return this.on(machine, `http://10.0.0.${machine}:2379`);
+	}
+
+	/** Text that is printed for the first machine, with the name, paths and addresses of this one. */
+	on(machine: number, printed: string): string {
+		const { bucket } = this.options;
+		return printed
+			.replace(/(--name |^name: )m1/m, `$1m${machine}`)
+			.replaceAll(',http://127.0.0.1:2379', '')
+			.replace(/(urls:? http:\/\/10\.0\.0\.)1/g, `$1${machine}`)
+			.replace(/10\.0\.0\.(\d):23(79|80)/g, (_, host, port) => `127.0.0.1:${this.#ports[2 * (Number(host) - 1) + Number(port === '80')]}`)
+			.replace(/\/(var\/lib|etc)\/quorate/g, `${this.home(machine)}$&`)
+			.replaceAll(DIRECTORY, join(this.#root, 'backups'))
+			.replaceAll(`s3://${BUCKET}/quorate`, `s3://${BUCKET}/${bucket?.folder}`)
+			.replaceAll('https://s3.eu-central-1.amazonaws.com', bucket?.endpoint ?? '')
+			.replaceAll('eu-central-1', REGION);
+	}
+
+	/** A command that is printed for a directory without encryption, as the page says to change it for this site. */
+	adapted(printed: string): string {
+		const [bucketFlags = ''] = /s3:\/\/[\s\S]*\/etc\/quorate\/s3/.exec(BACKUPS.block('--backup-target s3://')) ?? [];
+		const command = this.options.bucket === null ? printed : printed.replace(DIRECTORY, bucketFlags);
+		return this.options.isEncrypted ? `${command} ${BACKUPS.inline('--backup-key-file /')}` : command;
+	}
+
+	attempt(machine: number, printed: string): Promise<RunResult> {
+		return run('bash', ['-e', '-o', 'pipefail', '-c', this.#script(machine, printed)], { env: this.#environment(machine), withinMs: WITHIN_MS });
+	}
+
+	/** Its standard output. It must succeed. */
+	async run(machine: number, printed: string): Promise<string> {
+		const { code, stdout, stderr } = await this.attempt(machine, printed);
+		assert.equal(code, 0, `${printed}\n${stdout.slice(-2_000)}\n${stderr}`);
+		return stdout;
+	}
+
+	/** A command that goes on until it is stopped; returns once it has printed such a line. */
+	async start(machine: number, printed: string, ready: RegExp, env: Readonly<Record<string, string>> = {}): Promise<ServerProcess> {
+		const started = new ServerProcess({
+			name: `${printed.slice(0, 20)} on machine ${machine}`,
+			command: 'bash',
+			args: ['-c', this.#script(machine, `exec >&2 ${printed}`)],
+			env: { ...this.#environment(machine), ...env },
+			isReady: (line) => ready.test(line),
+		});
+		this.#processes.push(started);
+		await started.start();
+		return started;
+	}
+
+	/** For the message of a failure. */
+	tails(): string {
+		return this.#processes.map((each) => `== ${each.name} ==\n${each.tail(8)}`).join('\n');
+	}
+
+	async close(): Promise<void> {
+		await Promise.all(this.#processes.filter((each) => each.isRunning).map((each) => each.kill()));
+	}
+
+	#script(machine: number, printed: string): string {
+		return `${PATIENT_ETCDCTL}\ncd ${this.home(machine)}\n${this.on(machine, printed)}`;
+	}
+
+	#environment(machine: number): Readonly<Record<string, string>> {
+		const user = this.user === '' ? {} : { ETCDCTL_USER: this.user };
+		return { ...QUICK_GO, ...user, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: this.clientUrl(machine), PATH: `${this.#root}${delimiter}${process.env['PATH']}` };
+	}
+}
