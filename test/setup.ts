@@ -1,5 +1,5 @@
 /**
- * The set-up step of `npm test`: Debian's etcd-client, etcd-server, chromium, prometheus, python3-etcd and python3-etcd3, which the tests with real clients need.
+ * The set-up step of `npm test`: Debian's etcd-client, etcd-server, age, chromium, prometheus, python3-etcd and python3-etcd3, which the tests with real clients need.
  * Installs them where it may (root and apt-get); elsewhere it says what to install, and those tests fail: they are not skipped.
  * seaweedfs, a server that speaks S3, is in no Debian: it comes from conda-forge, where there is micromamba.
  */
@@ -18,6 +18,7 @@ export interface NeededProgram {
 const PROGRAMS: readonly NeededProgram[] = [
 	{ program: 'etcdctl', arguments: ['help'], package: 'etcd-client' },
 	{ program: 'etcd', arguments: ['--version'], package: 'etcd-server' },
+	{ program: 'age-keygen', arguments: ['--version'], package: 'age' },
 	{ program: 'curl', arguments: ['--version'], package: 'curl' },
 	{ program: 'chromium', arguments: ['--version'], package: 'chromium' },
 	{ program: 'promtool', arguments: ['--version'], package: 'prometheus' },
