@@ -102,6 +102,12 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/backup*.test.ts', 'test/unit/backups/*.test.ts'],
 		environment: { INTERVAL_MS: '60000', PERIODS: '50', PERIODS_A_KILL: '5', SIZE_MIB: '4096' },
 	},
+	restores: {
+		shows:
+			'by the commands of docs/backups.md, three members with --placement own and above 32 MiB are restored from the latest backup and to a point in time, from S3 and from a directory, encrypted and not: equal hash, users, leases and tenants; their mirror becomes equal or stops with an error',
+		files: ['test/clients/restore-pages.test.ts'],
+		environment: {},
+	},
 	'member-replace': {
 		shows:
 			'three members are replaced under load by one command each, also while machines are slow, killed and come back too early: no acknowledged write lost; joining by tokens, with certificates',

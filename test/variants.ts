@@ -14,6 +14,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'clients/python-etcd3-auth': 'clients/v3-auth',
 	'clients/recipes-pages': 'clients/tutorial-page',
 	'clients/recovery-page': 'cluster/recover',
+	'clients/restore-pages': 'cluster/backups',
 	'clients/snapshot-etcd': 'clients/snapshot-roundtrip',
 	'clients/soak/client-soak': 'clients/client-library',
 	'clients/tls-clients': 'cluster/client-certificates',

@@ -101,7 +101,11 @@ class Operator {
 	async backUp(): Promise<number> {
 		const site = this.#site;
 		// The backup that a new cluster makes at once must not be taken for the one that is asked for.
-		await eventually(async () => /^snapshots/.test(await site.run(1, BACKUPS.inline('backup status'))), { what: 'a first backup', withinMs: WITHIN_MS, everyMs: 1_000 });
+		await eventually(async () => /^snapshots/.test(await site.run(1, BACKUPS.inline('backup status'))), {
+			what: 'a first backup',
+			withinMs: WITHIN_MS,
+			everyMs: 1_000,
+		});
 		const [name = ''] = /^snapshots\/[^,]+/.exec(await site.run(1, BACKUPS.inline('backup now'))) ?? [];
 		assert.ok((await site.run(1, BACKUPS.inline('backup list'))).includes(name));
 		assert.match(await site.run(1, BACKUPS.inline('backup verify')), /is good: .* restored with the same keys/);

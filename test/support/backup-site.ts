@@ -168,6 +168,12 @@ export class BackupSite {
 
 	#environment(machine: number): Readonly<Record<string, string>> {
 		const user = this.user === '' ? {} : { ETCDCTL_USER: this.user };
-		return { ...QUICK_GO, ...user, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: this.clientUrl(machine), PATH: `${this.#root}${delimiter}${process.env['PATH']}` };
+		return {
+			...QUICK_GO,
+			...user,
+			ETCDCTL_API: '3',
+			ETCDCTL_ENDPOINTS: this.clientUrl(machine),
+			PATH: `${this.#root}${delimiter}${process.env['PATH']}`,
+		};
 	}
 }
