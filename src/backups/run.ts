@@ -21,6 +21,8 @@ export interface ListedBackup {
 	readonly isEncrypted: boolean;
 	/** A restore went back to before it. Missing in the response of a member that does not know of restores. */
 	readonly isAbandoned?: boolean;
+	/** When the cluster was last restored before this backup; 0: never. Missing like isAbandoned. */
+	readonly restoredAt?: number;
 }
 
 export interface LookJob {

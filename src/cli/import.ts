@@ -15,6 +15,9 @@ import { type ImportArguments, readImportArguments } from './arguments/import.ts
 import { endWithCode, writeLine } from './end.ts';
 import { foundDirectory } from './found-directory.ts';
 
+/** For so long a machine may still be missing from a restore, while the others run and have made a newer backup. */
+const RECENT_RESTORE_MILLISECONDS = 24 * 3_600_000;
+
 export async function runImport(argv: readonly string[]): Promise<void> {
 	const wanted = readImportArguments(argv, { environment: process.env, readFile: readConfigFile, isFile });
 	switch (wanted.kind) {
@@ -45,6 +48,11 @@ async function importBackup(wanted: Extract<ImportArguments, { kind: 'import' }>
 		throw new FatalError(outcome.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
 	}
 	process.stdout.write(`Found ${outcome.value.name}\n`);
+	const { restoredAt = 0 } = outcome.value;
+	if (wanted.file === 'latest' && Date.now() - restoredAt < RECENT_RESTORE_MILLISECONDS) {
+		const made = `this backup was made after the restore of ${new Date(restoredAt).toISOString()}`;
+		writeLine(`quorate: warning: ${made}. A member of that restored cluster must import the same backup as the others did, by its name`);
+	}
 	await importFile({ ...wanted, file }, openAndRemove(file), outcome.value.at);
 }
 

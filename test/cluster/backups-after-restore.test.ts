@@ -68,6 +68,10 @@ test('backups: after a restore: a backup is made at once, and the status never s
 	assert.equal(newest?.revision, restoredTo);
 });
 
+test('backups: after a restore: a machine that imports latest only now is warned that the others have another state', async () => {
+	assert.match((await importElsewhere(['latest', '--backup-target', target])).stderr, /warning: this backup was made after the restore of /);
+});
+
 test('backups: after a restore: the list marks the abandoned backup, and latest passes over it even without a newer one', async () => {
 	const { stdout } = await quorateCtl('', ['backup', 'list', '--backup-target', target, '-w', 'json']);
 	const { backups } = JSON.parse(stdout) as { readonly backups: readonly ListedBackup[] };

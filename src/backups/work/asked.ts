@@ -118,8 +118,10 @@ function chosen({ place }: BackupTarget, { wanted, backups }: Choice): ListedBac
 
 async function withHistory(raw: BackupTarget, backups: readonly ListedBackup[]): Promise<readonly ListedBackup[]> {
 	const restores = await readRestores(raw);
-	const lineageFor = (id: string) => lineageOf(restores.filter(({ clusterId }) => clusterId === id));
-	return backups.map((backup) => ({ ...backup, isAbandoned: isAbandoned(backup, lineageFor(backup.clusterId)) }));
+	return backups.map((backup) => {
+		const own = restores.filter(({ clusterId }) => clusterId === backup.clusterId);
+		return { ...backup, isAbandoned: isAbandoned(backup, lineageOf(own)), restoredAt: lastRestoreAt(own.filter(({ at }) => at <= backup.at)) };
+	});
 }
 
 function newestOf(backups: readonly ListedBackup[]): ListedBackup | null {
