@@ -87,7 +87,7 @@ const RESTORE = [
 	...[1, 2, 3].map((machine) => as(machine, recovery.block('quorate import FILE').replaceAll('http:', 'https:'))),
 	// The command that it joined with does not serve the restored data with default settings.
 	on(3, 'if timeout 60 $(printed replace.txt) --data-dir /var/lib/quorate 2>&1; then false; fi'),
-	on(3, recovery.block('joined.json')),
+	on(3, joined.block('joined.json')),
 	'usual 1 2 3; ready 1 2 3; same_data 1 2 3; refuse old/root 1 2 3; doctor_finds',
 ];
 

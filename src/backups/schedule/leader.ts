@@ -57,6 +57,8 @@ export class BackupSchedule {
 	#restoredAt = 0;
 	#problem: BackupProblem | null = null;
 	#ordered: Ordered | null = null;
+	/** The member that has been sent an order and has not answered it yet; empty: none. It may have begun. */
+	#ordering = '';
 	/** No attempt before. */
 	#pausedUntil = 0;
 	#isWanted = false;
@@ -84,7 +86,7 @@ export class BackupSchedule {
 			ageFrom,
 			isOverdue: this.#ports.now() - ageFrom > OVERDUE_INTERVALS * intervalMs,
 			restoredAt: this.#restoredAt,
-			making: this.#ordered?.member ?? '',
+			making: this.#ordered?.member ?? this.#ordering,
 			problem: this.#problem,
 		};
 	}
@@ -195,8 +197,11 @@ export class BackupSchedule {
 		const { restoreTestMs } = this.#settings;
 		const at = now();
 		const restores = restoreTestMs > 0 && at >= this.#restoredAt + restoreTestMs;
-		const report = await ask(member, restores ? 'make_and_restore' : 'make');
+		// A wish that arrives from now on is for the next backup.
 		this.#isWanted = false;
+		this.#ordering = member;
+		const report = await ask(member, restores ? 'make_and_restore' : 'make');
+		this.#ordering = '';
 		if (report === null) {
 			this.#fail(member, { kind: 'away', reason: 'the member did not answer when it was to make a backup' });
 		} else {

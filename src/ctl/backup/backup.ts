@@ -40,8 +40,10 @@ export async function status(context: Context): Promise<void> {
 }
 
 export async function now(context: Context): Promise<void> {
-	const before = await askState(context, 'GET');
-	let state = await askState(context, 'POST');
+	const asked = await askState(context, 'POST');
+	// A backup that is already running lacks the writes since it began. The one that was asked for follows it.
+	const before = await endOfRunning(context, asked);
+	let state = before;
 	// Who has just begun to lead finds the last backup after a while: that is not the one.
 	const isNew = (): boolean =>
 		state.newest !== null && (before.newest === null ? state.newest.at >= before.ageFrom : state.newest.name !== before.newest.name);
@@ -57,6 +59,16 @@ export async function now(context: Context): Promise<void> {
 		throw new Failure(EXIT.error, `no backup was made: ${state.problem?.reason}`);
 	}
 	showState(context, state);
+}
+
+/** The state after the running backup, if there is one, has succeeded or failed. */
+async function endOfRunning(context: Context, running: BackupState): Promise<BackupState> {
+	let state = running;
+	while (state.making !== '' && state.newest?.name === running.newest?.name && state.problem?.at === running.problem?.at) {
+		await new Promise((done) => setTimeout(done, LOOK_MILLISECONDS));
+		state = await askState(context, 'GET');
+	}
+	return state;
 }
 
 export async function list(context: Context): Promise<void> {

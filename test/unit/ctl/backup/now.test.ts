@@ -44,3 +44,9 @@ test('ctl: backup: now: a leader that knows nothing of the wish, since it has ju
 	};
 	assert.match(await askNow(t, answer), /^new, revision 1/);
 });
+
+test('ctl: backup: now: a backup that was already running is not taken for the one that was asked for', async (t) => {
+	const [running, earlier] = [{ ...state(null), making: 'b' }, state({ name: 'earlier', at: BEGAN + 1 })];
+	const told = [running, running, { ...earlier, making: 'b' }, state({ name: 'new', at: BEGAN + 5_000 })];
+	assert.match(await askNow(t, () => (told.length > 1 ? told.shift() : told[0]) as BackupState), /^new, revision 1/);
+});
