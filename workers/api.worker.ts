@@ -19,7 +19,7 @@ import { OwnPromotion } from '../src/api/members/own-promotion.ts';
 import { BusyPrefixes } from '../src/api/slow/busy-prefixes.ts';
 import { SlowCalls } from '../src/api/slow/slow-calls.ts';
 import { TracedCalls } from '../src/api/slow/traced-calls.ts';
-import { v2Routes } from '../src/api/v2/routes.ts';
+import { type V2RoutesPorts, v2Routes } from '../src/api/v2/routes.ts';
 import type { BackupKeeper } from '../src/backups/schedule/keeper.ts';
 import { toSlot } from '../src/base/brand.ts';
 import type { Metric } from '../src/base/metric.ts';
@@ -113,7 +113,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	const shared = { heavy: new HeavyTurns(), loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
 	const { redirects } = facts;
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
-	const v2 = config.enableV2 ? v2Routes({ lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, v2OptionsOf(config)) : [];
+	const v2 = openV2(config, { lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, readers);
 	const looks = openLooks(config, self, { actor, lane, logger, changes, addresseeOf });
 	const slow = await openSlowCalls(config, { actor, lane, logger });
 	const opened = openDashboard(dashboardOptions(config, self), {
@@ -183,6 +183,13 @@ function sayServed(frontEnd: FrontEnd, lane: number, logger: Logger): FrontEnd {
 /** That a request may take. */
 function requestMillisecondsOf({ electionTimeout }: Config): number {
 	return REQUEST_MILLISECONDS + 2 * electionTimeout;
+}
+
+/** No routes if the v2 API is off. */
+function openV2(config: Config, ports: V2RoutesPorts, readers: LmdbReaders): ReturnType<typeof v2Routes> {
+	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
+	const quota = { quotaBytes: config.quotaBackendBytes, lanes: config.apiLanes, sizes };
+	return config.enableV2 ? v2Routes({ ...ports, quota }, v2OptionsOf(config)) : [];
 }
 
 function v2OptionsOf(config: Config) {

@@ -114,6 +114,8 @@ export const CODES = {
 	/** quorate's own: one member's disk is in trouble, and the request was not proposed. */
 	disk_short: row(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', true),
 	storage_stalled: row(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', true),
+	/** quorate's own, of the v2 API while v3 auth is enabled. The write was not proposed. */
+	v2_share_exceeded: row(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
 } as const satisfies Record<string, CodeRow>;
 
 export type CodeName = keyof typeof CODES;

@@ -51,7 +51,6 @@ const DIRECTORY_BYTES = 256;
 const PAGE_BYTES = 4_096;
 
 export class V2QuotaShare implements V2Writer {
-	readonly reader: Lane['reader'];
 	readonly #options: V2ShareOptions;
 	readonly #lane: V2Writer;
 	readonly #sizes: () => V2Sizes;
@@ -59,17 +58,21 @@ export class V2QuotaShare implements V2Writer {
 	#pendingBytes = 0;
 
 	constructor(options: V2ShareOptions, lane: V2Writer, sizes: () => V2Sizes) {
-		this.reader = lane.reader;
 		this.#options = options;
 		this.#lane = lane;
 		this.#sizes = sizes;
+	}
+
+	/** Another one after the store has been replaced by a snapshot. */
+	get reader(): Lane['reader'] {
+		return this.#lane.reader;
 	}
 
 	/** For the commands v2 and v2_auth. Deletes always pass. */
 	propose(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void): void {
 		const demand = kind === COMMAND_KIND.v2 ? this.reader.read((view) => demandOfKey(view, body)) : demandOfAuth(body);
 		if (demand !== null && this.#pendingBytes + demand.bytes > this.#allowance(demand.share)) {
-			done(CODES.no_space.code, EMPTY_BYTES);
+			done(CODES.v2_share_exceeded.code, EMPTY_BYTES);
 			return;
 		}
 		const bytes = demand?.bytes ?? 0;

@@ -8,6 +8,7 @@ const BY_LEASE = 'users with rights on the keys of the lease';
 
 const CALLERS: Readonly<Record<Rule, string>> = {
 	open: 'anybody',
+	authenticated: 'any user, or any trusted certificate with a common name',
 	known: 'any user',
 	root: '`root`',
 	checked: BY_KEYS,
