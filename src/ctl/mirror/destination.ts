@@ -1,8 +1,9 @@
 /** The other cluster of a mirror: how it is reached, and what keys are called there. */
 import type { Context } from '../command.ts';
+import { endpointsIn } from '../endpoint-list.ts';
 import { EXIT, Failure } from '../failure.ts';
 import type { FlagValues } from '../flag-values.ts';
-import { tlsOptions, userOf } from '../global-flags.ts';
+import { dialMilliseconds, tlsOptions, userOf } from '../global-flags.ts';
 import { askPassword } from '../password.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { Session } from '../session.ts';
@@ -19,8 +20,8 @@ export function destinationOf({ flags, input, session }: Context, endpoints: str
 	return session.other(async () => {
 		const user = await userOf(given, () => askPassword('Destination Password: ', input));
 		return {
-			endpoints: endpoints.split(','),
-			connectMs: flags.milliseconds('dial-timeout'),
+			endpoints: endpointsIn(endpoints.split(',')),
+			connectMs: dialMilliseconds(flags),
 			...(tls === null ? {} : { tls }),
 			...(user === null ? {} : { user }),
 		};

@@ -34,10 +34,8 @@ export async function makeMirror(context: Context): Promise<void> {
 		throw new Failure(EXIT.badArguments, 'make-mirror takes one destination argument');
 	}
 	const prefixes = prefixesOf(flags);
-	const operationsMax = Number(flags.integer('max-txn-ops'));
-	if (operationsMax === 0) {
-		throw new Failure(EXIT.badArguments, '--max-txn-ops=0: must be at least 1');
-	}
+	// As in etcdctl, 0 means no limit.
+	const operationsMax = Number(flags.integer('max-txn-ops')) || Number.POSITIVE_INFINITY;
 	const mirror: Mirror = { context, destination: destinationOf(context, endpoint), rename: (key) => renamed(prefixes, key), operationsMax, total: 0 };
 	const telling = setInterval(() => {
 		out.line(String(mirror.total));

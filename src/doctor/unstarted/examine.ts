@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { openCertificates } from '../../cli/machine/certificates.ts';
+import { refuseOtherPeerUrls, SYSTEM_RESOLVING } from '../../cli/machine/own-peer-urls.ts';
 import { claimsOf } from '../../cli/machine/port-claims.ts';
 import { refuseNameOfOther } from '../../cli/machine/renaming.ts';
 import type { Config } from '../../config/config.ts';
@@ -86,6 +87,7 @@ async function examineMember(config: Config): Promise<readonly Finding[]> {
 	const own = [
 		...findings,
 		...certificates,
+		...(identity === null ? await findingsOf(name, () => refuseOtherPeerUrls(config, { ...SYSTEM_RESOLVING, attempts: 1 })) : []),
 		...(certificates.length === 0 ? judgeCertificates(name, certificateFacts(config), Date.now()) : []),
 		...(certificates.length === 0 ? judgeTlsFiles(name, await securityFacts(config)) : []),
 		...(config.unsafeNoFsync ? [unflushed(name)] : []),
