@@ -17,6 +17,7 @@ import type { Role } from '../protocol/routes.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, Numbered, Self, ThreadTask } from './control.ts';
 import { toFailure } from './failure.ts';
 import { type Address, type AnyActor, addressKey, Host } from './host.ts';
+import { killProcess } from './kill-process.ts';
 
 /** What an actor's entry point gets. */
 export interface ActorContext<R extends Role> {
@@ -250,7 +251,7 @@ class ActorThread {
 		} else {
 			this.#task.failed(failure);
 		}
-		setTimeout(() => process.kill(process.pid, 'SIGKILL'), KILL_AFTER_MILLISECONDS);
+		setTimeout(killProcess, KILL_AFTER_MILLISECONDS);
 	}
 }
 

@@ -2,6 +2,7 @@
  * Starts the actors of one member in order, watches them, and stops them in order.
  * It never restarts one: an actor that dies takes the process with it.
  */
+
 import { must } from '../base/assert.ts';
 import { EXIT_CODES, type FatalReason } from '../base/exit-codes.ts';
 import type { Metric } from '../base/metric.ts';
@@ -14,6 +15,7 @@ import type { Role } from '../protocol/routes.ts';
 import { openActorPools } from './actor-pools.ts';
 import type { ControlRequest, Facts, Failure, Self } from './control.ts';
 import { type Address, addressKey } from './host.ts';
+import { killProcess } from './kill-process.ts';
 import { MetricsPage } from './metrics-page.ts';
 import { OffloadPool } from './offload.ts';
 import { type Done, ThreadHandle } from './thread-handle.ts';
@@ -193,7 +195,7 @@ export class Supervisor {
 			this.#options.exit(exitCode);
 			return;
 		}
-		const killer = setTimeout(() => process.kill(process.pid, 'SIGKILL'), KILL_AFTER_MILLISECONDS);
+		const killer = setTimeout(killProcess, KILL_AFTER_MILLISECONDS);
 		void Promise.all([this.#offload.terminate(), ...this.#handles.map(({ handle }) => handle.terminate())]).then(() => {
 			clearTimeout(killer);
 			this.#options.exit(exitCode);
