@@ -149,8 +149,8 @@ export class Supervisor {
 	}
 
 	async #writePage(scope: MetricsScope): Promise<string> {
-		const answers = await Promise.all(this.#handles.map(({ handle }) => handle.request({ kind: 'tell_metrics', scope })));
-		const threads = [...answers.map(({ metrics }) => must(metrics, 'the metrics of a thread')), JSON.stringify(this.#options.metrics?.() ?? [])];
+		const answers = await Promise.all(this.#handles.map(({ handle }) => handle.metrics(scope)));
+		const threads = [...answers, JSON.stringify(this.#options.metrics?.() ?? [])];
 		return scope === 'all' ? this.#metrics.write(threads) : this.#metrics.writeShown(threads);
 	}
 
