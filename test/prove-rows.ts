@@ -45,6 +45,18 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/threaded-starts.test.ts'],
 		environment: { STARTS: '200' },
 	},
+	'mixed-versions': {
+		shows:
+			'release 0.1.0 and this build in one cluster under load, rolled forward and back, each leading and sending snapshots, in both placements: nothing lost, no member exits, equal hashes',
+		files: ['test/compat/rolling.test.ts'],
+		environment: { ROUNDS: '3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+	},
+	downgrade: {
+		shows: 'the procedures of docs/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data stay the same',
+		files: ['test/compat/upgrades-page.test.ts'],
+		environment: { ETCDCTL: 'real' },
+		programs: [GO],
+	},
 	'quick-kill': {
 		shows: 'members killed within 100 ms of ready, again and again: equal hashes',
 		files: ['test/proofs/quick-kill.test.ts'],

@@ -6,11 +6,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { PROTOCOL_VERSION } from '../../src/base/version.ts';
 import { OPTION_NAMES } from '../../src/config/options.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { runImport } from '../support/etcd-snapshot.ts';
 import { type Member, type MemberOptions, startMember } from '../support/member.ts';
-import { fetchMetrics } from '../support/metrics-text.ts';
+import { fetchMetrics, figure } from '../support/metrics-text.ts';
 import { quorateCtl } from '../support/quorate-ctl.ts';
 import { Samples, tell } from './samples.ts';
 
@@ -37,7 +38,10 @@ async function withImported(source: readonly string[], check: (member: Member) =
 	const dataDir = path.join(makeTempDirectory('compat'), 'm1');
 	const { code, stderr } = await runImport([...source, '--data-dir', dataDir, '--name', 'm1']);
 	assert.equal(code, 0, stderr);
-	await withMember({ dataDir }, check);
+	await withMember({ dataDir }, async (member) => {
+		await check(member);
+		assert.equal(figure(await fetchMetrics(member.clientUrl), 'quorate_cluster_protocol_version'), PROTOCOL_VERSION);
+	});
 }
 
 async function assertWhole(member: Member): Promise<void> {

@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
 import { makeTempDirectory } from './cleanup.ts';
-import type { ClusterOptions } from './cluster.ts';
+import type { Cluster, ClusterOptions } from './cluster.ts';
+import { etcdctl } from './etcdctl.ts';
+import { eventually } from './eventually.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 
@@ -58,6 +60,8 @@ export function shellWords({ command, args }: Command): string {
 export class Installations {
 	readonly #directory = makeTempDirectory('releases');
 
+	readonly #installed = new Map<string, Release>();
+
 	static async of(releases: Readonly<Record<string, Release>>): Promise<Installations> {
 		const installations = new Installations();
 		for (const [name, release] of Object.entries(releases)) {
@@ -73,14 +77,29 @@ export class Installations {
 	};
 
 	async install(name: string, release: Release): Promise<void> {
+		this.#installed.set(name, release);
 		writeFileSync(join(this.#directory, name), `exec ${shellWords(await releaseCommand(release))} "$@"\n`);
 	}
 
 	/** Stops the member, which must have been running and must exit with code 0, and starts the other release on its data. */
 	async switchTo(member: Member, release: Release): Promise<void> {
 		assert.ok(member.isRunning, `${member.name} has exited by itself`);
-		assert.deepEqual(await member.stop(), { code: 0, signal: null }, `${member.name} stops in order`);
+		const { code } = await member.stop();
+		// That release may fail as it stops, without harm: docs/upgrades.md.
+		assert.ok(code === 0 || this.#installed.get(member.name) === '9ac9c4e', `${member.name} stops with exit code ${code}`);
 		await this.install(member.name, release);
 		await member.start();
 	}
+}
+
+export async function makeLeader(cluster: Cluster, member: Member): Promise<void> {
+	const { memberId } = await member.client.status();
+	const move = async (): Promise<boolean> => {
+		const leader = await cluster.leader();
+		if (leader !== member) {
+			await etcdctl([leader.clientUrl], ['move-leader', memberId]);
+		}
+		return leader === member;
+	};
+	await eventually(move, { what: `${member.name} to lead`, everyMs: 100 });
 }

@@ -47,7 +47,7 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 	{
 		name: 'downgrade',
 		group: 'maintenance',
-		short: 'Prepares a cluster of etcd for an earlier version',
+		short: 'Prepares a cluster for the previous release',
 		commands: [
 			{
 				name: 'validate',

@@ -1,0 +1,130 @@
+/**
+ * Release 0.1.0 (commit 97e76144) and this build in one cluster under load: rolled forward and back, each leading and sending snapshots to the other.
+ * ROUNDS sets how often, PUTS how many puts pass between two steps, PLACEMENTS with which placements.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Cluster, withCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
+import { lastEntryOf, untilForgotten } from '../support/log-start.ts';
+import type { Member } from '../support/member.ts';
+import { fetchMetrics, figure } from '../support/metrics-text.ts';
+import { PutWorkload } from '../support/put-workload.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
+import { Installations, makeLeader, type Release } from '../support/releases.ts';
+
+const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
+const PUTS = Number(process.env['PUTS'] ?? 20);
+/** Empty: as other tests. */
+const PLACEMENTS = (process.env['PLACEMENTS'] ?? '').split(',');
+const OLD: Release = '97e76144';
+const FLAGS = { 'snapshot-count': '100', 'snapshot-catchup-entries': '100', 'corrupt-check-time': '2s' };
+
+class Roll {
+	snapshots = 0;
+	readonly #cluster: Cluster;
+	readonly #installations: Installations;
+	readonly #workload: PutWorkload;
+	#limit = 0;
+
+	constructor(cluster: Cluster, installations: Installations, workload: PutWorkload) {
+		this.#cluster = cluster;
+		this.#installations = installations;
+		this.#workload = workload;
+	}
+
+	async switchTo(member: Member, release: Release): Promise<void> {
+		await this.#installations.switchTo(member, release);
+		await this.#workload.progress(PUTS);
+	}
+
+	/** `receiver` misses more than the log of `sender` keeps. An election in between may change who sends, and then the step is repeated. */
+	async sendSnapshot(sender: Member, receiver: Member): Promise<void> {
+		const sent = (): number => sender.lines.filter((line) => line.includes('"sent a snapshot"')).length;
+		const received = (): number => receiver.lines.filter((line) => line.includes('"installing a snapshot"')).length;
+		const attempt = async (): Promise<boolean> => {
+			await makeLeader(this.#cluster, sender);
+			const before = { sent: sent(), received: received() };
+			assert.ok(receiver.isRunning, `${receiver.name} has exited by itself`);
+			await receiver.kill();
+			await untilForgotten(sender, (await lastEntryOf(sender)) + 1, () => this.#workload.progress(PUTS));
+			await receiver.start();
+			await this.#workload.progress(PUTS);
+			return sent() > before.sent && received() > before.received;
+		};
+		assert.ok((await attempt()) || (await attempt()) || (await attempt()), `${sender.name} sends a snapshot to ${receiver.name}`);
+		this.snapshots += 1;
+	}
+
+	/** Tenants are changed at the first attempt, and the cluster version follows. */
+	async assertVersion(member: Member, version: number): Promise<void> {
+		this.#limit += 1;
+		const { code, stderr } = await quorateCtl(member.clientUrl, ['tenant', 'set', 'a', '--prefix', '/a/', '--max-keys', String(this.#limit)]);
+		assert.equal(code, 0, stderr);
+		const isReached = async (): Promise<boolean> => figure(await fetchMetrics(member.clientUrl), 'quorate_cluster_protocol_version') === version;
+		await eventually(isReached, { what: `${member.name} to report cluster version ${version}`, everyMs: 300 });
+	}
+
+	async assertTenants(): Promise<void> {
+		for (const member of this.#cluster.members) {
+			assert.match((await quorateCtl(member.clientUrl, ['tenant', 'list'])).stdout, new RegExp(`^a +/a/ +all +- +${this.#limit} `, 'm'));
+		}
+	}
+}
+
+async function rollForwardAndBack(roll: Roll, [m1, m2, m3]: readonly Member[]): Promise<void> {
+	assert.ok(m1 !== undefined && m2 !== undefined && m3 !== undefined, 'three members');
+	await roll.switchTo(m1, 'current');
+	await roll.assertVersion(m1, 2);
+	await roll.sendSnapshot(m2, m1);
+	await roll.assertVersion(m1, 2);
+	await roll.sendSnapshot(m1, m3);
+	await roll.switchTo(m2, 'current');
+	await roll.switchTo(m3, 'current');
+	await roll.assertVersion(m3, 3);
+	await roll.switchTo(m1, OLD);
+	await roll.assertVersion(m2, 2);
+	await roll.switchTo(m2, OLD);
+	await roll.switchTo(m3, OLD);
+}
+
+/** Maintenance.Hash covers members, users and alarms beside the keys. */
+async function assertEqualWholeHashes({ members }: Cluster): Promise<void> {
+	const hashOf = async ({ clientUrl }: Member): Promise<unknown> => {
+		const answer = await fetch(`${clientUrl}/v3/maintenance/hash`, { method: 'POST', body: '{}' });
+		const { hash } = (await answer.json()) as { readonly hash?: number };
+		assert.ok(hash !== undefined, 'a hash');
+		return hash;
+	};
+	await eventually(async () => new Set(await Promise.all(members.map(hashOf))).size === 1, { what: 'equal hashes of all trees', everyMs: 200 });
+}
+
+for (const placement of PLACEMENTS) {
+	test(`compat: rolling: forward from 0.1.0 and back under load, nothing is lost and no member exits ${placement}`.trim(), async () => {
+		const installations = await Installations.of({ m1: OLD, m2: OLD, m3: OLD });
+		await withCluster(3, { flags: { ...FLAGS, ...(placement === '' ? {} : { placement }) }, wrap: installations.wrap }, async (cluster) => {
+			const { members } = cluster;
+			const workload = new PutWorkload({ endpoints: members.map(({ clientUrl }) => clientUrl), writers: 8, valueBytes: 64, isPaced: true });
+			const roll = new Roll(cluster, installations, workload);
+			workload.start();
+			for (let round = 0; round < ROUNDS; round++) {
+				await rollForwardAndBack(roll, [...members.slice(round % 3), ...members.slice(0, round % 3)]);
+			}
+			// The stores are compared between the two releases.
+			await roll.switchTo(await cluster.follower(), 'current');
+			await workload.stop();
+			await cluster.assertEqualStores();
+			await assertEqualWholeHashes(cluster);
+			await roll.assertTenants();
+			for (const member of members) {
+				assert.deepEqual(await workload.missingAt(member.client), [], `acknowledged puts that ${member.name} lacks`);
+				assert.deepEqual(await member.client.errors(), [], `alarms at ${member.name}`);
+				assert.deepEqual(
+					member.lines.filter((line) => /"level":"fatal"|applied as nothing|alarm raised/.test(line)),
+					[],
+				);
+			}
+			console.log(`figure: ${placement} ${ROUNDS} rolls forward and back, ${roll.snapshots} snapshots, ${workload.acknowledged} acknowledged puts`);
+		});
+	});
+}

@@ -1,0 +1,129 @@
+/**
+ * The procedures of docs/upgrades.md, as they are printed: three members of 0.1.0 are upgraded, downgraded, and one is upgraded again. Each machine is a
+ * directory here. Shell functions stand in for systemctl, git and npm: they stop and start a member, and choose the release that it runs.
+ * ETCDCTL=real runs the downgrade commands with etcdctl 3.7.4.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { buildEtcdctl } from '../support/etcd-from-go.ts';
+import { freePorts } from '../support/free-ports.ts';
+import { withFreshPorts } from '../support/member.ts';
+import { releaseCommand, shellWords } from '../support/releases.ts';
+import { blockWith, runScript } from '../support/shell-pages.ts';
+
+const PAGE = readFileSync(new URL('../../docs/upgrades.md', import.meta.url), 'utf8');
+const MACHINES = [1, 2, 3] as const;
+
+function inline(words: string): string {
+	const found = [...PAGE.matchAll(/`([^`\n]+)`/g)].map(([, command = '']) => command).find((command) => command.includes(words));
+	assert.ok(found !== undefined, `the page has a command with ${words}`);
+	return found;
+}
+
+const prelude = (old: string, current: string): string => `set -e -o pipefail
+export PATH="$PWD:$PATH" ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 ETCDCTL_COMMAND_TIMEOUT=60s
+home=$PWD
+declare -A pid installed
+trap 'kill -9 $(jobs -rp) 2> /dev/null || true' EXIT
+old() { exec ${old} "$@"; }
+current() { exec ${current} "$@"; }
+git() { case "$*" in pull) installed[$machine]=current;; 'checkout 97e76144') installed[$machine]=old;; *) false;; esac; }
+npm() { [ "$*" = install ]; }
+systemctl() {
+	cd $home
+	case "$*" in
+	'stop quorate') kill \${pid[$machine]}; wait \${pid[$machine]};;
+	'start quorate') \${installed[$machine]} --config-file machine$machine/quorate.yml 2>> m$machine.log & pid[$machine]=$!;;
+	*) false;;
+	esac
+}
+healthy() { for try in $(seq 300); do ${inline('endpoint health')} > /dev/null 2>&1 && return; sleep 0.3; done; false; }
+check() { "$@" || [ $? -le 2 ]; }
+data() { etcdctl get --prefix '' --write-out fields | grep -vE 'MemberID|RaftTerm'; quorate ctl tenant list | cut -c1-40; }
+`;
+
+/** Lets the next lines of output be found. */
+const section = (name: string): string => `echo '== ${name}'`;
+
+function on(machine: number, commands: string): string {
+	const local = commands.replaceAll('/opt/quorate', `machine${machine}`).replaceAll('/etc/quorate.yml', `machine${machine}/quorate.yml`);
+	return `machine=${machine}\n${local}`;
+}
+
+function configuration(machine: number): string {
+	const [client, peer] = [2379, 2380].map((port) => `http://10.0.0.${machine}:${port}`);
+	return `mkdir machine${machine}; installed[${machine}]=old; cat > machine${machine}/quorate.yml <<END
+name: m${machine}
+data-dir: $home/machine${machine}/data
+listen-client-urls: ${client}
+advertise-client-urls: ${client}
+listen-peer-urls: ${peer}
+initial-advertise-peer-urls: ${peer}
+initial-cluster: ${MACHINES.map((each) => `m${each}=http://10.0.0.${each}:2380`).join(',')}
+END`;
+}
+
+/** ctl: what runs the downgrade commands. */
+function steps(ctl: string): readonly string[] {
+	const downgrade = (commands: string): string => commands.replaceAll('quorate ctl', ctl);
+	// They may find fault with this machine, such as data that is kept in memory.
+	const checks = blockWith(PAGE, 'upgrade --check').replaceAll(/^/gm, 'check ');
+	const versions = checks.split('\n')[0] ?? '';
+	const roll = (words: string): readonly string[] => MACHINES.flatMap((machine) => [on(machine, blockWith(PAGE, words)), 'healthy']);
+	return [
+		...MACHINES.flatMap((machine) => [configuration(machine), on(machine, 'systemctl start quorate')]),
+		'healthy',
+		'etcdctl put a 1; etcdctl put a 2; etcdctl put b 3; quorate ctl tenant set t --prefix /t/ --max-keys 5; data > before',
+		section('before'),
+		on(1, checks),
+		inline('snapshot save'),
+		inline('endpoint status --cluster'),
+		...roll('git pull'),
+		section('upgraded'),
+		'data | diff before -',
+		versions,
+		downgrade(blockWith(PAGE, 'downgrade validate')),
+		section('enabled'),
+		`${inline('quorate ctl endpoint status')} --write-out fields`,
+		downgrade(inline('downgrade cancel')),
+		section('cancelled'),
+		versions,
+		downgrade(blockWith(PAGE, 'downgrade validate')),
+		...roll('git checkout'),
+		section('downgraded'),
+		'data | diff before -',
+		versions,
+		on(1, blockWith(PAGE, 'git pull')),
+		'healthy',
+		// It takes the member a moment to find out what the others run.
+		`for try in $(seq 100); do ${downgrade('quorate ctl downgrade validate 0.1')} && break; sleep 0.3; done`,
+		section('again'),
+		versions,
+		'data | diff before -',
+		'etcdctl endpoint hashkv --cluster',
+	];
+}
+
+async function runPage(): Promise<{ readonly stdout: string; readonly told: string }> {
+	const [old, current] = [shellWords(await releaseCommand('97e76144')), shellWords(await releaseCommand('current'))];
+	const ctl = process.env['ETCDCTL'] === 'real' ? await buildEtcdctl() : 'quorate ctl';
+	const addresses = MACHINES.flatMap((machine) => [`10.0.0.${machine}:2379`, `10.0.0.${machine}:2380`]);
+	const free = await freePorts(addresses.length);
+	const script = `${prelude(old, current)}${steps(ctl).join('\n')}\n`;
+	return runScript(addresses.reduce((text, address, i) => text.replaceAll(address, `127.0.0.1:${free[i]}`), script));
+}
+
+test('compat: the page on upgrades: a cluster is upgraded and downgraded by the commands that it prints, and keeps its data', async () => {
+	const { stdout, told } = await withFreshPorts(runPage);
+	const output = (name: string): string => stdout.split(`== ${name}\n`)[1]?.split('\n== ')[0]?.replaceAll(/\n +/g, ' ') ?? '';
+	assert.match(output('before'), /no member reports a cluster version[\s\S]*opens the data as it is/, told);
+	assert.match(output('upgraded'), /the cluster version is 3[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, told);
+	assert.match(output('enabled'), /"DowngradeTargetVersion" : "0.1.0"\n"DowngradeEnabled" : true[\s\S]*Downgrade cancel success/, told);
+	assert.match(output('cancelled'), /the cluster version is 3/, told);
+	assert.equal(output('downgraded').match(/m\d 0\.1\.0/g)?.length, MACHINES.length, told);
+	assert.match(output('again'), /the cluster version is 2/, told);
+	assert.doesNotMatch(output('again'), /a downgrade to/, told);
+	const hashes = [...output('again').matchAll(/^http:\S+, (\d+)$/gm)].map(([, hash]) => hash);
+	assert.deepEqual([hashes.length, new Set(hashes).size], [MACHINES.length, 1], told);
+});
