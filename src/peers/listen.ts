@@ -8,6 +8,7 @@ import { bindUrls, boundUrl, isSecureUrl } from '../net/bind-url.ts';
 import { ConnectionGate } from '../net/connection-gate.ts';
 import { makeGatedServer } from '../net/gated-server.ts';
 import { ProtocolSniffer, type TlsDoor } from '../net/protocol-sniffer.ts';
+import type { Refused } from '../net/tls/refusal-log.ts';
 import { doorOf, makeSecureServer } from '../net/tls/secure-server.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../ports/logger.ts';
@@ -32,6 +33,8 @@ export interface PeerListenOptions {
 	/** For https and unixs URLs, of this member and of others. */
 	readonly tls: TlsMaterial | null;
 	readonly logger: Logger;
+	/** A TLS connection was refused. */
+	readonly refused?: (refused: Refused) => void;
 }
 
 /** Adds the handlers to a server before it listens. */
@@ -96,9 +99,9 @@ function makeServer(timing: PeerTiming, serve: Serve): Server {
 	return server;
 }
 
-function secureDoor({ tls, logger }: PeerListenOptions, accept: (socket: Socket) => void): TlsDoor {
+function secureDoor({ tls, logger, refused = () => {} }: PeerListenOptions, accept: (socket: Socket) => void): TlsDoor {
 	const options = { endpoint: 'peer' as const, protocols: PROTOCOLS };
-	return doorOf(makeSecureServer(must(tls, 'certificates for an https URL'), options, { logger, accept }), true);
+	return doorOf(makeSecureServer(must(tls, 'certificates for an https URL'), options, { logger, accept, refused }), true);
 }
 
 function trackSockets(server: NetServer): ReadonlySet<Socket> {

@@ -9,6 +9,7 @@ import { assert, must } from '../base/assert.ts';
 import type { Slot } from '../base/brand.ts';
 import type { Metric } from '../base/metric.ts';
 import type { Random } from '../base/random.ts';
+import type { Refused } from '../net/tls/refusal-log.ts';
 import type { PeerAddress, PeerEvents, PeerLinks, SnapshotDeparture } from '../ports/peer-links.ts';
 import type { Turn } from '../ports/turn.ts';
 import type { PastFigures, PeerFigures, ToldHash } from '../protocol/messages.ts';
@@ -70,7 +71,7 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			snapshot: (from, request, response) => void receiver.receive(from, request, response),
 			put: (work) => options.turn.run(() => work(links.events)),
 		};
-		const listeners = await listenPeers(options, (server) => servePeers(server, ports));
+		const listeners = await listenPeers({ ...options, refused: (refused) => links.noteRefusal(refused) }, (server) => servePeers(server, ports));
 		const close = async (): Promise<void> => {
 			receiver.close();
 			links.close();
@@ -88,6 +89,10 @@ const UNKNOWN_MEMBER = '0';
 /** A store of millions of records is hashed in the background, in a minute or more. */
 const HASH_MILLISECONDS = 300_000;
 
+/** Members dial at least once a second, so a refusal that matters is repeated within this time. */
+const REFUSAL_MILLISECONDS = 15_000;
+const REFUSAL_CHARACTERS_MAX = 300;
+
 class UndiciPeerLinks implements PeerLinks {
 	readonly roster: PeerRoster;
 	readonly #options: PeerNetworkOptions;
@@ -97,6 +102,8 @@ class UndiciPeerLinks implements PeerLinks {
 	/** Members to whom a snapshot is on its way, and how to stop it. */
 	readonly #snapshots = new Map<Slot, AbortController>();
 	readonly #checks: NodeJS.Timeout;
+	/** The last of the peer port. at: performance.now(). */
+	#refusal: { readonly text: string; readonly at: number } | null = null;
 	/** What has arrived since the last turn began. */
 	#arrived: { readonly from: Slot; readonly bodies: readonly Uint8Array[] }[] = [];
 	readonly #sent = new AppendMeter();
@@ -188,6 +195,12 @@ class UndiciPeerLinks implements PeerLinks {
 		void Promise.all(told).then((hashes) => turn.run(() => this.#isClosed || done(hashes.flat())));
 	}
 
+	/** The reason quotes a stranger's certificate, and is shown in terminals. */
+	noteRefusal({ remote, reason }: Refused): void {
+		const text = `${remote}: ${reason}`.slice(0, REFUSAL_CHARACTERS_MAX).replace(/[^ -~]/g, '?');
+		this.#refusal = { text, at: performance.now() };
+	}
+
 	figures(): PeerFigures {
 		const now = performance.now();
 		const peers = [...this.#peers.values()];
@@ -198,7 +211,8 @@ class UndiciPeerLinks implements PeerLinks {
 				peer.probe();
 			}
 		}
-		return { sent: this.#sent.figures(now), received: this.#received.figures(now), members };
+		const refusal = this.#refusal !== null && now - this.#refusal.at < REFUSAL_MILLISECONDS ? { lastRefusal: this.#refusal.text } : {};
+		return { sent: this.#sent.figures(now), received: this.#received.figures(now), members, ...refusal };
 	}
 
 	past(): readonly PastFigures[] {

@@ -174,6 +174,8 @@ export interface MemberState {
 	readonly overload?: OverloadState | null;
 	readonly alarms: readonly { readonly kind: 'NOSPACE' | 'CORRUPT'; readonly member: string }[];
 	readonly links: readonly LinkState[];
+	/** Address and reason of the last TLS connection that its peer port refused; absent: none in the last seconds. */
+	readonly lastRefusal?: string;
 	readonly progress: readonly ProgressState[];
 	readonly elections: readonly ElectionState[];
 	/** The first of /debug/slow, of the lane that tells. */

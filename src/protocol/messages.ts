@@ -507,6 +507,8 @@ export interface PeerFigures {
 	readonly sent: AppendFigures;
 	readonly received: AppendFigures;
 	readonly members: readonly LatencyFigures[];
+	/** Address and reason of the last TLS connection that the peer port refused; absent: none in the last seconds. */
+	readonly lastRefusal?: string;
 }
 
 export interface SpaceFigures {

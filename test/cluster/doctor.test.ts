@@ -9,6 +9,7 @@ import { alterValue } from '../support/alter-store.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { Cluster, useCluster, withCluster } from '../support/cluster.ts';
 import { quorateDoctor } from '../support/doctor.ts';
+import { eventually } from '../support/eventually.ts';
 import { freePort } from '../support/free-ports.ts';
 import { fullTest } from '../support/full-form.ts';
 import { clusterSpec, Member, type MemberOptions, makeAddresses, spellPeers, startMember, withFreshPorts } from '../support/member.ts';
@@ -137,6 +138,28 @@ describe('cluster: doctor: certificates', () => {
 				files.key,
 			]);
 			assert.deepEqual(found, ['critical certificateExpires m1', 'critical certificateExpires m1', 'critical certificateNames m1']);
+		} finally {
+			await endMembers(members);
+		}
+	});
+
+	test('cluster: doctor: a running member whose peer certificate is refused is not called down, and the reason is given', async () => {
+		const members = await startSecureMembers(pki, ['m1', 'm2'], () => ({ 'peer-cert-allowed-cn': 'm1,m2' }));
+		try {
+			const [first, second] = members;
+			assert.ok(first !== undefined && second !== undefined, 'two members');
+			await second.member.kill();
+			await pki.issue('m1', { hosts: ['localhost', '127.0.0.1'], commonName: 'stranger' });
+			// It never gets ready, since it has no majority.
+			second.member.start().catch(() => {});
+			const { cert, key } = first.files;
+			const isExplained = async (): Promise<boolean> => {
+				const { findings } = await quorateDoctor(['--endpoints', first.addresses.clientUrl, '--cacert', pki.ca, '--cert', cert, '--key', key]);
+				return findings.some(
+					({ name, why }) => name === 'peerUnreachable' && /Last error at m1: .* m2 last refused .*"stranger" is not allowed/.test(why),
+				);
+			};
+			await eventually(isExplained, { what: 'the reason', withinMs: 90_000 });
 		} finally {
 			await endMembers(members);
 		}

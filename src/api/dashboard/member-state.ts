@@ -170,6 +170,7 @@ export class OwnState {
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),
+			...(figures.lastRefusal === undefined ? {} : { lastRefusal: figures.lastRefusal }),
 			progress: progress.map(({ slot, match, isActive }) => ({ id: idOf(slot), match, isActive })),
 			elections: this.#elections(members),
 			slow: firstOf(this.#ports.slow()),

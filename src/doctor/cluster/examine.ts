@@ -32,9 +32,10 @@ const NOT_FOUND = 404;
 const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
-	const { state, looks } = await watch(ports);
-	const { members } = state;
+	const { state: reported, looks } = await watch(ports);
 	const given = (await Promise.all(ports.endpoints.map((url) => hear(url, ports).catch(() => null)))).flatMap((each) => each?.heard ?? []);
+	const state = withNames(reported, given);
+	const { members } = state;
 	const answers = await Promise.all(members.map((member) => askAnyway(member, { state, given }, ports)));
 	const asked = answers.filter((each) => each !== null);
 	const heard = asked.flatMap((each) => each.heard ?? []);
@@ -61,6 +62,17 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	};
 }
 
+/** A cluster that has never had a leader knows its members by id only. Those at the endpoints have said their names. */
+function withNames(state: ClusterState, given: readonly Heard[]): ClusterState {
+	const unnamed = given.map(({ facts }) => facts).filter(({ id }) => state.members.some((member) => member.id === id && member.name === ''));
+	const named = (text: string): string => unnamed.reduce((rest, { id, name }) => rest.replaceAll(id, () => name), text);
+	return {
+		...state,
+		members: state.members.map((member) => ({ ...member, name: unnamed.find(({ id }) => id === member.id)?.name ?? member.name })),
+		alerts: state.alerts.map((alert) => ({ ...alert, what: named(alert.what), cause: named(alert.cause), remedy: named(alert.remedy) })),
+	};
+}
+
 interface Known {
 	readonly state: ClusterState;
 	/** What was heard at the endpoints. */
@@ -80,7 +92,7 @@ async function askAnyway(member: MemberRow, { state, given }: Known, ports: Clus
 		const view = await watch({ events: () => ports.events(url) }).catch(() => null);
 		const own = view?.state.members.find(({ id, isSelf }) => isSelf && id === member.id);
 		if (own !== undefined) {
-			return { ...NOTHING, heard, answers: true, own, unseen: heard === null ? asked.unseen : [] };
+			return { ...NOTHING, heard, answers: true, own: { ...own, name: member.name || own.name }, unseen: heard === null ? asked.unseen : [] };
 		}
 	}
 	return heard === null ? (asked.answers ? asked : null) : { ...NOTHING, heard, answers: true };
@@ -148,9 +160,12 @@ async function ask(member: MemberRow, given: readonly Heard[], ports: ClusterPor
 			problems.push(problem);
 		}
 	}
-	return problems.length === 0
-		? { ...NOTHING, unseen: [{ where, why: 'it has no client URL' }] }
-		: { ...NOTHING, findings: [unreached(where, problems)] };
+	if (problems.length > 0) {
+		return { ...NOTHING, findings: [unreached(where, problems)] };
+	}
+	const heard = given.find(({ facts }) => facts.id === member.id) ?? null;
+	const why = 'the cluster knows no client URL of it: add one to --endpoints';
+	return { ...NOTHING, heard, answers: heard !== null, unseen: heard === null ? [{ where, why }] : [] };
 }
 
 /** A port that speaks gRPC alone ends connections of HTTP/1; one that is slow does not. */
@@ -196,9 +211,10 @@ async function compareStores(
 	{ hash }: ClusterPorts,
 ): Promise<Pick<Asked, 'findings' | 'unseen'>> {
 	const rows = members.flatMap((member) => {
-		const isHeard = heard.some(({ facts }) => facts.id === member.id);
-		const url = member.clientUrls.find((each) => !each.startsWith('unix')) ?? '';
-		return isHeard && member.state !== null ? [{ name: titleOf(member), url, state: member.state }] : [];
+		const url = heard.find(({ facts }) => facts.id === member.id)?.url;
+		return url !== undefined && member.state !== null
+			? [{ name: titleOf(member), url: member.clientUrls.find((each) => !each.startsWith('unix')) ?? url, state: member.state }]
+			: [];
 	});
 	if (rows.length < 2) {
 		return NOTHING;

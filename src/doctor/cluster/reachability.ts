@@ -4,7 +4,7 @@
  */
 import type { Alert, ClusterState, MemberRow } from '../../ports/dashboard-state.ts';
 import { type Finding, listOf } from '../finding.ts';
-import { ofAlert, titleOf } from './rules.ts';
+import { connectionRemedy, ofAlert, refusalAt, titleOf } from './rules.ts';
 
 export const MEMBER_DOWN = 'etcdMembersDown';
 const TOO_FEW = 'etcdInsufficientMembers';
@@ -32,7 +32,7 @@ export function judgeAlerts({ state, answering, own }: Reachability): readonly F
 	const kept = alerts.filter(({ name, member }) => name !== MEMBER_DOWN || !cutOff.some(({ id }) => id === member));
 	const self = members.find(({ isSelf }) => isSelf);
 	return [
-		...cutOff.map((member) => unreachable(member, failedDials(member.id, reporting), self)),
+		...cutOff.map((member) => unreachable(own.find(({ id }) => id === member.id) ?? member, failedDials(member.id, reporting), self)),
 		...kept.map((alert) => ofAlert(alert.name === TOO_FEW && cutOff.length > 0 ? tooFewReached(alert, self) : alert, members)),
 	];
 }
@@ -55,10 +55,8 @@ function unreachable(member: MemberRow, failed: readonly FailedDial[], self: Mem
 		severity: 'critical',
 		where: name,
 		what: `${name} answers clients, but ${listOf(dials.map(({ from }) => from))} cannot reach its peer URL ${listOf(member.peerUrls)}`,
-		why: `${name} is running: do not start it again. ${errors.join(' ')}`,
-		remedy:
-			`after a timeout or ECONNREFUSED, check the firewall and --listen-peer-urls of ${name}. After a TLS error, a reset or a hang-up, check ` +
-			`the peer certificates: the log of ${name} has the reason in "rejected connection on peer endpoint"`,
+		why: `${name} is running: do not start it again. ${errors.join(' ')}${refusalAt(member)}`,
+		remedy: connectionRemedy(member),
 	};
 }
 

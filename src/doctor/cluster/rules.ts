@@ -34,6 +34,20 @@ export function ofAlert({ name, severity, member, what, cause, remedy }: Alert, 
 	return { name, severity, where: about === undefined ? '' : titleOf(about), what, why: cause, remedy };
 }
 
+/** What a member says about the connections that its peer port refuses, as a sentence with a leading space; empty: nothing. */
+export function refusalAt(member: MemberRow): string {
+	const refusal = member.state?.lastRefusal;
+	return refusal === undefined ? '' : ` The peer port of ${titleOf(member)} last refused ${refusal}.`;
+}
+
+/** For a peer port that others cannot connect to. */
+export function connectionRemedy(member: MemberRow): string {
+	const name = titleOf(member);
+	return member.state?.lastRefusal === undefined
+		? `check the firewall and --listen-peer-urls of ${name}. After a TLS error or a hang-up, check the peer certificates and CAs: the log of ${name} may have "rejected connection on peer endpoint"`
+		: `correct the peer certificate that is refused (it must be for the address that its member connects from), or the CA file and revocation list of ${name}`;
+}
+
 export function judgeCluster({ members, alerts }: ClusterState): readonly Finding[] {
 	const reached = members.filter(({ id }) => !alerts.some(({ name, member }) => name === 'etcdMembersDown' && member === id));
 	return [...reserve(members), ...versions(members), ...silentLinks(members, reached), ...behind(members), ...addresses(members)];
@@ -89,8 +103,8 @@ function silentLinks(members: readonly MemberRow[], reached: readonly MemberRow[
 					severity: 'warning',
 					where: titleOf(from),
 					what: `${titleOf(from)} does not reach ${titleOf(to)} at ${listOf(to.peerUrls)}`,
-					why: `Both serve; but as soon as one of them leads, the other may not follow.${lastError ? ` Last error: ${lastError}.` : ''}`,
-					remedy: `open the peer port of ${titleOf(to)} for ${titleOf(from)}; the log of ${titleOf(from)} says why: "could not connect to a peer"`,
+					why: `Both are running; but as soon as one of them leads, the other may not follow.${lastError ? ` Last error: ${lastError}.` : ''}${refusalAt(to)}`,
+					remedy: connectionRemedy(to),
 				} as const,
 			];
 		});

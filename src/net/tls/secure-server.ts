@@ -8,7 +8,7 @@ import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../ports/logger.ts';
 import type { TlsDoor } from '../protocol-sniffer.ts';
 import { type Lookups, refusalOfAddress, refusalOfChain, weaknessOf } from './certificate-rules.ts';
-import { RefusalLog } from './refusal-log.ts';
+import { RefusalLog, type Refused } from './refusal-log.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
 
 export interface SecureServerOptions {
@@ -51,9 +51,13 @@ export const SYSTEM_LOOKUPS: Lookups = {
 export function makeSecureServer(
 	material: TlsMaterial,
 	options: SecureServerOptions,
-	ports: { readonly logger: Logger; readonly accept: (socket: TLSSocket) => void },
+	ports: { readonly logger: Logger; readonly accept: (socket: TLSSocket) => void; readonly refused?: (refused: Refused) => void },
 ): Server {
 	const refusals = new RefusalLog(ports.logger, options.endpoint);
+	const report = (refused: Refused): void => {
+		refusals.say(refused);
+		ports.refused?.(refused);
+	};
 	let loaded = material.current();
 	const server = createServer({
 		...loaded.server,
@@ -78,7 +82,7 @@ export function makeSecureServer(
 		// Stays for the connection's life: whoever takes over adds its own.
 		socket.on('error', () => {});
 		const refuse = (reason: string): void => {
-			refusals.say({ ...whoOf(socket), reason });
+			report({ ...whoOf(socket), reason });
 			socket.destroy();
 		};
 		if (!material.settings.requiresCertificate) {
@@ -100,7 +104,7 @@ export function makeSecureServer(
 	server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
 		// A caller that goes away, as a health check of a load balancer does, is no event.
 		if (error.code !== GONE) {
-			refusals.say({ ...whoOf(socket), reason: PLAIN_WORDS[error.code ?? ''] ?? reasonOf(error) });
+			report({ ...whoOf(socket), reason: PLAIN_WORDS[error.code ?? ''] ?? reasonOf(error) });
 		}
 		socket.destroy();
 	});
