@@ -243,6 +243,17 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/tenants.test.ts'],
 		environment: { FLOODS: '5', PUTS: '200' },
 	},
+	'one-bad-disk': {
+		shows: 'a follower or leader with 200 MB free, or with a frozen disk, on real mounts: writes through the others succeed, its own clients get errors',
+		files: ['test/proofs/one-bad-disk.test.ts'],
+		environment: {},
+	},
+	'disk-beside-etcd': {
+		shows: "beside etcd 3.7.4: how soon a member restarted under load serves, and whether renewed leases of 5 s outlive a freeze of the leader's disk",
+		files: ['test/proofs/disk-beside-etcd.test.ts'],
+		environment: {},
+		programs: [GO],
+	},
 	'disk-faults': {
 		shows:
 			'a disk that refuses, is full or slow: the first refusal ends a member with its code, nothing acknowledged is missing; a slow one costs time only',

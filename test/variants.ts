@@ -51,6 +51,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'cluster/prometheus': 'clients/metrics',
 	'cluster/system-cas': 'cluster/client-certificates',
 	'cluster/threaded-starts': 'cluster/large-values',
+	'cluster/stalled-disk': 'cluster/disk-faults',
 	'cluster/tuning': 'sim/tuning',
 	'cluster/v2-anonymous-access': 'clients/v2-auth-random',
 	'cluster/v2-expiry': 'clients/v2-random',
