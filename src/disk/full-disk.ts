@@ -37,9 +37,9 @@ export interface StoreFileSizes {
 	readonly usedBytes: number;
 }
 
-/** Takes an error of Node's, or its code. An exhausted quota is a full disk, not a broken one. libuv has no name for EDQUOT, so its number decides. */
+/** An exhausted quota is a full disk, not a broken one. libuv has no name for EDQUOT, so its number decides. */
 export function isDiskFull(error: unknown): boolean {
-	const { code, errno }: Partial<NodeJS.ErrnoException> = error instanceof Error ? error : { code: String(error) };
+	const { code, errno }: Partial<NodeJS.ErrnoException> = error instanceof Error ? error : {};
 	return code === 'ENOSPC' || code === 'EDQUOT' || errno === -EDQUOT;
 }
 

@@ -119,7 +119,7 @@ function asCopyFault(error: unknown, to: string): unknown {
 	if (!(error instanceof Error && 'code' in error)) {
 		return error;
 	}
-	const isFull = isDiskFull(error.code);
+	const isFull = isDiskFull(error);
 	const remedy = 'name a directory elsewhere by --into';
 	return new FatalError(isFull ? 'disk_full' : 'data_dir_unusable', `${to}: cannot be made: ${error.message}: ${remedy}`, { cause: error });
 }

@@ -30,12 +30,13 @@ interface Refusal {
 	readonly short?: boolean;
 }
 
-const { EIO, ENOSPC } = ERRNO;
+const { EIO, ENOSPC, EDQUOT } = ERRNO;
 const { disk_failed, disk_full } = EXIT_CODES;
 const REFUSALS: readonly Refusal[] = [
 	{ what: "a flush of the journal's record", fault: { calls: ['flush'], part: '/journal/', argument: EIO }, code: disk_failed, short: true },
 	{ what: "a write of the journal's record", fault: { calls: ['write'], part: '/journal/', argument: EIO }, code: disk_failed },
 	{ what: 'no room for the journal', fault: { calls: ['write'], part: '/journal/', argument: ENOSPC }, code: disk_full },
+	{ what: 'no quota for the journal', fault: { calls: ['flush'], part: '/journal/', argument: EDQUOT }, code: disk_full, short: true },
 	{ what: 'a large record', fault: { calls: ['flush'], part: '/journal/', argument: EIO }, code: disk_failed, valueBytes: 100_000, short: true },
 	{ what: 'no room for a large record', fault: { calls: ['write'], part: '/journal/', argument: ENOSPC }, code: disk_full, valueBytes: 100_000 },
 	{ what: 'a flush while a segment is prepared', fault: { calls: ['flush'], part: '.tmp', argument: EIO }, code: disk_failed },

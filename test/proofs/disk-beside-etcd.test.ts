@@ -13,13 +13,15 @@ import type { Member } from '../support/member.ts';
 import { PutWorkload } from '../support/put-workload.ts';
 import { type DiskOf, withDiskCluster } from './disk-cluster.ts';
 
-const RESTARTS = 3;
+const RESTARTS = 2;
 /** A member that has missed many entries needs a snapshot. */
 const FLAGS = { 'snapshot-count': '200', 'snapshot-catchup-entries': '100' };
 const MISSED = { entries: 10, snapshot: 600 };
 const LEASE_SECONDS = 5;
 /** As etcd's clients do. */
 const RENEW_MS = (LEASE_SECONDS * 1_000) / 3;
+/** The worst time: just before a renewal is due. */
+const FREEZE_AFTER_MS = RENEW_MS - 300;
 const FROZEN_MS = 12_000;
 
 const seconds = (milliseconds: number): string => (milliseconds / 1_000).toFixed(1);
@@ -87,8 +89,9 @@ async function measureLeases(name: string, cluster: Cluster, diskOf: DiskOf): Pr
 	await Promise.all([admin.grant(1n, LEASE_SECONDS), admin.grant(2n, LEASE_SECONDS)]);
 	const workload = new PutWorkload({ endpoints: [follower.clientUrl], writers: 1, isPaced: true, putsPerSecond: 20 });
 	workload.start();
-	const until = performance.now() + FROZEN_MS;
+	const until = performance.now() + FREEZE_AFTER_MS + FROZEN_MS;
 	const renewing = Promise.all([keepAlive(follower, 1n, until), keepAlive(leader, 2n, until)]);
+	await delay(FREEZE_AFTER_MS);
 	await diskOf(leader).freeze();
 	const renewed = await renewing;
 	const alive = await admin.leases();

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from './cleanup.ts';
 
 export const CALLS = { flush: 1, write: 2, rename: 4 } as const;
-export const ERRNO = { EIO: 5, ENOSPC: 28 } as const;
+export const ERRNO = { EIO: 5, ENOSPC: 28, EDQUOT: 122 } as const;
 
 export interface Fault {
 	readonly kind: 'delay' | 'refuse' | 'kill_before' | 'kill_after' | 'hang';

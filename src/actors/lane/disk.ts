@@ -30,6 +30,8 @@ export class LaneDisk implements LaneDiskView {
 	readonly #options: LaneDiskOptions;
 	readonly #ports: LaneDiskPorts;
 	#ticksToMeasure = 0;
+	/** For how long storage has been stalled. */
+	stalledTicks = 0;
 
 	constructor(options: LaneDiskOptions, ports: LaneDiskPorts) {
 		this.#options = options;
@@ -41,6 +43,7 @@ export class LaneDisk implements LaneDiskView {
 	}
 
 	tick(): void {
+		this.stalledTicks = this.isStalled ? this.stalledTicks + 1 : 0;
 		this.#ticksToMeasure -= 1;
 		// To ask a disk that does not respond might block this thread.
 		if (this.#ticksToMeasure <= 0 && this.waitedMilliseconds === 0) {

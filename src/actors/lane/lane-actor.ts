@@ -43,6 +43,8 @@ import { LaneWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
 const MILLISECONDS_A_SECOND = 1_000;
+/** So long after storage has stalled, outstanding requests fail: ahead of their timeout, whose ticks come late on a machine in trouble. */
+const STALL_GIVE_UP_MILLISECONDS = 2_000;
 
 export class LaneActor implements Actor<'api'>, Lane {
 	readonly selfSlot: Slot;
@@ -378,10 +380,15 @@ export class LaneActor implements Actor<'api'>, Lane {
 	#tickDisk(): void {
 		this.disk.tick();
 		const { disk } = this.#options;
-		if (disk !== undefined && this.disk.isStalled) {
+		if (disk !== undefined && this.disk.stalledTicks > 0) {
 			// No event will come here. Clients resume their watches at another member.
 			this.watches.endAll(CODES.storage_stalled.code);
 			this.v2Watches.endOpen();
+			if (this.disk.stalledTicks === Math.ceil(STALL_GIVE_UP_MILLISECONDS / disk.tickMilliseconds)) {
+				// What was proposed may have been committed by the others.
+				this.#proposals.failAll(CODES.timeout.code);
+				this.#reads.failAll(CODES.storage_stalled.code);
+			}
 		}
 		// Deadlines count the time for which the thread was blocked.
 		const blockedMilliseconds = this.#store.takeBlockedSeconds() * MILLISECONDS_A_SECOND;

@@ -111,7 +111,7 @@ export class DirectoryPlace implements BackupTarget {
 		if (!(error instanceof Error && 'code' in error && 'syscall' in error)) {
 			return error;
 		}
-		if (isDiskFull(error.code)) {
+		if (isDiskFull(error)) {
 			return new PlaceFault('full', `${this.place} is full: ${name} has no room`, { cause: error });
 		}
 		if (isMissing(error) && error.syscall === 'open') {

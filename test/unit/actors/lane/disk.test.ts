@@ -65,3 +65,16 @@ test('lane: disk: a renewal that waits for the own store goes to the next leader
 		[[7n]],
 	);
 });
+
+test('lane: disk: outstanding requests fail two seconds into a stall, a proposed write with an unknown outcome', () => {
+	const harness = new ApiHarness({ disk: DISK, requestTicks: 70 });
+	const codes: number[] = [];
+	harness.leader(SELF);
+	harness.actor.propose(COMMAND_KIND.put, new Uint8Array(1), (code) => codes.push(code));
+	harness.actor.awaitLinearizable((code) => codes.push(code));
+	harness.actor.receive({ kind: 'storage_waits', milliseconds: 3_000 });
+	harness.ticks(19);
+	assert.equal(codes.length, 0);
+	harness.ticks(1);
+	assert.deepEqual(codes, [CODES.timeout.code, CODES.storage_stalled.code]);
+});
