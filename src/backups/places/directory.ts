@@ -33,7 +33,7 @@ export class DirectoryPlace implements BackupTarget {
 		const temporary = temporaryName(file);
 		try {
 			await this.#mustBeThere();
-			await this.#makeFolders(dirname(file));
+			await this.#makeFolders(name);
 			await removeLeft(dirname(file));
 			await write(temporary, content);
 			await rename(temporary, file);
@@ -86,10 +86,15 @@ export class DirectoryPlace implements BackupTarget {
 		}
 	}
 
-	async #makeFolders(folder: string): Promise<void> {
-		const made = await mkdir(folder, { recursive: true, mode: PRIVATE_FOLDER });
-		for (let at = folder; made !== undefined && at !== this.place && at !== dirname(at); at = dirname(at)) {
-			await flushDirectoryOff(dirname(at));
+	/** One level at a time: Node's recursive mkdir reports ENOENT for a read-only file system, which would be taken for a missing mount. */
+	async #makeFolders(name: string): Promise<void> {
+		let parent = this.place;
+		for (const part of name.split('/').slice(0, -1)) {
+			const folder = join(parent, part);
+			if (await mkdir(folder, { mode: PRIVATE_FOLDER }).then(() => true, falseIfThere)) {
+				await flushDirectoryOff(parent);
+			}
+			parent = folder;
 		}
 	}
 
@@ -148,6 +153,13 @@ async function removeLeft(folder: string): Promise<void> {
 			await rm(path, { force: true });
 		}
 	}
+}
+
+function falseIfThere(error: unknown): false {
+	if (error instanceof Error && 'code' in error && error.code === 'EEXIST') {
+		return false;
+	}
+	throw error;
 }
 
 function noneIfMissing(error: unknown): Dirent[] {

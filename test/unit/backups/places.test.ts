@@ -146,8 +146,11 @@ test('backups: places: a place that is open encrypts with the key that the file 
 
 test('backups: places: a read-only directory is reported with the remedy under systemd', async (t) => {
 	const { target } = await openPlace(settingsOf(makeTempDirectory('place')));
-	const refusal = Object.assign(new Error('EROFS: read-only file system'), { code: 'EROFS', syscall: 'mkdir' });
-	const mocked = t.mock.method(promises, 'mkdir', () => Promise.reject(refusal));
+	// As Node fails on a read-only mount.
+	const mocked = t.mock.method(promises, 'mkdir', (_: string, { recursive = false }) => {
+		const code = recursive ? 'ENOENT' : 'EROFS';
+		return Promise.reject(Object.assign(new Error(code), { code, syscall: 'mkdir' }));
+	});
 	syncBuiltinESMExports();
 	t.after(() => {
 		mocked.mock.restore();
