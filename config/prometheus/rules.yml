@@ -172,6 +172,24 @@ groups:
           summary: "A watcher of {{ $labels.instance }} does not receive its events."
           description: "Its oldest undelivered event is {{ $value | humanizeDuration }} old, so that client works with stale data. Check whether it reads its watch stream."
 
+      - alert: quorateDiskShort
+        expr: quorate_disk_short{job=~".*(quorate|etcd).*"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full."
+          description: "The member refuses puts of its own clients, and ends when the disk is full. Make room."
+
+      - alert: quorateStorageStalled
+        expr: quorate_storage_stalled{job=~".*(quorate|etcd).*"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The storage of {{ $labels.instance }} is stalled."
+          description: "The member refuses requests until its disk responds again. Check for a frozen file system or a failed device."
+
       - alert: quorateCertificateExpires
         expr: quorate_certificate_expiry_timestamp_seconds{job=~".*(quorate|etcd).*"} - time() < 7 * 24 * 60 * 60
         for: 10m
