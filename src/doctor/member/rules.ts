@@ -147,7 +147,7 @@ function judgeFileSystem(where: string, { path, fileSystem }: DiskFacts): readon
 function judgeRoom(where: string, { path, roomBytes, quotaBytes }: DiskFacts): readonly Finding[] {
 	const about = { name: 'littleDisk', where, remedy: 'make room on that disk, or lower --quota-backend-bytes' } as const;
 	if (roomBytes <= 0) {
-		const why = 'Puts are refused with NOSPACE. When the disk is full the member ends.';
+		const why = 'This member refuses puts. When the disk is full the member ends.';
 		return [{ ...about, severity: 'critical', what: `The disk of ${path} is nearly full`, why }];
 	}
 	if (quotaBytes <= roomBytes) {
