@@ -7,7 +7,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
-import { PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, releaseOf } from '../../base/version.ts';
+import { PROTOCOL_VERSION, PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import type { MemberRecord } from '../../members/record.ts';
 import { encodeVersionTable } from '../../members/version-commands.ts';
 import { type ClusterVersions, clusterVersions } from '../../members/versions.ts';
@@ -50,8 +50,9 @@ export class LaneVersions {
 	/** Counts the stores that this lane has had. The table of each is trusted only after a survey. */
 	#store = 0;
 	#surveyedStore = -1;
-	#isSurveying = false;
-	/** For the next survey: one that has begun may have read older state. */
+	/** Requests and checks survey separately, so that no request waits for a check's survey of a member that hangs. */
+	readonly #isSurveying = { forRequests: false, forCheck: false };
+	/** Requests, for their next survey: one that has begun may have read older state. */
 	#waiting: Done[] = [];
 	/** The store is read only while there is a reason: an idle member stays idle, and a disk that hangs blocks a read. */
 	#mustCheck = true;
@@ -128,8 +129,9 @@ export class LaneVersions {
 		];
 	}
 
-	#log({ cluster, downgradeTarget }: ClusterVersions): void {
-		const fields = { 'protocol-version': cluster, release: releaseOf(cluster), 'downgrade-enabled': downgradeTarget !== null };
+	#log({ cluster, members, downgradeTarget }: ClusterVersions): void {
+		const unreported = members.filter(({ version }) => version === null).length;
+		const fields = { 'protocol-version': cluster, 'members-unreported': unreported, 'downgrade-enabled': downgradeTarget !== null };
 		if (this.#logged !== JSON.stringify(fields)) {
 			this.#logged = JSON.stringify(fields);
 			this.#ports.logger.log('info', 'cluster version', fields);
@@ -137,10 +139,13 @@ export class LaneVersions {
 	}
 
 	#maybeSurvey(): void {
-		if (!this.#isSurveying && this.#pause.left-- <= 0) {
+		if (!this.#isSurveying.forCheck && this.#pause.left-- <= 0) {
 			const checks = Math.min(2 * this.#pause.checks + 1, PAUSE_CHECKS_MAX);
 			this.#pause = { checks, left: checks };
-			this.#survey(() => {});
+			this.#isSurveying.forCheck = true;
+			this.#runSurvey(() => {
+				this.#isSurveying.forCheck = false;
+			});
 		}
 	}
 
@@ -154,17 +159,13 @@ export class LaneVersions {
 	}
 
 	#maybeStartSurvey(): void {
-		if (this.#isSurveying || this.#waiting.length === 0) {
+		if (this.#isSurveying.forRequests || this.#waiting.length === 0) {
 			return;
 		}
 		const waiting = this.#waiting.splice(0);
-		const store = this.#store;
-		this.#isSurveying = true;
+		this.#isSurveying.forRequests = true;
 		this.#runSurvey((code) => {
-			this.#isSurveying = false;
-			if (code === OK) {
-				this.#surveyedStore = store;
-			}
+			this.#isSurveying.forRequests = false;
 			for (const done of waiting) {
 				done(code);
 			}
@@ -172,8 +173,15 @@ export class LaneVersions {
 		});
 	}
 
-	#runSurvey(done: Done): void {
+	#runSurvey(finished: Done): void {
 		const { read, ask, propose, isStopping } = this.#ports;
+		const store = this.#store;
+		const done: Done = (code) => {
+			if (code === OK) {
+				this.#surveyedStore = Math.max(this.#surveyedStore, store);
+			}
+			finished(code);
+		};
 		if (isStopping()) {
 			done(CODES.stopped.code);
 			return;

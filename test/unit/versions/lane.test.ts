@@ -8,7 +8,9 @@ import { encodeTenant } from '../../../src/tenants/tenant.ts';
 import { executeTenant } from '../../../src/tenants/tenant-tree.ts';
 import { VersionStore } from './fixture.ts';
 
-/** The lane of m1. running: the protocol version that each other member answers with; absent: it is down. */
+const HANGS = -1;
+
+/** The lane of m1. running: the protocol version that each other member answers with; absent: it is down; HANGS: it never answers. */
 function open(store: VersionStore, running: Record<string, number>) {
 	const seen = { asks: 0, reads: 0, proposed: [] as CommandKind[] };
 	const lane: LaneVersions = new LaneVersions(
@@ -31,7 +33,9 @@ function open(store: VersionStore, running: Record<string, number>) {
 			ask: ({ name }, done) => {
 				seen.asks += 1;
 				const version = running[name];
-				done(version === undefined ? null : { version, stored: null });
+				if (version !== HANGS) {
+					done(version === undefined ? null : { version, stored: null });
+				}
 			},
 			logger: SILENT,
 		},
@@ -70,6 +74,14 @@ test('lane: versions: the table is trusted after one survey, and again in doubt 
 	store.nextIndex();
 	store.save();
 	lane.storeReplaced();
+	assert.equal(admit(), CODES.cluster_too_old.code);
+});
+
+test('lane: versions: a request does not wait for a survey that a check began', () => {
+	const running = { m2: 3, m3: HANGS };
+	const { admit, tick } = open(new VersionStore(3, 3, undefined), running);
+	tick(1);
+	running.m3 = 1;
 	assert.equal(admit(), CODES.cluster_too_old.code);
 });
 
