@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FatalError } from '../../../src/base/exit-codes.ts';
+import { hasEtcdBarrier } from '../../../src/disk/directory/etcd-barrier.ts';
 import { openStoreToRead } from '../../../src/disk/store/store-to-read.ts';
 import { copyDirectory, settlePlace } from '../../../src/recovery/copy.ts';
 import { type Findings, investigate } from '../../../src/recovery/findings.ts';
@@ -113,6 +114,14 @@ test('recovery: make: the best has a vote and all its data, the other is a learn
 		],
 	);
 	openStoreToRead(voter.place).close();
+});
+
+test('recovery: make: etcd is kept out of the new directories before a member has started on them', () => {
+	const { voter, learners } = recover(leave({ slot: 1, terms: [1, 1], commit: 2, size: 5 }, { slot: 2, terms: [1, 1, 1], commit: 2, size: 5 }));
+	assert.deepEqual(
+		[voter, ...learners].map(({ place }) => hasEtcdBarrier(place)),
+		[true, true],
+	);
 });
 
 test('recovery: make: what an interrupted run has left is replaced by the next one', () => {
