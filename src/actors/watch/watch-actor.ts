@@ -142,13 +142,25 @@ export class WatchActor implements Actor<'watch'> {
 	tick(): void {
 		this.#revisionTimes.note(this.#delivery.header.revision, this.#clock());
 		const parcel = new Parcel((id) => encodeWatchProgress(this.#delivery.header, id));
-		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, parcel)));
+		this.#tickProgress((watcher) => (this.#feed.isSynced(watcher) ? parcel : null));
 	}
 
-	/** Sends the periodic progress notifications now, for an owner that follows another clock. False: no watcher wants them. */
-	notifyProgress(): boolean {
+	/**
+	 * Sends the periodic progress notifications now, for an owner that follows another clock. revisionOf: up to which revision a watcher has been sent all
+	 * its events; null: it gets no notification. False: no watcher wants them.
+	 */
+	notifyProgress(revisionOf: (watcher: Watcher) => number | null): boolean {
+		const parcels = new Map<number, Parcel>();
 		this.#progress.makeAllDue();
-		this.tick();
+		this.#tickProgress((watcher) => {
+			const revision = revisionOf(watcher);
+			if (revision === null) {
+				return null;
+			}
+			const parcel = parcels.get(revision) ?? new Parcel((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id));
+			parcels.set(revision, parcel);
+			return parcel;
+		});
 		return !this.#progress.isIdle;
 	}
 
@@ -298,13 +310,18 @@ export class WatchActor implements Actor<'watch'> {
 		return true;
 	}
 
+	#tickProgress(parcelOf: (watcher: Watcher) => Parcel | null): void {
+		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, parcelOf)));
+	}
+
 	/** The watchers that asked for it and have had nothing since the last time. Whether the stream has any that ask. */
-	#reportProgress(stream: WatchStream, parcel: Parcel): boolean {
+	#reportProgress(stream: WatchStream, parcelOf: (watcher: Watcher) => Parcel | null): boolean {
 		let asks = false;
 		for (const watcher of stream.watchers.values()) {
 			if (watcher.has(WATCH_FLAG.progress)) {
 				asks = true;
-				if (watcher.has(WATCH_FLAG.quiet) && this.#feed.isSynced(watcher) && this.#streams.hasRoom(stream)) {
+				const parcel = watcher.has(WATCH_FLAG.quiet) && this.#streams.hasRoom(stream) ? parcelOf(watcher) : null;
+				if (parcel !== null) {
 					this.#delivery.send(parcel, watcher);
 				}
 				watcher.flags |= WATCH_FLAG.quiet;

@@ -137,6 +137,13 @@ export class ProxyHistory implements WatchHistory {
 		return index instanceof Source && index.position >= this.visibleRevision;
 	}
 
+	/** The revision up to which the watcher has been sent all its events. Null: it waits for a source, or begins after `newest`, the cluster's revision. */
+	positionOf(watcher: Watcher, newest: number): number | null {
+		const index = watcher.interest?.index;
+		const position = index instanceof Source ? Math.max(index.position, watcher.next - 1) : null;
+		return position !== null && position <= newest ? position : null;
+	}
+
 	catchUp(): void {
 		let left = PLACED_A_TURN;
 		for (const watcher of this.#waiting) {

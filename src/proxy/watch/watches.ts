@@ -102,6 +102,11 @@ export class ProxyWatches implements Watches {
 		});
 		this.#keyspace = options.keyspace;
 		this.#pacer = new ProgressPacer(options.channel, () => {
+			// The last progress request is still open. etcd ignores them until something is written after the creation of the newest source.
+			if (this.#isProgressDue) {
+				this.#turn(() => {});
+				this.#notifyProgress();
+			}
 			this.#isProgressDue = true;
 			this.#links.ask();
 			this.#schedule();
@@ -247,12 +252,17 @@ export class ProxyWatches implements Watches {
 			this.#actor.receive(message);
 		}
 		if (this.#isProgressDue && !this.#links.isAsked) {
-			this.#isProgressDue = false;
-			if (!this.#actor.notifyProgress()) {
-				this.#pacer.stop();
-			}
+			this.#notifyProgress();
 		}
 		this.#actor.flush();
+	}
+
+	#notifyProgress(): void {
+		this.#isProgressDue = false;
+		const newest = Math.max(this.#newest, this.#revision);
+		if (!this.#actor.notifyProgress((watcher) => this.#known.positionOf(watcher, newest))) {
+			this.#pacer.stop();
+		}
 	}
 
 	#tick(): void {
