@@ -26,7 +26,7 @@ export async function findNewest({ settings, clusterId, marker }: LookJob): Prom
 	const all = toListed(await raw.list(folderOf(clusterId)), false);
 	const restores = await (marker === null
 		? readRestores(raw, clusterId)
-		: recordRestore(raw, { clusterId, marker, newestAt: newestOf(all)?.at ?? 0 }));
+		: recordRestore(raw, { clusterId, marker, newestAt: newestOf(all)?.at ?? 0, now: Date.now() }));
 	const usable = all.filter(({ at, isEncrypted }) => at >= lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''));
 	const newest = newestOf(usable);
 	return newest === null ? null : { ...newest, name: plainName(newest.name) };

@@ -44,13 +44,21 @@ test('backups: restores: each restore is recorded once, after all backups, also 
 		[1_000, 9_000],
 		[20_000, 9_000],
 	] as const) {
-		await recordRestore(place, { clusterId: 'a1', marker: { importedAt, revision: 7, stateAt: 500 }, newestAt });
+		await recordRestore(place, { clusterId: 'a1', marker: { importedAt, revision: 7, stateAt: 500 }, newestAt, now: importedAt });
 	}
 	const restore = { clusterId: 'a1', revision: 7, stateAt: 500 };
 	assert.deepEqual(await readRestores(place), [
 		{ ...restore, at: 4_001 },
 		{ ...restore, at: 20_000 },
 	]);
+});
+
+test('backups: restores: a failover to a member that was imported a little later records no second restore', async () => {
+	const place = new DirectoryPlace(makeTempDirectory('restores'));
+	const state = { revision: 7, stateAt: 500 };
+	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 1_000 }, newestAt: 600, now: 3_000 });
+	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 2_000 }, newestAt: 80_000, now: 90_000 });
+	assert.deepEqual(await readRestores(place), [{ ...state, clusterId: 'a1', at: 1_000 }]);
 });
 
 test('backups: restores: a revision is looked for only in the current history', () => {
