@@ -10,6 +10,7 @@ import type { BackupSettings } from '../../config/settings/backups.ts';
 import { exportStore } from '../../disk/etcd/export-job.ts';
 import { ExportProgress } from '../../disk/etcd/export-progress.ts';
 import { roomBytesAt } from '../../disk/full-disk.ts';
+import { requireLockTable } from '../../disk/lmdb/lock-table.ts';
 import { BACKUP_FOLDER } from '../../disk/store/work-folders.ts';
 import { plainName } from '../places/encryption.ts';
 import { PlaceFault } from '../places/fault.ts';
@@ -96,6 +97,7 @@ function exportTo(file: string, store: string, rest: Rest): { readonly digest: B
 	const look = (view: ReadView): void => {
 		seen.expected = hashOf(view, rest);
 	};
+	requireLockTable(store);
 	const digest = exportStore({ store, file, progress: new ExportProgress().memory }, { look, rest });
 	if (digest === null || seen.expected === null) {
 		throw new TypeError('an export that nobody gave up was given up');

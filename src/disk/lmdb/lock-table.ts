@@ -38,6 +38,18 @@ export function moveLockTableToMemory(directory: string): string | null {
 	}
 }
 
+/**
+ * For a process that reads beside the writer. Throws if the table was deleted: LMDB would create another, which the writer does not know, and the pages
+ * that it reuses under the reader would look like damage, or end up in a backup.
+ * The writer's own threads share its open environment and need no file.
+ */
+export function requireLockTable(directory: string): void {
+	const file = path.join(directory, LOCK_FILE);
+	if (!fs.existsSync(file)) {
+		throw new Error(`the lock table ${file} was deleted, or the file in ${SHARED_MEMORY} that it links to: restart the member`);
+	}
+}
+
 /** Wherever it is. The link in a copied directory names the original's table, which is left alone. */
 export function removeLockTable(directory: string): void {
 	const file = path.join(directory, LOCK_FILE);

@@ -12,6 +12,7 @@ import { REBUILD } from '../../base/rebuild.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import { BackgroundCheck } from '../../mvcc/background-check.ts';
 import { openLmdbReader } from '../lmdb/engine.ts';
+import { requireLockTable } from '../lmdb/lock-table.ts';
 import { readNewerMetaPage } from '../lmdb/meta-page.ts';
 import { listTrees } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
@@ -26,6 +27,7 @@ const PAUSE_MILLISECONDS_MIN = 5;
 export async function scanStore(dataDirectory: string, say: (line: { readonly at: string } | { readonly records: number }) => void): Promise<void> {
 	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
 	const directory = current.pathOf(current.read() ?? 1);
+	requireLockTable(directory);
 	const reader = openLmdbReader({ path: directory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES });
 	const descriptor = fs.openSync(path.join(directory, 'data.mdb'), 'r');
 	const newest = (): number => readNewerMetaPage(descriptor, directory).transactionId;

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import { runWork } from '../../../../src/backups/run.ts';
 import { scanData } from '../../../../src/cli/machine/data-check.ts';
+import { loadConfig } from '../../../../src/config/load.ts';
 import { removeLockTable } from '../../../../src/disk/lmdb/lock-table.ts';
 import { openDaemonStore } from '../../../../src/disk/store/daemon-store.ts';
 import type { StoreDirectory } from '../../../../src/disk/store/directory.ts';
@@ -31,6 +33,25 @@ test('lock table: another process reads the store through the link', async () =>
 	const store = open('shared');
 	assert.notEqual(await scanData(path.join(base, 'shared')).done, null);
 	store.close();
+});
+
+test('lock table: once it is deleted, another process does not read the store with a table of its own', async () => {
+	const store = open('cleaned');
+	fs.rmSync(fs.realpathSync(lockOf(store)));
+	assert.equal(await scanData(path.join(base, 'cleaned')).done, null);
+	store.close();
+});
+
+test('lock table: once it is deleted, a backup fails instead of reading pages that the writer reuses', async () => {
+	const store = open('backed-up');
+	fs.rmSync(fs.realpathSync(lockOf(store)));
+	const loaded = loadConfig(['--backup-target', path.join(base, 'target')], {}, () => ({ ok: false, problem: 'no files' }));
+	assert.ok(loaded.kind === 'serve' && loaded.config.backups !== null);
+	fs.mkdirSync(path.join(base, 'target'));
+	const job = { settings: loaded.config.backups, dataDirectory: path.join(base, 'backed-up'), clusterId: 'a1', restores: false };
+	const outcome = await runWork<'make'>({ task: 'make', ...job, store: store.path, usedBytes: 0 });
+	store.close();
+	assert.match(outcome.ok ? 'a backup was made' : outcome.reason, /lock table .* was deleted/);
 });
 
 test('lock table: the link that a crash and a reboot leave is replaced', () => {
