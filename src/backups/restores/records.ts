@@ -46,13 +46,14 @@ export interface Recording {
  * Records the restore unless that was done before. Returns all restores of the cluster.
  *
  * Each member was imported at its own time, and a later leader may not reach the first one. But a majority was imported before the cluster could write
- * the record, so the time of that write tells the same restore from a second one to the same state.
+ * the record, so the time of that write tells the same restore from a second one to the same state. For a member that was imported later still, a
+ * backup since its import shows that the cluster went on.
  */
 export async function recordRestore(raw: BackupTarget, { clusterId, marker, newestAt, now }: Recording): Promise<readonly Restore[]> {
 	const records = await readRecords(raw, clusterId);
 	const known = records.map(({ restore }) => restore);
 	const { importedAt, revision, stateAt } = marker;
-	if (records.some(({ restore, writtenAt }) => Math.max(restore.at, writtenAt) >= importedAt && restore.revision === revision)) {
+	if (records.some(({ restore, writtenAt }) => Math.max(restore.at, writtenAt, newestAt) >= importedAt && restore.revision === revision)) {
 		return known;
 	}
 	// After everything that is there, also if the clocks of the members disagree.

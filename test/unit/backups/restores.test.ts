@@ -57,7 +57,15 @@ test('backups: restores: a failover to a member that was imported a little later
 	const place = new DirectoryPlace(makeTempDirectory('restores'));
 	const state = { revision: 7, stateAt: 500 };
 	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 1_000 }, newestAt: 600, now: 3_000 });
-	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 2_000 }, newestAt: 80_000, now: 90_000 });
+	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 2_000 }, newestAt: 600, now: 90_000 });
+	assert.deepEqual(await readRestores(place), [{ ...state, clusterId: 'a1', at: 1_000 }]);
+});
+
+test('backups: restores: a member that was imported into the running cluster records no second restore once it is the only imported one', async () => {
+	const place = new DirectoryPlace(makeTempDirectory('restores'));
+	const state = { revision: 7, stateAt: 500 };
+	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 1_000 }, newestAt: 600, now: 3_000 });
+	await recordRestore(place, { clusterId: 'a1', marker: { ...state, importedAt: 9_000 }, newestAt: 80_000, now: 90_000 });
 	assert.deepEqual(await readRestores(place), [{ ...state, clusterId: 'a1', at: 1_000 }]);
 });
 
