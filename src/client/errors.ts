@@ -25,6 +25,15 @@ export class CompactedError extends RpcError {
 	}
 }
 
+/** The cluster was restored from a backup, and what a watch has seen is no longer its history. As after a compaction, read the keys again. */
+export class RestoredError extends CompactedError {
+	constructor(revision: number) {
+		super(revision, 0);
+		this.name = 'RestoredError';
+		this.message = `the cluster was restored, and revision ${revision} is no longer what this watch has seen: read the keys again`;
+	}
+}
+
 /** A lease that is over, or that the server may end at any moment, since it could not be renewed. */
 export class LeaseLostError extends Error {
 	override readonly name = 'LeaseLostError';

@@ -2,7 +2,7 @@
 /** What users of the library may name. The line above is for those whose TypeScript is set to an older language: some classes can be disposed of. */
 export type { ClusterClient, DeleteOptions, PutOptions } from './client.ts';
 export type { Change, DeleteChange, Entry, PutChange } from './entry.ts';
-export { CompactedError, LeaseLostError, UnknownOutcomeError } from './errors.ts';
+export { CompactedError, LeaseLostError, RestoredError, UnknownOutcomeError } from './errors.ts';
 export type { State } from './follow.ts';
 export type { Key, Keys, Value } from './keys.ts';
 export type { Lease } from './lease.ts';

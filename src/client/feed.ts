@@ -1,25 +1,26 @@
 /**
- * The changes of a range of keys, without gaps or doubles, however often the stream that brings them breaks: each new one begins behind the last revision that
- * has arrived whole, and no answer of a server ends inside of a revision.
+ * The changes of a range of keys, without gaps or doubles, however often the stream that brings them breaks (watch-position.ts). No response of a server
+ * ends inside of a revision.
  */
 
 import { type Change, changeOf } from './entry.ts';
-import { CompactedError } from './errors.ts';
+import { CompactedError, RestoredError } from './errors.ts';
 import { Pauses } from './pauses.ts';
 import { GRPC, isTemporary, RpcError } from './rpc-error.ts';
 import type { Transport } from './transport.ts';
+import { WatchPosition, type WatchStart } from './watch-position.ts';
 import { numberOf, type WatchResponse, type WireRange } from './wire.ts';
 
-export interface FeedOptions {
+export interface FeedOptions extends WatchStart {
 	readonly range: WireRange;
-	/** The first revision to tell; null: what happens from now on. */
-	readonly from: number | null;
 	readonly previous: boolean;
 	/** Leave these out. */
 	readonly without: 'put' | 'delete' | null;
 	/** For the stream to be there at first. Later it is tried again without an end. */
 	readonly firstMs: number;
 	readonly signal: AbortSignal;
+	/** After a reconnection: whether the keys at this revision are what the caller has. */
+	readonly isSameAt?: (revision: number) => Promise<boolean>;
 }
 
 export interface Batch {
@@ -31,31 +32,40 @@ export interface Batch {
 const FILTERS = { put: [0], delete: [1] };
 /** A stream that has held for so long was a good one, as is one that has brought something: after it the next attempt does not wait long. */
 const GOOD_MILLISECONDS = 5_000;
+const READ_MILLISECONDS = 10_000;
 
 /** The first batch is empty, and says that the watch is in place. Ends if the signal aborts. */
 export async function* feedOf(transport: Transport, options: FeedOptions): AsyncGenerator<Batch, void, undefined> {
 	const { signal, firstMs } = options;
 	const firstEnd = performance.now() + firstMs;
 	const pauses = new Pauses();
-	let reached = options.from === null ? null : options.from - 1;
+	const position = new WatchPosition(options);
 	let isPlaced = false;
-	while (!signal.aborted) {
+	for (let isFirst = true; !signal.aborted; isFirst = false) {
 		const began = performance.now();
 		let isGood = false;
 		// Ends a first attempt that is not answered, and in any case the stream when nobody reads on.
 		const attempt = new Attempt(signal, isPlaced ? null : firstEnd - began);
 		try {
-			for await (const response of transport.watch(requestOf(options, reached), attempt.signal)) {
-				refuseCanceled(response, reached);
-				attempt.isAnswered();
-				const batch = batchOf(response, reached);
-				if (batch !== null) {
-					reached = batch.revision;
-					isGood ||= batch.changes.length > 0;
+			for await (const response of transport.watch(requestOf(options, position.start), attempt.signal)) {
+				if (response.canceled && position.passesCompaction(numberOf(response.compact_revision))) {
+					break;
 				}
-				if (batch !== null && (batch.changes.length > 0 || !isPlaced)) {
+				refuseCanceled(response, position.reached);
+				attempt.isAnswered();
+				const revision = numberOf(response.header?.revision);
+				if (response.created) {
+					await position.created(revision, options.range.key, (key, at) =>
+						transport.call('KV/Range', { key, revision: at }, { signal: attempt.signal, timeoutMs: READ_MILLISECONDS }),
+					);
+					await refuseOtherKeys(options, isFirst ? null : position.reached);
+				}
+				const events = response.events ?? [];
+				const changes = response.created && events.length === 0 ? [] : position.advance(revision, events).map(changeOf);
+				isGood ||= changes.length > 0;
+				if (changes.length > 0 || !isPlaced) {
 					isPlaced = true;
-					yield batch;
+					yield { changes, revision: position.reached ?? revision };
 				}
 			}
 		} catch (error) {
@@ -108,26 +118,21 @@ class Attempt {
 	}
 }
 
-function requestOf({ range, previous, without }: FeedOptions, reached: number | null) {
+function requestOf({ range, previous, without }: FeedOptions, start: number | null) {
 	return {
 		...range,
 		// In a range that rests, revisions go by all the same, and are compacted: this is how the watch hears of them.
 		progress_notify: true,
 		prev_kv: previous,
-		...(reached === null ? {} : { start_revision: reached + 1 }),
+		...(start === null ? {} : { start_revision: start }),
 		...(without === null ? {} : { filters: FILTERS[without] }),
 	};
 }
 
-/** Null: it says nothing new. */
-function batchOf({ created, header, events }: WatchResponse, reached: number | null): Batch | null {
-	const changes = (events ?? []).map(changeOf);
-	const told = changes.at(-1)?.revision ?? numberOf(header?.revision);
-	if (created) {
-		// What the server is at says nothing of what it still has to tell from an earlier revision.
-		return { changes, revision: reached ?? told };
+async function refuseOtherKeys({ isSameAt }: FeedOptions, revision: number | null): Promise<void> {
+	if (revision !== null && isSameAt !== undefined && !(await isSameAt(revision))) {
+		throw new RestoredError(revision);
 	}
-	return told > (reached ?? 0) ? { changes, revision: told } : null;
 }
 
 function refuseCanceled({ canceled, compact_revision, cancel_reason }: WatchResponse, reached: number | null): void {

@@ -6,6 +6,7 @@ import { type Keys, rangeOf } from './keys.ts';
 import type { ClientPorts } from './ports.ts';
 import { type Listing, list } from './reading.ts';
 import type { RequestOptions } from './requests.ts';
+import { isEqual } from './watch-position.ts';
 
 export interface State {
 	/** All that are there now, by their keys. One map, which the next step changes. */
@@ -16,8 +17,8 @@ export interface State {
 }
 
 /**
- * Each step is a state that the keys have been in: no transaction is seen by halves. If a compaction has overtaken a reader that was away for long, its
- * next step says at once what has changed meanwhile.
+ * Each step is a state that the keys have been in: no transaction is seen by halves. If a compaction has overtaken a reader that was away for long, or
+ * the cluster was restored, the next step says at once what has changed meanwhile.
  */
 export async function* follow(
 	{ transport, requests, scope }: ClientPorts,
@@ -27,6 +28,8 @@ export async function* follow(
 	const range = rangeOf(keys);
 	const span = scope.begin(signal);
 	const entries = new Map<string, Entry>();
+	const isSameAt = async (revision: number): Promise<boolean> =>
+		differences(entries, await list(requests, keys, { revision, signal: span.signal, timeoutMs: Number.POSITIVE_INFINITY })).length === 0;
 	try {
 		for (let within = timeoutMs; ; within = Number.POSITIVE_INFINITY) {
 			const listing = await list(requests, keys, { signal: span.signal, timeoutMs: within });
@@ -36,8 +39,8 @@ export async function* follow(
 				yield { entries, changes: applied(entries, changes), revision };
 			}
 			try {
-				const from = { from: revision + 1, previous: false, without: null, firstMs: Number.POSITIVE_INFINITY };
-				for await (const batch of feedOf(transport, { range, ...from, signal: span.signal })) {
+				const from = { from: revision + 1, followsRead: true, previous: false, without: null, firstMs: Number.POSITIVE_INFINITY };
+				for await (const batch of feedOf(transport, { range, ...from, isSameAt, signal: span.signal })) {
 					if (batch.changes.length > 0) {
 						yield { entries, changes: applied(entries, batch.changes), revision: batch.revision };
 					}
@@ -75,5 +78,10 @@ function applied(entries: Map<string, Entry>, changes: readonly Change[]): reado
 function differences(before: ReadonlyMap<string, Entry>, { entries, revision }: Listing): readonly Change[] {
 	const now = new Set(entries.map(({ key }) => key));
 	const gone = [...before.values()].filter(({ key }) => !now.has(key)).map((entry) => deleteOf(entry, revision, null));
-	return [...gone, ...entries.filter(({ key, modRevision }) => before.get(key)?.modRevision !== modRevision).map((entry) => putOf(entry, null))];
+	return [...gone, ...entries.filter((entry) => !isSame(entry, before.get(entry.key))).map((entry) => putOf(entry, null))];
+}
+
+/** A restored cluster uses revisions again, so the revision alone does not identify a write. */
+function isSame(a: Entry, b: Entry | undefined): boolean {
+	return a.modRevision === b?.modRevision && a.version === b.version && a.lease === b.lease && isEqual(a.value, b.value);
 }

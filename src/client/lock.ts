@@ -192,7 +192,7 @@ async function whoIsBefore(
 
 async function untilDeleted(transport: Transport, key: Uint8Array, revision: number, signal: AbortSignal): Promise<void> {
 	try {
-		const settings = { from: revision + 1, without: 'put', previous: false, firstMs: Number.POSITIVE_INFINITY } as const;
+		const settings = { from: revision + 1, followsRead: true, without: 'put', previous: false, firstMs: Number.POSITIVE_INFINITY } as const;
 		for await (const { changes } of feedOf(transport, { range: { key }, ...settings, signal })) {
 			if (changes.length > 0) {
 				return;

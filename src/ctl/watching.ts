@@ -1,15 +1,21 @@
-/** A watch that goes on where it was when the connection is lost. */
+/** A watch that goes on where it was when the connection is lost, and fails if the cluster was restored meanwhile. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type Long from 'long';
 import { GRPC, isFromLearner, isStaleLogin, RpcError } from '../client/rpc-error.ts';
-import { mvccpb, type etcdserverpb as pb } from '../rpc/generated/messages.js';
+import { WatchPosition } from '../client/watch-position.ts';
+import { mvccpb, etcdserverpb as pb } from '../rpc/generated/messages.js';
 import { longFromNumber } from '../rpc/long-id.ts';
-import { WATCH } from './methods.ts';
+import { KV, WATCH } from './methods.ts';
 import type { Answer, Session, Stream } from './session.ts';
 
 export type Watched = Answer<pb.WatchResponse.$Shape>;
 
+export interface WatchRequest extends pb.WatchCreateRequest.$Properties {
+	/** The caller has read the keys at the revision before start_revision. */
+	readonly followsRead?: boolean;
+}
+
 const AGAIN_MILLISECONDS = 500;
+const READ_MILLISECONDS = 10_000;
 /** In a row: a token given by --auth-jwt-token never becomes valid again. */
 const STALE_LOGINS_MAX = 3;
 
@@ -17,18 +23,17 @@ export class Watching {
 	readonly #session: Session;
 	readonly #request: pb.WatchCreateRequest.$Properties;
 	readonly #lost: (error: RpcError) => void;
-	/** Of the next change; 0: from now on. */
-	#next: Long;
+	readonly #position: WatchPosition;
 	#stream: Stream<pb.WatchRequest.$Properties, pb.WatchResponse.$Shape> | null = null;
 	#ended = false;
 	#staleLogins = 0;
 
 	/** lost: told once for each time that the server is gone. */
-	constructor(session: Session, request: pb.WatchCreateRequest.$Properties, lost: (error: RpcError) => void = () => {}) {
+	constructor(session: Session, { followsRead = false, ...request }: WatchRequest, lost: (error: RpcError) => void = () => {}) {
 		this.#session = session;
 		this.#request = request;
 		this.#lost = lost;
-		this.#next = request.start_revision ?? longFromNumber(0);
+		this.#position = new WatchPosition({ from: Number(request.start_revision ?? 0) || null, followsRead });
 	}
 
 	/** Changes and progress; the last one has `canceled` if the server gave the watch up. To be read once. */
@@ -36,22 +41,24 @@ export class Watching {
 		for (let isLost = false; !this.#ended; ) {
 			try {
 				this.#stream = await this.#session.stream(WATCH.watch);
-				this.#stream.send({ create_request: { ...this.#request, start_revision: this.#next } });
+				this.#stream.send({ create_request: this.#nextRequest() });
 				for await (const answer of this.#stream.answers) {
-					const { created, canceled, events } = answer.message;
-					if (await this.#logsInAgain(answer)) {
+					const { canceled, compact_revision: compacted } = answer.message;
+					if ((await this.#logsInAgain(answer)) || (canceled && this.#position.passesCompaction(Number(compacted ?? 0)))) {
+						this.#stream.cancel();
 						break;
 					}
+					const news = canceled ? answer : await this.#take(answer);
 					isLost = false;
-					this.#next = nextAfter(answer, this.#next);
-					if (canceled || !created || (events ?? []).length > 0) {
-						yield answer;
+					if (news !== null) {
+						yield news;
 					}
 					if (canceled) {
 						return;
 					}
 				}
 			} catch (error) {
+				this.#stream?.cancel();
 				if (this.#ended) {
 					return;
 				}
@@ -76,6 +83,40 @@ export class Watching {
 		this.#stream?.cancel();
 	}
 
+	#nextRequest(): pb.WatchCreateRequest.$Properties {
+		const { start } = this.#position;
+		// A revision from the command line may be too large for a number.
+		const isAsGiven = start === null || start === Number(this.#request.start_revision);
+		return isAsGiven ? this.#request : { ...this.#request, start_revision: longFromNumber(start) };
+	}
+
+	/** Without the events that were delivered before; null: nothing is left. */
+	async #take(answer: Watched): Promise<Watched | null> {
+		const { created, header } = answer.message;
+		const [revision, events] = [Number(header?.revision ?? 0), answer.message.events ?? []];
+		if (created) {
+			await this.#position.created(revision, this.#request.key ?? new Uint8Array(), (key, at) => this.#read(key, at));
+			if (events.length === 0) {
+				return null;
+			}
+		}
+		const fresh = this.#position.advance(revision, events);
+		if (fresh.length === events.length) {
+			return answer;
+		}
+		const message = { ...answer.message, events: [...fresh] };
+		return fresh.length === 0 ? null : { ...answer, message, bytes: pb.WatchResponse.encode(message).finish() };
+	}
+
+	/** A member that does not answer in time counts as lost. */
+	async #read(key: Uint8Array, revision: number): Promise<pb.RangeResponse.$Shape> {
+		try {
+			return (await this.#session.call(KV.range, { key, revision: longFromNumber(revision) }, READ_MILLISECONDS)).message;
+		} catch (error) {
+			throw error instanceof RpcError && error.code === GRPC.deadlineExceeded ? new RpcError(GRPC.unavailable, error.message) : error;
+		}
+	}
+
 	/** True: the server cancelled the watch for credentials that are out of date, and the next stream gets new ones. */
 	async #logsInAgain({ message: { canceled, cancel_reason } }: Watched): Promise<boolean> {
 		this.#staleLogins = canceled && isStaleLogin(cancel_reason) ? this.#staleLogins + 1 : 0;
@@ -94,14 +135,4 @@ export class Watching {
 
 export function isDeletion({ type }: mvccpb.Event.$Properties): boolean {
 	return type === mvccpb.Event.EventType.DELETE;
-}
-
-/** The header may be ahead of the changes that are told so far: only without any it says how far the watch is. */
-function nextAfter({ message: { header, events, created, canceled } }: Watched, next: Long): Long {
-	const last = events?.at(-1)?.kv?.mod_revision;
-	if (last) {
-		return last.add(1);
-	}
-	const isEarlier = canceled || (created && !next.isZero());
-	return isEarlier || !header?.revision ? next : header.revision.add(1);
 }

@@ -54,6 +54,10 @@ export async function queueUp(session: Session, { name, value, ttlSeconds }: Wis
 		if (stop.aborted) {
 			throw new Failure(EXIT.error, 'context canceled');
 		}
+		// A restore may have removed the key, along with those that it waited for.
+		if (revision?.greaterThan(own) && ((await session.call(KV.range, { key })).message.kvs ?? []).length === 0) {
+			throw new Failure(EXIT.error, 'the key was deleted before the turn came');
+		}
 		return { key, revision: revision ?? own, lost: lost.signal, leave };
 	} catch (error) {
 		await leave().catch(() => {});
@@ -93,13 +97,13 @@ async function awaitTurn(session: Session, { name, own }: { readonly name: strin
 	return null;
 }
 
-/** Resolves with the first change that `until` takes; null: the watch has ended without. */
+/** Resolves with the first change that `until` takes; null: the watch has ended without. from: follows the revision of the caller's read. */
 export async function changesOf(
 	session: Session,
 	{ key, end, from }: { readonly key: Uint8Array; readonly end?: Uint8Array; readonly from: Long },
 	{ signal, until }: { readonly signal: AbortSignal; readonly until: (event: mvccpb.Event.$Properties) => boolean },
 ): Promise<mvccpb.Event.$Properties | null> {
-	const watching = new Watching(session, { key, range_end: end ?? new Uint8Array(), start_revision: from });
+	const watching = new Watching(session, { key, range_end: end ?? new Uint8Array(), start_revision: from, followsRead: true });
 	const stop = (): void => watching.end();
 	signal.addEventListener('abort', stop, { once: true });
 	try {

@@ -29,7 +29,7 @@ export async function tail(context: Context): Promise<void> {
 	if (terminal.isShown) {
 		warn(terminal.paint('faint', `Changes from revision ${from} on. Ctrl-C ends.`));
 	}
-	const request = { key: range.key, range_end: range.end, start_revision: longFromNumber(from), prev_kv: true };
+	const request = { key: range.key, range_end: range.end, start_revision: longFromNumber(from), followsRead: from === newest + 1, prev_kv: true };
 	const watching = new Watching(session, request, (error) => warn(`${error.message}: connecting again`));
 	for await (const { message } of watching.answers()) {
 		refuseCanceled(message);

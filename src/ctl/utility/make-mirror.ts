@@ -45,7 +45,7 @@ export async function makeMirror(context: Context): Promise<void> {
 		const range = prefixRange(flags.text('prefix'));
 		const from = flags.integer('rev');
 		const next = from > 1n ? longFromBigint(from) : (await copyAll(mirror, range)).add(1);
-		const request = { key: range.key, range_end: range.end, start_revision: next };
+		const request = { key: range.key, range_end: range.end, start_revision: next, followsRead: from <= 1n };
 		const watching = new Watching(session, request, (error) => warn(`Warning: ${error.message}; the mirror goes on when a server answers`));
 		for await (const { message } of watching.answers()) {
 			if (message.canceled) {

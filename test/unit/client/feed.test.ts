@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CompactedError } from '../../../src/client/errors.ts';
+import { CompactedError, RestoredError } from '../../../src/client/errors.ts';
 import { feedOf } from '../../../src/client/feed.ts';
 import { GRPC, RpcError } from '../../../src/client/rpc-error.ts';
 import { FakeTransport, type Stream } from './fake-transport.ts';
@@ -14,8 +14,9 @@ const events = (...revisions: readonly number[]) => ({
 });
 
 /** Revisions that were told, until the feed ended with an error; and where each stream began. */
-async function toldBy(streams: readonly Stream[], from: number | null = null) {
-	const transport = new FakeTransport(() => ({}), streams);
+async function toldBy(streams: readonly Stream[], from: number | null = null, read?: object) {
+	// By default, the history has the last event that was delivered.
+	const transport = new FakeTransport(() => read ?? { header: { revision: 10_000 }, kvs: [{ mod_revision: told.at(-1) }] }, streams);
 	const told: number[] = [];
 	let error: unknown = null;
 	try {
@@ -29,16 +30,16 @@ async function toldBy(streams: readonly Stream[], from: number | null = null) {
 	return { told, began: transport.watched.map(({ start_revision }) => start_revision), error };
 }
 
-test('client: feed: a new stream begins behind the last event that has arrived', async () => {
+test('client: feed: a new stream begins at the last event that has arrived, which is not delivered twice', async () => {
 	const { told, began } = await toldBy([
 		{ responses: [created(5), events(6), events(8, 8)], error: BROKEN },
-		{ responses: [created(9), events(9)], error: DENIED },
+		{ responses: [created(9), events(8, 8), events(9)], error: DENIED },
 	]);
 	assert.deepEqual(
 		[told, began],
 		[
 			[6, 8, 8, 9],
-			[undefined, 9],
+			[undefined, 8],
 		],
 	);
 });
@@ -49,15 +50,15 @@ test('client: feed: nothing that was written after its first answer is missed if
 		{ responses: [created(9)], error: BROKEN },
 		{ responses: [], error: DENIED },
 	]);
-	assert.deepEqual(began, [undefined, 6, 6]);
+	assert.deepEqual(began, [undefined, 5, 5]);
 });
 
-test('client: feed: where nothing happens, the progress of the server moves it on', async () => {
+test('client: feed: where nothing happens, the progress of the server moves it on, to 1,000 revisions before', async () => {
 	const { began } = await toldBy([
-		{ responses: [created(5), { header: { revision: 70 } }], error: BROKEN },
+		{ responses: [created(5), { header: { revision: 1_070 } }], error: BROKEN },
 		{ responses: [], error: DENIED },
 	]);
-	assert.deepEqual(began, [undefined, 71]);
+	assert.deepEqual(began, [undefined, 70]);
 });
 
 test('client: feed: a compaction ends it with the revision that is left', async () => {
@@ -74,3 +75,34 @@ test('client: feed: a member that has no leader is left, a refusal ends it', asy
 	assert.equal(began.length, 2);
 	assert.ok(error instanceof RpcError && error.code === GRPC.permissionDenied, String(error));
 });
+
+test('client: feed: a compaction of what was delivered is passed, and one of the next revision is not', async () => {
+	const { began, error } = await toldBy([
+		{ responses: [created(5), { header: { revision: 70 } }], error: BROKEN },
+		{ responses: [created(71), { canceled: true, compact_revision: 70 }], error: BROKEN },
+		{ responses: [created(71), { canceled: true, compact_revision: 71 }], error: BROKEN },
+	]);
+	assert.deepEqual([began, error instanceof CompactedError], [[undefined, 5, 70], true]);
+});
+
+test('client: feed: a member that is behind, or a start in the future, is not taken for a restore', async () => {
+	const streams = [
+		{ responses: [created(9)], error: BROKEN },
+		{ responses: [created(4)], error: DENIED },
+	];
+	assert.equal((await toldBy(streams)).error, DENIED);
+	assert.equal((await toldBy(streams, 50, { header: { revision: 9 } })).error, DENIED);
+});
+
+for (const [sign, responses, read] of [
+	['a lower revision', [created(7)], { header: { revision: 7 }, kvs: [{ mod_revision: 6 }] }],
+	['a history without the last event', [created(20)], { kvs: [{ mod_revision: 3 }] }],
+	['another value in the last event', [created(20)], { kvs: [{ mod_revision: 6, value: Uint8Array.of(9) }] }],
+	['an event in a revision that had none', [created(20), events(6, 8)], undefined],
+] as const) {
+	test(`client: feed: ${sign} ends it as restored`, async () => {
+		const before = { responses: [created(5), events(6), { header: { revision: 9 } }], error: BROKEN };
+		const { told, error } = await toldBy([before, { responses, error: DENIED }], null, read);
+		assert.deepEqual([told, error instanceof RestoredError], [[6], true], String(error));
+	});
+}
