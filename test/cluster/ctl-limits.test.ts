@@ -8,7 +8,7 @@ import { startProgram } from '../support/child-process.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { useCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Member, startEtcd } from '../support/member.ts';
+import { type Member, quorateCommand, startEtcd } from '../support/member.ts';
 import { ctlCommand } from '../support/quorate-ctl.ts';
 
 const PATIENT = ['--dial-timeout=60s', '--command-timeout=60s'];
@@ -71,6 +71,47 @@ test('ctl: make-mirror copies keys and changes that exceed the limits of the des
 	await putMany('large', 8, 150_000);
 	await arrived(258);
 });
+
+test('ctl: lock --ttl=0 takes a lease of 60 seconds, as etcdctl does', async (t) => {
+	const leader = await cluster().leader();
+	const { command, args } = ctlCommand(['--endpoints', leader.clientUrl, ...PATIENT, 'lock', '--ttl=0', 'zero']);
+	const holder = startProgram(command, args);
+	t.after(() => holder.process.kill());
+	await holder.saying(/^zero\/\w+\n/);
+	const lease = /^zero\/(\w+)/.exec((await ctl(leader, 'get --prefix --keys-only zero/')).stdout)?.[1];
+	assert.match((await ctl(leader, `lease timetolive ${lease}`)).stdout, /granted with TTL\(60s\)/);
+});
+
+test('ctl: defrag --data-dir warns that it changes nothing, and fails for a missing directory', async () => {
+	const directory = makeTempDirectory('defrag');
+	const leader = await cluster().leader();
+	const [there, missing] = [await ctl(leader, `defrag --data-dir ${directory}`), await ctl(leader, `defrag --data-dir ${directory}/none`)];
+	assert.deepEqual([there.code, there.stdout, /nothing was changed/.test(there.stderr)], [0, '', true]);
+	assert.deepEqual([missing.code, /no such directory/.test(missing.stderr)], [1, true]);
+});
+
+for (const [name, words] of [
+	['make-mirror', ['ctl', 'make-mirror', '--max-txn-ops=0']],
+	['mirror', ['mirror']],
+] as const) {
+	test(`ctl: ${words.join(' ')} copies to a destination without a host`, async (t) => {
+		const { client, clientUrl } = await cluster().leader();
+		const destination = await startEtcd();
+		const put = (i: number) => ({ request_put: { key: Buffer.from(`/${name}/${i}`), value: Buffer.from('v') } });
+		for (const first of [0, 100]) {
+			await client.txn({ success: Array.from({ length: 100 }, (_, i) => put(first + i)) });
+		}
+		const flags = ['--endpoints', clientUrl, ...PATIENT, `--prefix=/${name}/`];
+		const { command, args } = quorateCommand([...words, ...flags, `:${new URL(destination.clientUrl).port}`], 'launcher');
+		const mirror = startProgram(command, args);
+		t.after(async () => {
+			mirror.process.kill();
+			destination.client.close();
+			await destination.kill();
+		});
+		await eventually(async () => (await destination.client.range(`/${name}/`, { rangeEnd: `/${name}0` })).kvs.length === 200, { what: '200 keys' });
+	});
+}
 
 test('ctl: tenant status, top and explain exit with 1 while a member is down', async () => {
 	const [leader, follower] = [await cluster().leader(), await cluster().follower()];

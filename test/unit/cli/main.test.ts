@@ -29,6 +29,10 @@ test('cli: help: the table on standard output and exit code 0', (t) => {
 	assert.match(out, /--data-dir/);
 });
 
+test('cli: help: it names quorate ctl', (t) => {
+	assert.match(run(temporaryDirectory(t), ['--help']).out, /^ +quorate ctl COMMAND/m);
+});
+
 test('cli: bad flag: one line and exit code 2', (t) => {
 	assert.deepEqual(run(temporaryDirectory(t), ['--nope']), { code: 2, out: '', errors: 'quorate: unknown flag --nope: see quorate --help\n' });
 });

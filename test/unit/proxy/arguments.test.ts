@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FlagValues } from '../../../src/ctl/flag-values.ts';
+import { SILENT } from '../../../src/ports/logger.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
 import { INNER_FLAGS, PROXY_FLAGS, REFUSED_FLAGS } from '../../../src/proxy/flags.ts';
+import { GATEWAY_FLAGS } from '../../../src/proxy/gateway/flags.ts';
+import { readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
 import { readSettings } from '../../../src/proxy/settings.ts';
 
 const SERVED = { name: 'grpc-proxy', about: 'About.', flags: PROXY_FLAGS, inner: INNER_FLAGS, refused: REFUSED_FLAGS };
@@ -48,6 +51,17 @@ test('proxy: flags: one that does no harm is ignored with a warning', () => {
 test('proxy: flags: an address without a host is all addresses to listen on, and this machine to connect to', async () => {
 	const { listen, metricsUrl, endpoints } = await readSettings(flagsOf('--listen-addr=:23790', '--metrics-addr=http://:4444', '--endpoints=:2379,'));
 	assert.deepEqual([listen, metricsUrl, endpoints], ['http://0.0.0.0:23790', 'http://0.0.0.0:4444', ['127.0.0.1:2379']]);
+});
+
+test('gateway: flags: an address without a host is all addresses to listen on, and this machine to connect to', async () => {
+	const read = readArguments({ ...SERVED, flags: GATEWAY_FLAGS, inner: [], refused: [] }, [
+		'start',
+		'--listen-addr=:23790',
+		'--endpoints=:2379,http://:2479,',
+	]);
+	assert.ok('flags' in read, JSON.stringify(read));
+	const { host, port, targets } = await readGatewaySettings(read.flags, SILENT);
+	assert.deepEqual([`${host}:${port}`, ...targets.map((each) => `${each.host}:${each.port}`)], ['0.0.0.0:23790', '127.0.0.1:2379', '127.0.0.1:2479']);
 });
 
 test('proxy: flags: zero, empty, negative and very large values that etcd starts with are accepted', async () => {
