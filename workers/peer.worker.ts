@@ -32,6 +32,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, turn }) =>
 		reusePort: config.socketReusePort,
 		selfId: self.memberId,
 		selfSlot: toSlot(self.slot),
+		restoredState: self.restoredState,
 		advertiseUrls: config.initialAdvertisePeerUrls,
 		clusterId: self.clusterId,
 		incomingDirectory: join(config.dataDir, 'incoming'),

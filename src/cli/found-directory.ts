@@ -8,11 +8,16 @@ import type { Config } from '../config/config.ts';
 import { openDataDirectory } from '../disk/directory/data-directory.ts';
 import { removeMadeData } from '../disk/directory/made-data.ts';
 import type { BootstrapBody } from '../members/commands.ts';
+import { describeRestoredState, type ImportedState } from '../members/restored-state.ts';
 import { foundCluster } from '../runtime/founding.ts';
 import { refuseOtherPeerUrls } from './machine/own-peer-urls.ts';
 
-/** fill makes log and store. What it leaves when it fails goes, so that all can be tried again. */
-export async function foundDirectory<T>(config: Config, fill: (dataDirectory: string, founding: BootstrapBody) => T | Promise<T>): Promise<T> {
+/** fill makes log and store. What it leaves when it fails goes, so that all can be tried again. stateOf: what it has imported. */
+export async function foundDirectory<T>(
+	config: Config,
+	stateOf: (filled: T) => ImportedState,
+	fill: (dataDirectory: string, founding: BootstrapBody) => T | Promise<T>,
+): Promise<T> {
 	const { name, initialClusterToken, dataDir } = config;
 	await refuseOtherPeerUrls(config);
 	const directory = await openDataDirectory({ path: dataDir, name, takesOver: false });
@@ -28,7 +33,7 @@ export async function foundDirectory<T>(config: Config, fill: (dataDirectory: st
 			removeMadeData(directory.path);
 			throw error;
 		}
-		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot });
+		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot, restoredState: describeRestoredState(stateOf(filled)) });
 		return filled;
 	} finally {
 		await directory.close();

@@ -42,8 +42,13 @@ async function restore({ config, moment, withoutAuth, bumpRevision }: Wanted, { 
 		writeLine(`quorate: executed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} entries of the log`),
 	);
 	const restores = await readRestores(raw);
+	const stateOf = ({ revision, hash, index, term }: Restored) => ({
+		source: `archived log at revision ${revision} with hash ${hash}, entry ${index} of term ${term}`,
+		bumpRevision,
+		withoutAuth,
+	});
 	const attempt = (from: { readonly base?: BaseName }): Promise<Restored> =>
-		foundDirectory(config, (dataDirectory, founding) =>
+		foundDirectory(config, stateOf, (dataDirectory, founding) =>
 			restoreMoment({ moment, dataDirectory, founding, withoutAuth, bumpRevision, restores, ...from }, { target, logger: LINES, progress }),
 		);
 	try {

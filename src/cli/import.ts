@@ -90,10 +90,11 @@ async function importFile(
 function makeDirectory(
 	{ config, file, bumpRevision, withoutAuth }: Extract<ImportArguments, { kind: 'import' }>,
 	reader: BboltFileReader,
-	{ auth, records }: SnapshotStatus,
+	{ auth, records, revision, hash }: SnapshotStatus,
 ): Promise<number> {
 	const report = reporter('imported');
-	return foundDirectory(config, (dataDirectory, founding) =>
+	const stateOf = () => ({ source: `snapshot of revision ${revision} with hash ${hash.toString(16)}`, bumpRevision, withoutAuth });
+	return foundDirectory<number>(config, stateOf, (dataDirectory, founding) =>
 		named(file, () =>
 			allAtOnce(importSnapshot(reader, { dataDirectory, founding, auth, bumpRevision, withV2Access: !withoutAuth }, (done) => report(done, records))),
 		),

@@ -41,7 +41,10 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 		if (place?.ok === true) {
 			const { member, clusterId } = place;
 			const servesV2 = !answers.filter(isTold).some((answer) => answer.clusterId === clusterId && answer.isV2Disabled === true);
-			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2 };
+			// A founder that imported another state has the same cluster id, but has never heard of this member.
+			const informed = answers.filter(isTold).filter(({ members }) => members.some(({ id }) => id === member.id));
+			const restoredState = informed.find((answer) => answer.restoredState !== undefined)?.restoredState;
+			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, restoredState };
 		}
 		if (place !== null) {
 			problems.add(place.problem);

@@ -15,6 +15,7 @@ import { identityWarnings } from '../disk/directory/member-identity.ts';
 import { readV2Default, writeV2Default } from '../disk/directory/v2-default.ts';
 import { logMetrics, openJsonLogger, reopenLogFiles } from '../logs/json-logger.ts';
 import { LogRotation } from '../logs/rotation.ts';
+import { NOT_RESTORED } from '../members/restored-state.ts';
 import { claimPorts } from '../net/bind-url.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../ports/logger.ts';
@@ -207,7 +208,8 @@ async function settleSelf(
 			await refuseIfKnown(config, tls, { memberId, clusterId });
 		}
 		const { name, initialClusterToken } = config;
-		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot });
+		const restoredState = joined === null ? NOT_RESTORED : joined.restoredState;
+		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot, restoredState });
 	}
 	const identity = must(directory.identity, 'an identity after the first boot');
 	for (const warning of identityWarnings(config, identity)) {
@@ -223,6 +225,7 @@ async function settleSelf(
 		memberId: identity.memberId,
 		clusterId: identity.clusterId,
 		slot: identity.slot,
+		restoredState: identity.restoredState,
 		boot: randomInt(1, 2 ** 48 - 1),
 		seed: randomInt(2 ** 31),
 		bootstrap: isSame(founding, identity) ? founding.bootstrap : null,

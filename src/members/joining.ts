@@ -18,6 +18,8 @@ export interface ToldCluster {
 	readonly members: readonly ToldMember[];
 	/** Of the member that answered. Default: it serves the v2 API. */
 	readonly isV2Disabled?: boolean;
+	/** Of the member that answered (restored-state.ts). */
+	readonly restoredState?: string;
 }
 
 /** What --initial-cluster and --name say. */

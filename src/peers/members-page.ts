@@ -1,5 +1,6 @@
 /** The page on which a member tells anybody who is in its cluster, from both ends: etcd's own, with a slot for each. */
 import type { ToldCluster, ToldMember } from '../members/joining.ts';
+import { isRestoredState, RESTORED_STATE_HEADER } from '../members/restored-state.ts';
 import { isId, isTexts } from '../members/storage.ts';
 import { askText, type PeerTls } from './http-client.ts';
 import { isSlot, parseRows } from './questions.ts';
@@ -33,7 +34,9 @@ export async function askMembers(url: string, tls: PeerTls, timeoutMilliseconds:
 	const members = parseRows(answer.body.replace(/"id":(\d{1,20})/g, '"id":"$1"'), readMember);
 	const isSound = isId(clusterId) && members !== null;
 	const v2 = answer.headers[V2_DISABLED_HEADER] === undefined ? {} : { isV2Disabled: true };
-	return isSound ? { clusterId, members, ...v2 } : { reason: 'its answer is not a list of members' };
+	const restoredState = answer.headers[RESTORED_STATE_HEADER];
+	const restored = isRestoredState(restoredState) ? { restoredState } : {};
+	return isSound ? { clusterId, members, ...v2, ...restored } : { reason: 'its answer is not a list of members' };
 }
 
 function readMember({ id, slot, name = '', peerURLs }: Readonly<Record<string, unknown>>): ToldMember | null {

@@ -7,6 +7,7 @@ import { unlink } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { assert, must } from '../base/assert.ts';
 import type { Slot } from '../base/brand.ts';
+import { FatalError } from '../base/exit-codes.ts';
 import type { Metric } from '../base/metric.ts';
 import type { Random } from '../base/random.ts';
 import type { Refused } from '../net/tls/refusal-log.ts';
@@ -120,7 +121,14 @@ class UndiciPeerLinks implements PeerLinks {
 	constructor(options: PeerNetworkOptions) {
 		this.#options = options;
 		this.#traffic = new PeerTraffic(options.selfId);
-		this.roster = new PeerRoster(options, (guest) => this.#meet(guest));
+		this.roster = new PeerRoster(
+			options,
+			(guest) => this.#meet(guest),
+			(reason) =>
+				options.turn.run(() => {
+					throw new FatalError('data_dir_foreign', reason);
+				}),
+		);
 		this.#checks = setInterval(() => this.#check(), options.timing.checkMilliseconds);
 	}
 

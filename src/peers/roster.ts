@@ -8,6 +8,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { must } from '../base/assert.ts';
 import type { Slot } from '../base/brand.ts';
+import { isRestoredState, RESTORED_STATE_HEADER } from '../members/restored-state.ts';
 import { isId } from '../members/storage.ts';
 import type { PeerAddress } from '../ports/peer-links.ts';
 import { isSlot } from './questions.ts';
@@ -22,6 +23,8 @@ export interface RosterOptions {
 	readonly clusterId: string | null;
 	/** The version of etcd's API that this member speaks, such as 3.7.1. */
 	readonly versionText: string;
+	/** Peers that were restored from another state are refused. Default: unknown, and none is refused for it. */
+	readonly restoredState?: string | undefined;
 }
 
 export type PeerCheck = { readonly ok: true; readonly from: Slot } | { readonly ok: false; readonly status: number; readonly reason: string };
@@ -36,16 +39,21 @@ export class PeerRoster {
 	readonly #options: RosterOptions;
 	/** A guest came in, or came with other URLs. */
 	readonly #met: (guest: PeerAddress) => void;
+	/** Most voters were restored from another state than this member: reason says what to do. */
+	readonly #outvoted: (reason: string) => void;
+	/** By id: the restored states of the members whose last request was refused for it. */
+	readonly #otherStates = new Map<string, string>();
 	#clusterId: string | null;
 	#byId = new Map<string, PeerAddress>();
 	#guests = new Map<string, PeerAddress>();
 	/** Ids that have left the cluster: told apart from strangers, as etcd does. */
 	#removed: ReadonlySet<string> = new Set();
 
-	constructor(options: RosterOptions, met: (guest: PeerAddress) => void) {
+	constructor(options: RosterOptions, met: (guest: PeerAddress) => void, outvoted: (reason: string) => void = () => {}) {
 		this.#options = options;
 		this.#clusterId = options.clusterId;
 		this.#met = met;
+		this.#outvoted = outvoted;
 	}
 
 	get selfId(): string {
@@ -54,6 +62,10 @@ export class PeerRoster {
 
 	get clusterId(): string | null {
 		return this.#clusterId;
+	}
+
+	get restoredState(): string | undefined {
+		return this.#options.restoredState;
 	}
 
 	get members(): readonly PeerAddress[] {
@@ -84,7 +96,7 @@ export class PeerRoster {
 
 	/** What this member says of itself to another. */
 	headersTo(member: PeerAddress): Record<string, string> {
-		const { selfId, selfSlot, advertiseUrls, versionText } = this.#options;
+		const { selfId, selfSlot, advertiseUrls, versionText, restoredState } = this.#options;
 		return {
 			'X-Etcd-Cluster-ID': must(this.#clusterId, 'a cluster id before anybody is dialed'),
 			'X-Server-From': selfId,
@@ -92,6 +104,7 @@ export class PeerRoster {
 			'X-Raft-To': member.id,
 			[SLOT_HEADER]: String(selfSlot),
 			[URLS_HEADER]: (this.#byId.get(selfId)?.urls ?? advertiseUrls).join(','),
+			...(restoredState === undefined ? {} : { [RESTORED_STATE_HEADER]: restoredState }),
 		};
 	}
 
@@ -117,10 +130,30 @@ export class PeerRoster {
 			return refuse(403, 'not a member of this cluster');
 		}
 		const member = this.#byId.get(from);
-		if (member !== undefined) {
-			return { ok: true, from: member.slot };
+		if (member === undefined && this.#removed.has(from)) {
+			return refuse(410, 'the member has been permanently removed from the cluster');
 		}
-		return this.#removed.has(from) ? refuse(410, 'the member has been permanently removed from the cluster') : this.#admitGuest(from, headers);
+		const state = headers[RESTORED_STATE_HEADER];
+		if (this.restoredState !== undefined && isRestoredState(state) && state !== this.restoredState) {
+			return this.#refuseOtherState(from, state);
+		}
+		this.#otherStates.delete(from);
+		return member === undefined ? this.#admitGuest(from, headers) : { ok: true, from: member.slot };
+	}
+
+	#refuseOtherState(from: string, state: string): PeerCheck {
+		if (this.#byId.has(from)) {
+			this.#otherStates.set(from, state);
+		}
+		const voters = this.members.filter(({ isLearner }) => isLearner !== true);
+		const others = voters.flatMap(({ id }) => this.#otherStates.get(id) ?? []);
+		if (others.length * 2 > voters.length) {
+			const states = `this member started from (${this.restoredState}), but most members from (${[...new Set(others)].join(') or (')})`;
+			const remedy = 'wherever the state is the wrong one, move the data directory away and run quorate import with the same backup and options';
+			this.#outvoted(`${states}: ${remedy}`);
+		}
+		const states = `${this.selfId} has (${this.restoredState}), ${from} has (${state})`;
+		return refuse(412, `restored state mismatch: all members must import the same backup with the same options: ${states}`);
 	}
 
 	#admitGuest(id: string, headers: IncomingHttpHeaders): PeerCheck {

@@ -6,6 +6,7 @@ import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } 
 import type { Duplex } from 'node:stream';
 import type { Slot } from '../base/brand.ts';
 import { reasonOf } from '../base/reason.ts';
+import { RESTORED_STATE_HEADER } from '../members/restored-state.ts';
 import type { Logger } from '../ports/logger.ts';
 import type { PeerEvents } from '../ports/peer-links.ts';
 import { CHANNEL, type Channel } from '../protocol/messages.ts';
@@ -191,6 +192,9 @@ function answer(ports: PeerServerPorts, request: IncomingMessage, response: Serv
 		} else {
 			if (!ports.servesV2) {
 				response.setHeader(V2_DISABLED_HEADER, 'true');
+			}
+			if (roster.restoredState !== undefined) {
+				response.setHeader(RESTORED_STATE_HEADER, roster.restoredState);
 			}
 			respondJson(response, membersJson(roster));
 		}

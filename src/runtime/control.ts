@@ -18,6 +18,8 @@ export interface Self {
 	readonly seed: number;
 	/** This member in the cluster's table of members. */
 	readonly slot: number;
+	/** What its cluster was restored from (members/restored-state.ts). */
+	readonly restoredState?: string | undefined;
 	/** The founding membership command, for a log and a store that are both empty; else null. */
 	readonly bootstrap: Uint8Array | null;
 }

@@ -64,6 +64,7 @@ export interface Restored {
 	/** Of the keyspace at that revision, as `endpoint hashkv` says it. */
 	readonly hash: number;
 	readonly index: number;
+	readonly term: number;
 	/** When the last entry was written; null: the base has all of them. */
 	readonly time: Milliseconds | null;
 	readonly users: boolean;
@@ -111,6 +112,7 @@ export async function restoreMoment(wanted: MomentRestore, ports: RestorePorts):
 			revision,
 			hash,
 			index,
+			term: appliedTerm,
 			time,
 			users: !wanted.withoutAuth,
 			stateAt: moment.kind === 'time' ? moment.time : Math.max(time ?? 0, base.time),

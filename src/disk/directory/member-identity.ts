@@ -4,6 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { FatalError } from '../../base/exit-codes.ts';
+import { isRestoredState } from '../../members/restored-state.ts';
 
 export interface MemberIdentity {
 	/** 64-bit ids as hex, as etcd prints them. */
@@ -13,6 +14,8 @@ export interface MemberIdentity {
 	readonly initialClusterToken: string;
 	/** This member in the cluster's table of members. */
 	readonly slot: number;
+	/** What its cluster was restored from (members/restored-state.ts). Absent: unknown. */
+	readonly restoredState?: string | undefined;
 }
 
 /** What the command line says of the member. */
@@ -33,11 +36,13 @@ interface IdentityFile {
 	/** Of the member's fields as this version writes them. */
 	readonly crc32: string;
 	readonly member: MemberIdentity;
+	/** Outside of `member` and its checksum, so that older versions can read the file. */
+	readonly restoredState?: unknown;
 }
 
 export function encodeIdentity(identity: MemberIdentity): Uint8Array {
 	const member = inOrder(identity);
-	const file: IdentityFile = { format: FORMAT, crc32: checksumOf(member), member };
+	const file: IdentityFile = { format: FORMAT, crc32: checksumOf(member), member, restoredState: identity.restoredState };
 	return new TextEncoder().encode(`${JSON.stringify(file, null, '\t')}\n`);
 }
 
@@ -60,7 +65,11 @@ export function decodeIdentity(bytes: Uint8Array, path: string): MemberIdentity 
 	if (!HEX_ID.test(member.memberId) || !HEX_ID.test(member.clusterId) || !Number.isSafeInteger(member.slot) || member.slot < 1) {
 		throw new FatalError('data_dir_unusable', `${path}: ids must be hex and the slot at least 1: ${JSON.stringify(member)}`);
 	}
-	return member;
+	const { restoredState } = file;
+	if (restoredState !== undefined && !isRestoredState(restoredState)) {
+		throw new FatalError('data_dir_unusable', `${path}: restoredState must be one line of text: it is damaged or was edited`);
+	}
+	return restoredState === undefined ? member : { ...member, restoredState };
 }
 
 /** Lines for the log, about what the options say otherwise than the directory. A token that was not given says nothing. */

@@ -1,0 +1,78 @@
+/** Founders that imported different states have the same cluster id and log position, and must never serve as one cluster. */
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { EXIT_CODES } from '../../src/base/exit-codes.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { Cluster } from '../support/cluster.ts';
+import { importSnapshot } from '../support/etcd-snapshot.ts';
+import { initialClusterOf, mustEtcdctl } from '../support/etcdctl.ts';
+import { clusterSpec, Member, makeAddresses, spellPeers, startMember } from '../support/member.ts';
+import { saveSnapshot } from '../support/restore-member.ts';
+
+let cluster: Cluster;
+let [m1, m2, late] = [] as unknown as readonly [Member, Member, Member];
+let [older, newer] = ['', ''];
+
+async function restore({ name, peerUrl, dataDir }: Member, file: string, ...flags: readonly string[]): Promise<void> {
+	rmSync(dataDir, { recursive: true, force: true });
+	const founders = spellPeers([m1, m2, late]);
+	await importSnapshot(file, dataDir, ['--name', name, '--initial-cluster', founders, '--initial-advertise-peer-urls', peerUrl, ...flags]);
+}
+
+async function assertRefused(member: Member): Promise<void> {
+	member.lines.length = 0;
+	await assert.rejects(member.start());
+	assert.equal((await member.ended).code, EXIT_CODES.data_dir_foreign);
+	assert.match(
+		member.lines.join('\n'),
+		/this member started from \(.*\), but most members from \(snapshot of .* run quorate import with the same backup/,
+	);
+}
+
+before(async () => {
+	const source = await startMember();
+	await source.client.put('key', 'older');
+	older = await saveSnapshot(source);
+	await source.client.put('key', 'newer');
+	newer = await saveSnapshot(source);
+	source.client.close();
+	await source.kill();
+	const directory = makeTempDirectory('imports');
+	const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
+	[m1, m2, late] = addresses.map((each) => new Member(clusterSpec(each, {}, spellPeers(addresses)), each)) as [Member, Member, Member];
+	cluster = new Cluster([m1, m2, late], {}, directory);
+	await Promise.all([restore(m1, older), restore(m2, older)]);
+	await Promise.all([m1.start(), m2.start()]);
+});
+
+after(() => cluster.destroy());
+
+test('import: a founder that imported another snapshot exits and says what to do', async () => {
+	await restore(late, newer);
+	await assertRefused(late);
+});
+
+test('import: a founder that alone raised the revision exits', async () => {
+	await restore(late, older, '--bump-revision=1000', '--mark-compacted');
+	await assertRefused(late);
+});
+
+test('import: a founder that imported nothing exits', async () => {
+	rmSync(late.dataDir, { recursive: true });
+	await assertRefused(late);
+});
+
+test('import: the refused founder serves once it has imported what the others did', async () => {
+	await restore(late, older);
+	await late.start();
+	await late.client.put('key', 'after');
+	await cluster.assertEqualStores();
+});
+
+test('import: a member that joins later inherits the restored state, so it cannot connect founders that differ', async () => {
+	const address = await cluster.address('m4');
+	await cluster.join(address, initialClusterOf(await mustEtcdctl([m1.clientUrl], ['member', 'add', 'm4', '--peer-urls', address.peerUrl])));
+	const { headers } = await fetch(`${address.peerUrl}/members`);
+	assert.match(headers.get('x-quorate-restored-state') ?? '', /^snapshot of revision 2 with hash /);
+});
