@@ -26,6 +26,10 @@ listen-client-http-urls: ""
 # More URLs that serve only metrics and health checks.
 listen-metrics-urls: ""
 
+# Serve the v2 API: /v2, /mod and discovery tokens. false: they answer 404, and keys of v2 stay stored. It is off by
+# default on a member that took over an etcd, or joined a cluster, that did not serve it.
+# enable-v2: true
+
 # ---- Clustering (read once, on an empty data directory) ----
 
 # Peer URLs at which the other members reach this member.
@@ -467,6 +471,10 @@ backup-s3-endpoint: ""
 # Region of the bucket. Services without regions take us-east-1.
 backup-s3-region: ""
 
-# File with the lines aws_access_key_id = ID and aws_secret_access_key = KEY. Without it AWS_ACCESS_KEY_ID and
-# AWS_SECRET_ACCESS_KEY count.
+# Where requests name the bucket: in the path (HOST/BUCKET) or in the host name (BUCKET.HOST), as Alibaba OSS and
+# Tencent COS require. One of path, virtual-host.
+backup-s3-url-style: "path"
+
+# File with the lines aws_access_key_id = ID and aws_secret_access_key = KEY; of several sections [default] counts.
+# Without it AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY count.
 backup-s3-credentials-file: ""

@@ -244,12 +244,14 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { FLOODS: '5', PUTS: '200' },
 	},
 	'one-bad-disk': {
-		shows: 'a follower or leader with 200 MB free, or with a frozen disk, on real mounts: writes through the others succeed, its own clients get errors',
+		shows:
+			'a follower or leader with 200 MB free, or with a frozen disk, on real mounts: writes through the others succeed, its own clients get errors',
 		files: ['test/proofs/one-bad-disk.test.ts'],
 		environment: {},
 	},
 	'disk-beside-etcd': {
-		shows: "beside etcd 3.7.4: how soon a member restarted under load serves, and whether renewed leases of 5 s outlive a freeze of the leader's disk",
+		shows:
+			"beside etcd 3.7.4: how soon a member restarted under load serves, and whether renewed leases of 5 s outlive a freeze of the leader's disk",
 		files: ['test/proofs/disk-beside-etcd.test.ts'],
 		environment: {},
 		programs: [GO],
