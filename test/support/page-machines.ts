@@ -45,6 +45,9 @@ doctor_finds() { eventually doctor_says "$@"; }
 OF_MACHINE='slowDisk|slowNetwork|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'
 `;
 
+/** Some fifty processes start one after the other. Just below what the runner allows a file. */
+const WITHIN_SECONDS = 560;
+
 export class Page {
 	readonly #text: string;
 
@@ -85,11 +88,7 @@ export function runOnMachines(steps: readonly string[]): Promise<{ readonly stdo
 	return withFreshPorts(async () => {
 		const [client, peer] = await freePorts(2);
 		const script = `${PRELUDE}${steps.join('\n')}\n`;
-		return runScript(
-			script
-				.replaceAll('10.0.0.', '127.0.0.1')
-				.replace(/:2379\b/g, `:${client}`)
-				.replace(/:2380\b/g, `:${peer}`),
-		);
+		const local = script.replaceAll('10.0.0.', '127.0.0.1');
+		return runScript(local.replace(/:2379\b/g, `:${client}`).replace(/:2380\b/g, `:${peer}`), WITHIN_SECONDS);
 	});
 }

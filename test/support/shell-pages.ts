@@ -23,7 +23,7 @@ export function blockWith(page: string, words: string): string {
 }
 
 /** Runs a script in a directory of its own, where `./quorate` is this checkout's. It has to end well; a member whose port was taken is a NotReadyError, for withFreshPorts. told: for messages. */
-export async function runScript(script: string): Promise<{ readonly stdout: string; readonly told: string }> {
+export async function runScript(script: string, withinSeconds = WITHIN_SECONDS): Promise<{ readonly stdout: string; readonly told: string }> {
 	const directory = makeTempDirectory('pages');
 	const { command, args } = quorateCommand([], 'launcher');
 	const quorate = join(directory, 'quorate');
@@ -32,8 +32,8 @@ export async function runScript(script: string): Promise<{ readonly stdout: stri
 	const path = join(directory, 'pages.sh');
 	writeFileSync(path, script);
 	// Its own process group goes with it, should it hang.
-	const options = { cwd: directory, env: { ...QUICK_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (WITHIN_SECONDS + 10) * 1_000 };
-	const ended = await run('timeout', ['-k', '5', String(WITHIN_SECONDS), 'bash', path], options);
+	const options = { cwd: directory, env: { ...QUICK_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (withinSeconds + 10) * 1_000 };
+	const ended = await run('timeout', ['-k', '5', String(withinSeconds), 'bash', path], options);
 	const told = `${ended.stdout}\n${ended.stderr.slice(-4_000)}`;
 	if (ended.code === EXIT_CODES.listen_failed) {
 		throw new NotReadyError(told, { code: ended.code, signal: null });
