@@ -5,6 +5,8 @@ import { rawText } from '../ctl/raw-text.ts';
 
 /** As a shell reports the death by SIGPIPE. */
 const PIPE_CLOSED = 141;
+/** For connections to close once the command is done. */
+const LINGER_MILLISECONDS = 200;
 
 /** quorate ctl doctor, or by its short name quorate doctor. */
 const WORDS_AT = process.argv[2] === 'ctl' ? 3 : 2;
@@ -21,4 +23,9 @@ function typedWords(): readonly string[] {
 
 // Who reads no further has had enough: `get --prefix '' | head` is no error.
 process.stdout.on('error', () => process.exit(PIPE_CLOSED));
-void runCtl(typedWords()).then((code) => process.exit(code));
+void runCtl(typedWords()).then((code) => {
+	// process.exit deadlocks if a compiler thread of V8 is waiting for a garbage collection, as after a large download. A natural exit cancels that wait.
+	// exitWith does not fit here: it would leave the pipes of a script non-blocking.
+	process.exitCode = code;
+	setTimeout(() => process.exit(code), LINGER_MILLISECONDS).unref();
+});
