@@ -1,7 +1,7 @@
 /**
  * The procedures of docs/backups.md and docs/backup-targets.md, as they are printed: on a directory and on a real S3 server, with and without encryption.
  * Each cluster is restored twice, from its latest backup and to a point in time, and must then show a client what it showed before. A mirror
- * of it runs throughout. The short form has two of the four targets and two of the three members, and only the bucket gets more than 32 MiB.
+ * of it runs throughout. The short form has two of the four targets, and only the bucket gets more than 32 MiB.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -26,7 +26,6 @@ const MIB = 2 ** 20;
 const LARGE_VALUES = 45;
 /** In the short form they are not mirrored, and compared by the hash of the store alone. */
 const LARGE_PREFIX = isFullForm ? '/app/large' : '/large';
-const RUNNING = isFullForm ? MACHINES : MACHINES.slice(0, 2);
 /** This machine has a configuration file in place of flags. */
 const CONFIGURED = 2;
 const SETTINGS = { 'bcrypt-cost': '4', placement: QUICK_ENVIRONMENT['QUORATE_PLACEMENT'] ?? 'own' };
@@ -128,7 +127,7 @@ class Operator {
 		const target = site.options.bucket === null ? DIRECTORY : 's3://';
 		const withFlags = site.adapted(BACKUPS.block(`import latest --backup-target ${target}`));
 		const withFile = BACKUPS.inline('import latest --config-file');
-		const printed = await Promise.all(RUNNING.map((machine) => site.run(machine, machine === CONFIGURED ? withFile : withFlags)));
+		const printed = await Promise.all(MACHINES.map((machine) => site.run(machine, machine === CONFIGURED ? withFile : withFlags)));
 		assert.equal(new Set(printed.map((text) => /snapshots\/\S+/.exec(text)?.[0] ?? assert.fail(text))).size, 1);
 		await this.#startAll(BACKUPS.block('--backup-log-interval'));
 		await this.#expect(expected);
@@ -158,7 +157,7 @@ class Operator {
 		await this.#lookAt(time, expected);
 		await this.#stopAll();
 		const command = site.adapted(BACKUPS.block(`--at ${PRINTED_TIME} --name m1`)).replace(PRINTED_TIME, time);
-		for (const printed of await Promise.all(RUNNING.map((machine) => site.run(machine, command)))) {
+		for (const printed of await Promise.all(MACHINES.map((machine) => site.run(machine, command)))) {
 			assert.ok(expected.includes(`"Hash" : ${/machines: (\d+)/.exec(printed)?.[1]}\n`), printed);
 		}
 		await this.#startAll(BACKUPS.block('--backup-log-interval'));
@@ -205,13 +204,13 @@ class Operator {
 	async #expect(expected: string): Promise<void> {
 		const site = this.#site;
 		assert.match(expected, /"Hash" : \d+\n[\s\S]*User: team-a[\s\S]*\/app\/a\/leased[\s\S]*blue\nuser name is empty\n[\s\S]*team-a[\s\S]*"v2"/);
-		for (const machine of RUNNING) {
+		for (const machine of MACHINES) {
 			assert.equal(await site.run(machine, SHOW_STATE), expected, `machine ${machine}`);
 		}
 		// Past the mirror's revision: revisions alone do not show the restore any more.
 		await site.run(1, `for i in 1 2 3 4 5 6; do etcdctl put /app/after/$i ${this.#restores}; done`);
 		const outcome = await this.#mirrorOutcome();
-		this.#report(`restore ${this.#restores}: equal on ${RUNNING.length} members; the mirror is ${outcome}`);
+		this.#report(`restore ${this.#restores}: equal on ${MACHINES.length} members; the mirror is ${outcome}`);
 		if (outcome === 'stopped') {
 			assert.notEqual((await this.#mirror?.ended)?.code, 0);
 			await this.#startMirror('--replace');
@@ -263,14 +262,14 @@ class Operator {
 		];
 		writeFileSync(site.on(CONFIGURED, '/etc/quorate.yml'), site.on(CONFIGURED, lines.join('\n')));
 		const command = (machine: number): string => (machine === CONFIGURED ? 'quorate --config-file /etc/quorate.yml' : withFlags);
-		this.#members = await Promise.all(RUNNING.map((machine) => site.start(machine, command(machine), READY)));
+		this.#members = await Promise.all(MACHINES.map((machine) => site.start(machine, command(machine), READY)));
 	}
 
 	/** And moves their data away. */
 	async #stopAll(): Promise<void> {
 		await Promise.all(this.#members.map((member) => member.stop()));
 		this.#restores += 1;
-		await Promise.all(RUNNING.map((machine) => this.#site.run(machine, `mv /var/lib/quorate before-restore-${this.#restores}`)));
+		await Promise.all(MACHINES.map((machine) => this.#site.run(machine, `mv /var/lib/quorate before-restore-${this.#restores}`)));
 	}
 
 	#copyToAll(pathOn: (machine: number) => string): void {
