@@ -48,6 +48,7 @@ export function fakeLane(members: readonly MemberRecord[] = [ALONE]): FakeLane {
 	let index = 4;
 	const v2Watches: LaneV2Watches = new LaneV2Watches({ read: (work) => engine.read(work), wake: () => setImmediate(() => v2Watches.flush()) });
 	const lane: FakeLane = {
+		disk: { roomBytes: null, isShort: false, waitedMilliseconds: 0, isStalled: false },
 		v2Watches,
 		reader: engine,
 		rangeMemory: { counts: new KeyCounts(), cache: new ListCache(0), values: new ValueCache(0) },
