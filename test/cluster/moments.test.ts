@@ -200,7 +200,8 @@ test('moments: a restore goes on when the log has grown since it was listed', as
 	assert.ok(wanted.kind === 'import_moment' && wanted.moment !== null);
 	const { moment } = wanted;
 	const ports = { target: new GrowingPlace(place), logger: SILENT, progress: () => {} };
-	const restored = await foundDirectory(wanted.config, (dataDirectory, founding) =>
+	const stateOf = () => ({ source: `revision ${revision}`, bumpRevision: 0, withoutAuth: false });
+	const restored = await foundDirectory(wanted.config, stateOf, (dataDirectory, founding) =>
 		restoreMoment({ moment, dataDirectory, founding, withoutAuth: false, bumpRevision: 0 }, ports),
 	);
 	assert.deepEqual([restored.revision, restored.hash], [revision, hash]);

@@ -56,6 +56,7 @@ export function fakeLane(members: readonly MemberRecord[] = [ALONE]): FakeLane {
 		refuseWith: 0,
 		selfSlot: toSlot(1),
 		isServing: true,
+		isStopping: false,
 		tenantChanges: 0,
 		fullness: 0,
 		isLearner: false,
