@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { EVERY_SECTION, SAMPLE } from '../../support/etcd-config-files.ts';
-import { Member, makeAddresses, quorateCommand } from '../../support/member.ts';
+import { Member, makeAddresses, quorateCommand, withFreshPorts } from '../../support/member.ts';
 import { run } from '../../support/run.ts';
 
 function check(file: string): ReturnType<typeof run> {
@@ -13,19 +13,7 @@ function check(file: string): ReturnType<typeof run> {
 	return run(command, args);
 }
 
-test('cli: config check: prints what counts, with exit code 0, and names a mistake as a start would', { timeout: 30_000 }, async () => {
-	const file = join(makeTempDirectory('config'), 'etcd.yml');
-	writeFileSync(file, EVERY_SECTION);
-	const good = await check(file);
-	assert.equal(good.code, 0, good.stderr);
-	assert.match(good.stdout, /^socket-reuse-port: true +# socket-options.reuse-port \(in .*etcd.yml\)$/m);
-	writeFileSync(file, 'nmae: x');
-	const bad = await check(file);
-	assert.equal(bad.code, 1);
-	assert.match(bad.stderr, /^quorate: --config-file .*: unknown key "nmae"/);
-});
-
-test("cli: configuration file: a member starts on etcd's sample, and logs to the files that it names", { timeout: 30_000 }, async (t) => {
+async function startOnSample(): Promise<{ readonly member: Member; readonly log: string }> {
 	const directory = makeTempDirectory('config');
 	const [addresses] = await makeAddresses(['default'], directory);
 	assert.ok(addresses !== undefined);
@@ -45,6 +33,23 @@ test("cli: configuration file: a member starts on etcd's sample, and logs to the
 	};
 	const member = new Member(spec, addresses);
 	await member.start();
+	return { member, log };
+}
+
+test('cli: config check: prints what counts, with exit code 0, and names a mistake as a start would', { timeout: 30_000 }, async () => {
+	const file = join(makeTempDirectory('config'), 'etcd.yml');
+	writeFileSync(file, EVERY_SECTION);
+	const good = await check(file);
+	assert.equal(good.code, 0, good.stderr);
+	assert.match(good.stdout, /^socket-reuse-port: true +# socket-options.reuse-port \(in .*etcd.yml\)$/m);
+	writeFileSync(file, 'nmae: x');
+	const bad = await check(file);
+	assert.equal(bad.code, 1);
+	assert.match(bad.stderr, /^quorate: --config-file .*: unknown key "nmae"/);
+});
+
+test("cli: configuration file: a member starts on etcd's sample, and logs to the files that it names", { timeout: 30_000 }, async (t) => {
+	const { member, log } = await withFreshPorts(startOnSample);
 	t.after(() => member.stop());
 	assert.ok((await member.client.put('a', 'b')) > 0);
 	assert.match(readFileSync(log, 'utf8'), /"msg":"ready to serve client requests"/);
