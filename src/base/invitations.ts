@@ -40,3 +40,12 @@ export interface PortTrust {
 	readonly authorities: string | null;
 	readonly revocations: string | null;
 }
+
+/** The files that a join token carries, as PEM. */
+export interface JoinCertificates {
+	readonly authority: string;
+	readonly certificate: string;
+	readonly key: string;
+	/** The authority's list, and how many certificates it revokes. Absent: there is none, or version 0.1.0 made the token. */
+	readonly revocations?: { readonly pem: string; readonly count: number };
+}

@@ -47,7 +47,7 @@ export interface LanePorts {
 	readonly clock?: Clock;
 	/** Another member's lessor. */
 	readonly askLeader: AskLeader;
-	/** Another member's protocol version. Default: nobody is asked, and members count as what they publish. */
+	/** Another member's protocol version. Default: no request is sent, and only published versions count. */
 	readonly askVersion?: AskVersion;
 	/** What another member's dashboard is told of this one, as JSON; empty: it cannot be said. Default: that. */
 	readonly describe?: (done: (json: string) => void) => void;

@@ -1,5 +1,5 @@
 /** Turns what a cluster hands to a member that joins by a token into that member's TLS files and options. Pure. */
-import type { Admission, JoinSecurity, PortTrust } from '../../base/invitations.ts';
+import type { Admission, JoinCertificates, JoinSecurity, PortTrust } from '../../base/invitations.ts';
 import { JOINED_FILES, type JoinedFile } from '../../disk/directory/joined-file.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -11,12 +11,7 @@ export interface Handed {
 	/** From the command that made the token: name and URLs. */
 	readonly options: Options;
 	/** From the directory of `quorate pki`; null: the command had none. */
-	readonly certificates: {
-		readonly authority: string;
-		readonly certificate: string;
-		readonly key: string;
-		readonly revocations?: { readonly pem: string; readonly count: number };
-	} | null;
+	readonly certificates: JoinCertificates | null;
 	/** The member that answered was verified by TLS. Otherwise its CAs do not replace the one that was sealed with the token. */
 	readonly isVerified: boolean;
 }

@@ -2,7 +2,9 @@
  * The token by which a new machine joins: NAME:SECRET, and :FINGERPRINT of the authority that vouches for the members, where there is TLS. Of the secret are
  * made what the machine shows to a member, by whose hash the cluster knows it, and the key of what only this machine may read.
  */
+
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
+import type { JoinCertificates } from '../../base/invitations.ts';
 
 export interface JoinToken {
 	/** Of the new member. */
@@ -17,13 +19,7 @@ export interface JoinBundle {
 	/** Options of its own: name, URLs, whom it joins. */
 	readonly options: Readonly<Record<string, string>>;
 	/** As PEM; null: it brings its own, or needs none. */
-	readonly certificates: {
-		readonly authority: string;
-		readonly certificate: string;
-		readonly key: string;
-		/** The authority's list, and how many certificates it revokes. Absent: there is none, or version 0.1.0 made the token. */
-		readonly revocations?: { readonly pem: string; readonly count: number };
-	} | null;
+	readonly certificates: JoinCertificates | null;
 }
 
 const SECRET_BYTES = 16;

@@ -77,7 +77,7 @@ export function planTakeover(source: EtcdSource, shared: SharedOptions): Takeove
 function refuseV2Auth({ wal, base, store, hasV2 }: EtcdSource): void {
 	const logged = wal.entries.map((entry) => (entry.index > base ? v2AuthOf(entry) : null)).findLast((isOn) => isOn !== null);
 	if (hasV2 && (logged ?? childOf(childOf(store?.Root ?? null, '2'), 'enabled')?.Value === 'true')) {
-		const advice = 'switch it off (etcdctl auth disable, with ETCDCTL_API=2), and on again in quorate once its users are made anew';
+		const advice = 'switch it off (etcdctl auth disable, with ETCDCTL_API=2), and on again in quorate after creating its users again';
 		throw new FatalError('data_dir_unusable', `access control of the v2 API is on, and cannot be taken over: ${advice}`);
 	}
 }
