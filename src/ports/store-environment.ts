@@ -26,8 +26,6 @@ export interface StoreEnvironment {
 	usedBytes(): number;
 	/** Whether a checkpoint is worth starting: something was committed, and a second, or a few megabytes of written pages, have passed. */
 	isCheckpointDue(): boolean;
-	/** The work is a step of a turn whenever megabytes of large values were written, and the thread has little to do. Left out: it never is. */
-	afterEachBurst?(work: () => void): void;
 	/**
 	 * Begins a checkpoint of the newest commit, which must hold this point: pins it and reads its meta page now, flushes off the thread, then calls done.
 	 * False if one is running or nothing was committed.

@@ -142,12 +142,6 @@ export class StoreActor implements Actor<'store'> {
 		this.#ports.outbox.post('raft', { kind: 'store_opened', applied: this.#applied.index, appliedTerm: this.#applied.term, membership });
 		this.#tellAll();
 		this.#ports.environment.dropOlderGenerations();
-		// The flushes of the log stand behind a checkpoint's: now nobody waits for those.
-		this.#ports.environment.afterEachBurst?.(() => {
-			if (this.#mayWorkAhead()) {
-				this.#startCheckpoint();
-			}
-		});
 	}
 
 	receive(message: Inbox<'store'>): void {

@@ -16,8 +16,6 @@ import { crc32 } from '../crc32.ts';
 import { asFatalFault, flushDirectory, flushFile } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
-import { Bursts } from './bursts.ts';
-import { FileGrowth } from './file-growth.ts';
 import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
@@ -53,8 +51,6 @@ export interface LmdbEngineOptions extends LmdbReaderOptions {
 	 * Node's fsync is F_FULLFSYNC there. Default: on macOS.
 	 */
 	readonly flushesMetaPage?: boolean;
-	/** Of a checkpointed one: megabytes of large values were written, and now the thread has little to do. */
-	readonly burstIsOver?: () => void;
 }
 
 type Root = RootDatabase<Uint8Array, Uint8Array>;
@@ -253,9 +249,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	/** null: each write is a transaction of its own. */
 	readonly #open: OpenTransaction | null;
 	readonly #sharing: Sharing | null;
-	/** Only of the store, and where holes are known to cost nothing. */
-	readonly #growth: FileGrowth | null;
-	readonly #bursts: Bursts | null;
 	/** Of its own handle: one that writes reads in its open transaction, whatever other it is told. */
 	#pinner: LmdbReader | null = null;
 	/** Seconds of commits: from the end of the work to when it is visible, and flushed where it is. */
@@ -268,12 +261,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		this.#sharing = this.#open === null ? null : new Sharing(this, () => openLmdbReader(options));
 		this.#writer = new LmdbWriteView(trees);
 		this.#openingPin = openingPin;
-		this.#growth = options.mode === 'checkpointed' && process.platform === 'linux' ? new FileGrowth(join(options.path, 'data.mdb')) : null;
-		const burstIsOver = (bytes: number): void => {
-			this.#growth?.burstIsOver(bytes);
-			options.burstIsOver?.();
-		};
-		this.#bursts = options.mode === 'checkpointed' ? new Bursts(burstIsOver) : null;
 	}
 
 	write<T>(work: (view: WriteView) => T): T {
@@ -295,7 +282,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 			});
 			this.#maybeFlushMetaPage();
 			this.#committed(done);
-			this.#noteWritten();
 			return outcome.value as T;
 		} catch (error) {
 			const thrown = asFatal(error, 'a commit', this.#options);
@@ -327,13 +313,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		if (this.isCommitDue) {
 			this.#commitOpen(open);
 		}
-		this.#noteWritten();
 		return value;
-	}
-
-	#noteWritten(): void {
-		this.#growth?.written(this.#writer.largeBytes);
-		this.#bursts?.written(this.#writer.largeBytes);
 	}
 
 	get deferral(): Deferral | null {
@@ -447,8 +427,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	override close(): void {
 		if (this.state !== 'closed') {
 			this.commit();
-			this.#growth?.close();
-			this.#bursts?.close();
 			this.#sharing?.end();
 			this.#pinner?.close();
 			this.releaseOpeningPin();

@@ -75,7 +75,6 @@ export class StoreDirectory implements StoreEnvironment {
 	#spooled = 0;
 	#isInstalling = false;
 	#isClosed = false;
-	#afterBurst = (): void => {};
 
 	/** Opens the store at its last checkpoint, or makes an empty one. */
 	static open(options: StoreDirectoryOptions, ports: StoreDirectoryPorts): StoreDirectory {
@@ -150,10 +149,6 @@ export class StoreDirectory implements StoreEnvironment {
 
 	isCheckpointDue(): boolean {
 		return this.#current.isCheckpointDue();
-	}
-
-	afterEachBurst(work: () => void): void {
-		this.#afterBurst = work;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void): boolean {
@@ -283,7 +278,6 @@ export class StoreDirectory implements StoreEnvironment {
 			turn: this.#ports.turn,
 			now: this.#ports.now,
 			logger: this.#ports.logger,
-			burstIsOver: () => this.#ports.turn.run(() => this.#afterBurst()),
 			...(checkRecord === undefined ? {} : { checkRecord }),
 		};
 	}

@@ -57,8 +57,6 @@ export interface GenerationOptions {
 	readonly defersCommits: boolean;
 	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). Default: no. */
 	readonly locksInMemory?: boolean;
-	/** As the engine has it. */
-	readonly burstIsOver?: () => void;
 	/** Verifies a record that is read at opening; default: none is. */
 	readonly checkRecord?: VisitRecord;
 }

@@ -244,24 +244,6 @@ test('store: checkpoint: it waits while the environment must not be written, and
 	assert.equal(harness.lastApplied()?.upTo, 2);
 });
 
-test('store: checkpoint: one begins when a burst is over, though none is due', () => {
-	const harness = StoreHarness.founded(1);
-	harness.apply([putCommand('a')]);
-	harness.actor.flush();
-	harness.environment.endBurst();
-	assert.deepEqual(
-		harness.environment.checkpoints.map(({ point }) => point.index),
-		[2],
-	);
-});
-
-test('store: checkpoint: none begins after a burst once the member ends', () => {
-	const harness = StoreHarness.founded(1);
-	harness.actor.drain();
-	harness.environment.endBurst();
-	assert.deepEqual(harness.environment.checkpoints, []);
-});
-
 function compactBody(revision: number, physical = false): Uint8Array {
 	return pb.CompactionRequest.encode({ revision: revision as never, physical }).finish();
 }

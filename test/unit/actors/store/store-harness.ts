@@ -40,7 +40,6 @@ export class TestEnvironment implements StoreEnvironment {
 	used = 0;
 	due = false;
 	dropped = 0;
-	endBurst = (): void => {};
 	readonly discarded: string[] = [];
 	readonly checkpoints: { readonly point: AppliedPoint; readonly done: (point: AppliedPoint) => void }[] = [];
 	readonly spools: { readonly point: AppliedPoint; readonly done: (path: string | null, point: AppliedPoint) => void }[] = [];
@@ -56,10 +55,6 @@ export class TestEnvironment implements StoreEnvironment {
 
 	isCheckpointDue(): boolean {
 		return this.due;
-	}
-
-	afterEachBurst(work: () => void): void {
-		this.endBurst = work;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void): boolean {

@@ -265,11 +265,3 @@ it('store: checkpoint: the file that it replaces is not kept open', async () => 
 	const isClosed = (): boolean => !fs.readdirSync('/proc/self/fd').some((name) => targetOf(name).includes(path.join(store.path, 'checkpoint')));
 	await eventually(isClosed, { what: 'the old side file to be closed' });
 });
-
-it('store: bursts: the end of one is told', async () => {
-	const store = open();
-	let told = 0;
-	store.afterEachBurst(() => told++);
-	put(store, 'a', 5 * 2 ** 20);
-	await eventually(() => told === 1, { what: 'the end of the burst' });
-});
