@@ -5,12 +5,7 @@ const PUT_OVERHEAD_BYTES = 256;
 export const LEASE_COST_BYTES = 64;
 
 export function putCost({ key, value }: Pick<PutOperation, 'key' | 'value'>): number {
-	return putsCost(1, key.length + value.length);
-}
-
-/** bytes: of all keys and values. */
-export function putsCost(puts: number, bytes: number): number {
-	return puts * PUT_OVERHEAD_BYTES + bytes;
+	return PUT_OVERHEAD_BYTES + key.length + value.length;
 }
 
 /** The larger branch; 0: it puts nothing, whichever way it goes. */

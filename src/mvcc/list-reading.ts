@@ -14,7 +14,6 @@ import type { KnownStretch, ListCache } from './list-cache.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { COST_BODY, COST_OLD, costOf, hasFilter, RangeReading, readBodyAt } from './range-reading.ts';
 import { readStoreState } from './store-state.ts';
-import type { ValueCache } from './value-cache.ts';
 import { findVisible } from './visible.ts';
 
 export interface ListTaker {
@@ -25,9 +24,7 @@ export interface ListTaker {
 }
 
 /** What is known of a store beside it. */
-export interface RangeMemory extends Omit<ListPlaces, 'latest'> {
-	readonly values: ValueCache;
-}
+export type RangeMemory = Omit<ListPlaces, 'latest'>;
 
 export interface ListPlaces {
 	readonly latest: LatestTree;

@@ -59,16 +59,6 @@ export function encodeKeyValue(kv: KeyValue): Uint8Array {
 	return bytes;
 }
 
-/** What stands before the bytes of a value that is not empty, and what behind them. */
-export function encodeAroundValue(kv: KeyValue): readonly [before: Uint8Array, behind: Uint8Array] {
-	const bytes = new Uint8Array(keyValueSize(kv) - kv.value.length);
-	const tagAt = writeKeyValue(bytes, 0, { ...kv, value: EMPTY_BYTES, lease: 0n });
-	bytes[tagAt] = TAG_VALUE;
-	const valueAt = writeVarint(bytes, tagAt + 1, kv.value.length);
-	writeLease(bytes, valueAt, kv.lease);
-	return [bytes.subarray(0, valueAt), bytes.subarray(valueAt)];
-}
-
 /** Of bytes written by this file: key and value are views of them. */
 export function decodeKeyValue(bytes: Uint8Array): KeyValue {
 	let key: Uint8Array = EMPTY_BYTES;

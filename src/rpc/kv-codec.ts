@@ -9,7 +9,6 @@ import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { CompactOperation, Compare, DeleteRangeOperation, Operation, PutOperation, RangeOperation, TxnOperation } from '../mvcc/operations.ts';
 import { etcdserverpb } from './generated/messages.js';
 import { bigintFromLong, longFromNumber } from './long-id.ts';
-import { decodePlainPut, decodeTxnOfPuts } from './txn-of-puts.ts';
 
 const { PutRequest, DeleteRangeRequest, RangeRequest, TxnRequest, CompactionRequest } = etcdserverpb;
 
@@ -21,7 +20,7 @@ protobuf.Reader.recursionLimit = 2 * TXN_DEPTH_MAX + 2;
 const UNSET = { kind: 'unset' } as const;
 
 export function decodePut(bytes: Uint8Array): PutOperation | null {
-	return decodePlainPut(bytes) ?? decoded(() => toPut(PutRequest.decode(bytes)));
+	return decoded(() => toPut(PutRequest.decode(bytes)));
 }
 
 export function decodeDeleteRange(bytes: Uint8Array): DeleteRangeOperation | null {
@@ -33,7 +32,7 @@ export function decodeRange(bytes: Uint8Array): RangeOperation | null {
 }
 
 export function decodeTxn(bytes: Uint8Array): TxnOperation | null {
-	return decodeTxnOfPuts(bytes) ?? decoded(() => toTxn(TxnRequest.decode(bytes)));
+	return decoded(() => toTxn(TxnRequest.decode(bytes)));
 }
 
 export function decodeCompact(bytes: Uint8Array): CompactOperation | null {
@@ -41,11 +40,6 @@ export function decodeCompact(bytes: Uint8Array): CompactOperation | null {
 		const request = CompactionRequest.decode(bytes);
 		return { kind: 'compact', revision: toNumber(request.revision), physical: request.physical };
 	});
-}
-
-/** Of a PutResponse that the store has made. */
-export function decodePutRevision(response: Uint8Array): number {
-	return toNumber(etcdserverpb.PutResponse.decode(response).header?.revision);
 }
 
 /** A compaction of this member's own. */

@@ -14,7 +14,6 @@ import { assert, unreachable } from '../base/assert.ts';
 import { varint64Size, varintSize, writeVarint64 } from '../base/varint.ts';
 import type { HashKvResult } from '../mvcc/hash-kv.ts';
 import type { DeleteRangeResult, KeyValueBytes, OperationResult, PutResult, RangeResult, TxnResult } from '../mvcc/operations.ts';
-import { encodeAroundValue, type KeyValue } from '../mvcc/stored-key-value.ts';
 import { fieldSize, ProtoWriter } from './proto-writer.ts';
 import { type ResponseHeader, revisionHeaderSize, writeHeader, writeRevisionHeader } from './response-header.ts';
 
@@ -49,18 +48,6 @@ export function encodeRangeOfLarge(
 	end: Pick<RangeResult, 'more' | 'count'>,
 ): readonly [Uint8Array, ...Uint8Array[]] {
 	return [finish(header, () => writer.head(TAG_MESSAGE_2, kv.length)), kv, encodeRangeTail(end)];
-}
-
-/** The same around a large value alone. */
-export function encodeRangeAround(header: ResponseHeader, kv: KeyValue): readonly [Uint8Array, ...Uint8Array[]] {
-	const [before, behind] = encodeAroundValue(kv);
-	const head = finish(header, () => {
-		writer.head(TAG_MESSAGE_2, before.length + kv.value.length + behind.length);
-		writer.raw(before);
-	});
-	// The tail is written behind it, and both are taken as one part.
-	writer.raw(behind);
-	return [head, kv.value, encodeRangeTail({ more: false, count: 1 })];
 }
 
 /** A RangeResponse in pieces: a head, parts, a tail that may be empty; one after the other they are the response. */

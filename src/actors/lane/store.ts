@@ -8,7 +8,6 @@ import { KeyCounts } from '../../mvcc/key-counts.ts';
 import { ListCache } from '../../mvcc/list-cache.ts';
 import type { RangeMemory } from '../../mvcc/list-reading.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
-import { ValueCache } from '../../mvcc/value-cache.ts';
 import { type Clock, STANDING_CLOCK } from '../../ports/clock.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 
@@ -18,7 +17,7 @@ const COMMIT_SECONDS_MAX = 1;
 const LOOKS_MAX = 5_000_000;
 
 export interface ListCacheOptions {
-	/** What lists have read lately is kept, up to so much; and as much of large values. */
+	/** What lists have read lately is kept, up to so much. */
 	readonly listCacheBytes: number;
 	/** What nobody reads for so long is let go. */
 	readonly listCacheTicks: number;
@@ -125,7 +124,6 @@ export class LaneStore {
 		this.#ticks++;
 		if (this.#ticks % this.#options.listCacheTicks === 0) {
 			this.#rangeMemory.cache.age();
-			this.#rangeMemory.values.age();
 		}
 	}
 
@@ -136,7 +134,7 @@ export class LaneStore {
 
 	#freshMemory(): RangeMemory {
 		const { listCacheBytes } = this.#options;
-		return { counts: new KeyCounts(), cache: new ListCache(listCacheBytes), values: new ValueCache(listCacheBytes) };
+		return { counts: new KeyCounts(), cache: new ListCache(listCacheBytes) };
 	}
 
 	#advance(upTo: Index): void {

@@ -2,7 +2,7 @@
  * etcdserverpb.KV. Requests are decoded here to be checked; what changes the store goes on as the client's own bytes
  * and comes back as a finished response. Reads are done here, on the lane's thread: key-call.ts, range-call.ts, range-stream.ts, and txns of ranges in one view.
  */
-import { putCost, putsCost, txnCost } from '../../alarms/cost.ts';
+import { putCost, txnCost } from '../../alarms/cost.ts';
 import { checkTxn as checkRights } from '../../auth/check.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
@@ -17,7 +17,6 @@ import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../rpc/kv-codec.ts';
 import { encodeTxnResponse } from '../../rpc/kv-responses.ts';
-import { countPutsInOrder } from '../../rpc/txn-of-puts.ts';
 import { checkCompact, checkDelete, checkPut, checkRange, checkTxn } from '../../rpc/validate-kv.ts';
 import { askForVote, type Served } from '../access/gate.ts';
 import type { Request } from '../overload/overload-guard.ts';
@@ -26,7 +25,7 @@ import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
 import { AnswerTurns, type Read } from '../turns/answer-turns.ts';
 import { callerName, type FairCaller, FairTurns } from '../turns/fair-turns.ts';
 import { LongReads } from '../turns/long-reads.ts';
-import { answerKey, keepPut } from './key-call.ts';
+import { answerKey } from './key-call.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { answerRange } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
@@ -123,13 +122,6 @@ function deleteRange(context: KvContext, request: Uint8Array, call: RpcCall, who
 
 /** A txn of ranges alone is a read; without any operation it is one that need not be linearizable (reference 2.6). */
 function txn(context: KvContext, request: Uint8Array, call: RpcCall, who: Identity): void {
-	// Tenants' limits go by each key.
-	const plain = context.tenants.isOn ? null : countPutsInOrder(request);
-	if (plain !== null && plain.puts <= context.options.maxTxnOps) {
-		const asked = { kind: COMMAND_KIND.txn, cost: putsCost(plain.puts, plain.bytes), who, key: EMPTY_BYTES };
-		paced(context, { kind: 'write', who, key: EMPTY_BYTES }, call, () => propose(context, asked, request, call));
-		return;
-	}
 	const operation = decodeTxn(request);
 	if (operation === null) {
 		failMalformed(call);
@@ -222,9 +214,6 @@ function propose(context: KvContext, { kind, cost, who, key, operation }: Propos
 		const answer = answering(call);
 		const done = (code: number, response: Uint8Array): void => {
 			answer(code, response);
-			if (operation?.kind === 'put' && code === CODES.ok.code) {
-				keepPut(context, operation, response);
-			}
 			admission.release();
 			context.writes.leave(caller);
 		};

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inspect } from 'node:util';
 import fc from 'fast-check';
 import Long from 'long';
-import { putsCost, txnCost } from '../../../src/alarms/cost.ts';
-import type { PutOperation, TxnOperation } from '../../../src/mvcc/operations.ts';
 import { etcdserverpb as pb } from '../../../src/rpc/generated/messages.js';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn, TXN_DEPTH_MAX } from '../../../src/rpc/kv-codec.ts';
-import { countPutsInOrder } from '../../../src/rpc/txn-of-puts.ts';
 import { bytes, nestedTxn, range } from './kv-requests.ts';
 
 test('rpc: kv codec: every field of a put arrives', () => {
@@ -117,61 +113,10 @@ for (const depth of [TXN_DEPTH_MAX + 1, 5_000]) {
 	});
 }
 
-/** A field that nobody knows: with it a txn is left to protobufjs. */
-const UNKNOWN_FIELD = [0x78, 0];
-
-/** Two txns that say the same have the same text, whichever kind of array their bytes are in. */
-function textOf(txn: TxnOperation | null): string {
-	const bytesOf = (put: PutOperation): unknown => ({ ...put, key: [...put.key], value: [...put.value] });
-	return inspect(txn && { ...txn, success: txn.success.map((each) => (each.kind === 'put' ? bytesOf(each) : each)) }, {
-		depth: 9,
-		maxArrayLength: null,
-	});
-}
-
-test('rpc: kv codec: a txn of puts is decoded by hand as protobufjs does it, whatever is wrong with its bytes', () => {
-	const piece = fc.uint8Array({ maxLength: 200 });
-	const put = fc.record({ key: piece, value: piece }, { requiredKeys: [] });
-	const lease = fc.record({ key: piece, lease: fc.constant(Long.fromNumber(5)) });
-	const success = fc.array(fc.record({ request_put: fc.oneof({ weight: 9, arbitrary: put }, lease) }, { requiredKeys: ['request_put'] }), {
-		maxLength: 5,
-	});
-	const change = fc.option(fc.record({ at: fc.nat(300), byte: fc.nat(255) }));
-	fc.assert(
-		fc.property(success, change, fc.option(fc.nat(300)), (operations, changed, cutTo) => {
-			const body = Uint8Array.from(pb.TxnRequest.encode({ success: operations } as never).finish());
-			if (changed !== null && changed.at < body.length) {
-				body[changed.at] = changed.byte;
-			}
-			const sent = body.subarray(0, cutTo ?? body.length);
-			assert.equal(textOf(decodeTxn(sent)), textOf(decodeTxn(Uint8Array.from([...UNKNOWN_FIELD, ...sent]))));
-		}),
-		{ numRuns: 500 },
-	);
-});
-
-test('rpc: kv codec: the puts of a txn are counted exactly if their keys ascend, and cost what they do when decoded', () => {
-	const key = fc.uint8Array({ maxLength: 3, max: 2 });
-	const puts = fc.array(fc.record({ key, value: fc.uint8Array({ maxLength: 200 }) }, { requiredKeys: [] }), { maxLength: 4 });
-	let counted = 0;
-	fc.assert(
-		fc.property(puts, (each) => {
-			const body = pb.TxnRequest.encode({ success: each.map((put) => ({ request_put: put })) }).finish();
-			const keys = [[], ...each.map((put) => put.key ?? [])].map((one) => Buffer.from(one));
-			const ascend = each.length > 0 && keys.every((one, i) => i === 0 || one.compare(keys[i - 1] as Buffer) > 0);
-			const found = countPutsInOrder(body);
-			counted += found !== null && found.puts > 1 ? 1 : 0;
-			assert.equal(found && putsCost(found.puts, found.bytes), ascend ? txnCost(decodeTxn(body) as TxnOperation) : null);
-		}),
-		{ numRuns: 2_000, seed: 16 },
-	);
-	assert.ok(counted > 10, `${counted} txns of several puts were counted`);
-});
-
 test('rpc: kv codec: no bytes whatever make it throw', () => {
 	fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 60 }), (body) => {
-			for (const decode of [decodePut, decodeDeleteRange, decodeRange, decodeTxn, decodeCompact, countPutsInOrder]) {
+			for (const decode of [decodePut, decodeDeleteRange, decodeRange, decodeTxn, decodeCompact]) {
 				decode(body);
 			}
 		}),

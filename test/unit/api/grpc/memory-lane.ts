@@ -16,7 +16,6 @@ import { KeyCounts } from '../../../../src/mvcc/key-counts.ts';
 import { LEASES } from '../../../../src/mvcc/lease-tree.ts';
 import { ListCache } from '../../../../src/mvcc/list-cache.ts';
 import { currentRevision, readStoreState, writeStoreState } from '../../../../src/mvcc/store-state.ts';
-import { ValueCache } from '../../../../src/mvcc/value-cache.ts';
 import type { Lane, LeaderView } from '../../../../src/ports/lane.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
 import type { RaftStatus } from '../../../../src/protocol/messages.ts';
@@ -31,7 +30,7 @@ const TERM = 7 as Term;
 
 export class MemoryLane implements Lane {
 	readonly reader = new MemoryEngine(STORE_TREE_NAMES);
-	readonly rangeMemory = { counts: new KeyCounts(), cache: new ListCache(2 ** 20), values: new ValueCache(2 ** 22) };
+	readonly rangeMemory = { counts: new KeyCounts(), cache: new ListCache(2 ** 20) };
 	/** Slot 3 has no vote. */
 	selfSlot = 1 as Slot;
 	leaderView: LeaderView = { role: 'leader', term: TERM, leader: 1 as Slot };

@@ -17,7 +17,6 @@ import { bootstrap, list } from '../../../../src/members/table.ts';
 import { KeyCounts } from '../../../../src/mvcc/key-counts.ts';
 import { ListCache } from '../../../../src/mvcc/list-cache.ts';
 import { readStoreState } from '../../../../src/mvcc/store-state.ts';
-import { ValueCache } from '../../../../src/mvcc/value-cache.ts';
 import type { Lane, LeaderView } from '../../../../src/ports/lane.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { executeV2 } from '../../../../src/v2/execute.ts';
@@ -51,7 +50,7 @@ export function fakeLane(members: readonly MemberRecord[] = [ALONE]): FakeLane {
 		disk: { roomBytes: null, isShort: false, waitedMilliseconds: 0, isStalled: false },
 		v2Watches,
 		reader: engine,
-		rangeMemory: { counts: new KeyCounts(), cache: new ListCache(0), values: new ValueCache(0) },
+		rangeMemory: { counts: new KeyCounts(), cache: new ListCache(0) },
 		leaderView: { role: 'leader', term: toTerm(2), leader: toSlot(1) },
 		refuseWith: 0,
 		selfSlot: toSlot(1),
