@@ -7,9 +7,13 @@ export interface ProveRow {
 	readonly files: readonly string[];
 	/** Besides FULL=1, which all but the variants have: what makes the short form the full one. */
 	readonly environment: Readonly<Record<string, string>>;
+	/** It runs once with each --placement of PLACEMENTS, or with that of TEST_PLACEMENT alone. */
+	readonly inBothPlacements?: true;
 	/** What it needs that npm test does not. */
 	readonly programs?: readonly NeededProgram[];
 }
+
+export const PLACEMENTS = ['own', 'single'] as const;
 
 const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
 
@@ -28,6 +32,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'three members, 64 writers, the leader killed again and again: no acknowledged write lost, equal hashes; then all killed at once',
 		files: ['test/cluster/leader-kill.test.ts'],
 		environment: { ROUNDS: '20', PUTS: '500', PUTS_PER_SECOND: '0' },
+		inBothPlacements: true,
 	},
 	'erratic-watchers': {
 		shows:
@@ -61,6 +66,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'members killed within 100 ms of ready, again and again: equal hashes',
 		files: ['test/proofs/quick-kill.test.ts'],
 		environment: { ROUNDS: '50', PUTS_PER_SECOND: '0' },
+		inBothPlacements: true,
 	},
 	'testing-library': {
 		shows: 'quorate/testing: 100 clusters of three members one after the other leave no process, port or file, and how soon each was ready',
@@ -71,6 +77,13 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'the leader stopped for 5 s and woken: no stale linearizable read, no lost write',
 		files: ['test/cluster/leader-pause.test.ts'],
 		environment: { PAUSE_MS: '5000', PUTS_PER_SECOND: '0' },
+		inBothPlacements: true,
+	},
+	partitions: {
+		shows: 'the leader cut off from the others 20 times, in both directions and in one: no stale linearizable read, no lost write, equal hashes',
+		files: ['test/cluster/partitions.test.ts'],
+		environment: { ROUNDS: '10', PUTS_PER_SECOND: '0' },
+		inBothPlacements: true,
 	},
 	'take-over': {
 		shows:
@@ -91,6 +104,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			"a follower down for 50,000 writes past its log's end catches up by snapshot while writes go on, and so do its watchers and the deadlines of v2 keys",
 		files: ['test/cluster/follower-snapshot.test.ts', 'test/cluster/watch.test.ts', 'test/cluster/v2-expiry.test.ts'],
 		environment: { WRITES: '50000' },
+		inBothPlacements: true,
 	},
 	moments: {
 		shows:
@@ -102,6 +116,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: "members are added, promoted, moved, removed and swapped under load, the leader too: no acknowledged write lost, errors are etcd's",
 		files: ['test/cluster/membership.test.ts', 'test/proofs/member-swap.test.ts'],
 		environment: { WRITERS: '64', PUTS: '5000', PUTS_PER_SECOND: '0' },
+		inBothPlacements: true,
 	},
 	'client-watch': {
 		shows: 'quorate/client in Node and in Chromium is told 10,000 writes while members are killed: every event once, in order',
@@ -125,18 +140,21 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			'three members are replaced under load by one command each, also while machines are slow, killed and come back too early: no acknowledged write lost; joining by tokens, with certificates',
 		files: ['test/proofs/member-replace.test.ts', 'test/cluster/join-token.test.ts'],
 		environment: { WRITERS: '64', PUTS: '1000', PUTS_PER_SECOND: '500' },
+		inBothPlacements: true,
 	},
 	'lease-expiry': {
 		shows:
 			'100,000 leases over within one second on one member, 20,000 on three with a change of leaders in the middle: none early, all gone; writes go on',
 		files: ['test/cluster/lease-expiry.test.ts'],
 		environment: { LEASES_ALONE: '100000', LEASES_SHARED: '20000', SECONDS: '120' },
+		inBothPlacements: true,
 	},
 	'watch-guarantees': {
 		shows:
 			'three members under kill, pause, compaction and snapshots: the eight guarantees of a watch hold, by validators over what was recorded; requests are linearizable',
 		files: ['test/robustness/validators/*.test.ts', 'test/cluster/watch-guarantees.test.ts'],
 		environment: { ROUNDS: '6' },
+		inBothPlacements: true,
 	},
 	tls: {
 		shows:
@@ -163,6 +181,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'lock and leader modules with clients that are killed, paused and cut off: one holder at a time, and the index always rises',
 		files: ['test/cluster/v2-modules.test.ts'],
 		environment: { SECONDS: '120', WORKERS: '12' },
+		inBothPlacements: true,
 	},
 	'crash-images': {
 		shows: 'every page written after a checkpoint new, old or torn: the store recovers exactly',
@@ -219,6 +238,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'a loaded member killed at random moments: nothing acknowledged lost, its store equal to a replay of its log',
 		files: ['test/cluster/kill-member.test.ts'],
 		environment: { KILLS: '100' },
+		inBothPlacements: true,
 	},
 	'kill-storage': {
 		shows: 'log and store alone, killed at random moments and before and after every durable step: nothing acknowledged lost, equal to a replay',
@@ -236,6 +256,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			'20 random losses of a majority of 3, 4 and 5 members, of which some were stopped, killed or paused before: what quorate recover calls complete is, and the new cluster goes on',
 		files: ['test/cluster/recover.test.ts', 'test/unit/recovery/recovery.test.ts'],
 		environment: { CASES: '20' },
+		inBothPlacements: true,
 	},
 	tenants: {
 		shows:
@@ -261,6 +282,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			'a disk that refuses, is full or slow: the first refusal ends a member with its code, nothing acknowledged is missing; a slow one costs time only',
 		files: ['test/cluster/disk-faults.test.ts', 'test/cluster/full-disk.test.ts'],
 		environment: {},
+		inBothPlacements: true,
 	},
 	clients: {
 		shows: "etcdctl (v2 and v3), curl, etcd3, python3-etcd and python3-etcd3 get the answers that Debian's etcd gives, in four configurations",
@@ -331,6 +353,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			"20,000 seeded random changes of users and roles, and requests by ten users, get etcd's decisions on three members that are killed and get snapshots; all are equal",
 		files: ['test/clients/v3-auth-random.test.ts'],
 		environment: { REQUESTS: '20000', KILL_EVERY: '400' },
+		inBothPlacements: true,
 	},
 	'auth-logins': {
 		shows:
@@ -348,6 +371,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'a member that is told to stop answers what is pending, hands over and loses nothing; one SIGINT that comes twice is one',
 		files: ['test/cluster/shutdown.test.ts'],
 		environment: {},
+		inBothPlacements: true,
 	},
 	doctor: {
 		shows:

@@ -2,11 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
-import { PROVE_ROWS, type ProveRow } from './prove-rows.ts';
-import { type Outcome, runFiles } from './run-files.ts';
+import { PLACEMENTS, PROVE_ROWS, type ProveRow } from './prove-rows.ts';
+import { type Outcome, runFiles, sum } from './run-files.ts';
 import { installClients } from './setup.ts';
 
 const FILE_SECONDS_MAX = 3 * 3600;
+const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
 
 async function main(words: readonly string[]): Promise<void> {
 	const names = words.length === 1 && words[0] === 'all' ? Object.keys(PROVE_ROWS) : words;
@@ -36,7 +37,12 @@ async function prove(name: string, row: ProveRow): Promise<boolean> {
 		.flatMap((file) => globSync(file))
 		.sort()
 		.map((file) => [file]);
-	const outcome = await runFiles({ portions, concurrency: 1, portionSeconds: FILE_SECONDS_MAX });
+	const placements = placementsOf(row);
+	const outcomes: Outcome[] = [];
+	for (const placement of placements.length === 0 ? [null] : placements) {
+		outcomes.push(await runWith(placement, portions));
+	}
+	const outcome = sum(outcomes);
 	for (const variable of Object.keys(row.environment)) {
 		delete process.env[variable];
 	}
@@ -44,6 +50,24 @@ async function prove(name: string, row: ProveRow): Promise<boolean> {
 	writeResult({ name, row, started, commit, outcome, hasPassed });
 	console.log(`${name}: ${hasPassed ? 'passed' : 'FAILED'}: ${outcome.passed} passed, ${outcome.failed} failed`);
 	return hasPassed;
+}
+
+/** Empty: the members have their default, or what the row's tests say. */
+function placementsOf({ inBothPlacements }: ProveRow): readonly string[] {
+	if (TEST_PLACEMENT !== undefined) {
+		return [TEST_PLACEMENT];
+	}
+	return inBothPlacements === true ? PLACEMENTS : [];
+}
+
+async function runWith(placement: string | null, portions: readonly (readonly string[])[]): Promise<Outcome> {
+	const options = { portions, concurrency: 1, portionSeconds: FILE_SECONDS_MAX };
+	if (placement === null) {
+		return runFiles(options);
+	}
+	console.log(`--placement ${placement}`);
+	const outcome = await runFiles({ ...options, environment: () => ({ TEST_PLACEMENT: placement }) });
+	return { ...outcome, figures: outcome.figures.map((figure) => `${placement}: ${figure}`) };
 }
 
 interface Proof {
@@ -64,6 +88,7 @@ function writeResult({ name, row, started, commit, outcome, hasPassed }: Proof):
 		failed: outcome.failed,
 		figures: outcome.figures,
 		environment: row.environment,
+		placements: placementsOf(row),
 		commit,
 		date: started.toISOString(),
 		seconds: Math.round((Date.now() - started.getTime()) / 1000),

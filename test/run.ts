@@ -1,7 +1,7 @@
 /**
  * `npm test`: set-up, `npm run check`, then every suite in its short form. The last line is "N passed, N failed".
  * With words, only the files whose path contains one of them: npm test -- unit/config. Without, all but the variants (variants.ts); VARIANTS=1 has these too.
- * TEST_PLACEMENT=own runs only the end-to-end suites, with that --placement.
+ * TEST_PLACEMENT=own runs only the end-to-end files that depend on the placement, with that --placement.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { portionsOf } from './portions.ts';
 import { type Outcome, runFiles, sum } from './run-files.ts';
 import { installClients } from './setup.ts';
 import { DATA_FOLDER, makeFolderInMemory } from './support/data-folder.ts';
-import { VARIANTS } from './variants.ts';
+import { PLACEMENT_INDEPENDENT, VARIANTS } from './variants.ts';
 
 /** In this order: what says most in the shortest time, then the long ones, and last those that are over in a moment, so that all cores end together. */
 const SUITES = ['tidy', 'types', 'sim', 'cluster', 'clients', 'crash', 'compat', 'paper', 'transcripts', 'robustness', 'unit'] as const;
@@ -41,7 +41,8 @@ async function main(words: readonly string[]): Promise<void> {
 	const suites: readonly string[] = IS_END_TO_END ? END_TO_END : SUITES;
 	const files = suites
 		.flatMap((folder) => globSync(`test/${folder}/**/*.test.ts`).sort())
-		.filter((file) => (hasVariants || !VARIANTS.has(file)) && (words.length === 0 || words.some((word) => file.includes(word))));
+		.filter((file) => hasVariants || !VARIANTS.has(file))
+		.filter((file) => (words.length > 0 ? words.some((word) => file.includes(word)) : !(IS_END_TO_END && PLACEMENT_INDEPENDENT.has(file))));
 	const portions = words.length === 0 ? portionsOf(files) : files.map((file) => [file]);
 	const inMemory = makeFolderInMemory();
 	const environment = (tested: readonly string[]): Readonly<Record<string, string>> =>

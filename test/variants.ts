@@ -47,6 +47,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'cluster/lease-expiry': 'cluster/leases',
 	'cluster/many-keys': 'cluster/space',
 	'cluster/moments': 'cluster/backups',
+	'cluster/partitions': 'cluster/leader-kill',
 	'cluster/plain-to-tls': 'cluster/tls',
 	'cluster/prometheus': 'clients/metrics',
 	'cluster/system-cas': 'cluster/client-certificates',
@@ -71,3 +72,52 @@ const pathOf = (name: string): string => `test/${name}.test.ts`;
 
 /** Each with the file that npm test runs in its place. */
 export const VARIANTS: ReadonlyMap<string, string> = new Map(Object.entries(SIMPLER).map(([variant, simpler]) => [pathOf(variant), pathOf(simpler)]));
+
+/**
+ * Files that `TEST_PLACEMENT=own npm test` leaves out, since they would repeat what `npm test` has shown. A word on its command line still selects them.
+ */
+export const PLACEMENT_INDEPENDENT: ReadonlySet<string> = new Set(
+	[
+		// They choose their placements themselves.
+		'cluster/erratic-watchers',
+		'cluster/large-values',
+		'cluster/memory-limit',
+		'cluster/pprof',
+		'cluster/stalled-disk',
+		'cluster/testing-library',
+		'cluster/threaded-starts',
+		// Their subject is over before the actors start: discovery, imports, recovery, stored formats.
+		'cluster/beside-etcd',
+		'cluster/different-imports',
+		'cluster/discovery-secured',
+		'cluster/discovery-srv',
+		'cluster/force-new-cluster',
+		'cluster/import',
+		'cluster/renaming',
+		'cluster/backups-after-restore',
+		'cluster/shared-volume',
+		'compat/backup-format-1',
+		'compat/first-release',
+		'compat/format-1',
+		'clients/joined-restore',
+		'clients/snapshot-etcd',
+		// Their subject is a client or a tool.
+		'cluster/ctl-limits',
+		'cluster/learner-endpoints',
+		'cluster/mirror-restore',
+		'cluster/proxy-restore',
+		'cluster/system-cas',
+		'clients/client-page',
+		'clients/ctl-processes',
+		// They check the commands of a page of the manual. The features have tests of their own.
+		'clients/classic-guide',
+		'clients/from-etcd-page',
+		'clients/joined-pages',
+		'clients/operator-pages',
+		'clients/recipes-pages',
+		'clients/recovery-page',
+		'clients/restore-pages',
+		'clients/security-page',
+		'compat/upgrades-page',
+	].map(pathOf),
+);

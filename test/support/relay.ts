@@ -3,8 +3,9 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 
 export class Relay {
 	readonly #server: Server;
-	readonly #sockets = new Set<Socket>();
-	#isCut = false;
+	/** Both ends of each connection, with the first bytes that its client sent. */
+	readonly #sockets = new Map<Socket, { head: string }>();
+	#cut: RegExp | null = null;
 	/** What goes on from here to the server waits so long. */
 	delayMilliseconds = 0;
 
@@ -18,6 +19,13 @@ export class Relay {
 	private constructor(host: string, port: number) {
 		this.#server = createServer((near) => {
 			const far = connect({ host, port });
+			const connection = { head: '' };
+			this.#sockets.set(near, connection).set(far, connection);
+			near.once('data', (bytes: Buffer) => {
+				connection.head = bytes.toString('latin1');
+				this.#maybePause(near);
+				this.#maybePause(far);
+			});
 			this.#join(near, far, () => this.delayMilliseconds);
 			this.#join(far, near, () => 0);
 		});
@@ -27,30 +35,30 @@ export class Relay {
 		return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
 	}
 
-	cut(): void {
-		this.#isCut = true;
-		for (const socket of this.#sockets) {
-			socket.pause();
+	/** head: only the connections whose first bytes match. Of a new one those bytes still pass. Default: all, with all their bytes. */
+	cut(head = /^/): void {
+		this.#cut = head;
+		for (const socket of this.#sockets.keys()) {
+			this.#maybePause(socket);
 		}
 	}
 
 	/** What was on its way arrives late. */
 	mend(): void {
-		this.#isCut = false;
-		for (const socket of this.#sockets) {
+		this.#cut = null;
+		for (const socket of this.#sockets.keys()) {
 			socket.resume();
 		}
 	}
 
 	close(): void {
 		this.#server.close();
-		for (const socket of this.#sockets) {
+		for (const socket of this.#sockets.keys()) {
 			socket.destroy();
 		}
 	}
 
 	#join(from: Socket, to: Socket, delay: () => number): void {
-		this.#sockets.add(from);
 		from.on('data', (bytes: Buffer) => {
 			const milliseconds = delay();
 			if (milliseconds === 0) {
@@ -65,8 +73,12 @@ export class Relay {
 			this.#sockets.delete(from);
 			to.destroy();
 		});
-		if (this.#isCut) {
-			from.pause();
+		this.#maybePause(from);
+	}
+
+	#maybePause(socket: Socket): void {
+		if (this.#cut?.test(this.#sockets.get(socket)?.head ?? '') === true) {
+			socket.pause();
 		}
 	}
 }

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { PROVE_ROWS } from '../prove-rows.ts';
-import { VARIANTS } from '../variants.ts';
+import { PLACEMENT_INDEPENDENT, VARIANTS } from '../variants.ts';
 import { ROOT, readJson, sourceFiles } from './source-tree.ts';
 
 interface Tidy {
@@ -92,6 +92,12 @@ test('tidy: files: what npm test leaves out is in a row of npm run prove', () =>
 
 test('tidy: files: npm test has a file for each variant that it leaves out', () => {
 	const lost = [...VARIANTS.values()].filter((simpler) => VARIANTS.has(simpler) || globSync(simpler, { cwd: ROOT }).length === 0);
+	assert.deepEqual(lost, []);
+});
+
+test('tidy: files: the pass with --placement own leaves out no file of a proof that runs in both placements', () => {
+	const files = Object.values(PROVE_ROWS).flatMap((row) => (row.inBothPlacements === true ? row.files : []));
+	const lost = files.filter((file) => PLACEMENT_INDEPENDENT.has(file));
 	assert.deepEqual(lost, []);
 });
 
