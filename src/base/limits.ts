@@ -137,8 +137,6 @@ export const H2_SOCKET_BYTES_MAX = 256 * 2 ** 10;
 export const H2_SOCKET_BYTES_DEAF = 2 * 2 ** 20;
 /** Of large answers in one write, while no other connection is answered: half a millisecond. Each write wakes the caller. */
 export const H2_SOCKET_BYTES_ALONE = 2 ** 20;
-/** Of a large list in one write, while others ask: a tenth of a millisecond. */
-export const H2_SOCKET_BYTES_SHARED = 80 * 2 ** 10;
 /** Connections that are sent messages of streams in one turn at least: half a millisecond of writes. */
 export const H2_STREAM_WRITES_A_TURN = 48;
 /** Messages of one stream that wait: beyond, its service is told to. */

@@ -39,7 +39,7 @@ import type { Lane } from '../ports/lane.ts';
 import type { Logger } from '../ports/logger.ts';
 import type { SnapshotExports } from '../ports/snapshot-exports.ts';
 import { makeHeaderIds } from '../rpc/response-header.ts';
-import { HeavyTurns } from '../scheduling/heavy-turns.ts';
+import { fairQueue } from '../scheduling/fair-queue.ts';
 import type { LaneAccess } from './access/lane-access.ts';
 import type { Callers } from './callers.ts';
 import { ClientListener } from './client-listener.ts';
@@ -88,11 +88,9 @@ export interface FrontEndOptions {
 	readonly joinSecurity?: JoinPorts['security'];
 }
 
-export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'joined' | 'randomId' | 'clock'> {
+export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId' | 'clock'> {
 	/** Who calls, and what he may. Null: nobody is asked. */
 	readonly account: LaneAccess | null;
-	/** Shared by all that is heavy on the thread. Default: with nothing outside of this. */
-	readonly heavy?: HeavyTurns;
 	/** Shared by all that gives large answers on the thread. Default: with nothing outside of this. */
 	readonly loads?: LargeAnswers;
 	/** Counts who calls. Default: nobody does. */
@@ -136,9 +134,9 @@ const MILLISECONDS_A_SECOND = 1_000;
 const HTTP1_LIMITS = { headersMilliseconds: 10_000, requestMilliseconds: REQUEST_MILLISECONDS };
 
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
-	const { lane, changes, snapshots, account, heavy = new HeavyTurns(), loads: largeAnswers = new LargeAnswers() } = ports;
+	const { lane, changes, snapshots, account, loads: largeAnswers = new LargeAnswers() } = ports;
 	account?.begin();
-	const context = makeContext(options, ports, heavy);
+	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots });
 	ports.watchCalls?.(services.metered);
 	const origins = new OriginRules(options.access, hostname());
@@ -147,7 +145,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const gate = makeGate(options, ports.logger);
 	const blame = gate.blame.bind(gate);
 	const refused = refusalSayer(ports.logger, audit, new RefusedConnections(blame));
-	const opener = { origins, heavy, callers: ports.callers, largeAnswers, blame, refused };
+	const opener = { origins, callers: ports.callers, largeAnswers, blame, refused };
 	const engine = openHttp2(options, opener, { services, audit, messageBytesMax, isReady: readinessOf(lane) });
 	const checks = new HealthChecks(ports.lane);
 	const shown = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
@@ -208,7 +206,7 @@ interface Http2Parts {
 }
 
 function openHttp2(options: FrontEndOptions, opener: HttpOpener, { services, audit, messageBytesMax, isReady }: Http2Parts): H2RpcEngine {
-	const { origins, heavy, callers, largeAnswers, blame } = opener;
+	const { origins, callers, largeAnswers, blame } = opener;
 	return new H2RpcEngine(
 		{
 			messageBytesMax,
@@ -220,8 +218,6 @@ function openHttp2(options: FrontEndOptions, opener: HttpOpener, { services, aud
 			namesByCertificate: options.namesByCertificate === true,
 			largeAnswers,
 			blame,
-			opened: heavy.heard,
-			heavy: (work) => heavy.add(work),
 			callers,
 			keepAlive: options.keepAlive,
 			isReady,
@@ -265,7 +261,7 @@ function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['se
 	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: FrontEndPorts, { later, joined }: HeavyTurns): ServiceContext {
+function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -273,8 +269,7 @@ function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: Fr
 		tables: account?.tables ?? new AuthTables(),
 		storeSizes,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
-		later,
-		joined,
+		later: fairQueue.later,
 		clock: () => performance.now() / MILLISECONDS_A_SECOND,
 		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
 	};
@@ -341,7 +336,6 @@ function facesOf({ listenUrls, listenHttpUrls, listenMetricsUrls }: FrontEndOpti
 
 interface HttpOpener {
 	readonly origins: OriginRules;
-	readonly heavy: HeavyTurns;
 	readonly callers: Callers | undefined;
 	readonly largeAnswers: LargeAnswers;
 	readonly blame: (socket: Socket) => void;
@@ -349,13 +343,13 @@ interface HttpOpener {
 }
 
 function openHttp1(
-	{ origins, heavy, callers, largeAnswers, blame, refused }: HttpOpener,
+	{ origins, callers, largeAnswers, blame, refused }: HttpOpener,
 	routes: readonly HttpRoute[],
 	take: TakeUpgrade | null,
 ): ClientHttp1 {
 	const takeUpgrade = take === null ? null : guardUpgrades(origins, take, refused);
 	const handle = guardOrigins(origins, createHttpHandler(routes), refused);
-	return new ClientHttp1({ ...HTTP1_LIMITS, heavy, blame, largeAnswers, takeUpgrade }, (request, response) => {
+	return new ClientHttp1({ ...HTTP1_LIMITS, blame, largeAnswers, takeUpgrade }, (request, response) => {
 		callers?.add(addressOf(request.socket), 1);
 		handle(request, response);
 	});

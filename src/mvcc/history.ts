@@ -126,6 +126,11 @@ export function mustGetHistory(view: ReadView, main: number, sub: number, why: s
 	return record;
 }
 
+/** The same without a copy: the bytes are valid until this thread reads again. */
+export function mustPeekHistory(view: ReadView, main: number, sub: number, why: string): Uint8Array {
+	return peek(view, TREE.history, fillRevision(main, sub)) ?? mustGetHistory(view, main, sub, why);
+}
+
 /** The header of a record, or null: its value may be large, and is not copied. */
 export function getHeader(view: ReadView, main: number, sub: number): HistoryHeader | null {
 	const record = peek(view, TREE.history, fillRevision(main, sub));

@@ -1,13 +1,12 @@
 /**
  * One range, read in pages of bounded work: a pass over `latest` from key to key, each page on a view of its own, all of them at one revision.
  * What a page finds goes to the caller at once where keys are answered in their order; else the rows are sorted first. What may have been
- * compacted between two pages is its caller's business (isStillReadable). Keys with
- * their values in the order of keys, as most clients list them, are list-reading.ts.
+ * compacted between two pages is its caller's business (isStillReadable).
  */
 import { assert } from '../base/assert.ts';
 import { concatBytes, copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import type { ReadView } from '../base/engine.ts';
-import { mustGetHistory, readBody } from './history.ts';
+import { mustGetHistory, mustPeekHistory, readBody } from './history.ts';
 import type { CountTask, KeyCounts } from './key-counts.ts';
 import { toKeyRange } from './key-range.ts';
 import type { LatestRecord } from './latest-record.ts';
@@ -18,6 +17,7 @@ import { readStoreState } from './store-state.ts';
 import { decodeKeyValue, encodeKeyValue, type KeyValue } from './stored-key-value.ts';
 import { findVisible } from './visible.ts';
 
+/** The bytes are valid only during the call. */
 export type TakeKeyValue = (kv: KeyValueBytes) => void;
 
 /** What a page costs: one for a key that is passed, more for what is looked up and read. About a microsecond each. */
@@ -29,6 +29,7 @@ export const PAGE_COST = 2_000;
 /** So many keys are only counted one by one before what is known of their number is asked for: it has to catch up with the store first. */
 const LOOKED_AT = 1_000;
 
+const WHY_THERE = 'the key has its newest record there';
 const ZERO = new Uint8Array(1);
 
 export class RangeReading {
@@ -193,7 +194,7 @@ export class RangeReading {
 			take(this.#blank(row));
 			return 1;
 		}
-		const body = row.body ?? readBodyAt(view, row.main, row.sub);
+		const body = row.body ?? readBody(row.main, row.sub, mustPeekHistory(view, row.main, row.sub, WHY_THERE));
 		take(body);
 		return costOf(body);
 	}
@@ -226,7 +227,7 @@ export function hasFilter(operation: RangeOperation): boolean {
 }
 
 export function readBodyAt(view: ReadView, main: number, sub: number): KeyValueBytes {
-	return readBody(main, sub, mustGetHistory(view, main, sub, 'the key has its newest record there'));
+	return readBody(main, sub, mustGetHistory(view, main, sub, WHY_THERE));
 }
 
 /** Of a key-value that is looked up and answered. */

@@ -1,15 +1,14 @@
 /**
  * Range: the keys of a range at a revision, filtered, sorted and limited as etcd does it: what may be read, and
- * ranges in one piece. Reads only, so it runs on the lanes' threads as in the store. Large ranges go in pages: list-reading.ts for
- * lists in the order of keys, range-reading.ts for all others.
+ * ranges in one piece. Reads only, so it runs on the lanes' threads as in the store. Large ranges go in pages: range-reading.ts.
  */
 
+import { ByteArena } from '../base/byte-arena.ts';
 import type { ReadView } from '../base/engine.ts';
 import { CODES } from '../base/error-codes.ts';
 import type { KeyCounts } from './key-counts.ts';
 import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
-import { isList, type ListPlaces, ListReading } from './list-reading.ts';
 import { type KeyValueBytes, type RangeOperation, type RangeResult, type Refusal, refuse, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { RangeReading, readBodyAt } from './range-reading.ts';
 import { readStoreState } from './store-state.ts';
@@ -19,6 +18,9 @@ export interface ReadPoint {
 	readonly revision: number;
 	readonly compactRevision: number;
 }
+
+const ARENA_BLOCK_BYTES = 2 ** 16;
+const arena = new ByteArena(ARENA_BLOCK_BYTES);
 
 /** For a lane: one range on a view of its own. */
 export function readRange(view: ReadView, operation: RangeOperation, latest: LatestTree = LATEST): RangeResult | Refusal {
@@ -49,7 +51,7 @@ export function rangeAt(view: ReadView, operation: RangeOperation, point: ReadPo
 		return reading;
 	}
 	const kvs: KeyValueBytes[] = [];
-	reading.step(view, Number.POSITIVE_INFINITY, (kv) => kvs.push(kv));
+	reading.step(view, Number.POSITIVE_INFINITY, (kv) => kvs.push(arena.copy(kv)));
 	return { kind: 'range', revision: point.revision, kvs, more: reading.more, count: reading.count };
 }
 
@@ -64,12 +66,6 @@ export function beginRange(
 	return code === CODES.ok.code
 		? new RangeReading(operation, operation.revision > 0 ? operation.revision : point.revision, latest, counts)
 		: refuse(code);
-}
-
-/** The same for a lane: what is answered in the order of keys goes by what it has in memory. */
-export function beginLaneRange(operation: RangeOperation, point: ReadPoint, places: ListPlaces): RangeReading | ListReading | Refusal {
-	const reading = beginRange(operation, point, places.latest, places.counts);
-	return reading instanceof RangeReading && isList(operation) ? new ListReading(operation, reading.revision, places) : reading;
 }
 
 /** The key-value of a live key at the current revision, as stored. */

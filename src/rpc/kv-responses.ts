@@ -32,7 +32,7 @@ export function encodePutResponse(header: ResponseHeader, result: PutResult): Ui
 	return finish(header, () => writePutBody(result));
 }
 
-/** framed: key-values that come before those of the result, each piece as encodeRangePart makes it. */
+/** framed: key-values that come before those of the result, as range-part.ts encodes them. */
 export function encodeRangeResponse(header: ResponseHeader, result: RangeResult, framed: readonly Uint8Array[] = []): Uint8Array {
 	writer.reserve(bytesOf(framed) + rangeBodySize(result) + 64);
 	return finish(header, () => {
@@ -41,24 +41,9 @@ export function encodeRangeResponse(header: ResponseHeader, result: RangeResult,
 	});
 }
 
-/** One for a single large key-value, which is not copied: three parts, of which it is the second. */
-export function encodeRangeOfLarge(
-	header: ResponseHeader,
-	kv: KeyValueBytes,
-	end: Pick<RangeResult, 'more' | 'count'>,
-): readonly [Uint8Array, ...Uint8Array[]] {
-	return [finish(header, () => writer.head(TAG_MESSAGE_2, kv.length)), kv, encodeRangeTail(end)];
-}
-
 /** A RangeResponse in pieces: a head, parts, a tail that may be empty; one after the other they are the response. */
 export function encodeRangeHead(header: ResponseHeader): Uint8Array {
 	return finish(header, () => {});
-}
-
-export function encodeRangePart(kvs: readonly KeyValueBytes[]): Uint8Array {
-	writer.reserve(sizeOfAll(kvs));
-	writeAll(TAG_MESSAGE_2, kvs);
-	return writer.take();
 }
 
 export function encodeRangeTail({ more, count }: Pick<RangeResult, 'more' | 'count'>): Uint8Array {
@@ -69,7 +54,7 @@ export function encodeRangeTail({ more, count }: Pick<RangeResult, 'more' | 'cou
 
 /** A RangeStreamResponse of key-values alone, or the last one, which has a header and what there is to be said in the end. */
 export function encodeRangeStreamResponse(
-	{ framed, kvs }: { readonly framed: readonly Uint8Array[]; readonly kvs: readonly KeyValueBytes[] },
+	framed: readonly Uint8Array[],
 	last: { readonly header: ResponseHeader; readonly result: RangeResult } | null,
 ): Uint8Array {
 	if (last !== null) {
@@ -78,11 +63,10 @@ export function encodeRangeStreamResponse(
 		writer.message(TAG_HEADER, inner);
 		return writer.take();
 	}
-	const size = bytesOf(framed) + sizeOfAll(kvs);
+	const size = bytesOf(framed);
 	writer.reserve(fieldSize(size));
 	writer.head(TAG_HEADER, size);
 	writeRaw(framed);
-	writeAll(TAG_MESSAGE_2, kvs);
 	return writer.take();
 }
 

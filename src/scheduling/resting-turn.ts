@@ -4,7 +4,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import type { Turn } from '../ports/turn.ts';
-import { TURN_CLOCK, type TurnClock } from './heavy-turns.ts';
+import { TURN_CLOCK, type TurnClock } from './turn-clock.ts';
 
 export interface ThreadClock extends Pick<TurnClock, 'soon' | 'after'> {
 	/** Milliseconds that the thread has worked, whatever for. */

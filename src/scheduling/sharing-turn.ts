@@ -3,7 +3,7 @@
  * not even what they have made. Here the sockets come between two pieces. Pieces then have as much time as others had, so that they keep up with a busy thread.
  */
 import type { Turn } from '../ports/turn.ts';
-import { TURN_CLOCK, type TurnClock } from './heavy-turns.ts';
+import { TURN_CLOCK, type TurnClock } from './turn-clock.ts';
 
 /** After a stall, say. */
 const SHARE_MILLISECONDS_MAX = 10;

@@ -17,7 +17,7 @@ import {
 	READ_TURN_SHORT_MILLISECONDS,
 	READ_USE_MILLISECONDS_MAX,
 } from '../base/limits.ts';
-import type { TurnClock } from './heavy-turns.ts';
+import type { TurnClock } from './turn-clock.ts';
 
 export interface TurnReader {
 	/** Reads what has come, until the time is up. False: nothing waits any more. */

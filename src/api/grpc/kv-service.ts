@@ -1,6 +1,6 @@
 /**
  * etcdserverpb.KV. Requests are decoded here to be checked; what changes the store goes on as the client's own bytes
- * and comes back as a finished response. Reads are done here, on the lane's thread: key-call.ts, range-call.ts, range-stream.ts, and txns of ranges in one view.
+ * and comes back as a finished response. Reads are done here, on the lane's thread: range-call.ts, range-stream.ts, and txns of ranges in one view.
  */
 import { putCost, txnCost } from '../../alarms/cost.ts';
 import { checkTxn as checkRights } from '../../auth/check.ts';
@@ -9,7 +9,6 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { LONG_READS_ADDRESS_MAX, LONG_READS_MAX, LONG_READS_WAITING_MAX, RANGE_STREAMS_MAX } from '../../base/limits.ts';
 import { isReadOnly, readTxn } from '../../mvcc/execute.ts';
-import { isKeyRead } from '../../mvcc/key-reading.ts';
 import type { PutOperation, RangeOperation, TxnOperation } from '../../mvcc/operations.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import { STANDING_CLOCK } from '../../ports/clock.ts';
@@ -25,7 +24,6 @@ import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
 import { AnswerTurns, type Read } from '../turns/answer-turns.ts';
 import { callerName, type FairCaller, FairTurns } from '../turns/fair-turns.ts';
 import { LongReads } from '../turns/long-reads.ts';
-import { answerKey } from './key-call.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { answerRange } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
@@ -90,7 +88,7 @@ function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCa
 		const kind = isLarge(operation) ? 'large_read' : 'read';
 		paced(context, { kind, who, key: operation.key }, call, () =>
 			whenReadable({ lane: context.lane, reads: context.reads, tenants: context.tenants, turns }, by, call, () =>
-				(isKeyRead(operation) ? answerKey : answerRange)(context, operation, call, who),
+				answerRange(context, operation, call, who),
 			),
 		);
 	}

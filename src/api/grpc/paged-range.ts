@@ -6,19 +6,27 @@ import type { AuthTables } from '../../auth/auth-table.ts';
 import { checkRange } from '../../auth/check.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { assert } from '../../base/assert.ts';
-import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { isStillReadable } from '../../mvcc/compaction.ts';
 import { LATEST } from '../../mvcc/latest-tree.ts';
-import { ListReading, type ListTaker } from '../../mvcc/list-reading.ts';
 import type { RangeOperation } from '../../mvcc/operations.ts';
-import { beginLaneRange } from '../../mvcc/range.ts';
+import { beginRange } from '../../mvcc/range.ts';
 import { PAGE_COST, RangeReading } from '../../mvcc/range-reading.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import type { Lane } from '../../ports/lane.ts';
+import { RangePartWriter } from '../../rpc/range-part.ts';
 
 /** Half a millisecond: small requests come between any two pages, and each may have to wait for one. The first is larger, so that most ranges need no other. */
 const LATER_PAGE_COST = 700;
+
+/** One for the thread: a page is written and taken in one call. */
+const writer = new RangePartWriter();
+
+export interface Page {
+	/** Its key-values, encoded. */
+	readonly pieces: readonly Uint8Array[];
+	readonly isLast: boolean;
+}
 
 /** For whom it is read. */
 export interface Reader {
@@ -30,7 +38,7 @@ export class PagedRange {
 	readonly #lane: Lane;
 	readonly #operation: RangeOperation;
 	readonly #reader: Reader;
-	#reading: RangeReading | ListReading | null = null;
+	#reading: RangeReading | null = null;
 	#revision = 0;
 	#release: (() => void) | null = null;
 
@@ -58,13 +66,13 @@ export class PagedRange {
 		return this.#reading?.cost ?? 0;
 	}
 
-	get #opened(): RangeReading | ListReading {
+	get #opened(): RangeReading {
 		assert(this.#reading !== null, 'a range is asked for what it has not read');
 		return this.#reading;
 	}
 
-	/** 'over': all is read. A number: the code that refuses it; compacted after the first page means that a compaction was faster than our word. */
-	page(taker: ListTaker): 'more' | 'over' | number {
+	/** A number: the code that refuses it; compacted after the first page means that a compaction was faster than our word. */
+	page(): Page | number {
 		return this.#lane.reader.read((view) => {
 			// On the view that is read, page by page: whose rights are taken meanwhile reads no further.
 			const refusal = checkRange(this.#reader.tables.of(view), this.#reader.who, this.#operation);
@@ -73,8 +81,8 @@ export class PagedRange {
 			}
 			const state = readStoreState(view);
 			if (this.#reading === null) {
-				const reading = beginLaneRange(this.#operation, state, { latest: LATEST, ...this.#lane.rangeMemory });
-				if (!(reading instanceof RangeReading || reading instanceof ListReading)) {
+				const reading = beginRange(this.#operation, state, LATEST, this.#lane.rangeMemory.counts);
+				if (!(reading instanceof RangeReading)) {
 					return reading.code;
 				}
 				this.#reading = reading;
@@ -82,7 +90,8 @@ export class PagedRange {
 			} else if (!isStillReadable(state, this.#reading.revision)) {
 				return CODES.compacted.code;
 			}
-			return readOn(this.#reading, view, taker) ? 'over' : 'more';
+			const isLast = this.#reading.step(view, this.cost === 0 ? PAGE_COST : LATER_PAGE_COST, writer.add);
+			return { pieces: writer.take(), isLast };
 		});
 	}
 
@@ -96,9 +105,4 @@ export class PagedRange {
 		this.#release?.();
 		this.#release = null;
 	}
-}
-
-function readOn(reading: RangeReading | ListReading, view: ReadView, taker: ListTaker): boolean {
-	const cost = reading.cost === 0 ? PAGE_COST : LATER_PAGE_COST;
-	return reading instanceof ListReading ? reading.step(view, cost, taker) : reading.step(view, cost, (kv) => taker.take(kv));
 }

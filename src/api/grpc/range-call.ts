@@ -5,12 +5,11 @@
 import type { Identity } from '../../auth/identity.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ANSWER_BYTES_MAX, GZIP_ANSWER_BYTES_MAX, RANGE_RESTARTS_MAX } from '../../base/limits.ts';
-import type { RangeOperation, RangeResult } from '../../mvcc/operations.ts';
+import type { RangeOperation } from '../../mvcc/operations.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
-import { encodeRangeHead, encodeRangeOfLarge, encodeRangeResponse, encodeRangeTail } from '../../rpc/kv-responses.ts';
-import { RangePart } from '../../rpc/range-part.ts';
+import { encodeRangeHead, encodeRangeResponse, encodeRangeTail } from '../../rpc/kv-responses.ts';
 import type { LongRead, LongReads } from '../turns/long-reads.ts';
-import { PagedRange } from './paged-range.ts';
+import { type Page, PagedRange } from './paged-range.ts';
 import { failWithCode, headerAt, type ServiceContext } from './service-context.ts';
 
 export interface RangeContext extends ServiceContext {
@@ -19,45 +18,42 @@ export interface RangeContext extends ServiceContext {
 
 /** Reading costs about as much as so many bytes of an answer. */
 const COST_BYTES = 1_024;
-/** From here on to copy a key-value costs more than to send its answer in parts. None so large is sent in gzip. */
-const LARGE_VALUE_BYTES = GZIP_ANSWER_BYTES_MAX;
 
 /** What it took of the lane's turn, in bytes of an answer. */
 export function answerRange(context: RangeContext, operation: RangeOperation, call: RpcCall, who: Identity): number {
 	const range = new PagedRange(context.lane, operation, { who, tables: context.tables });
-	const part = new RangePart();
-	const outcome = range.page(part);
-	const spent = range.cost * COST_BYTES;
-	if (typeof outcome === 'number') {
-		failWithCode(call, outcome);
+	const page = range.page();
+	const spent = operation.rangeEnd.length === 0 ? 0 : range.cost * COST_BYTES;
+	if (typeof page === 'number') {
+		failWithCode(call, page);
 		return spent;
 	}
-	if (outcome === 'more') {
-		const large = new LargeRange(context, { operation, call, who });
-		if (context.longReads.isFreeFor(large)) {
-			large.begin(range, part);
-		}
-		if (!context.longReads.add(large)) {
-			large.release();
-			failWithCode(call, CODES.too_many_requests.code);
-		}
-		return spent;
+	if (page.isLast) {
+		return Math.max(spent, answerAtOnce(context, call, range, page));
 	}
-	const { revision, count, more } = range;
-	return Math.max(spent, answerAtOnce(context, call, { kind: 'range', revision, kvs: part.kvs, more, count }, part.framed));
+	const large = new LargeRange(context, { operation, call, who });
+	if (context.longReads.isFreeFor(large)) {
+		large.begin(range, page);
+	}
+	if (!context.longReads.add(large)) {
+		large.release();
+		failWithCode(call, CODES.too_many_requests.code);
+	}
+	return spent;
 }
 
-/** Gives the bytes of the answer. framed: key-values that come before those of the result. */
-export function answerAtOnce(context: ServiceContext, call: RpcCall, result: RangeResult, framed: readonly Uint8Array[] = []): number {
-	const header = headerAt(context, result.revision);
-	const [kv] = result.kvs;
-	if (kv !== undefined && kv.length > LARGE_VALUE_BYTES && result.kvs.length === 1 && framed.length === 0) {
-		call.succeed(...encodeRangeOfLarge(header, kv, result));
-		return kv.length;
+/** Returns the bytes of its key-values. */
+function answerAtOnce(context: ServiceContext, call: RpcCall, range: PagedRange, { pieces }: Page): number {
+	const { revision, count, more } = range;
+	const header = headerAt(context, revision);
+	const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+	// A response in parts saves a copy, but cannot be compressed.
+	if (bytes > GZIP_ANSWER_BYTES_MAX) {
+		call.succeed(encodeRangeHead(header), ...pieces, encodeRangeTail(range));
+	} else {
+		call.succeed(encodeRangeResponse(header, { kind: 'range', revision, kvs: [], more, count }, pieces));
 	}
-	const response = encodeRangeResponse(header, result, framed);
-	call.succeed(response);
-	return response.length;
+	return bytes;
 }
 
 class LargeRange implements LongRead {
@@ -100,10 +96,10 @@ class LargeRange implements LongRead {
 	}
 
 	/** With its first page, which was just read: it goes on at once. */
-	begin(range: PagedRange, part: RangePart): void {
+	begin(range: PagedRange, page: Page): void {
 		range.hold();
 		this.#range = range;
-		this.#take(part);
+		this.#take(page);
 	}
 
 	release(): void {
@@ -119,17 +115,16 @@ class LargeRange implements LongRead {
 	}
 
 	#read(): boolean {
-		const part = new RangePart();
-		const outcome = this.#range.page(part);
-		if (typeof outcome === 'number') {
-			return this.#maybeRestart(outcome);
+		const page = this.#range.page();
+		if (typeof page === 'number') {
+			return this.#maybeRestart(page);
 		}
-		this.#take(part);
+		this.#take(page);
 		if (this.#bytes > ANSWER_BYTES_MAX) {
 			this.#call.fail(GRPC.resourceExhausted, `grpc: trying to send message larger than max (${this.#bytes} vs. ${ANSWER_BYTES_MAX})`);
 			return false;
 		}
-		if (outcome === 'more') {
+		if (!page.isLast) {
 			this.#range.hold();
 			return true;
 		}
@@ -156,11 +151,11 @@ class LargeRange implements LongRead {
 		return true;
 	}
 
-	#take(part: RangePart): void {
+	#take(page: Page): void {
 		if (this.#pieces.length === 0) {
 			this.#push(encodeRangeHead(headerAt(this.#context, this.#range.revision)));
 		}
-		for (const piece of part.pieces()) {
+		for (const piece of page.pieces) {
 			this.#push(piece);
 		}
 	}

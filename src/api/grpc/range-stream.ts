@@ -10,7 +10,6 @@ import { hasFilter } from '../../mvcc/range-reading.ts';
 import type { RpcStream, RpcStreamEvents } from '../../ports/rpc-engine.ts';
 import { decodeRange } from '../../rpc/kv-codec.ts';
 import { encodeRangeStreamResponse } from '../../rpc/kv-responses.ts';
-import { RangePart } from '../../rpc/range-part.ts';
 import { checkRange } from '../../rpc/validate-kv.ts';
 import type { Caller, ServedStream } from '../access/gate.ts';
 import type { LongRead } from '../turns/long-reads.ts';
@@ -101,17 +100,16 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 		if (this.#isOver || range === null) {
 			return false;
 		}
-		const part = new RangePart();
-		const outcome = range.page(part);
-		if (typeof outcome === 'number') {
-			this.#fail(outcome);
-		} else if (outcome === 'over') {
+		const page = range.page();
+		if (typeof page === 'number') {
+			this.#fail(page);
+		} else if (page.isLast) {
 			const { revision, count, more } = range;
-			const result = { kind: 'range', revision, kvs: part.kvs, more, count } as const;
-			this.#stream.send(encodeRangeStreamResponse(part, { header: headerAt(this.#context, revision), result }));
+			const result = { kind: 'range', revision, kvs: [], more, count } as const;
+			this.#stream.send(encodeRangeStreamResponse(page.pieces, { header: headerAt(this.#context, revision), result }));
 			this.#end(CODES.ok.grpc, '');
-		} else if (part.kvs.length > 0 || part.framed.length > 0) {
-			this.#flows = this.#stream.send(encodeRangeStreamResponse(part, null));
+		} else if (page.pieces.length > 0) {
+			this.#flows = this.#stream.send(encodeRangeStreamResponse(page.pieces, null));
 		}
 		return !this.#isOver && this.#flows;
 	}

@@ -36,8 +36,6 @@ export interface ServicePorts {
 	readonly randomId: () => bigint;
 	/** Later, and never at once: for work that goes in pages, and for looking again. */
 	readonly later: (milliseconds: number, work: () => void) => void;
-	/** The request at hand is such work, or waits for it: that work need not rest for it. Default: it never rests. */
-	readonly joined?: () => void;
 	/** Default: stands still. */
 	readonly clock?: Clock;
 }

@@ -25,30 +25,25 @@ const CLOGGED_MILLISECONDS = 10;
 
 export class AnswerTurns {
 	readonly #later: ServicePorts['later'];
-	readonly #joined: () => void;
 	readonly #mustWait: (call: RpcCall) => boolean;
 	readonly #deferred = new ConnectionLines<Deferred>();
 	#spent = 0;
 	#isScheduled = false;
 
 	/** mustWait: the caller's turn has not come, for a reason of its own. */
-	constructor({ later, joined = () => {} }: Pick<ServicePorts, 'later' | 'joined'>, mustWait: (call: RpcCall) => boolean = () => false) {
+	constructor({ later }: Pick<ServicePorts, 'later'>, mustWait: (call: RpcCall) => boolean = () => false) {
 		this.#later = later;
-		this.#joined = joined;
 		this.#mustWait = mustWait;
 	}
 
 	/** Reads now, if this turn has room and the caller takes its answers; else in a later turn, unless the call is over by then. */
 	run(call: RpcCall, read: Read): void {
 		if (this.#hasRoomFor(call)) {
-			if (this.#read(read)) {
-				this.#joined();
-			}
+			this.#read(read);
 		} else if (this.#deferred.size >= READS_DEFERRED_MAX) {
 			failWithCode(call, CODES.too_many_requests.code);
 		} else {
 			this.#deferred.add({ connection: call.connection, call, read });
-			this.#joined();
 			this.#schedule(0);
 		}
 	}
@@ -57,15 +52,12 @@ export class AnswerTurns {
 		return this.#spent < READ_TURN_BYTES_MAX && !call.isClogged && !this.#mustWait(call);
 	}
 
-	/** Whether it was large. */
-	#read(read: Read): boolean {
+	#read(read: Read): void {
 		const bytes = read();
-		if (bytes < COUNTED_BYTES_MIN) {
-			return false;
+		if (bytes >= COUNTED_BYTES_MIN) {
+			this.#spent += bytes;
+			this.#schedule(0);
 		}
-		this.#spent += bytes;
-		this.#schedule(0);
-		return true;
 	}
 
 	#schedule(milliseconds: number): void {

@@ -6,7 +6,6 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import type { TakeUpgrade } from '../../api/gateway/websocket-bridge.ts';
 import { CRUMBS_PORTIONS } from '../../base/limits.ts';
-import { HeavyTurns } from '../../scheduling/heavy-turns.ts';
 import type { ConnectionLoad } from '../limits/large-answers.ts';
 import { type Reader, SlowReaders } from '../limits/slow-readers.ts';
 import { Http1Crumbs } from './crumbs.ts';
@@ -19,8 +18,6 @@ export interface Http1Options {
 	readonly requestMilliseconds: number;
 	/** Answers of all connections that are not taken: beyond, the slowest go. */
 	readonly unsentMax?: number;
-	/** Shared by all that is heavy on the thread. */
-	readonly heavy?: HeavyTurns;
 	/** A connection is cut off for what it has sent. */
 	readonly blame?: (socket: Socket) => void;
 	/** What a connection has to take beyond what its socket holds, and whether others of its address wait for that. Default: nothing. */
@@ -49,9 +46,9 @@ export class ClientHttp1 {
 	#closing = false;
 
 	constructor(options: Http1Options, handle: HttpHandler) {
-		const { heavy = new HeavyTurns(), blame = () => {}, largeAnswers, unsentMax } = options;
+		const { blame = () => {}, largeAnswers, unsentMax } = options;
 		this.#largeAnswers = largeAnswers;
-		const turns = new Http1Turns(handle, { heavy, blame });
+		const turns = new Http1Turns(handle, { blame });
 		this.#server = createServer({
 			maxHeaderSize: HEADER_BYTES_MAX,
 			headersTimeout: options.headersMilliseconds,

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { HTTP1_PIPELINED_MAX, READ_TURN_BYTES_MAX } from '../../base/limits.ts';
-import type { HeavyTurns } from '../../scheduling/heavy-turns.ts';
+import { fairQueue } from '../../scheduling/fair-queue.ts';
 
 interface Exchange {
 	readonly request: IncomingMessage;
@@ -13,8 +13,6 @@ interface Exchange {
 }
 
 export interface Http1TurnsPorts {
-	/** For the next turn, once this one has made enough answers. */
-	readonly heavy: HeavyTurns;
 	/** Its connection is cut off for what it has sent. */
 	blame(socket: Socket): void;
 }
@@ -42,7 +40,6 @@ export class Http1Turns {
 		if (socket.destroyed) {
 			return;
 		}
-		this.#ports.heavy.heard();
 		const line = this.#lines.get(socket) ?? [];
 		this.#lines.set(socket, line);
 		if (line.length >= HTTP1_PIPELINED_MAX) {
@@ -90,7 +87,7 @@ export class Http1Turns {
 		this.#bytes += socket.bytesWritten - before;
 		if (this.#bytes > 0 && !this.#isTurnEnding) {
 			this.#isTurnEnding = true;
-			this.#ports.heavy.add(() => this.#endTurn());
+			fairQueue.add(() => this.#endTurn());
 		}
 	}
 

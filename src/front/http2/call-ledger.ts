@@ -18,8 +18,6 @@ export interface LedgerOptions {
 	readonly bufferedBytesMax: number;
 	/** Told of each deadline that begins to run, and at each look of those that still do. Default: looks are often enough. */
 	readonly timed?: (deadline: number) => void;
-	/** Told of each call that begins. */
-	readonly opened?: (() => void) | undefined;
 }
 
 export class CallLedger {
@@ -47,7 +45,6 @@ export class CallLedger {
 
 	/** Calls that are complete, or over, by now have no clock to run. */
 	opened(call: TimedCall): void {
-		this.#options.opened?.();
 		if (call.isOver) {
 			return;
 		}

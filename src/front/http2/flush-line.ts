@@ -1,37 +1,30 @@
 /**
  * When the connections of an engine write. Answers go out at the end of the turn that made them. Messages of open streams do too, unless more connections
  * have some than a turn should write to: an event for a thousand of them would hold up the next request. They then take turns, and what comes for one
- * meanwhile leaves in the same write. The pieces of large lists are heavy work.
+ * meanwhile leaves in the same write. Those turns, and the pieces of large lists, are time slices of the thread's fair queue.
  */
 import { H2_STREAM_WRITES_A_TURN } from '../../base/limits.ts';
-import type { HeavyWork } from '../../scheduling/heavy-turns.ts';
 
 export interface Flushed {
 	/** isAlone: no other connection has had anything to say during its last writes. */
 	flush(isAlone: boolean): void;
 	/** Its turn in the line has come. */
 	flushInLine(): void;
-	/** The next piece of its large list may go. isShared: others may have to wait for it. */
-	flushHeavy(isShared: boolean): void;
+	/** The next piece of its large list may go. */
+	flushHeavy(): void;
 }
 
 export interface FlushTimes {
-	/** Milliseconds. */
-	now(): number;
 	/** When the work under way is done, before anything is read. */
 	atEnd(work: () => void): void;
 	/** After what is ready to be read has been read. */
 	soon(work: () => void): void;
-	/** As soon, but with rests while others ask: scheduling/heavy-turns.ts. */
-	heavy(work: HeavyWork): void;
+	/** As a time slice: scheduling/fair-queue.ts. */
+	slice(work: () => void): void;
 }
 
 /** However many wait, so that none is taken for a caller that does not read (limits/slow-readers.ts). */
 const HEAVY_TURNS_A_ROUND = 16;
-/** A turn of the line lasts so many times what others took since its last one. Else a writer who never pauses would make its round five times as long. */
-const SHARE = 2;
-/** A request may have to wait for it. */
-const SHARE_MILLISECONDS_MAX = 4;
 const ALONE_WRITES_MIN = 4;
 
 export class FlushLine {
@@ -46,8 +39,6 @@ export class FlushLine {
 	#writesOfLast = 0;
 	#isEndAwaited = false;
 	#isTurnAwaited = false;
-	/** When the line's last turn ended. */
-	#leftAt = Number.NaN;
 
 	constructor(times: FlushTimes) {
 		this.#times = times;
@@ -67,7 +58,7 @@ export class FlushLine {
 	/** It has a piece of a large list to send. */
 	addHeavy(connection: Flushed): void {
 		if (this.#heavy.push(connection) === 1) {
-			this.#times.heavy(this.#heavyTurn);
+			this.#times.slice(this.#heavyTurn);
 		}
 	}
 
@@ -83,7 +74,7 @@ export class FlushLine {
 	flush(): void {
 		this.#flushUrgent();
 		if (this.#line.length > 0 && !this.#isTurnAwaited) {
-			this.#flushLine(0);
+			this.#flushLine();
 		}
 	}
 
@@ -97,36 +88,31 @@ export class FlushLine {
 		}
 	}
 
-	/** For so many milliseconds, and the first of them in any case. */
-	#flushLine(share: number): void {
-		const until = this.#times.now() + share;
+	#flushLine(): void {
 		// Who joins meanwhile is seen to below.
 		this.#isTurnAwaited = true;
-		do {
-			for (const connection of this.#line.splice(0, H2_STREAM_WRITES_A_TURN)) {
-				connection.flushInLine();
-			}
-		} while (this.#line.length > 0 && this.#times.now() < until);
+		for (const connection of this.#line.splice(0, H2_STREAM_WRITES_A_TURN)) {
+			connection.flushInLine();
+		}
 		this.#isTurnAwaited = this.#line.length > 0;
 		if (this.#isTurnAwaited) {
-			this.#leftAt = this.#times.now();
-			this.#times.soon(this.#nextTurn);
+			this.#times.slice(this.#nextTurn);
 		}
 	}
 
-	readonly #heavyTurn = (isShared: boolean): void => {
+	readonly #heavyTurn = (): void => {
 		const first = this.#heavy.splice(0, Math.ceil(this.#heavy.length / HEAVY_TURNS_A_ROUND));
 		if (this.#heavy.length > 0) {
-			this.#times.heavy(this.#heavyTurn);
+			this.#times.slice(this.#heavyTurn);
 		}
 		for (const connection of first) {
-			connection.flushHeavy(isShared);
+			connection.flushHeavy();
 		}
 	};
 
 	readonly #nextTurn = (): void => {
 		this.#flushUrgent();
-		this.#flushLine(Math.min(SHARE * (this.#times.now() - this.#leftAt), SHARE_MILLISECONDS_MAX));
+		this.#flushLine();
 	};
 
 	readonly #atEnd = (): void => {

@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
-import { H2_SOCKET_BYTES_ALONE, H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_SHARED, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { H2_SOCKET_BYTES_ALONE, H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import { SoleWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
@@ -186,10 +186,10 @@ export class H2Outbox implements Flushed {
 		}
 	}
 
-	flushHeavy(isShared: boolean): void {
+	flushHeavy(): void {
 		this.#isHeavyAwaited = false;
 		this.#turns.push(...this.#heavy.splice(0));
-		this.#flush(isShared ? H2_SOCKET_BYTES_SHARED : H2_SOCKET_BYTES_MAX, true);
+		this.#flush(H2_SOCKET_BYTES_MAX, true);
 	}
 
 	flush(isAlone = false): void {

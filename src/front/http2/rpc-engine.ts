@@ -10,8 +10,9 @@ import type { OriginRules } from '../../api/http/origin-rules.ts';
 import { largeBytes } from '../../base/large-bytes.ts';
 import { H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../base/limits.ts';
 import type { RpcServices } from '../../ports/rpc-engine.ts';
-import { type HeavyWork, TURN_CLOCK } from '../../scheduling/heavy-turns.ts';
+import { fairQueue } from '../../scheduling/fair-queue.ts';
 import { SocketTurns } from '../../scheduling/socket-turns.ts';
+import { TURN_CLOCK } from '../../scheduling/turn-clock.ts';
 import type { Callers } from '../callers.ts';
 import { LargeAnswers } from '../limits/large-answers.ts';
 import { SlowReaders } from '../limits/slow-readers.ts';
@@ -45,10 +46,6 @@ export interface RpcEngineOptions {
 	readonly largeAnswers?: LargeAnswers;
 	/** A connection is cut off for what it has sent. */
 	readonly blame?: (socket: Socket) => void;
-	/** Told of each call that begins. */
-	readonly opened?: () => void;
-	/** Turns for the pieces of large lists. Default: the next ones. */
-	readonly heavy?: (work: HeavyWork) => void;
 	/** Whether callers may take this member for one that serves. Default: they may. */
 	readonly isReady?: () => boolean;
 	/** Counts who calls. Default: nobody does. */
@@ -73,18 +70,12 @@ export class H2RpcEngine {
 	readonly #turns = new SocketTurns(TURN_CLOCK);
 	/** The extra look at deadlines between two others, if there is to be one. */
 	#hurried: NodeJS.Timeout | null = null;
-	readonly #flushes: FlushLine;
+	readonly #flushes = new FlushLine({ atEnd: queueMicrotask, soon: TURN_CLOCK.soon, slice: fairQueue.add });
 
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
-		this.#flushes = new FlushLine({
-			now: TURN_CLOCK.now,
-			atEnd: queueMicrotask,
-			soon: TURN_CLOCK.soon,
-			heavy: options.heavy ?? ((work) => TURN_CLOCK.soon(() => work(false))),
-		});
-		this.#ledger = new CallLedger({ bufferedBytesMax: RPC_BUFFERED_BYTES_MAX, timed: (deadline) => this.#hurry(deadline), opened: options.opened });
+		this.#ledger = new CallLedger({ bufferedBytesMax: RPC_BUFFERED_BYTES_MAX, timed: (deadline) => this.#hurry(deadline) });
 		this.#largeAnswers = options.largeAnswers ?? new LargeAnswers();
 		this.#slow = new SlowReaders(options.unsentMax === undefined ? {} : { unsentMax: options.unsentMax });
 		this.#timer = setInterval(() => this.#lookAtClocks(performance.now()), LOOK_MILLISECONDS);

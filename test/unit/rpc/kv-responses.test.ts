@@ -7,7 +7,6 @@ import {
 	encodeDeleteRangeResponse,
 	encodeHashKvResponse,
 	encodePutResponse,
-	encodeRangeOfLarge,
 	encodeRangeResponse,
 	encodeTxnResponse,
 } from '../../../src/rpc/kv-responses.ts';
@@ -60,11 +59,6 @@ test('rpc: responses: a range larger than any kept buffer is whole', () => {
 		response.kvs.map(({ value }) => value?.length),
 		[200_000, 1, 200_000],
 	);
-});
-
-test('rpc: responses: a range of one key-value is the same bytes where that is a part of its own', () => {
-	const parts = encodeRangeOfLarge(header, kv, { more: true, count: 3 });
-	assert.deepEqual(Buffer.concat(parts), Buffer.from(encodeRangeResponse(header, { kind: 'range', revision: 300, kvs: [kv], more: true, count: 3 })));
 });
 
 test('rpc: responses: a delete range shows how many and what was there', () => {

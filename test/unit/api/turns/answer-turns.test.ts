@@ -28,11 +28,10 @@ function makeCaller(connection: object = {}): Caller {
 }
 
 /** Turns that come when the test says so. */
-function makeTurns(mustWait?: (call: RpcCall) => boolean): { readonly turns: AnswerTurns; readonly next: () => void; readonly joined: () => number } {
+function makeTurns(mustWait?: (call: RpcCall) => boolean): { readonly turns: AnswerTurns; readonly next: () => void } {
 	const works: (() => void)[] = [];
-	let joined = 0;
-	const turns = new AnswerTurns({ later: (_milliseconds, work) => works.push(work), joined: () => joined++ }, mustWait);
-	return { turns, next: () => works.shift()?.(), joined: () => joined };
+	const turns = new AnswerTurns({ later: (_milliseconds, work) => works.push(work) }, mustWait);
+	return { turns, next: () => works.shift()?.() };
 }
 
 test('api: answer turns: small reads are all done at once', () => {
@@ -134,14 +133,4 @@ test('api: answer turns: who must wait for a reason of his own is passed by unti
 	mustWait = false;
 	next();
 	assert.deepEqual(done, ['other', 'greedy']);
-});
-
-test('api: answer turns: a large read and one that waits for it are heavy work, each once, and a small one is not', () => {
-	const { turns, next, joined } = makeTurns();
-	const counts = [1, READ_TURN_BYTES_MAX, READ_TURN_BYTES_MAX].map((bytes) => {
-		turns.run(makeCaller(), () => bytes);
-		return joined();
-	});
-	next();
-	assert.deepEqual([...counts, joined()], [0, 1, 2, 2]);
 });

@@ -6,22 +6,13 @@ import { type Flushed, FlushLine } from '../../../../src/front/http2/flush-line.
 /** A thread whose turns come as the test says, and connections that say when they write. */
 class Thread {
 	readonly written: string[] = [];
-	readonly heavy: ((isShared: boolean) => void)[] = [];
+	readonly slices: (() => void)[] = [];
 	readonly #atEnd: (() => void)[] = [];
-	readonly #soon: (() => void)[] = [];
-	now = 0;
-	writeMilliseconds = 0;
-	readonly line = new FlushLine({
-		now: () => this.now,
-		atEnd: (work) => this.#atEnd.push(work),
-		soon: (work) => this.#soon.push(work),
-		heavy: (work) => this.heavy.push(work),
-	});
+	readonly line = new FlushLine({ atEnd: (work) => this.#atEnd.push(work), soon: () => {}, slice: (work) => this.slices.push(work) });
 
 	connection(name: string): Flushed {
 		const write = (): void => {
 			this.written.push(name);
-			this.now += this.writeMilliseconds;
 		};
 		return { flush: write, flushInLine: write, flushHeavy: write };
 	}
@@ -40,13 +31,8 @@ class Thread {
 		return this.written.splice(0);
 	}
 
-	heavyTurn(): readonly string[] {
-		this.heavy.shift()?.(true);
-		return this.written.splice(0);
-	}
-
 	nextTurn(): readonly string[] {
-		this.#soon.shift()?.();
+		this.slices.shift()?.();
 		return this.written.splice(0);
 	}
 }
@@ -69,21 +55,6 @@ test('h2 flush line: many take turns, in order and each once', () => {
 	assert.deepEqual(turns.flat(), names);
 });
 
-for (const [others, batches] of [
-	[0, 1],
-	[1, 2],
-	[1_000, 4],
-] as const) {
-	test(`h2 flush line: when others have taken ${others} ms, it writes for ${batches} ms`, () => {
-		const thread = new Thread();
-		thread.writeMilliseconds = 1.01 / H2_STREAM_WRITES_A_TURN;
-		thread.watchers(10 * H2_STREAM_WRITES_A_TURN);
-		thread.endTurn();
-		thread.now += others;
-		assert.equal(thread.nextTurn().length, batches * H2_STREAM_WRITES_A_TURN);
-	});
-}
-
 test('h2 flush line: an answer does not wait for those in line, and a newcomer to the line does', () => {
 	const thread = new Thread();
 	thread.watchers(H2_STREAM_WRITES_A_TURN + 1);
@@ -97,7 +68,7 @@ test('h2 flush line: lists go out in heavy turns, one after the other', () => {
 	const thread = new Thread();
 	thread.line.addHeavy(thread.connection('first'));
 	thread.line.addHeavy(thread.connection('second'));
-	assert.deepEqual([thread.endTurn(), thread.heavyTurn(), thread.heavyTurn(), thread.heavy], [[], ['first'], ['second'], []]);
+	assert.deepEqual([thread.endTurn(), thread.nextTurn(), thread.nextTurn(), thread.slices], [[], ['first'], ['second'], []]);
 });
 
 test('h2 flush line: of many lists several go out in a heavy turn', () => {
@@ -105,7 +76,7 @@ test('h2 flush line: of many lists several go out in a heavy turn', () => {
 	for (let i = 0; i < 160; i++) {
 		thread.line.addHeavy(thread.connection(`list ${i}`));
 	}
-	assert.equal(thread.heavyTurn().length, 10);
+	assert.equal(thread.nextTurn().length, 10);
 });
 
 test('h2 flush line: a connection is alone after some writes in a row, until another has something to say', () => {

@@ -59,18 +59,6 @@ test('h2 outbox: a list goes out in heavy turns alone, whatever else its connect
 	assert.deepEqual([asked.heavy, writes.map((bytes) => bytes < 100)], [1, [true]]);
 });
 
-test('h2 outbox: while others ask, a list goes out in smaller pieces', () => {
-	const { outbox, writes, callOf } = makeOutbox();
-	outbox.grow(2 ** 30);
-	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX, true));
-	outbox.flushHeavy(false);
-	outbox.flushHeavy(true);
-	assert.deepEqual(
-		writes.map((bytes) => bytes < H2_SOCKET_BYTES_MAX / 2),
-		[false, true],
-	);
-});
-
 test('h2 outbox: messages that come while it stands in line leave in one write', () => {
 	const { outbox, writes, asked, callOf } = makeOutbox();
 	outbox.enqueueInLine(callOf(1, 10));
