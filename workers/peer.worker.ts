@@ -51,7 +51,8 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, turn }) =>
 		facts: null,
 		metrics: () => network.metrics(),
 		afterTurn: null,
-		afterPostNow: () => network.links.flush(),
+		// An append leaves before this member's own fsync, and an acknowledgement before its store applies entries.
+		isUrgent: true,
 		accept: null,
 		stopAccepting: null,
 		close: () => network.close(),

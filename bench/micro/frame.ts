@@ -19,7 +19,7 @@ const messages = requestIds.map(
 		data: new Uint8Array(COMMAND_BYTES).fill(7),
 	}),
 );
-const frame = encodeFrame(messages);
+const frame = new Uint8Array(encodeFrame(messages));
 
 await repeat('frame', [
 	{

@@ -25,6 +25,8 @@ export interface Actor<R extends Role> {
 	tick?(): void;
 	/** Once in each turn that had a message, work or tick for it, when the mailbox is empty or the turn's budget is spent. */
 	flush(): void;
+	/** Asked after each turn. While it is true, messages that do not wake their receiver (protocol/wake-ups.ts) wake this one. */
+	awaitsProgress?(): boolean;
 	/** Take on nothing new and finish what is begun (the leader hands over, a lane answers its requests). */
 	drain?(): void;
 	/** Asked after each turn while draining. */

@@ -29,8 +29,8 @@ const BY_TAG: readonly (Shape | undefined)[] = SHAPES.reduce<(Shape | undefined)
 const packr = new Packr(OPTIONS);
 const unpackr = new Unpackr(OPTIONS);
 
-/** The messages, in order, in an ArrayBuffer of its own: it may be transferred without touching the encoder's arena. */
-export function encodeFrame(messages: readonly AnyMessage[]): ArrayBuffer {
+/** The messages, in order, as a view of the encoder's buffer: the caller copies it before the next call. */
+export function encodeFrame(messages: readonly AnyMessage[]): Uint8Array {
 	assert(messages.length > 0, 'a frame holds at least one message');
 	const rows: unknown[] = [VERSION];
 	for (const message of messages) {
@@ -45,12 +45,12 @@ export function encodeFrame(messages: readonly AnyMessage[]): ArrayBuffer {
 	}
 	const packed = packr.pack(rows);
 	assert(packed.length <= ACTOR_FRAME_BYTES_MAX, () => `a frame of ${packed.length} bytes`);
-	return packed.buffer.slice(packed.byteOffset, packed.byteOffset + packed.length) as ArrayBuffer;
+	return packed;
 }
 
 /** The inverse. Byte fields are views of the frame: what outlives the turn by far should be copied. */
-export function decodeFrame(frame: ArrayBuffer): AnyMessage[] {
-	const rows = unpackr.unpack(new Uint8Array(frame)) as readonly [number, ...(readonly unknown[])[]];
+export function decodeFrame(frame: Uint8Array): AnyMessage[] {
+	const rows = unpackr.unpack(frame) as readonly [number, ...(readonly unknown[])[]];
 	assert(rows[0] === VERSION, () => `frame version ${String(rows[0])}`);
 	const messages: AnyMessage[] = [];
 	for (let i = 1; i < rows.length; i++) {

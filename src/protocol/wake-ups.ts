@@ -1,14 +1,16 @@
 /**
  * Which messages wake the thread of their receiver. It is not the transport: the host only asks it (runtime/host.ts).
  *
- * A message that does not wake is never dropped or reordered. It is delivered with the receiver's next turn, whatever causes that
- * turn: a socket, a waking message of any sender, or at the latest the next tick. It is received before the works of that turn run.
- * A sender publishes all frames of a flush, the non-waking ones first, before it wakes any receiver. So whoever acts on a waking
+ * A message that does not wake is never dropped, and keeps its order among those of its sender. It is delivered with the receiver's next
+ * turn, whatever causes that: a work, a waking message of any sender, or at the latest the next tick. It is received first in that turn.
+ * A receiver that waits for such a message says so by `awaitsProgress` (actors/actor.ts), and is then woken by it.
+ *
+ * A sender publishes all frames of a flush, the non-waking ones first, before it wakes any receiver. So an actor that reacts to a waking
  * message finds the non-waking messages of the same flush already published. A host may always deliver earlier than it must.
  */
 import type { AnyMessage } from './routes.ts';
 
-/** False only if nothing waits for the receiver to handle the message. */
+/** False only for a report of progress, which the receiver needs at once only while it awaits progress. */
 export function wakesReceiver(message: AnyMessage): boolean {
 	switch (message.kind) {
 		default:

@@ -95,6 +95,26 @@ export class RaftCore {
 		return this.#replica.ledger.stalledTicks;
 	}
 
+	/**
+	 * Whether a `persisted` or an `applied` could cause any output now. Otherwise they can wait for the next input, provided that they
+	 * are stepped before it.
+	 */
+	get awaitsStorage(): boolean {
+		const { log, state, ledger, applying, install, membershipUpTo, isSole } = this.#replica;
+		if (install !== null || applying.inflight.isFull || membershipUpTo > log.applied) {
+			return true;
+		}
+		if (state.role !== 'leader') {
+			return !ledger.isIdle && (state.role !== 'follower' || log.commit > log.persisted);
+		}
+		// The leader's own fsync completes a quorum only if it is the sole voter, or a follower has been faster.
+		let match = isSole ? log.last : 0;
+		for (const progress of state.progress.values()) {
+			match = Math.max(match, progress.match);
+		}
+		return Math.max(match, log.commit) > log.persisted;
+	}
+
 	/** Of every member; null while this one does not lead. */
 	progress(): readonly MemberProgress[] | null {
 		return progressOf(this.#replica);

@@ -3,7 +3,6 @@
  * workers/thread.worker.ts runs it as one long Piscina task; it returns when main says `end`.
  */
 
-import type { MessagePort } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
 import type { UrgentOutbox } from '../actors/actor.ts';
 import { useCrcOfLong } from '../base/crc32.ts';
@@ -14,6 +13,7 @@ import type { Config } from '../config/config.ts';
 import type { Turn } from '../ports/turn.ts';
 import type { OffloadJob, OffloadResult } from '../protocol/offload-jobs.ts';
 import type { Role } from '../protocol/routes.ts';
+import type { Channel } from './channel.ts';
 import type { ControlReply, ControlRequest, Facts, Failure, Numbered, Self, ThreadTask } from './control.ts';
 import { toFailure } from './failure.ts';
 import { type Address, type AnyActor, addressKey, Host } from './host.ts';
@@ -46,6 +46,7 @@ export interface OpenedActor {
 	readonly afterTurn: (() => void) | null;
 	/** See SeatEvents of host.ts. */
 	readonly afterPostNow?: () => void;
+	readonly isUrgent?: boolean;
 	readonly tickMilliseconds?: number;
 	/** Opens the doors to the outside, once the actor has said its first words. */
 	readonly accept: (() => Promise<void>) | null;
@@ -107,8 +108,8 @@ class ActorThread {
 		for (const address of this.#task.actors) {
 			this.#host.reserve(address);
 		}
-		for (const { local, port } of this.#task.ports) {
-			this.#host.listen(local, port);
+		for (const channel of this.#task.ports) {
+			this.#host.listen(channel.local, channel);
 		}
 		this.#task.control.on('message', ({ id, request }: Numbered) => {
 			this.#answer(id, request).catch((error) => this.#fail(error));
@@ -223,11 +224,11 @@ class ActorThread {
 		return `[${told.join()}]`;
 	}
 
-	#portsOf(local: Address): ReadonlyMap<string, MessagePort> {
-		const ports = new Map<string, MessagePort>();
+	#portsOf(local: Address): ReadonlyMap<string, Channel> {
+		const ports = new Map<string, Channel>();
 		for (const entry of this.#task.ports) {
 			if (addressKey(entry.local) === addressKey(local)) {
-				ports.set(addressKey(entry.remote), entry.port);
+				ports.set(addressKey(entry.remote), entry);
 			}
 		}
 		return ports;

@@ -4,6 +4,7 @@ import type { FatalReason } from '../base/exit-codes.ts';
 import type { MetricsScope } from '../base/shown-metrics.ts';
 import type { Config } from '../config/config.ts';
 import type { OffloadJob, OffloadResult } from '../protocol/offload-jobs.ts';
+import type { Channel } from './channel.ts';
 import type { Address } from './host.ts';
 import type { Load } from './turn-meter.ts';
 
@@ -42,8 +43,8 @@ export interface ThreadTask {
 	readonly control: MessagePort;
 	/** On main's own thread, in the place of the reply: while that is under way, timers and sockets would be served, and fail in turn. */
 	readonly failed?: (failure: Failure) => void;
-	/** For each actor here and each remote one it talks with, one port. */
-	readonly ports: readonly { readonly local: Address; readonly remote: Address; readonly port: MessagePort }[];
+	/** For each actor here and each remote one it talks with, one channel. */
+	readonly ports: readonly (Channel & { readonly local: Address; readonly remote: Address })[];
 }
 
 export type ControlRequest =

@@ -1,15 +1,16 @@
 /**
  * Runs the actors of one thread in turns: drain the mailboxes, step each message, flush once, then tick. That is where batching,
- * and with it group commit, comes from. It knows ports and queues, and nothing of what the messages mean.
+ * and with it group commit, comes from. It knows rings and queues, and nothing of what the messages mean.
  */
-import type { MessagePort } from 'node:worker_threads';
 import type { Actor, UrgentOutbox } from '../actors/actor.ts';
 import { assert } from '../base/assert.ts';
 import type { Metric } from '../base/metric.ts';
 import type { Turn } from '../ports/turn.ts';
-import { decodeFrame, encodeFrame } from '../protocol/frame.ts';
+import { decodeFrame } from '../protocol/frame.ts';
 import type { AnyMessage, Role } from '../protocol/routes.ts';
-import { InboundPorts } from './inbound-ports.ts';
+import type { Channel } from './channel.ts';
+import { InboundRings } from './inbound-rings.ts';
+import { type Outbound, OutboundRings, openOutbound } from './outbound-rings.ts';
 import { TickTimer } from './tick-timer.ts';
 import { SeatMeter, TurnMeter } from './turn-meter.ts';
 
@@ -37,6 +38,8 @@ export interface SeatEvents {
 	readonly afterTurn: (() => void) | null;
 	/** Behind what the actor was told in the midst of another's work (Outbox.postNow): what follows leaves at once. */
 	readonly afterPostNow?: () => void;
+	/** What actors of its thread post to it is received and flushed next, before another actor's flush can block the thread. */
+	readonly isUrgent?: boolean;
 	readonly seated: () => void;
 	/** Its ticks, where they are not the thread's: raft's, if the cluster tunes its times. */
 	readonly tickMilliseconds?: number;
@@ -53,28 +56,26 @@ interface Seat {
 	afterPostNow: (() => void) | null;
 	whenDrained: (() => void) | null;
 	isDraining: boolean;
+	isUrgent: boolean;
 	/** Something has happened to it since its last flush. The others cost a turn nothing. */
 	isStirred: boolean;
 	/** Said before the actor was seated. */
 	readonly early: AnyMessage[];
 }
 
-interface Wire {
-	readonly port: MessagePort;
-	/** Waiting for the end of the turn. */
-	pending: AnyMessage[];
-}
-
-function send(wire: Wire): void {
-	const frame = encodeFrame(wire.pending);
-	wire.pending = [];
-	wire.port.postMessage(frame, [frame]);
+interface Letter {
+	readonly seat: Seat;
+	readonly message: AnyMessage;
 }
 
 type Work = () => void;
 
 /** Of background work, for one without messages. */
 const TURNS_WAITED_MAX = 4;
+
+function awaitsProgress({ actor }: Seat): boolean {
+	return actor?.awaitsProgress?.() === true;
+}
 
 export class Host implements Turn {
 	readonly meter = new TurnMeter();
@@ -88,9 +89,10 @@ export class Host implements Turn {
 	readonly #options: HostOptions;
 	readonly #fail: (error: unknown) => void;
 	readonly #seats: Seat[] = [];
-	readonly #inbound = new InboundPorts<Seat>();
-	readonly #dirty: Wire[] = [];
-	#local: { readonly seat: Seat; readonly message: AnyMessage }[] = [];
+	readonly #inbound = new InboundRings<Seat>({ deliver: (seat, frame) => this.#deliverFrame(seat, frame), wake: () => this.#wake() });
+	readonly #outbound = new OutboundRings();
+	#local: Letter[] = [];
+	#urgent: Letter[] = [];
 	#works: Work[] = [];
 	#lateWorks: Work[] = [];
 	#turnsWaited = 0;
@@ -98,6 +100,7 @@ export class Host implements Turn {
 	#scheduled = false;
 	/** Messages and works of the turn under way. */
 	#count = 0;
+	#began = 0;
 	#stopped = false;
 	/** By milliseconds. */
 	readonly #timers = new Map<number, TickTimer>();
@@ -125,22 +128,24 @@ export class Host implements Turn {
 			afterPostNow: null,
 			whenDrained: null,
 			isDraining: false,
+			isUrgent: false,
 			isStirred: false,
 			early: [],
 		});
 	}
 
-	/** Frames that arrive on the port are for the local actor. */
-	listen(local: Address, port: MessagePort): void {
-		this.#inbound.add(port, this.#seat(local), () => this.#schedule());
+	/** Frames that arrive on the channel are for the local actor. */
+	listen(local: Address, channel: Channel): void {
+		this.#inbound.add(channel, this.#seat(local));
+		this.#schedule();
 	}
 
-	/** What the local actor posts goes to the seat on this thread, or to the port that leads to the remote one. */
-	outbox(ports: ReadonlyMap<string, MessagePort>): UrgentOutbox<Role> {
-		const ways = new Map<Role, (Wire | Seat)[]>();
-		const findWay = (role: Role, lane: number): Wire | Seat => {
-			const port = ports.get(addressKey({ role, lane }));
-			const way = port === undefined ? this.#seat({ role, lane }) : { port, pending: [] };
+	/** What the local actor posts goes to the seat on this thread, or to the channel that leads to the remote one. */
+	outbox(channels: ReadonlyMap<string, Channel>): UrgentOutbox<Role> {
+		const ways = new Map<Role, (Outbound | Seat)[]>();
+		const findWay = (role: Role, lane: number): Outbound | Seat => {
+			const channel = channels.get(addressKey({ role, lane }));
+			const way = channel === undefined ? this.#seat({ role, lane }) : openOutbound(channel);
 			const lanes = ways.get(role) ?? [];
 			lanes[lane] = way;
 			ways.set(role, lanes);
@@ -148,21 +153,18 @@ export class Host implements Turn {
 		};
 		const post = (to: Role, message: AnyMessage, lane = 0): void => {
 			const way = ways.get(to)?.[lane] ?? findWay(to, lane);
-			if ('port' in way) {
-				if (way.pending.length === 0) {
-					this.#dirty.push(way);
-				}
-				way.pending.push(message);
+			if ('ring' in way) {
+				this.#outbound.post(way, message);
 			} else {
-				this.#local.push({ seat: way, message });
+				(way.isUrgent ? this.#urgent : this.#local).push({ seat: way, message });
 			}
 			this.#schedule();
 		};
 		const postNow = (to: Role, message: AnyMessage, lane = 0): void => {
 			const way = ways.get(to)?.[lane] ?? findWay(to, lane);
-			if ('port' in way) {
-				way.pending.push(message);
-				send(way);
+			if ('ring' in way) {
+				this.#outbound.post(way, message);
+				this.#outbound.publish();
 			} else {
 				const before = this.meter.charge(way.meter);
 				this.#deliver(way, message);
@@ -187,6 +189,9 @@ export class Host implements Turn {
 			for (const message of seat.early.splice(0)) {
 				actor.receive(message as never);
 			}
+			// Older messages must not be overtaken by urgent ones.
+			this.#drainLocal();
+			seat.isUrgent = events.isUrgent === true;
 			events.seated();
 		});
 	}
@@ -273,33 +278,42 @@ export class Host implements Turn {
 	#schedule(): void {
 		if (!this.#inTurn && !this.#scheduled && !this.#stopped) {
 			this.#scheduled = true;
-			setImmediate(() => {
-				this.#scheduled = false;
-				this.#turn();
-			});
+			setImmediate(this.#scheduledTurn);
 		}
 	}
 
-	#turn(): void {
+	readonly #scheduledTurn = (): void => {
+		this.#scheduled = false;
+		this.#turn(true);
+	};
+
+	/** Without a trip through the event loop. Sockets may be unread at this point, so ticks are left to their timers. */
+	#wake(): void {
+		if (!this.#scheduled) {
+			this.#turn(false);
+		}
+	}
+
+	readonly #isWithinBudget = (): boolean =>
+		this.#count < this.#options.turnMessages && performance.now() - this.#began < this.#options.turnMilliseconds;
+
+	#turn(mayTick: boolean): void {
 		if (this.#stopped) {
 			return;
 		}
 		this.#inTurn = true;
-		const began = performance.now();
+		this.#began = performance.now();
 		this.#count = 0;
 		try {
-			const within = (): boolean => this.#count < this.#options.turnMessages && performance.now() - began < this.#options.turnMilliseconds;
 			do {
+				this.#inbound.beginRound();
 				this.#runWorks();
-				this.#inbound.drain((seat, frame) => this.#deliverFrame(seat, frame), within);
+				this.#inbound.drain(this.#isWithinBudget);
 				this.#drainLocal();
 				this.#flush();
-			} while ((this.#local.length > 0 || this.#works.length > 0) && within());
-			for (const [milliseconds, timer] of this.#timers) {
-				if (timer.isDue()) {
-					timer.ticks();
-					this.#tick(milliseconds);
-				}
+			} while ((this.#local.length > 0 || this.#works.length > 0) && this.#isWithinBudget());
+			if (mayTick) {
+				this.#tickDue();
 			}
 			this.#endTurn();
 			this.#runLateWorks();
@@ -311,17 +325,20 @@ export class Host implements Turn {
 			this.#inTurn = false;
 		}
 		this.meter.charge(null);
-		const isCut = this.#local.length > 0 || this.#works.length > 0 || this.#inbound.hasArrived;
-		this.meter.turn(performance.now() - began, this.#count, isCut);
-		if (isCut || this.#dirty.length > 0 || this.#lateWorks.length > 0) {
+		const isCut = this.#local.length > 0 || this.#works.length > 0 || this.#inbound.isCut;
+		this.meter.turn(performance.now() - this.#began, this.#count, isCut);
+		const hasWork = isCut || this.#outbound.hasPending || this.#urgent.length > 0 || this.#lateWorks.length > 0;
+		if (hasWork || !this.#inbound.sleep(this.#seats.some(awaitsProgress))) {
 			this.#schedule();
 		}
 	}
 
 	#runWorks(): void {
 		const works = this.#works;
-		this.#works = [];
-		this.#runAll(works);
+		if (works.length > 0) {
+			this.#works = [];
+			this.#runAll(works);
+		}
 	}
 
 	/** What a turn answers leaves the process when the turn is over, so work at its end would hold up the answers. */
@@ -344,7 +361,7 @@ export class Host implements Turn {
 		}
 	}
 
-	#deliverFrame(seat: Seat, frame: ArrayBuffer): void {
+	#deliverFrame(seat: Seat, frame: Uint8Array): void {
 		const messages = decodeFrame(frame);
 		this.#count += messages.length;
 		for (const message of messages) {
@@ -382,15 +399,40 @@ export class Host implements Turn {
 
 	#flush(): void {
 		for (const seat of this.#seats) {
-			if (seat.isStirred && seat.actor !== null) {
-				seat.isStirred = false;
-				this.meter.charge(seat.meter);
-				seat.actor.flush();
+			this.#flushSeat(seat);
+			if (this.#urgent.length > 0) {
+				this.#deliverUrgent();
 			}
 		}
-		for (let wire = this.#dirty.shift(); wire !== undefined; wire = this.#dirty.shift()) {
-			if (wire.pending.length > 0) {
-				send(wire);
+		this.#outbound.publish();
+	}
+
+	/** Its frames leave before the next actor's flush, which may wait for the disk. */
+	#flushSeat(seat: Seat): void {
+		if (seat.isStirred && seat.actor !== null) {
+			seat.isStirred = false;
+			this.meter.charge(seat.meter);
+			seat.actor.flush();
+			this.#outbound.publish();
+		}
+	}
+
+	#deliverUrgent(): void {
+		const urgent = this.#urgent;
+		this.#urgent = [];
+		for (const { seat, message } of urgent) {
+			this.#deliver(seat, message);
+		}
+		for (const { seat } of urgent) {
+			this.#flushSeat(seat);
+		}
+	}
+
+	#tickDue(): void {
+		for (const [milliseconds, timer] of this.#timers) {
+			if (timer.isDue()) {
+				timer.ticks();
+				this.#tick(milliseconds);
 			}
 		}
 	}

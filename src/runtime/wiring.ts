@@ -1,20 +1,24 @@
-/** Which ports each thread gets: one channel for each pair of actors that may talk (protocol/routes.ts) and live on two threads. */
-import { MessageChannel } from 'node:worker_threads';
+/** Which channels each thread gets: one for each pair of actors that may talk (protocol/routes.ts) and live on two threads. */
 import { TARGETS } from '../protocol/routes.ts';
+import { openChannel } from './channel.ts';
 import type { ThreadTask } from './control.ts';
+import { doorbellMemory } from './doorbell.ts';
 import { type Address, addressKey } from './host.ts';
 
 type ThreadPorts = ThreadTask['ports'];
 
 export function wirePorts(threads: readonly (readonly Address[])[]): ThreadPorts[] {
 	const ports: ThreadPorts[number][][] = threads.map(() => []);
-	const actors = threads.flatMap((group, thread) => group.map((address) => ({ address, thread })));
+	const actors = threads.flatMap((group, thread) => {
+		const doorbell = doorbellMemory();
+		return group.map((address) => ({ address, thread, doorbell }));
+	});
 	for (const [i, a] of actors.entries()) {
 		for (const b of actors.slice(i + 1)) {
 			if (a.thread !== b.thread && mayTalk(a.address, b.address)) {
-				const { port1, port2 } = new MessageChannel();
-				ports[a.thread]?.push({ local: a.address, remote: b.address, port: port1 });
-				ports[b.thread]?.push({ local: b.address, remote: a.address, port: port2 });
+				const [ofA, ofB] = openChannel([a.doorbell, b.doorbell]);
+				ports[a.thread]?.push({ local: a.address, remote: b.address, ...ofA });
+				ports[b.thread]?.push({ local: b.address, remote: a.address, ...ofB });
 			}
 		}
 	}

@@ -7,10 +7,16 @@ import { type Address, type AnyActor, addressKey } from '../../src/runtime/host.
 import type { Shell } from './shell.ts';
 import type { SimThread } from './thread.ts';
 
+export interface Frame {
+	readonly bytes: Uint8Array;
+	/** See protocol/wake-ups.ts. */
+	readonly isWaking: boolean;
+}
+
 /** Frames of one sender, the oldest first. */
 export interface Port {
 	readonly seat: Seat;
-	readonly frames: ArrayBuffer[];
+	readonly frames: Frame[];
 }
 
 export class Seat implements Turn {
@@ -109,7 +115,7 @@ export class Seat implements Turn {
 	}
 
 	/** A frame of another thread's actor is on its way; those of one sender keep their order. */
-	arrive(from: string, frame: ArrayBuffer, delay: number): void {
+	arrive(from: string, frame: Frame, delay: number): void {
 		const { timeline } = this.#shell;
 		const arrival = Math.max(timeline.now + delay, this.#lastArrival.get(from) ?? 0);
 		this.#lastArrival.set(from, arrival);
@@ -121,7 +127,9 @@ export class Seat implements Turn {
 				this.thread.portsChanged();
 			}
 			port.frames.push(frame);
-			this.thread.schedule();
+			if (frame.isWaking || this.#actor?.awaitsProgress?.() === true) {
+				this.thread.schedule();
+			}
 		});
 	}
 }

@@ -8,7 +8,8 @@
  */
 import { decodeFrame, encodeFrame } from '../../src/protocol/frame.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
-import type { Port, Seat } from './seat.ts';
+import { wakesReceiver } from '../../src/protocol/wake-ups.ts';
+import type { Frame, Port, Seat } from './seat.ts';
 import type { Shell } from './shell.ts';
 
 const TURN_MESSAGES_MAX = 2_000;
@@ -17,6 +18,14 @@ interface Letter {
 	readonly from: Seat;
 	readonly to: Seat;
 	readonly messages: AnyMessage[];
+}
+
+function receiveFrame({ seat, frames }: Port): number {
+	const messages = decodeFrame((frames.shift() as Frame).bytes);
+	for (const message of messages) {
+		seat.receive(message);
+	}
+	return messages.length;
 }
 
 export class SimThread {
@@ -167,6 +176,7 @@ export class SimThread {
 		const messagesMax = dice.oneIn(4) ? dice.between(1, 5) : TURN_MESSAGES_MAX;
 		let count = 0;
 		do {
+			count += this.#drainNonWaking();
 			this.#runWorks();
 			count += this.#drainPorts(messagesMax - count);
 			count += this.#drainLocal();
@@ -210,17 +220,26 @@ export class SimThread {
 	}
 
 	#hasMail(): boolean {
-		return this.#listPorts().some(({ seat, frames }) => frames.length > 0 && seat.actor !== null);
+		return this.#listPorts().some(({ seat, frames }) => {
+			return frames.length > 0 && seat.actor !== null && (seat.actor.awaitsProgress?.() === true || frames.some(({ isWaking }) => isWaking));
+		});
+	}
+
+	#drainNonWaking(): number {
+		let count = 0;
+		for (const port of this.#listPorts()) {
+			while (port.frames[0]?.isWaking === false && port.seat.actor !== null) {
+				count += receiveFrame(port);
+			}
+		}
+		return count;
 	}
 
 	#drainPorts(messagesMax: number): number {
 		let count = 0;
-		for (const { seat, frames } of this.#shell.dice.shuffled(this.#listPorts())) {
-			while (frames.length > 0 && count < messagesMax && seat.actor !== null) {
-				for (const message of decodeFrame(frames.shift() as ArrayBuffer)) {
-					seat.actor.receive(message as never);
-					count++;
-				}
+		for (const port of this.#shell.dice.shuffled(this.#listPorts())) {
+			while (port.frames.length > 0 && count < messagesMax && port.seat.actor !== null) {
+				count += receiveFrame(port);
 			}
 		}
 		return count;
@@ -254,9 +273,11 @@ export class SimThread {
 		this.#unreleased.push(round);
 		this.#letters = new Map();
 		this.#effects = [];
-		const sealed = letters.map(({ from, to, messages }) => ({ from, to, frame: encodeFrame(messages) }));
+		const sealed = letters.map(({ from, to, messages }) => {
+			return { from, to, frame: { bytes: new Uint8Array(encodeFrame(messages)), isWaking: messages.some(wakesReceiver) } };
+		});
 		for (const { frame } of sealed) {
-			this.#shell.spoken(new Uint8Array(frame));
+			this.#shell.spoken(frame.bytes);
 		}
 		this.#release(this.#spent, () => {
 			this.#unreleased.shift();

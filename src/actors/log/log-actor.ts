@@ -13,7 +13,7 @@ import type { Logger } from '../../ports/logger.ts';
 import type { Append, Fetch, PeerFrame } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { EntryId } from '../../raft/state.ts';
-import type { Actor, UrgentOutbox } from '../actor.ts';
+import type { Actor, Outbox } from '../actor.ts';
 
 export interface LogActorOptions {
 	/** Compacted entries removed in one turn without appends: a bound on how long an append may find the log busy. */
@@ -21,14 +21,14 @@ export interface LogActorOptions {
 }
 
 export interface LogActorPorts {
-	readonly outbox: UrgentOutbox<'log'>;
+	readonly outbox: Outbox<'log'>;
 	readonly store: LogStore;
 	readonly logger: Logger;
 }
 
 export class LogActor implements Actor<'log'> {
 	readonly #options: LogActorOptions;
-	readonly #outbox: UrgentOutbox<'log'>;
+	readonly #outbox: Outbox<'log'>;
 	readonly #store: LogStore;
 	readonly #logger: Logger;
 	#appends: Append[] = [];
@@ -142,8 +142,7 @@ export class LogActor implements Actor<'log'> {
 			frames.push(...append.after);
 		}
 		if (frames.length > 0) {
-			// Now: the leader waits for it, and the store may have much to do in this turn.
-			this.#outbox.postNow('peer', { kind: 'send', frames });
+			this.#outbox.post('peer', { kind: 'send', frames });
 		}
 		for (const append of appends) {
 			const count = append.terms.length;

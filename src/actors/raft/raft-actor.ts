@@ -15,7 +15,7 @@ import type { Inbox } from '../../protocol/routes.ts';
 import type { RaftConfig } from '../../raft/config.ts';
 import { RaftCore } from '../../raft/core.ts';
 import type { RaftRole } from '../../raft/output.ts';
-import type { Actor, UrgentOutbox } from '../actor.ts';
+import type { Actor, Outbox } from '../actor.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
 import { RaftMeter } from './metrics.ts';
 import { type DiskProbe, StorageWatch } from './storage-watch.ts';
@@ -37,7 +37,7 @@ export interface RaftActorOptions {
 export type Later = (work: () => void) => () => void;
 
 export interface RaftActorPorts {
-	readonly outbox: UrgentOutbox<'raft'>;
+	readonly outbox: Outbox<'raft'>;
 	readonly random: Random;
 	readonly logger: Logger;
 	/** Default: stands still. */
@@ -52,7 +52,7 @@ const MILLISECONDS_A_SECOND = 1_000;
 
 export class RaftActor implements Actor<'raft'> {
 	readonly #options: RaftActorOptions;
-	readonly #outbox: UrgentOutbox<'raft'>;
+	readonly #outbox: Outbox<'raft'>;
 	readonly #random: Random;
 	readonly #logger: Logger;
 	readonly #meter: RaftMeter;
@@ -132,8 +132,7 @@ export class RaftActor implements Actor<'raft'> {
 			}
 		}
 		if (output.send.length > 0) {
-			// Now: the others' disks work while this member writes its own log.
-			outbox.postNow('peer', { kind: 'send', frames: output.send.map(toFrame) });
+			outbox.post('peer', { kind: 'send', frames: output.send.map(toFrame) });
 		}
 		for (const { member, lo, hi } of output.fetch) {
 			outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax: member === NOBODY ? config.applyBytesMax : config.appendBytesMax });
@@ -167,6 +166,10 @@ export class RaftActor implements Actor<'raft'> {
 		if (output.role !== null) {
 			this.#postRole(output.role);
 		}
+	}
+
+	awaitsProgress(): boolean {
+		return this.#core?.awaitsStorage ?? true;
 	}
 
 	/** What was counted here, when somebody asks. */

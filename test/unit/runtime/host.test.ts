@@ -1,21 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MessageChannel } from 'node:worker_threads';
-import { decodeFrame, encodeFrame } from '../../../src/protocol/frame.ts';
 import type { Role } from '../../../src/protocol/routes.ts';
-import { LOG, nextTurn, openHost, persisted, RAFT, recorder, UNWATCHED } from './recorded-host.ts';
+import { Doorbell } from '../../../src/runtime/doorbell.ts';
+import { LOG, nextTurn, openHost, openRemote, PEER, persisted, RAFT, recorder, UNWATCHED } from './recorded-host.ts';
 
 test('host: turn: everything in the mailbox is received before one flush', async (t) => {
 	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
 	for (const batch of [1, 2, 3]) {
-		const frame = encodeFrame([persisted(batch)]);
-		port1.postMessage(frame, [frame]);
+		remote.send([persisted(batch)]);
 	}
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	await nextTurn(host);
 	const received = events.filter((event) => event.startsWith('receive'));
@@ -45,71 +42,55 @@ test('host: local: two actors on one thread hear each other in the same turn, in
 
 test('host: frames: all that is posted to one target in a turn leaves as one frame', async (t) => {
 	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port2.close());
+	const remote = openRemote(t);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map([['raft/0', port1]]));
-	const arrived = new Promise<ArrayBuffer>((resolve) => port2.once('message', resolve));
+	const outbox = host.outbox(new Map([['raft/0', remote.channel]]));
 	host.run(() => {
 		for (const batch of [1, 2, 3]) {
 			outbox.post('raft' as Role as never, persisted(batch) as never);
 		}
 	});
-	assert.equal(decodeFrame(await arrived).length, 3);
-	port1.close();
+	await nextTurn(host);
+	assert.deepEqual(remote.frames(), [[1, 2, 3]]);
 });
 
-test('host: at once: what is posted now is received inside the call, and what follows from it leaves', async (t) => {
+test('host: urgent: an urgent actor is flushed after the sender returns, and before the next actor', async (t) => {
 	const { host } = openHost(t);
-	const heard: string[] = [];
-	host.reserve(RAFT);
-	host.seat(RAFT, recorder(heard), { ...UNWATCHED, afterPostNow: () => heard.push('leaves') });
-	await nextTurn(host);
+	const events: string[] = [];
 	const outbox = host.outbox(new Map());
-	heard.length = 0;
-	let inside: readonly string[] = [];
-	host.run(() => {
-		outbox.postNow('raft' as never, persisted(1) as never);
-		inside = [...heard];
+	const flushing = (name: string, flush = () => {}) => ({
+		...recorder([]),
+		receive: () => events.push(`${name} receives`),
+		flush: () => {
+			flush();
+			events.push(`${name} flushed`);
+		},
 	});
+	let post = () => {};
+	for (const address of [RAFT, LOG, PEER]) {
+		host.reserve(address);
+	}
+	host.seat(
+		RAFT,
+		flushing('raft', () => post()),
+		UNWATCHED,
+	);
+	host.seat(LOG, flushing('log'), UNWATCHED);
+	host.seat(PEER, flushing('peer'), { ...UNWATCHED, isUrgent: true });
 	await nextTurn(host);
-	assert.deepEqual(inside, ['receive 1', 'leaves']);
-});
-
-test('host: at once: to another thread it leaves behind what was posted before, in one frame', async (t) => {
-	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port2.close());
-	host.reserve(LOG);
-	const outbox = host.outbox(new Map([['raft/0', port1]]));
-	const frames: number[][] = [];
-	const all = new Promise<void>((resolve) => {
-		port2.on('message', (frame: ArrayBuffer) => {
-			frames.push(decodeFrame(frame).map((message) => (message as { batch: number }).batch));
-			if (frames.flat().length === 3) {
-				resolve();
-			}
-		});
-	});
-	host.run(() => {
-		outbox.post('raft' as Role as never, persisted(1) as never);
-		outbox.postNow('raft' as Role as never, persisted(2) as never);
-		outbox.post('raft' as Role as never, persisted(3) as never);
-	});
-	await all;
-	assert.deepEqual(frames, [[1, 2], [3]]);
-	port1.close();
+	events.length = 0;
+	post = () => outbox.post('peer' as never, persisted(1) as never);
+	await nextTurn(host);
+	assert.deepEqual(events, ['raft flushed', 'peer receives', 'peer flushed', 'log flushed']);
 });
 
 test('host: early: what arrives before the actor is seated is received after its first words', async (t) => {
 	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
-	const frame = encodeFrame([persisted(5)]);
-	port1.postMessage(frame, [frame]);
+	host.listen(RAFT, remote.channel);
+	remote.send([persisted(5)]);
 	await nextTurn(host);
 	await nextTurn(host);
 	host.seat(RAFT, recorder(events), UNWATCHED);
@@ -119,16 +100,14 @@ test('host: early: what arrives before the actor is seated is received after its
 
 test('host: tick: comes after the data that was already there', async (t) => {
 	const { host } = openHost(t, { tickMilliseconds: 1 });
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	await nextTurn(host);
 	events.length = 0;
-	const frame = encodeFrame([persisted(1)]);
-	port1.postMessage(frame, [frame]);
+	remote.send([persisted(1)]);
 	const stalledUntil = performance.now() + 20;
 	while (performance.now() < stalledUntil) {
 		// The timer falls due many times while the frame lies unread.
@@ -140,17 +119,15 @@ test('host: tick: comes after the data that was already there', async (t) => {
 
 test('host: drain: is over when the actor says so', async (t) => {
 	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	const drained = new Promise<void>((resolve) => host.drain(RAFT, resolve));
 	await nextTurn(host);
 	events.push('still draining');
-	const frame = encodeFrame([persisted(9)]);
-	port1.postMessage(frame, [frame]);
+	remote.send([persisted(9)]);
 	await drained;
 	assert.ok(events.indexOf('still draining') < events.indexOf('receive 9'));
 });
@@ -181,11 +158,10 @@ test('host: failure: an error in an actor is reported once and ends the turns', 
 
 test('host: tick: comes between turns of a mailbox that is never empty', async (t) => {
 	const { host } = openHost(t, { tickMilliseconds: 2, turnMessages: 1 });
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	const last = new Promise<void>((resolve) => {
 		host.seat(
 			RAFT,
@@ -204,61 +180,48 @@ test('host: tick: comes between turns of a mailbox that is never empty', async (
 	await nextTurn(host);
 	events.length = 0;
 	for (let batch = 1; batch <= 20; batch++) {
-		const frame = encodeFrame([persisted(batch)]);
-		port1.postMessage(frame, [frame]);
+		remote.send([persisted(batch)]);
 	}
 	await last;
 	const between = events.slice(events.indexOf('receive 1'), events.lastIndexOf('receive 20'));
 	assert.ok(between.filter((event) => event === 'tick').length > 1, between.join(', '));
 });
 
-test('host: ports: one that is never empty does not keep the others waiting', async (t) => {
+test('host: rings: one that is never empty does not keep the others waiting', async (t) => {
 	const { host } = openHost(t, { turnMessages: 4 });
-	const busy = new MessageChannel();
-	const quiet = new MessageChannel();
-	t.after(() => {
-		busy.port1.close();
-		quiet.port1.close();
-	});
+	const busy = openRemote(t);
+	const quiet = openRemote(t, busy);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, busy.port2);
-	host.listen(RAFT, quiet.port2);
+	host.listen(RAFT, busy.channel);
+	host.listen(RAFT, quiet.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	await nextTurn(host);
 	for (let batch = 1; batch <= 100; batch++) {
-		const frame = encodeFrame([persisted(batch)]);
-		busy.port1.postMessage(frame, [frame]);
+		busy.send([persisted(batch)]);
 	}
-	const frame = encodeFrame([persisted(1_000)]);
-	quiet.port1.postMessage(frame, [frame]);
+	quiet.send([persisted(1_000)]);
 	while (!events.includes('receive 100') || !events.includes('receive 1000')) {
 		await nextTurn(host);
 	}
 	const received = events.filter((event) => event.startsWith('receive'));
-	assert.ok(received.indexOf('receive 1000') < 8, `the quiet port was heard as number ${received.indexOf('receive 1000')}`);
+	assert.ok(received.indexOf('receive 1000') < 8, `the quiet ring was heard as number ${received.indexOf('receive 1000')}`);
 });
 
-test('host: ports: a frame that holds more than a turn takes the others along', async (t) => {
+test('host: rings: a frame that holds more than a turn takes the others along', async (t) => {
 	const { host } = openHost(t, { turnMessages: 4 });
-	const busy = new MessageChannel();
-	const quiet = new MessageChannel();
-	t.after(() => {
-		busy.port1.close();
-		quiet.port1.close();
-	});
+	const busy = openRemote(t);
+	const quiet = openRemote(t, busy);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, busy.port2);
-	host.listen(RAFT, quiet.port2);
+	host.listen(RAFT, busy.channel);
+	host.listen(RAFT, quiet.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	await nextTurn(host);
 	for (let batch = 1; batch <= 50; batch++) {
-		const frame = encodeFrame(Array.from({ length: 5 }, () => persisted(batch)));
-		busy.port1.postMessage(frame, [frame]);
+		busy.send(Array.from({ length: 5 }, () => persisted(batch)));
 	}
-	const frame = encodeFrame([persisted(1_000)]);
-	quiet.port1.postMessage(frame, [frame]);
+	quiet.send([persisted(1_000)]);
 	while (!events.includes('receive 50') || !events.includes('receive 1000')) {
 		await nextTurn(host);
 	}
@@ -267,16 +230,14 @@ test('host: ports: a frame that holds more than a turn takes the others along', 
 
 test('host: turn: ends after its messages, however many frames wait', async (t) => {
 	const { host } = openHost(t, { turnMessages: 3 });
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	host.seat(RAFT, recorder(events), UNWATCHED);
 	await nextTurn(host);
 	for (let batch = 1; batch <= 10; batch++) {
-		const frame = encodeFrame([persisted(batch)]);
-		port1.postMessage(frame, [frame]);
+		remote.send([persisted(batch)]);
 	}
 	while (!events.includes('receive 10')) {
 		await nextTurn(host);
@@ -322,33 +283,28 @@ test('host: unseat: one that was drained does not hear of it twice', async (t) =
 
 test('host: turn: what is posted after the last flush leaves with a further turn', async (t) => {
 	const { host } = openHost(t);
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port2.close());
+	const remote = openRemote(t);
 	host.reserve(LOG);
-	const outbox = host.outbox(new Map([['raft/0', port1]]));
+	const outbox = host.outbox(new Map([['raft/0', remote.channel]]));
 	let left = 1;
 	const afterTurn = (): void => {
 		if (left-- === 1) {
 			outbox.post('raft' as Role as never, persisted(1) as never);
 		}
 	};
-	const frames: ArrayBuffer[] = [];
-	port2.on('message', (frame: ArrayBuffer) => frames.push(frame));
 	host.seat(LOG, recorder([]), { afterTurn, seated: () => {} });
-	for (let i = 0; i < 20 && frames.length === 0; i++) {
+	for (let i = 0; i < 20; i++) {
 		await new Promise((resolve) => setImmediate(resolve));
 	}
-	assert.equal(frames.length, 1);
-	port1.close();
+	assert.deepEqual(remote.frames(), [[1]]);
 });
 
-test('host: ports: sockets and timers have their chance after each turn, however many frames wait', async (t) => {
+test('host: rings: sockets and timers have their chance after each turn, however many frames wait', async (t) => {
 	const { host } = openHost(t, { turnMessages: 1 });
-	const { port1, port2 } = new MessageChannel();
-	t.after(() => port1.close());
+	const remote = openRemote(t);
 	const events: string[] = [];
 	host.reserve(RAFT);
-	host.listen(RAFT, port2);
+	host.listen(RAFT, remote.channel);
 	const last = new Promise<void>((resolve) => {
 		host.seat(
 			RAFT,
@@ -358,8 +314,7 @@ test('host: ports: sockets and timers have their chance after each turn, however
 	});
 	await nextTurn(host);
 	for (let batch = 1; batch <= 30; batch++) {
-		const frame = encodeFrame([persisted(batch)]);
-		port1.postMessage(frame, [frame]);
+		remote.send([persisted(batch)]);
 	}
 	const other = (): void => {
 		events.push('another event');
@@ -371,4 +326,41 @@ test('host: ports: sockets and timers have their chance after each turn, however
 	await last;
 	const received = events.filter((event) => event.startsWith('receive') || event === 'another event');
 	assert.ok(received.filter((event) => event === 'another event').length > 10, received.join(', '));
+});
+
+test('host: non-waking: a frame waits for the next turn, and is received before its works and waking frames', async (t) => {
+	const { host } = openHost(t);
+	const first = openRemote(t);
+	const second = openRemote(t, first);
+	const events: string[] = [];
+	host.reserve(RAFT);
+	host.listen(RAFT, first.channel);
+	host.listen(RAFT, second.channel);
+	host.seat(RAFT, recorder(events), UNWATCHED);
+	await nextTurn(host);
+	events.length = 0;
+	first.send([persisted(1)], false);
+	second.send([persisted(2)], false);
+	assert.equal(new Doorbell(first.channel.localDoorbell).isRung, false);
+	first.send([persisted(3)]);
+	host.run(() => events.push('work'));
+	await nextTurn(host);
+	assert.deepEqual(events.slice(0, 4), ['receive 1', 'receive 2', 'work', 'receive 3']);
+});
+
+test('host: non-waking: an actor that awaits progress is woken, also by a frame published during its turn', async (t) => {
+	const { host } = openHost(t);
+	const remote = openRemote(t);
+	host.reserve(RAFT);
+	host.listen(RAFT, remote.channel);
+	const events: string[] = [];
+	await new Promise<void>((resolve) => {
+		const react = () => (events.includes('receive 2') ? resolve() : setImmediate(() => remote.send([persisted(2)], false)));
+		const start = () => remote.send([persisted(1)], false);
+		host.seat(RAFT, { ...recorder(events, react), start, awaitsProgress: () => true }, UNWATCHED);
+	});
+	assert.deepEqual(
+		events.filter((event) => event !== 'flush'),
+		['receive 1', 'receive 2'],
+	);
 });

@@ -1,10 +1,15 @@
 /** A host with actors that write down what it asks of them. */
 import type { TestContext } from 'node:test';
+import { decodeFrame, encodeFrame } from '../../../src/protocol/frame.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
+import { type Channel, openChannel } from '../../../src/runtime/channel.ts';
+import { Doorbell, doorbellMemory } from '../../../src/runtime/doorbell.ts';
+import { RingReader, RingWriter } from '../../../src/runtime/frame-ring.ts';
 import { type AnyActor, Host } from '../../../src/runtime/host.ts';
 
 export const LOG = { role: 'log', lane: 0 } as const;
 export const RAFT = { role: 'raft', lane: 0 } as const;
+export const PEER = { role: 'peer', lane: 0 } as const;
 
 export const UNWATCHED = { afterTurn: null, seated: () => {} };
 
@@ -32,6 +37,20 @@ export function openHost(t: TestContext, options: { tickMilliseconds?: number; t
 	const host = new Host({ turnMessages: 2_000, turnMilliseconds: 1_000, tickMilliseconds: 3_600_000, ...options }, (error) => failures.push(error));
 	t.after(() => host.stop());
 	return { host, failures };
+}
+
+/** The test's end of a channel to a host. beside: another channel to the same host. */
+export function openRemote(t: TestContext, beside?: { readonly channel: Channel }) {
+	const [channel, own] = openChannel([beside?.channel.localDoorbell ?? doorbellMemory(), doorbellMemory()]);
+	t.after(() => own.port.close());
+	const writer = new RingWriter(own.outgoing, own.port);
+	const reader = new RingReader(own.incoming, own.port);
+	const batchesOf = (frame: Uint8Array) => decodeFrame(frame).map((message) => (message as { batch: number }).batch);
+	return {
+		channel,
+		send: (messages: readonly AnyMessage[], isWaking = true) => new Doorbell(own.remoteDoorbell).ring(writer.write(encodeFrame(messages), isWaking)),
+		frames: () => Array.from({ length: reader.unread }, () => batchesOf(reader.take())),
+	};
 }
 
 export function nextTurn(host: Host): Promise<void> {

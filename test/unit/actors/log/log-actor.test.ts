@@ -49,7 +49,7 @@ function start(engine = newLogEngine()) {
 		posted.push([to, message as unknown as Posted[1]]);
 		notes.push(`${message.kind} to ${to}`);
 	};
-	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post, postNow: post }, store: new NotingStore(engine, notes), logger: SILENT });
+	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post }, store: new NotingStore(engine, notes), logger: SILENT });
 	actor.start();
 	const take = (): Posted[] => posted.splice(0);
 	return { actor, notes, take };
@@ -258,7 +258,7 @@ function startLate() {
 		const { kind, ...rest } = message as { kind: string; batch?: number; terms?: readonly number[] };
 		notes.push([kind, rest.batch ?? rest.terms?.length ?? '', 'to', to].join(' '));
 	};
-	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post, postNow: post }, store, logger: SILENT });
+	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post }, store, logger: SILENT });
 	const take = (): string[] => notes.splice(0);
 	return { actor, store, disk: medium.disk, take };
 }

@@ -60,7 +60,7 @@ class Stage {
 	readonly actor = new RaftActor(
 		{ config: CONFIG, bootstrap: BOOTSTRAP, lanes: 2, watchLanes: 1 },
 		{
-			outbox: { post: (to, message, lane = 0) => this.#note(to, message, lane), postNow: (to, message, lane = 0) => this.#note(to, message, lane) },
+			outbox: { post: (to, message, lane = 0) => this.#note(to, message, lane) },
 			random: new SeededRandom(1),
 			logger: SILENT,
 		},
