@@ -14,11 +14,13 @@ import { measureRows, openSystems } from './load/rows.ts';
 import { setUp } from './load/set-up.ts';
 import type { System } from './load/systems.ts';
 import { benchMillionKeys } from './million-keys.ts';
+import { benchLoad } from './suite/load-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 import { benchTargets } from './targets/targets.ts';
 import { benchWatches } from './watch.ts';
 
 const OTHERS: ReadonlyMap<string, (args: readonly string[]) => Promise<void> | void> = new Map([
+	['load', benchLoad],
 	['watch', benchWatches],
 	['million-keys', benchMillionKeys],
 	['auth', benchAuth],

@@ -32,7 +32,8 @@ export interface BenchOptions {
 	readonly dataRoot: string;
 }
 
-export const HELP = `npm run bench -- watch --help     watchers, instead of what follows
+export const HELP = `npm run bench -- load --help      the stock Go client: the Kubernetes mix, puts and gets
+npm run bench -- watch --help     watchers, instead of what follows
 npm run bench -- million-keys --help   a store of a million keys
 npm run bench -- auth --help    what access control costs
 npm run bench -- leader-latency --help  constant rates, links, fail-over
@@ -114,7 +115,7 @@ export function parseRows(list: string): readonly Row[] {
 	});
 }
 
-function positive(option: string, value: string, least: number): number {
+export function positive(option: string, value: string, least: number): number {
 	const number = Number(value);
 	if (!Number.isFinite(number) || number < least) {
 		throw new Error(`${option} ${value}: a number, at least ${least}`);

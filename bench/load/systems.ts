@@ -1,15 +1,21 @@
 /** What is measured: quorate or etcd, started on ports and a data directory of their own, or servers that run already. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, openSync, rmSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { get as httpGet } from 'node:http';
+import { get as httpsGet } from 'node:https';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { trackChild } from '../../test/support/cleanup.ts';
 import { type EtcdName, etcdProgram } from './etcd.ts';
 
-const READY_SECONDS = 30;
+const READY_SECONDS = 60;
 const STOP_SECONDS = 10;
 const LAUNCHER = 'dist/src/cli/launcher.js';
+const THREAD_NAMES = join(import.meta.dirname, 'thread-names.cjs');
+/** The only setting that is not a default: a long benchmark must not end in NOSPACE. */
+const QUOTA = ['--quota-backend-bytes', String(8 * 2 ** 30)];
 
 export interface System {
 	readonly name: string;
@@ -20,11 +26,27 @@ export interface System {
 	stop(): Promise<void>;
 }
 
+export interface StartedSystem extends System {
+	/** Stops all members, and starts them on their data and ports. */
+	restart(): Promise<void>;
+}
+
+/** Paths. The one certificate serves clients, members and peers. */
+export interface TlsFiles {
+	readonly ca: string;
+	readonly cert: string;
+	readonly key: string;
+}
+
 export interface StartOptions {
 	readonly members: number;
 	readonly dataRoot: string;
-	/** More flags of quorate. */
+	/** More flags of the server. */
 	readonly flags?: readonly string[];
+	/** Mutual TLS for clients and peers. */
+	readonly tls?: TlsFiles | null;
+	/** The built checkout of quorate to run. Default: this one. */
+	readonly checkout?: string;
 }
 
 interface Program {
@@ -37,53 +59,88 @@ export function runningSystem(endpoints: readonly string[]): System {
 	return { name: 'target', endpoints, pids: [], stop: async () => {} };
 }
 
-export function startQuorate(options: StartOptions): Promise<System> {
-	return start({ name: 'quorate', command: process.execPath, args: [resolve(LAUNCHER), ...(options.flags ?? [])] }, options);
+export function startQuorate(options: StartOptions): Promise<StartedSystem> {
+	const args = ['--require', THREAD_NAMES, resolve(options.checkout ?? '.', LAUNCHER)];
+	return start({ name: 'quorate', command: process.execPath, args }, options);
 }
 
-/** The same settings as quorate's defaults; the quota only so that a long bench does not end in NOSPACE. */
-export async function startEtcd(options: StartOptions, name: EtcdName = 'etcd'): Promise<System> {
-	return start({ name, command: await etcdProgram(name), args: ['--quota-backend-bytes', String(8 * 2 ** 30)] }, options);
+export async function startEtcd(options: StartOptions, name: EtcdName = 'etcd'): Promise<StartedSystem> {
+	return start({ name, command: await etcdProgram(name), args: [] }, options);
 }
 
-async function start(program: Program, { members, dataRoot }: StartOptions): Promise<System> {
+async function start(program: Program, { members, dataRoot, flags = [], tls = null }: StartOptions): Promise<StartedSystem> {
 	const directory = resolve(dataRoot, `${program.name}-${process.pid}`);
 	rmSync(directory, { recursive: true, force: true });
 	mkdirSync(directory, { recursive: true });
 	const ports = await freePorts(2 * members);
-	const url = (at: number): string => `http://127.0.0.1:${ports[at]}`;
+	const url = (at: number): string => `${tls === null ? 'http' : 'https'}://127.0.0.1:${ports[at]}`;
 	const cluster = Array.from({ length: members }, (_, i) => `m${i}=${url(members + i)}`).join(',');
-	const children = Array.from({ length: members }, (_, i) => {
-		const log = openSync(join(directory, `m${i}.log`), 'w');
+	const logOf = (i: number): string => join(directory, `m${i}.log`);
+	const spawnMember = (i: number): ChildProcess => {
+		const log = openSync(logOf(i), 'a');
 		const urls = ['--listen-client-urls', url(i), '--advertise-client-urls', url(i)];
 		const peers = ['--listen-peer-urls', url(members + i), '--initial-advertise-peer-urls', url(members + i)];
 		const args = ['--name', `m${i}`, '--data-dir', join(directory, `m${i}`), ...urls, ...peers, '--initial-cluster', cluster];
-		return spawn(program.command, [...program.args, ...args], { stdio: ['ignore', log, log] });
-	});
-	const stop = async (): Promise<void> => {
-		await Promise.all(children.map(end));
-		rmSync(directory, { recursive: true, force: true });
+		const child = spawn(program.command, [...program.args, ...args, ...QUOTA, ...tlsFlags(tls), ...flags], { stdio: ['ignore', log, log] });
+		closeSync(log);
+		trackChild(child);
+		return child;
 	};
-	try {
-		await Promise.all(children.map((child, i) => untilReady(child, url(i), join(directory, `m${i}.log`))));
-	} catch (error) {
+	let children: readonly ChildProcess[] = [];
+	const restart = async (): Promise<void> => {
 		await Promise.all(children.map(end));
-		throw error;
-	}
-	const pids = children.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
-	return { name: program.name, endpoints: ports.slice(0, members).map((port) => `127.0.0.1:${port}`), pids, stop };
+		children = Array.from({ length: members }, (_, i) => spawnMember(i));
+		try {
+			await Promise.all(children.map((child, i) => untilReady(child, { url: `${url(i)}/health`, tls, log: logOf(i) })));
+		} catch (error) {
+			await Promise.all(children.map(end));
+			throw error;
+		}
+	};
+	await restart();
+	return {
+		name: program.name,
+		endpoints: ports.slice(0, members).map((port) => `127.0.0.1:${port}`),
+		get pids() {
+			return children.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
+		},
+		restart,
+		stop: async () => {
+			await Promise.all(children.map(end));
+			rmSync(directory, { recursive: true, force: true });
+		},
+	};
 }
 
-async function untilReady(child: ChildProcess, url: string, log: string): Promise<void> {
-	for (let tries = 0; tries < READY_SECONDS * 10; tries++) {
+function tlsFlags(tls: TlsFiles | null): readonly string[] {
+	return tls === null
+		? []
+		: ['--', '--peer-'].flatMap((lead) => [
+				`${lead}cert-file=${tls.cert}`,
+				`${lead}key-file=${tls.key}`,
+				`${lead}trusted-ca-file=${tls.ca}`,
+				`${lead}client-cert-auth=true`,
+			]);
+}
+
+export interface Readiness {
+	/** Answers 200 when the server is ready. */
+	readonly url: string;
+	readonly tls: TlsFiles | null;
+	readonly log: string;
+}
+
+export async function untilReady(child: ChildProcess, { url, tls, log }: Readiness): Promise<void> {
+	const options = { agent: false, ...(tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) }) };
+	for (const deadline = Date.now() + READY_SECONDS * 1_000; Date.now() < deadline; await pause(100)) {
 		if (child.exitCode !== null || child.signalCode !== null) {
 			throw new Error(`the server ended before it was ready: see ${log}`);
 		}
-		const answer = await fetch(`${url}/health`, { signal: AbortSignal.timeout(2_000) }).catch(() => null);
-		if (answer?.status === 200) {
+		const request = (tls === null ? httpGet : httpsGet)(url, { ...options, signal: AbortSignal.timeout(2_000) });
+		const status = await new Promise((settle) => request.on('response', (response) => settle(response.resume().statusCode)).on('error', settle));
+		if (status === 200) {
 			return;
 		}
-		await pause(100);
 	}
 	throw new Error(`the server was not ready within ${READY_SECONDS} s: see ${log}`);
 }
@@ -99,7 +156,7 @@ async function end(child: ChildProcess): Promise<void> {
 }
 
 /** Free a moment ago; etcd cannot be told to choose one itself. */
-async function freePorts(count: number): Promise<readonly number[]> {
+export async function freePorts(count: number): Promise<readonly number[]> {
 	const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
 	await Promise.all(servers.map((server) => once(server, 'listening')));
 	const ports = servers.flatMap((server) => {

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	// Within etcd's default limits of 128 operations and 1.5 MiB a request.
+	batchPutsMax  = 125
+	batchBytesMax = 512 << 10
+	fillClients   = 6
+	// A prime, so that stepping by it visits every key once before any key twice.
+	stride = 1_000_003
+)
+
+func (c command) key(index int) string {
+	return fmt.Sprintf("%s%08d", c.Prefix, index)
+}
+
+func (d *driver) fillKeys(c command) {
+	d.fill(c.Keys, c.ValueBytes, func(index int, random *rand.Rand) (string, string) {
+		return c.key(index), string(randomText(c.ValueBytes, random))
+	}, func(int, int64) {})
+}
+
+// fill writes count keys, many in each transaction.
+func (d *driver) fill(count, valueBytes int, pair func(int, *rand.Rand) (string, string), written func(index int, revision int64)) {
+	batch := max(1, min(batchPutsMax, batchBytesMax/valueBytes))
+	var group sync.WaitGroup
+	for worker := range fillClients {
+		group.Go(func() {
+			random := rand.New(rand.NewPCG(d.seed, uint64(worker)))
+			for lo := worker * batch; lo < count; lo += fillClients * batch {
+				hi := min(lo+batch, count)
+				var puts []clientv3.Op
+				for i := lo; i < hi; i++ {
+					puts = append(puts, clientv3.OpPut(pair(i, random)))
+				}
+				ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+				response, err := d.clients[0].Txn(ctx).Then(puts...).Commit()
+				cancel()
+				check(err)
+				for i := lo; i < hi; i++ {
+					written(i, response.Header.Revision)
+				}
+			}
+		})
+	}
+	group.Wait()
+}
+
+// runKeys sends plain puts to random keys, or linearizable gets that visit all keys in a scattered order.
+func (d *driver) runKeys(c command) result {
+	var visited atomic.Int64
+	send := func(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+		if c.Mode == "get" {
+			response, err := client.Get(ctx, c.key(int(visited.Add(1)*stride%int64(c.Keys))))
+			if err == nil && len(response.Kvs) != 1 {
+				err = errors.New("a key is missing")
+			}
+			return outcome{err: err}
+		}
+		response, err := client.Put(ctx, c.key(random.IntN(c.Keys)), string(randomText(c.ValueBytes, random)))
+		if err != nil {
+			return outcome{isWrite: true, err: err}
+		}
+		return outcome{isWrite: true, prefix: c.Prefix, revision: response.Header.Revision}
+	}
+	var watching []*clientv3.Client
+	if c.IsWatched {
+		// A lone writer uses the first connection.
+		watching = d.clients[1:2]
+	}
+	ws := watch(watching, []string{c.Prefix}, false)
+	l := newLoad(c)
+	d.run(l, send)
+	r := l.summarize()
+	r.Event = ws.finish(l)
+	return r
+}

@@ -1,0 +1,145 @@
+// The load generator on etcd's stock Go client. It reads one JSON command per line on stdin and answers each with a JSON
+// line, so that it keeps its connections and the revisions of its objects from one load to the next. It prints "begin"
+// and "end" around the measured time, and the line "stop" on stdin ends a load early. The other side is
+// bench/suite/driver.ts.
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+// As many as a highly available Kubernetes cluster has API servers.
+const connectionCount = 3
+
+type command struct {
+	// connect, fill-mix, mix, pod-updates, fill, put or get.
+	Mode string `json:"mode"`
+	// For connect: the connections are spread over these, beginning with the leader.
+	Endpoints []string `json:"endpoints"`
+	// Requests a second, in an open loop. If 0, Clients send in a closed loop.
+	Rate    float64 `json:"rate"`
+	Clients int     `json:"clients"`
+	// All three in seconds.
+	Warmup  float64 `json:"warmup"`
+	Seconds float64 `json:"seconds"`
+	Timeout float64 `json:"timeout"`
+	// For fill, put and get.
+	Prefix     string `json:"prefix"`
+	Keys       int    `json:"keys"`
+	ValueBytes int    `json:"valueBytes"`
+	IsWatched  bool   `json:"isWatched"`
+	// For the mix: objects in a page of a list, or 0 for no lists.
+	PageSize int64 `json:"pageSize"`
+}
+
+type driver struct {
+	tls     *tls.Config
+	clients []*clientv3.Client
+	objects *objects
+	seed    uint64
+	stop    chan struct{}
+}
+
+// The live heap is so small that the collector would run all the time, on cores that the servers need.
+var ballast = make([]byte, 32<<20)
+
+func main() {
+	var files transport.TLSInfo
+	flag.StringVar(&files.TrustedCAFile, "cacert", "", "the authority, for mutual TLS")
+	flag.StringVar(&files.CertFile, "cert", "", "the client's certificate")
+	flag.StringVar(&files.KeyFile, "key", "", "the client's key")
+	seed := flag.Uint64("seed", 1, "of keys, values and arrival times")
+	flag.Parse()
+	debug.SetGCPercent(200)
+	d := &driver{seed: *seed, stop: make(chan struct{}, 1)}
+	if !files.Empty() {
+		config, err := files.ClientConfig()
+		check(err)
+		d.tls = config
+	}
+	commands := make(chan command)
+	go d.readCommands(commands)
+	for c := range commands {
+		check(json.NewEncoder(os.Stdout).Encode(d.execute(c)))
+	}
+}
+
+func (d *driver) readCommands(commands chan<- command) {
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		if lines.Text() == "stop" {
+			d.stop <- struct{}{}
+			continue
+		}
+		c := command{Timeout: 20}
+		check(json.Unmarshal(lines.Bytes(), &c))
+		commands <- c
+	}
+	// The harness has gone: a load in progress must not outlive it.
+	os.Exit(0)
+}
+
+func (d *driver) execute(c command) result {
+	d.seed++
+	switch c.Mode {
+	case "connect":
+		return result{Leader: d.connect(c.Endpoints)}
+	case "fill":
+		d.fillKeys(c)
+	case "fill-mix":
+		d.fillMix()
+	case "put", "get":
+		return d.runKeys(c)
+	case "mix", "pod-updates":
+		return d.runMix(c)
+	default:
+		check(fmt.Errorf("unknown mode %q", c.Mode))
+	}
+	return result{}
+}
+
+// connect returns the endpoint of the leader, if it is among them. A lone client asks the first connection, which must
+// not be at the leader in one run and at a follower in the next.
+func (d *driver) connect(endpoints []string) (leader string) {
+	for _, client := range d.clients {
+		client.Close()
+	}
+	d.clients = nil
+	for i := range connectionCount {
+		endpoint := endpoints[i%len(endpoints)]
+		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: d.tls, Logger: zap.NewNop()})
+		check(err)
+		currentRevision(client)
+		status, err := client.Status(context.Background(), endpoint)
+		check(err)
+		at := len(d.clients)
+		if status.Leader == status.Header.MemberId {
+			leader, at = endpoint, 0
+		}
+		d.clients = slices.Insert(d.clients, at, client)
+	}
+	return leader
+}
+
+func check(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "stock client:", err)
+		os.Exit(1)
+	}
+}
+
+func seconds(count float64) time.Duration {
+	return time.Duration(count * float64(time.Second))
+}

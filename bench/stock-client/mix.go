@@ -1,0 +1,238 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	leaseCount = 5_000
+	podCount   = 20_000
+	// As in kube-apiserver, events live for an hour and share their leases.
+	eventSeconds   = 3600
+	eventsPerLease = 1000
+	// The offsets count from the beginning of the measured time, so every 10 s of it hold two lists and one compaction.
+	listInterval       = 5 * time.Second
+	listOffset         = 500 * time.Millisecond
+	compactionInterval = 10 * time.Second
+	compactionOffset   = 7500 * time.Millisecond
+	historyKept        = 5 * time.Second
+)
+
+type objects struct {
+	leases, pods pool
+	podChanges   atomic.Int64
+	events       atomic.Int64
+	eventLease   atomic.Int64
+}
+
+type list struct {
+	Seconds float64 `json:"seconds"`
+	// The share of the pods that it read: below 1 unless the outcome is "complete".
+	Share float64 `json:"share"`
+	// complete, compacted, unfinished (at the end of the load), or the text of an error.
+	Outcome string `json:"outcome"`
+}
+
+func (d *driver) fillMix() {
+	d.objects = &objects{}
+	random := rand.New(rand.NewPCG(d.seed, 1<<32))
+	create := func(p *pool, k *kind, count int) {
+		for range count {
+			p.add(k.newObject(random))
+		}
+		d.fill(count, k.bytesMax, func(i int, random *rand.Rand) (string, string) {
+			return p.idle[i].key(), p.idle[i].newValue(random)
+		}, func(i int, revision int64) { p.idle[i].revision = revision })
+	}
+	create(&d.objects.leases, leaseKind, leaseCount)
+	create(&d.objects.pods, podKind, podCount)
+	check(d.objects.grantEventLease(context.Background(), d.clients[0]))
+}
+
+func (d *driver) runMix(c command) result {
+	if c.Mode == "pod-updates" {
+		l := newLoad(c)
+		d.run(l, d.objects.pods.update)
+		return l.summarize()
+	}
+	ws := watch(d.clients, []string{leaseKind.prefix, podKind.prefix, eventKind.prefix}, true)
+	l := newLoad(c)
+	var group sync.WaitGroup
+	var lists []list
+	var compactionError error
+	group.Go(func() { lists = d.listRegularly(l) })
+	group.Go(func() { compactionError = d.compactRegularly(l) })
+	d.run(l, d.objects.send)
+	group.Wait()
+	r := l.summarize()
+	r.Event, r.Lists = ws.finish(l), append(r.Lists, lists...)
+	if compactionError != nil {
+		r.Errors["compaction: "+compactionError.Error()]++
+	}
+	return r
+}
+
+func (all *objects) send(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+	switch percent := random.IntN(100); {
+	case percent < 45:
+		return all.leases.update(ctx, client, random)
+	case percent < 65:
+		return all.pods.update(ctx, client, random)
+	case percent < 75:
+		return all.createOrDeletePod(ctx, client, random)
+	case percent < 85:
+		return all.createEvent(ctx, client, random)
+	default:
+		return all.pods.get(ctx, client, random)
+	}
+}
+
+func (p *pool) update(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+	o := p.take(random)
+	defer p.add(o)
+	return o.write(ctx, client, clientv3.OpPut(o.key(), o.newValue(random)))
+}
+
+func (p *pool) get(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+	o := p.take(random)
+	defer p.add(o)
+	response, err := client.Get(ctx, o.key())
+	if err == nil && o.revision > 0 && (len(response.Kvs) != 1 || response.Kvs[0].ModRevision < o.revision) {
+		check(fmt.Errorf("a get of %s has missed the acknowledged write of revision %d", o.key(), o.revision))
+	}
+	return outcome{err: err}
+}
+
+// Creations and deletions alternate, so the number of pods stays.
+func (all *objects) createOrDeletePod(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+	if all.podChanges.Add(1)%2 == 0 {
+		o := all.pods.take(random)
+		return o.write(ctx, client, clientv3.OpDelete(o.key()))
+	}
+	o := podKind.newObject(random)
+	defer all.pods.add(o)
+	return o.write(ctx, client, clientv3.OpPut(o.key(), o.newValue(random)))
+}
+
+func (all *objects) createEvent(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
+	if all.events.Add(1)%eventsPerLease == 0 {
+		if err := all.grantEventLease(ctx, client); err != nil {
+			return outcome{isWrite: true, err: err}
+		}
+	}
+	o := eventKind.newObject(random)
+	return o.write(ctx, client, clientv3.OpPut(o.key(), o.newValue(random), clientv3.WithLease(clientv3.LeaseID(all.eventLease.Load()))))
+}
+
+func (all *objects) grantEventLease(ctx context.Context, client *clientv3.Client) error {
+	response, err := client.Grant(ctx, eventSeconds)
+	if err == nil {
+		all.eventLease.Store(int64(response.ID))
+	}
+	return err
+}
+
+// write is the transaction of kube-apiserver: compare mod_revision, and on a conflict read the object unless it is new.
+func (o *object) write(ctx context.Context, client *clientv3.Client, operation clientv3.Op) outcome {
+	key := o.key()
+	txn := client.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(key), "=", o.revision)).Then(operation)
+	if o.revision > 0 {
+		txn = txn.Else(clientv3.OpGet(key))
+	}
+	response, err := txn.Commit()
+	if err != nil {
+		return outcome{isWrite: true, err: err}
+	}
+	if !response.Succeeded {
+		// An earlier write that timed out may have happened.
+		for _, each := range response.Responses {
+			for _, kv := range each.GetResponseRange().Kvs {
+				o.revision = kv.ModRevision
+			}
+		}
+		return outcome{isWrite: true, err: errors.New("the comparison of mod_revision failed")}
+	}
+	if operation.IsDelete() && o.revision == 0 {
+		return outcome{isWrite: true}
+	}
+	o.revision = response.Header.Revision
+	return outcome{isWrite: true, prefix: o.kind.prefix, revision: o.revision}
+}
+
+// listRegularly returns the lists that began in the measured time. One that is due while another runs is left out.
+func (d *driver) listRegularly(l *load) (lists []list) {
+	for i := -int(seconds(l.Warmup)/listInterval) - 1; l.PageSize > 0; i++ {
+		due := l.begin.Add(listOffset + time.Duration(i)*listInterval)
+		if time.Now().After(due) {
+			continue
+		}
+		if !l.sleepUntil(due) {
+			break
+		}
+		if i >= 0 {
+			lists = append(lists, listPods(l.ctx, d.clients[i%connectionCount], l.PageSize))
+			continue
+		}
+		ctx, cancel := context.WithDeadline(l.ctx, l.begin)
+		listPods(ctx, d.clients[0], l.PageSize)
+		cancel()
+	}
+	return lists
+}
+
+func listPods(ctx context.Context, client *clientv3.Client, pageSize int64) list {
+	began := time.Now()
+	from, end := podKind.prefix, clientv3.GetPrefixRangeEnd(podKind.prefix)
+	var revision, read, total int64
+	ended := func(outcome string) list {
+		return list{Seconds: time.Since(began).Seconds(), Share: float64(read) / float64(max(total, 1)), Outcome: outcome}
+	}
+	for {
+		page, err := client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(revision))
+		deadline, _ := ctx.Deadline()
+		switch {
+		case errors.Is(err, rpctypes.ErrCompacted):
+			return ended("compacted")
+		case err != nil && (ctx.Err() != nil || time.Until(deadline) < 10*time.Millisecond):
+			return ended("unfinished")
+		case err != nil:
+			return ended(err.Error())
+		}
+		if revision == 0 {
+			revision, total = page.Header.Revision, page.Count
+		}
+		read += int64(len(page.Kvs))
+		if !page.More {
+			if read != total {
+				check(fmt.Errorf("a list has %d pods, but its first page counted %d", read, total))
+			}
+			return ended("complete")
+		}
+		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+	}
+}
+
+func (d *driver) compactRegularly(l *load) error {
+	for due := l.begin.Add(compactionOffset); l.sleepUntil(due.Add(-historyKept)); due = due.Add(compactionInterval) {
+		revision := l.newest.Load()
+		if !l.sleepUntil(due) {
+			break
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), seconds(l.Timeout))
+		_, err := d.clients[0].Compact(ctx, revision)
+		cancel()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	progressInterval = 100 * time.Millisecond
+	catchUpTimeout   = 30 * time.Second
+)
+
+// watcher records when each event of one prefix arrived. A wrong event ends the program.
+type watcher struct {
+	prefix   string
+	mutex    sync.Mutex
+	arrivals map[int64]time.Time
+	// Of the newest event or progress notification. Every measured write has a revision of its own.
+	revision int64
+}
+
+type watchers struct {
+	all    []*watcher
+	cancel context.CancelFunc
+}
+
+// watch opens one stream on each client, with a watcher for each prefix. With likeKubernetes they ask for the previous
+// value of each event, and for progress.
+func watch(clients []*clientv3.Client, prefixes []string, likeKubernetes bool) *watchers {
+	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(context.Background()))
+	ws := &watchers{cancel: cancel}
+	for _, client := range clients {
+		revision := currentRevision(client)
+		options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithRev(revision + 1), clientv3.WithCreatedNotify()}
+		if likeKubernetes {
+			options = append(options, clientv3.WithPrevKV(), clientv3.WithProgressNotify())
+		}
+		for _, prefix := range prefixes {
+			w := &watcher{prefix: prefix, arrivals: map[int64]time.Time{}, revision: revision}
+			responses := client.Watch(ctx, prefix, options...)
+			<-responses
+			ws.all = append(ws.all, w)
+			go func() {
+				for response := range responses {
+					if ctx.Err() == nil {
+						check(w.receive(response, likeKubernetes))
+					}
+				}
+			}()
+		}
+		if likeKubernetes {
+			go requestProgress(ctx, client)
+		}
+	}
+	return ws
+}
+
+func requestProgress(ctx context.Context, client *clientv3.Client) {
+	for ticks := time.Tick(progressInterval); ctx.Err() == nil; <-ticks {
+		if err := client.RequestProgress(ctx); ctx.Err() == nil {
+			check(err)
+		}
+	}
+}
+
+func (w *watcher) receive(response clientv3.WatchResponse, needsPrevious bool) error {
+	now := time.Now()
+	if err := response.Err(); err != nil {
+		return fmt.Errorf("the watch of %s ended: %w", w.prefix, err)
+	}
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if response.IsProgressNotify() {
+		w.revision = max(w.revision, response.Header.Revision)
+	}
+	for _, event := range response.Events {
+		revision := event.Kv.ModRevision
+		if revision <= w.revision {
+			return fmt.Errorf("the watch of %s got the event of revision %d after revision %d", w.prefix, revision, w.revision)
+		}
+		if needsPrevious && !event.IsCreate() && event.PrevKv == nil {
+			return fmt.Errorf("the event of revision %d has no previous value", revision)
+		}
+		w.revision, w.arrivals[revision] = revision, now
+	}
+	return nil
+}
+
+// finish waits for the event of every acknowledged write at every watcher, and returns how long they took.
+func (ws *watchers) finish(l *load) latency {
+	defer ws.cancel()
+	deadline := time.Now().Add(catchUpTimeout)
+	var times []time.Duration
+	for _, w := range ws.all {
+		for _, s := range l.samples {
+			if s.revision == 0 || s.prefix != w.prefix {
+				continue
+			}
+			if arrival := w.await(s.revision, deadline); l.isMeasured(s.due) {
+				times = append(times, arrival.Sub(s.due))
+			}
+		}
+	}
+	return percentiles(times)
+}
+
+func (w *watcher) await(revision int64, deadline time.Time) time.Time {
+	for {
+		w.mutex.Lock()
+		arrival, hasArrived := w.arrivals[revision]
+		reached := w.revision
+		w.mutex.Unlock()
+		if hasArrived {
+			return arrival
+		}
+		if reached > revision || time.Now().After(deadline) {
+			check(fmt.Errorf("the watch of %s is at revision %d and has missed the event of revision %d", w.prefix, reached, revision))
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+}

@@ -1,0 +1,112 @@
+/** Builds and runs the load generator on etcd's stock Go client (bench/stock-client). */
+import { type ChildProcessByStdio, execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable, Writable } from 'node:stream';
+import type { TlsFiles } from '../load/systems.ts';
+
+const SOURCE = join(import.meta.dirname, '../stock-client');
+
+/** The fields are explained in bench/stock-client/main.go. */
+export interface Command {
+	readonly mode: 'connect' | 'fill' | 'fill-mix' | 'put' | 'get' | 'mix' | 'pod-updates';
+	readonly endpoints?: readonly string[];
+	readonly rate?: number;
+	readonly clients?: number;
+	readonly warmup?: number;
+	readonly seconds?: number;
+	readonly timeout?: number;
+	readonly prefix?: string;
+	readonly keys?: number;
+	readonly valueBytes?: number;
+	readonly isWatched?: boolean;
+	readonly pageSize?: number;
+}
+
+/** In milliseconds. */
+export interface Latency {
+	readonly count: number;
+	readonly p50: number;
+	readonly p99: number;
+	readonly max: number;
+}
+
+export interface List {
+	readonly seconds: number;
+	readonly share: number;
+	readonly outcome: string;
+}
+
+/** The fields are explained in bench/stock-client/result.go. */
+export interface DriverResult {
+	readonly leader: string;
+	readonly seconds: number;
+	readonly sent: number;
+	readonly requests: number;
+	readonly write: Latency;
+	readonly get: Latency;
+	readonly event: Latency;
+	readonly late: Latency;
+	readonly lists: readonly List[];
+	readonly longestGap: number;
+	readonly errors: Readonly<Record<string, number>>;
+	readonly cpuSeconds: number;
+}
+
+/** The bounds of the measured time. */
+export type Mark = 'begin' | 'end';
+
+export class Driver {
+	readonly #child: ChildProcessByStdio<Writable, Readable, null>;
+	readonly #lines: AsyncIterator<string>;
+
+	constructor(seed: number, tls: TlsFiles | null) {
+		const files = tls === null ? [] : [`-cacert=${tls.ca}`, `-cert=${tls.cert}`, `-key=${tls.key}`];
+		this.#child = spawn(buildDriver(), [`-seed=${seed}`, ...files], { stdio: ['pipe', 'pipe', 'inherit'] });
+		// A write to a generator that has ended shows as the end of its output.
+		this.#child.stdin.on('error', () => {});
+		this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
+	}
+
+	/** One at a time. Throws if the generator ends, as it does on a missed or reordered event. */
+	async run(command: Command, onMark: (mark: Mark) => void = () => {}): Promise<DriverResult> {
+		this.#child.stdin.write(`${JSON.stringify(command)}\n`);
+		for (let line = await this.#lines.next(); line.done !== true; line = await this.#lines.next()) {
+			if (line.value !== 'begin' && line.value !== 'end') {
+				return JSON.parse(line.value) as DriverResult;
+			}
+			onMark(line.value);
+		}
+		throw new Error(`the load generator ended during ${command.mode}; its reason is printed above`);
+	}
+
+	/** Ends the measured time of the running load. */
+	stopLoad(): void {
+		this.#child.stdin.write('stop\n');
+	}
+
+	close(): void {
+		this.#child.stdin.end();
+	}
+}
+
+/** Built once for each version of its source, for all checkouts of a machine. */
+function buildDriver(): string {
+	const hash = createHash('sha256');
+	for (const name of readdirSync(SOURCE).sort()) {
+		hash.update(readFileSync(join(SOURCE, name)));
+	}
+	const program = join(tmpdir(), `quorate-stock-client-${hash.digest('hex').slice(0, 12)}`);
+	if (!existsSync(program)) {
+		try {
+			execFileSync('go', ['build', '-o', `${program}.${process.pid}`, '.'], { cwd: SOURCE, stdio: ['ignore', 'inherit', 'inherit'] });
+		} catch (cause) {
+			throw new Error('the load generator could not be built; it needs Go 1.26 or newer: https://go.dev/dl', { cause });
+		}
+		renameSync(`${program}.${process.pid}`, program);
+	}
+	return program;
+}

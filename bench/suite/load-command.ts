@@ -1,0 +1,78 @@
+/** `npm run bench -- load`: chosen loads of the stock client on chosen systems. It builds nothing and writes no result file. */
+import { parseArgs } from 'node:util';
+import { positive } from '../load/options.ts';
+import { spread } from '../load/report.ts';
+import { LOAD_KINDS, parseLoad } from './loads.ts';
+import { describeSample, FIGURES, type Figure, type Sample } from './sample.ts';
+import { withSession } from './session.ts';
+
+const HELP = `npm run bench -- load LOAD... [options]     runs dist/ as it is; the loads run in order on one cluster
+  LOAD               KIND@CLIENTS or KIND@full (closed loop), KIND@RATE/s (open loop); put@1+watch adds a watcher
+                     kinds: ${LOAD_KINDS.join(', ')}
+  --system SYSTEM    etcd, or PLACEMENT[@CHECKOUT], then flags: 'own --api-lanes 4', single@../old (own)
+                     Repeat it to compare: ratios are to the first.
+  --members N        (1)
+  --tls              mutual TLS for clients and peers
+  --restart          restart the cluster after it was filled
+  --seconds S        measured time of each load (3), after --warmup S (2); the mix needs 10 to include a compaction
+  --runs N           alternating runs (1)
+  --seed N           (1)
+  --data-root DIR    where data directories go (.prove/bench): the disk that is measured`;
+
+const OPTIONS = {
+	system: { type: 'string', multiple: true },
+	members: { type: 'string', default: '1' },
+	tls: { type: 'boolean', default: false },
+	restart: { type: 'boolean', default: false },
+	seconds: { type: 'string', default: '3' },
+	warmup: { type: 'string', default: '2' },
+	runs: { type: 'string', default: '1' },
+	seed: { type: 'string', default: '1' },
+	'data-root': { type: 'string', default: '.prove/bench' },
+	help: { type: 'boolean', default: false },
+} as const;
+
+export async function benchLoad(args: readonly string[]): Promise<void> {
+	const { values, positionals: loads } = parseArgs({ args: [...args], options: OPTIONS, allowPositionals: true });
+	if (values.help || loads.length === 0) {
+		console.log(HELP);
+		return;
+	}
+	loads.forEach(parseLoad);
+	const systems = values.system ?? ['own'];
+	const timing = { warmup: positive('--warmup', values.warmup, 0), seconds: positive('--seconds', values.seconds, 0.1) };
+	const members = positive('--members', values.members, 1);
+	const options = { members, hasTls: values.tls, dataRoot: values['data-root'], seed: positive('--seed', values.seed, 0) };
+	/** By load, system and run. */
+	const samples = loads.map(() => systems.map((): Sample[] => []));
+	for (let run = positive('--runs', values.runs, 1); run > 0; run--) {
+		for (const [at, system] of systems.entries()) {
+			await withSession({ ...options, system }, async (session) => {
+				if (values.restart) {
+					for (const load of loads) {
+						await session.fill(load);
+					}
+					await session.restart();
+				}
+				for (const [i, load] of loads.entries()) {
+					const sample = await session.measure(load, timing);
+					samples[i]?.[at]?.push(sample);
+					console.log(`${load} on ${system}\n${describeSample(sample)}`);
+				}
+			});
+		}
+	}
+	for (const [i, [first = [], ...others]] of samples.entries()) {
+		for (const [at, other] of others.entries()) {
+			console.log(`${loads[i]}: ${systems[at + 1]} / ${systems[0]}\n    ${describeRatios(other, first)}`);
+		}
+	}
+}
+
+function describeRatios(of: readonly Sample[], to: readonly Sample[]): string {
+	const shown = (Object.keys(FIGURES) as Figure[]).flatMap((figure) => {
+		const { median } = spread(of.map(({ figures }, run) => (figures[figure] ?? Number.NaN) / (to[run]?.figures[figure] ?? Number.NaN)));
+		return Number.isFinite(median) ? [`${FIGURES[figure][0]} ${median.toFixed(2)}`] : [];
+	});
+	return shown.join(', ');
+}

@@ -1,0 +1,44 @@
+/** The loads of the stock client by name, such as put@1+watch, mix@full or mix@2000/s, and the data that each needs. */
+import type { Command } from './driver.ts';
+
+export interface Load {
+	/** Run once on a cluster, before the first load that needs it. */
+	readonly fill: Command | null;
+	readonly command: Command;
+	/** Run instead of the load's own warm-up, where that would fill a cache with what is to be read cold. */
+	readonly warmUp: Command | null;
+}
+
+/** 64 requests in flight on each connection. */
+const FULL_LOAD_CLIENTS = 192;
+/** The default of client-go's pager and of kubectl. */
+const PAGE_SIZE = 500;
+const SMALL = { prefix: '/small/', keys: 10_000, valueBytes: 256 };
+const HOT = { prefix: '/hot/', keys: 1_000, valueBytes: 256 };
+const COLD = { prefix: '/cold/', keys: 100_000, valueBytes: 256 };
+const LARGE = { prefix: '/large/', keys: 400, valueBytes: 256 * 1024 };
+const FILL_MIX: Command = { mode: 'fill-mix' };
+
+const KINDS: Readonly<Record<string, Load>> = {
+	put: { fill: { mode: 'fill', ...SMALL }, command: { mode: 'put', ...SMALL }, warmUp: null },
+	get: { fill: { mode: 'fill', ...HOT }, command: { mode: 'get', ...HOT }, warmUp: null },
+	'cold-get': { fill: { mode: 'fill', ...COLD }, command: { mode: 'get', ...COLD }, warmUp: { mode: 'get', ...COLD, keys: 1_000 } },
+	'large-put': { fill: null, command: { mode: 'put', ...LARGE }, warmUp: null },
+	'large-get': { fill: { mode: 'fill', ...LARGE }, command: { mode: 'get', ...LARGE }, warmUp: null },
+	mix: { fill: FILL_MIX, command: { mode: 'mix', pageSize: PAGE_SIZE }, warmUp: null },
+	'mix-no-lists': { fill: FILL_MIX, command: { mode: 'mix', pageSize: 0 }, warmUp: null },
+	'pod-updates': { fill: FILL_MIX, command: { mode: 'pod-updates' }, warmUp: null },
+};
+
+export const LOAD_KINDS: readonly string[] = Object.keys(KINDS);
+
+export function parseLoad(name: string): Load {
+	const [, kind = '', count = '', perSecond, watch] = /^([a-z-]+)@(full|[1-9]\d{0,5})(\/s)?(\+watch)?$/.exec(name) ?? [];
+	const load = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined;
+	if (load === undefined || (count === 'full' && perSecond !== undefined) || (watch !== undefined && load.command.mode !== 'put')) {
+		throw new Error(`${name}: not KIND@CLIENTS, KIND@full or KIND@RATE/s, with +watch for puts only, and a kind of ${LOAD_KINDS.join(', ')}`);
+	}
+	const number = count === 'full' ? FULL_LOAD_CLIENTS : Number(count);
+	const pace = perSecond === undefined ? { clients: number } : { rate: number };
+	return { ...load, command: { ...load.command, ...pace, isWatched: watch !== undefined } };
+}

@@ -1,0 +1,98 @@
+/** The figures of one load on one system, and their text for a terminal. */
+import type { DriverResult, List } from './driver.ts';
+import type { ThreadUsage } from './threads.ts';
+
+/** Label and unit. CPU, wake-ups and bytes are for one request, over all members; memory is that of the largest member. */
+export const FIGURES = {
+	throughput: ['throughput', '/s'],
+	writeP50: ['write p50', 'ms'],
+	writeP99: ['write p99', 'ms'],
+	getP50: ['get p50', 'ms'],
+	getP99: ['get p99', 'ms'],
+	eventP50: ['event p50', 'ms'],
+	eventP99: ['event p99', 'ms'],
+	list: ['list', 's'],
+	cpu: ['CPU', 'us'],
+	busiestThread: ['busiest thread', 'us'],
+	wakeUps: ['wake-ups', ''],
+	written: ['bytes written', 'KiB'],
+	memory: ['anonymous memory', 'MB'],
+	clientCpu: ['client CPU', 'us'],
+	lateP99: ['generator late p99', 'ms'],
+	longestGap: ['longest gap', 'ms'],
+	ready: ['ready after', 's'],
+} as const;
+export type Figure = keyof typeof FIGURES;
+
+export interface Sample {
+	readonly load: string;
+	readonly figures: Readonly<Partial<Record<Figure, number>>>;
+	readonly lists: readonly List[];
+	readonly errors: Readonly<Record<string, number>>;
+	/** Those with at least 1 % of the CPU time, the busiest first. */
+	readonly threads: readonly ThreadUsage[];
+}
+
+export interface Observed {
+	readonly load: string;
+	readonly result: DriverResult;
+	readonly threads: readonly ThreadUsage[];
+	readonly anonymousMiB: number;
+	readonly writtenBytes: number;
+}
+
+export function toSample({ load, result, threads, anonymousMiB, writtenBytes }: Observed): Sample {
+	const { write, get, event, lists, errors } = result;
+	const cpu = sum(threads.map((thread) => thread.cpuMicroseconds));
+	const figures = {
+		throughput: result.requests / result.seconds,
+		...(write.count > 0 && { writeP50: write.p50, writeP99: write.p99 }),
+		...(get.count > 0 && { getP50: get.p50, getP99: get.p99 }),
+		...(event.count > 0 && { eventP50: event.p50, eventP99: event.p99 }),
+		...(lists.length > 0 && { list: listSeconds(lists) }),
+		cpu,
+		busiestThread: threads[0]?.cpuMicroseconds ?? 0,
+		wakeUps: sum(threads.map((thread) => thread.wakeUps)),
+		...(write.count > 0 && Number.isFinite(writtenBytes) && { written: writtenBytes / 1024 / result.sent }),
+		memory: (anonymousMiB * 2 ** 20) / 1e6,
+		clientCpu: (result.cpuSeconds * 1e6) / Math.max(1, result.requests),
+		...(load.includes('/s') && { lateP99: result.late.p99 }),
+		longestGap: result.longestGap,
+	};
+	return { load, figures, lists, errors, threads: threads.filter((thread) => thread.cpuMicroseconds >= cpu / 100) };
+}
+
+/** The mean time of a whole list. One that did not finish counts with the share that it read, and at least one page of 40. */
+export function listSeconds(lists: readonly List[]): number {
+	return sum(lists.map(({ seconds }) => seconds)) / Math.max(1 / 40, sum(lists.map(({ share }) => share)));
+}
+
+/** Three significant digits, without an exponent. */
+export function showNumber(value: number): string {
+	return value.toFixed(value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2);
+}
+
+export function describeSample({ figures, lists, errors, threads }: Sample): string {
+	const shown = (Object.keys(FIGURES) as Figure[]).flatMap((figure) => {
+		const value = figures[figure];
+		return value === undefined ? [] : [`${FIGURES[figure][0]} ${showNumber(value)} ${FIGURES[figure][1]}`.trim()];
+	});
+	const lines = [shown.join(', ')];
+	if (lists.length > 0) {
+		lines.push(
+			`lists: ${lists.map(({ seconds, share, outcome }) => `${showNumber(seconds)} s ${outcome} (${Math.round(100 * share)} %)`).join(', ')}`,
+		);
+	}
+	for (const [member, own = []] of Object.entries(Object.groupBy(threads, (thread) => thread.member))) {
+		const each = own.map((thread) => `${thread.name} ${[thread.cpuMicroseconds, thread.wakeUps, thread.preemptions].map(showNumber).join('/')}`);
+		lines.push(`${member === '0' ? 'leader' : 'follower'} threads (us/wake-ups/preemptions): ${each.join(', ')}`);
+	}
+	if (Object.keys(errors).length > 0) {
+		lines.push(`ERRORS ${JSON.stringify(errors)}`);
+	}
+	return lines.map((line) => `    ${line}`).join('\n');
+}
+
+function sum(values: readonly number[]): number {
+	return values.reduce((total, value) => total + value, 0);
+}

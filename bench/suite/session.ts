@@ -1,0 +1,113 @@
+/** One cluster of one system with its load generator: runs loads, and measures what they cost the servers. */
+import { mkdirSync } from 'node:fs';
+import { TestPki } from '../../test/support/test-pki.ts';
+import { writtenBytes } from '../load/disk-writes.ts';
+import { usageOf } from '../load/processes.ts';
+import { type StartedSystem, startEtcd, startQuorate, type TlsFiles } from '../load/systems.ts';
+import { type Command, Driver, type Mark } from './driver.ts';
+import { parseLoad } from './loads.ts';
+import { type Sample, toSample } from './sample.ts';
+import { perRequest, readThreads, type Threads } from './threads.ts';
+
+export interface SessionOptions {
+	/** etcd, or PLACEMENT[@CHECKOUT]; then flags of the server, separated by spaces. */
+	readonly system: string;
+	readonly members: number;
+	readonly hasTls: boolean;
+	readonly dataRoot: string;
+	readonly seed: number;
+}
+
+/** In seconds. */
+export interface Timing {
+	readonly warmup: number;
+	readonly seconds: number;
+	readonly timeout?: number;
+}
+
+export async function withSession<T>(options: SessionOptions, use: (session: Session) => Promise<T>): Promise<T> {
+	mkdirSync(options.dataRoot, { recursive: true });
+	const tls = options.hasTls ? await certificates() : null;
+	const driver = new Driver(options.seed, tls);
+	let servers: StartedSystem | null = null;
+	try {
+		const [program = '', ...flags] = options.system.split(' ').filter((word) => word !== '');
+		const [placement = '', checkout = '.'] = program.split('@');
+		servers = await (program === 'etcd'
+			? startEtcd({ ...options, tls, flags })
+			: startQuorate({ ...options, tls, checkout, flags: ['--placement', placement, ...flags] }));
+		const session = new Session(options, servers, driver);
+		await session.connect(servers.endpoints);
+		return await use(session);
+	} finally {
+		driver.close();
+		await servers?.stop();
+	}
+}
+
+let issued: Promise<TlsFiles> | null = null;
+
+export function certificates(): Promise<TlsFiles> {
+	issued ??= TestPki.make().then(async (pki) => ({ ca: pki.ca, ...(await pki.issue('bench')) }));
+	return issued;
+}
+
+export class Session {
+	readonly options: SessionOptions;
+	readonly servers: StartedSystem;
+	readonly driver: Driver;
+	readonly #filled = new Set<Command>();
+	/** The leader's first. */
+	#pids: readonly number[] = [];
+
+	constructor(options: SessionOptions, servers: StartedSystem, driver: Driver) {
+		this.options = options;
+		this.servers = servers;
+		this.driver = driver;
+	}
+
+	/** Returns the endpoint of the leader, if it is among them. */
+	async connect(endpoints: readonly string[]): Promise<string> {
+		const { leader } = await this.driver.run({ mode: 'connect', endpoints });
+		const at = this.servers.endpoints.indexOf(leader);
+		const { pids } = this.servers;
+		this.#pids = [...pids.filter((_, i) => i === at), ...pids.filter((_, i) => i !== at)];
+		return leader;
+	}
+
+	async restart(): Promise<void> {
+		await this.servers.restart();
+		await this.connect(this.servers.endpoints);
+	}
+
+	async fill(load: string): Promise<void> {
+		const { fill } = parseLoad(load);
+		if (fill !== null && !this.#filled.has(fill)) {
+			this.#filled.add(fill);
+			await this.driver.run(fill);
+		}
+	}
+
+	async measure(load: string, timing: Timing, onBegin: () => void = () => {}): Promise<Sample> {
+		await this.fill(load);
+		const { command, warmUp } = parseLoad(load);
+		if (warmUp !== null) {
+			await this.driver.run({ ...command, ...warmUp, seconds: timing.warmup });
+		}
+		const threads: Record<Mark, Threads> = { begin: new Map(), end: new Map() };
+		const writtenBefore = writtenBytes(this.options.dataRoot) ?? Number.NaN;
+		const result = await this.driver.run({ ...command, ...timing, ...(warmUp && { warmup: 0 }) }, (mark) => {
+			threads[mark] = readThreads(this.#pids);
+			if (mark === 'begin') {
+				onBegin();
+			}
+		});
+		return toSample({
+			load,
+			result,
+			threads: perRequest(threads.begin, threads.end, Math.max(1, result.requests)),
+			anonymousMiB: Math.max(...this.#pids.map((pid) => usageOf([pid]).anonymousMiB)),
+			writtenBytes: (writtenBytes(this.options.dataRoot) ?? Number.NaN) - writtenBefore,
+		});
+	}
+}
