@@ -83,9 +83,10 @@ export function describeSample({ figures, lists, errors, threads }: Sample): str
 			`lists: ${lists.map(({ seconds, share, outcome }) => `${showNumber(seconds)} s ${outcome} (${Math.round(100 * share)} %)`).join(', ')}`,
 		);
 	}
-	for (const [member, own = []] of Object.entries(Object.groupBy(threads, (thread) => thread.member))) {
+	for (const member of [...new Set(threads.map((thread) => thread.member))].sort()) {
+		const own = threads.filter((thread) => thread.member === member);
 		const each = own.map((thread) => `${thread.name} ${[thread.cpuMicroseconds, thread.wakeUps, thread.preemptions].map(showNumber).join('/')}`);
-		lines.push(`${member === '0' ? 'leader' : 'follower'} threads (us/wake-ups/preemptions): ${each.join(', ')}`);
+		lines.push(`${member === 0 ? 'leader' : 'follower'} threads (us/wake-ups/preemptions): ${each.join(', ')}`);
 	}
 	if (Object.keys(errors).length > 0) {
 		lines.push(`ERRORS ${JSON.stringify(errors)}`);
