@@ -30,24 +30,26 @@ export function writeVarint(bytes: Uint8Array, at: number, value: number): numbe
 	return end;
 }
 
+/** An int64 as two numbers, since each operation on a bigint allocates. */
+const int64 = new DataView(new ArrayBuffer(8));
+
 /** Of an int64, which protobuf writes as ten bytes when it is negative. */
 export function varint64Size(value: bigint): number {
-	const bits = BigInt.asUintN(64, value);
-	let size = 1;
-	for (let rest = bits >> 7n; rest > 0n; rest >>= 7n) {
-		size++;
-	}
-	return size;
+	int64.setBigInt64(0, value);
+	const high = int64.getUint32(0);
+	return high === 0 ? varintSize(int64.getUint32(4)) : Math.ceil((64 - Math.clz32(high)) / 7);
 }
 
 export function writeVarint64(bytes: Uint8Array, at: number, value: bigint): number {
-	let rest = BigInt.asUintN(64, value);
+	int64.setBigInt64(0, value);
+	let high = int64.getUint32(0);
+	let low = int64.getUint32(4);
 	let end = at;
-	for (; rest >= 128n; rest >>= 7n) {
-		bytes[end++] = Number(rest & 0x7fn) | 0x80;
+	for (; high !== 0; high >>>= 7) {
+		bytes[end++] = (low & 0x7f) | 0x80;
+		low = ((low >>> 7) | (high << 25)) >>> 0;
 	}
-	bytes[end++] = Number(rest);
-	return end;
+	return writeVarint(bytes, end, low);
 }
 
 /** Reads varints one after the other out of bytes that this program has written itself. */

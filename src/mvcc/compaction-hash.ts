@@ -10,12 +10,12 @@
 import { assert } from '../base/assert.ts';
 import { crc32 } from '../base/crc32.ts';
 import { joinCrc32c } from '../base/crc32c.ts';
-import type { ReadView, WriteView } from '../base/engine.ts';
+import { type ReadView, skim, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
 import { BUCKET_HASH, type HashedRevision, hashedBytes, hashRecord } from './hash-record.ts';
-import { readBody, readHeader, readRevisionKey, revisionKey } from './history.ts';
+import { isTombstoneAt, readBody, readRevisionKey, revisionKey } from './history.ts';
 import type { StoreState } from './store-state.ts';
 
 export interface CompactionHash {
@@ -100,11 +100,12 @@ export class SweepHash {
 			Object.assign(run, { restFor: revision, rest: BUCKET_HASH, restMain: 0, restSub: 0 });
 		}
 		let { records, bytes } = page;
-		view.scan(TREE.history, revisionKey(run.restMain, run.restSub), revisionKey(run.previous + 1, 0), (key, record) => {
+		skim(view, TREE.history, revisionKey(run.restMain, run.restSub), revisionKey(run.previous + 1, 0), (key, record) => {
 			const { main, sub } = readRevisionKey(key);
-			const { tombstone } = readHeader(main, sub, record);
+			const body = readBody(main, sub, record);
+			const tombstone = isTombstoneAt(record, 0);
 			assert(!tombstone, () => `a deletion at ${main}.${sub} outlived a compaction at ${revision}`);
-			run.rest = hashRecord(run.rest, { main, sub, tombstone }, readBody(main, sub, record));
+			run.rest = hashRecord(run.rest, { main, sub, tombstone }, body);
 			run.restMain = main;
 			run.restSub = sub + 1;
 			records -= 1;

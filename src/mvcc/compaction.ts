@@ -11,10 +11,10 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
-import type { ReadView, WriteView } from '../base/engine.ts';
+import { type ReadView, skim, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { SweepHash } from './compaction-hash.ts';
-import { readBody, readHeader, readRevisionKey, removeHistory, revisionKey } from './history.ts';
+import { headerOf, readBody, readRevisionKey, removeHistory, revisionKey } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import type { StoreState } from './store-state.ts';
 import { decodeKeyValue } from './stored-key-value.ts';
@@ -154,10 +154,10 @@ function nextPage(
 	let isLast = true;
 	const lo = revisionKey(state.sweepMain, state.sweepSub);
 	const hi = revisionKey(end + 1, 0);
-	view.scan(TREE.history, lo, hi, (key, bytes) => {
+	skim(view, TREE.history, lo, hi, (key, bytes) => {
 		const { main, sub } = readRevisionKey(key);
-		const header = readHeader(main, sub, bytes);
 		const body = readBody(main, sub, bytes);
+		const header = headerOf(bytes);
 		hash.addChange({ main, sub, tombstone: header.tombstone }, body);
 		const dead = header.tombstone && main < state.compactRevision;
 		const deadKey = dead ? copyBytes(decodeKeyValue(body).key) : null;

@@ -8,13 +8,12 @@
  */
 import { assert } from '../base/assert.ts';
 import { crc32, crc32OfWords, NATIVE_CRC_BYTES_MIN } from '../base/crc32.ts';
-import { DESK_VALUE_BYTES_MAX, type Desk, peek, type ReadView, type Sheet, type WriteView } from '../base/engine.ts';
-import { SPARE_BYTES_MIN } from '../base/spare-bytes.ts';
+import { peek, type ReadView, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, readUint48, setUint48 } from '../base/uint48.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
 import { scratchSheet } from './scratch.ts';
-import { KEY_VALUE_FRAME_BYTES_MAX, type KeyValue, keyValueSize, leaseFieldSize, writeKeyValue } from './stored-key-value.ts';
+import { type KeyValue, keyValueSize, writeKeyValue } from './stored-key-value.ts';
 
 export interface HistoryHeader {
 	readonly tombstone: boolean;
@@ -69,42 +68,17 @@ export function readSubAt(bytes: Uint8Array, at: number): number {
 }
 
 export function putHistory(view: WriteView, main: number, sub: number, header: HistoryHeader, kv: KeyValue): void {
-	const sheet = scratchSheet(HEADER_BYTES + keyValueSize(kv));
-	const end = writeRecord(sheet, main, sub, header, kv);
-	assert(end === sheet.bytes.length, () => `a history record of ${end} bytes was sized as ${sheet.bytes.length}`);
-	view.put(TREE.history, scratch, sheet.bytes);
-}
-
-/** Whether the record of such a put has room on a desk, whatever its numbers are. */
-export function fitsDesk({ key, value }: Pick<KeyValue, 'key' | 'value'>): boolean {
-	return HEADER_BYTES + KEY_VALUE_FRAME_BYTES_MAX + key.length + value.length <= DESK_VALUE_BYTES_MAX;
-}
-
-/** Of a new record that fits. */
-export function putHistoryAt(desk: Desk, main: number, sub: number, header: HistoryHeader, kv: KeyValue): void {
-	desk.putValue(TREE.history, scratch, writeRecord(desk.value, main, sub, header, kv));
-}
-
-/** Returns its size. Its key is then in scratch. */
-function writeRecord({ bytes, words }: Sheet, main: number, sub: number, header: HistoryHeader, kv: KeyValue): number {
+	const { bytes, words } = scratchSheet(HEADER_BYTES + keyValueSize(kv));
 	words.setUint8(4, (header.tombstone ? TOMBSTONE : 0) | (header.previousIsTombstone ? PREVIOUS_IS_TOMBSTONE : 0));
 	setUint48(words, 5, header.previousMain);
 	words.setUint32(11, header.previousSub);
 	setUint48(words, 15, header.jumpMain);
 	words.setUint32(21, header.jumpSub);
 	const end = writeKeyValue(bytes, HEADER_BYTES, kv);
-	words.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfWords(words, 0, HEADER_BYTES, end) : sumOfBody(bytes, end, kv));
+	assert(end === bytes.length, () => `a history record of ${end} bytes was sized as ${bytes.length}`);
+	words.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfWords(words, 0, HEADER_BYTES, end) : crc32(bytes, 0, HEADER_BYTES, end));
 	words.setInt32(0, crc32OfWords(words, sumOfRevision(main, sub), 4, HEADER_BYTES));
-	return end;
-}
-
-/** A large value is summed up where it came from: the log may have done most of that (disk/crc32.ts). */
-function sumOfBody(record: Uint8Array, end: number, { value, lease }: KeyValue): number {
-	if (value.length < SPARE_BYTES_MIN) {
-		return crc32(record, 0, HEADER_BYTES, end);
-	}
-	const valueEnd = end - leaseFieldSize(lease);
-	return crc32(record, crc32(value, crc32(record, 0, HEADER_BYTES, valueEnd - value.length)), valueEnd, end);
+	view.put(TREE.history, fillRevision(main, sub), bytes);
 }
 
 /** Whether it was there. */

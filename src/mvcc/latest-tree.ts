@@ -8,7 +8,7 @@
  */
 import { concatBytes } from '../base/bytes.ts';
 import { crc32, crc32OfWords } from '../base/crc32.ts';
-import { DESK_VALUE_BYTES_MAX, type Desk, ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../base/engine.ts';
+import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import { readUint32, writeUint32 } from '../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
@@ -35,7 +35,7 @@ export class LatestTree {
 	}
 
 	get(view: ReadView, key: Uint8Array): LatestRecord | null {
-		if (!this.hasOwnRecord(key)) {
+		if (!this.#hasOwnRecord(key)) {
 			const bucket = this.#bucket(view, this.#bucketKey(key));
 			const place = placeInBucket(bucket, key.subarray(this.#limit));
 			return place.found ? (bucket[place.at]?.record ?? null) : null;
@@ -45,7 +45,7 @@ export class LatestTree {
 	}
 
 	put(view: WriteView, key: Uint8Array, record: LatestRecord): void {
-		if (!this.hasOwnRecord(key)) {
+		if (!this.#hasOwnRecord(key)) {
 			const bucketKey = this.#bucketKey(key);
 			const bucket = this.#bucket(view, bucketKey);
 			const rest = key.subarray(this.#limit);
@@ -55,17 +55,18 @@ export class LatestTree {
 			return;
 		}
 		const { bytes, words } = scratchSheet(CRC_BYTES + latestSize(record));
-		writeSummed(words, sumOfKey(key), record);
+		writeLatest(words, CRC_BYTES, record);
+		words.setInt32(0, crc32OfWords(words, sumOfKey(key), CRC_BYTES, bytes.length));
 		view.put(TREE.latest, key, bytes);
 	}
 
 	/** Else it is in a bucket. */
-	hasOwnRecord(key: Uint8Array): boolean {
+	#hasOwnRecord(key: Uint8Array): boolean {
 		return key.length <= this.#limit;
 	}
 
 	remove(view: WriteView, key: Uint8Array): void {
-		if (this.hasOwnRecord(key)) {
+		if (this.#hasOwnRecord(key)) {
 			view.remove(TREE.latest, key);
 			return;
 		}
@@ -151,39 +152,18 @@ export class LatestTree {
 export const LATEST = new LatestTree();
 
 /** What the sum of its record goes on from. */
-export function sumOfKey(key: Uint8Array): number {
+function sumOfKey(key: Uint8Array): number {
 	keyBytes.set(key);
 	return crc32OfWords(keyWords, 0, 0, key.length);
 }
 
-/** As get, of a key that has its own record. */
-export function getLatestAt(desk: Desk, key: Uint8Array, keySum: number): LatestRecord | null {
-	const bytes = desk.find(TREE.latest, key);
-	return bytes < 0 ? null : readSummed(desk.found, bytes, key, keySum);
-}
-
-export function putLatestAt(desk: Desk, key: Uint8Array, keySum: number, record: LatestRecord): void {
-	desk.putValue(TREE.latest, key, writeSummed(desk.value.words, keySum, record));
-}
-
-function decode(key: Uint8Array, bytes: Uint8Array): LatestRecord {
-	const sheet = scratchSheet(bytes.length);
-	sheet.bytes.set(bytes);
-	return readSummed(sheet.words, bytes.length, key, sumOfKey(key));
-}
-
-function readSummed(words: DataView, bytes: number, key: Uint8Array, keySum: number): LatestRecord {
-	if (bytes < CRC_BYTES || bytes > DESK_VALUE_BYTES_MAX || words.getInt32(0) !== crc32OfWords(words, keySum, CRC_BYTES, bytes)) {
+function decode(key: Uint8Array, record: Uint8Array): LatestRecord {
+	const { bytes, words } = scratchSheet(record.length);
+	bytes.set(record);
+	if (bytes.length < CRC_BYTES || words.getInt32(0) !== crc32OfWords(words, sumOfKey(key), CRC_BYTES, bytes.length)) {
 		throw damagedRecord(NAME, key);
 	}
 	return readLatest(words, CRC_BYTES);
-}
-
-/** Returns the size. */
-function writeSummed(words: DataView, keySum: number, record: LatestRecord): number {
-	const end = writeLatest(words, CRC_BYTES, record);
-	words.setInt32(0, crc32OfWords(words, keySum, CRC_BYTES, end));
-	return end;
 }
 
 function checked(key: Uint8Array, bytes: Uint8Array): Uint8Array {

@@ -7,7 +7,6 @@ import { ByteArena } from '../base/byte-arena.ts';
 import { concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import type { WriteView } from '../base/engine.ts';
 import { missingRecord } from './damage.ts';
-import { fitsDesk } from './history.ts';
 import { type KeyObserver, liveBytes } from './key-observer.ts';
 import { type KeyRange, toKeyRange } from './key-range.ts';
 import type { KeyspaceCounts } from './keyspace-counts.ts';
@@ -15,7 +14,7 @@ import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree, VisitLatest } from './latest-tree.ts';
 import type { DeleteRangeOperation, DeleteRangeResult, KeyValueBytes, PutOperation, PutResult } from './operations.ts';
 import { type ReadPoint, readLatestKeyValue } from './range.ts';
-import { type AppendContext, appendPutAt, appendRecord, moveToLease } from './record-append.ts';
+import { type AppendContext, appendRecord, moveToLease } from './record-append.ts';
 import type { StoreState } from './store-state.ts';
 import { decodeKeyValue, type KeyValue } from './stored-key-value.ts';
 
@@ -44,7 +43,6 @@ export class Mutation {
 	readonly #main: number;
 	readonly #keys: KeyObserver | undefined;
 	readonly #context: AppendContext;
-	readonly #plainResult: PutResult;
 	#changes = 0;
 
 	constructor({ view, state, latest, counts }: KeyspaceContext) {
@@ -54,7 +52,6 @@ export class Mutation {
 		this.#keys = counts?.keys;
 		this.#main = state.revision + 1;
 		this.#context = { view, latest, compactRevision: state.compactRevision };
-		this.#plainResult = { kind: 'put', revision: this.#main, prevKv: null };
 	}
 
 	/** What the transaction itself reads: its own changes included. */
@@ -75,16 +72,6 @@ export class Mutation {
 
 	/** Always a new revision, even with the same value. */
 	put(operation: PutOperation): PutResult {
-		const { desk } = this.#view;
-		if (desk === undefined || !isPlain(operation) || !fitsDesk(operation) || !this.#latest.hasOwnRecord(operation.key)) {
-			return this.#putAny(operation);
-		}
-		const before = appendPutAt(desk, this.#context, operation, this.#main, this.#changes++);
-		this.#replaced(before, operation, 0n);
-		return this.#plainResult;
-	}
-
-	#putAny(operation: PutOperation): PutResult {
 		const before = this.#latest.get(this.#view, operation.key);
 		const live = before === null || before.tombstone ? null : before;
 		const wantsOld = live !== null && (operation.prevKv || operation.ignoreValue);
@@ -99,15 +86,10 @@ export class Mutation {
 			lease: operation.ignoreLease ? (live?.lease ?? 0n) : operation.lease,
 		};
 		this.#write(before, kv, false);
-		this.#replaced(before, kv, kv.lease);
+		const { key } = operation;
+		this.#keys?.changed(key, live === null ? 1 : 0, key.length + value.length - (live === null ? 0 : liveBytes(this.#view, key, live)));
+		moveToLease(this.#view, key, live?.lease ?? 0n, kv.lease);
 		return { kind: 'put', revision: this.#main, prevKv: operation.prevKv ? prevKv : null };
-	}
-
-	/** What follows from a put beside its records. */
-	#replaced(before: LatestRecord | null, { key, value }: Pick<KeyValue, 'key' | 'value'>, lease: bigint): void {
-		const isLive = before !== null && !before.tombstone;
-		this.#keys?.changed(key, isLive ? 0 : 1, key.length + value.length - (isLive ? liveBytes(this.#view, key, before) : 0));
-		moveToLease(this.#view, key, isLive ? before.lease : 0n, lease);
 	}
 
 	/** Some keys at a time: what is noted of them is gone before the collector has to carry it along. */
@@ -162,8 +144,4 @@ export class Mutation {
 	#write(before: LatestRecord | null, kv: KeyValue, tombstone: boolean): void {
 		appendRecord(this.#context, before, { main: this.#main, sub: this.#changes++, tombstone, kv });
 	}
-}
-
-function isPlain({ lease, prevKv, ignoreValue, ignoreLease }: PutOperation): boolean {
-	return lease === 0n && !prevKv && !ignoreValue && !ignoreLease;
 }

@@ -1,14 +1,13 @@
 /**
  * Writes one more record of a key: into history, at the end of the key's chain, and into `latest`.
  */
-import type { Desk, WriteView } from '../base/engine.ts';
+import type { WriteView } from '../base/engine.ts';
 import { missingRecord } from './damage.ts';
-import { getHeader, type HistoryHeader, putHistory, putHistoryAt, revisionKey } from './history.ts';
+import { getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
 import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
-import { getLatestAt, type LatestTree, putLatestAt, sumOfKey } from './latest-tree.ts';
+import type { LatestTree } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
-import type { PutOperation } from './operations.ts';
 import type { KeyValue } from './stored-key-value.ts';
 
 export interface NewRecord {
@@ -37,18 +36,6 @@ export function appendRecord(context: AppendContext, before: LatestRecord | null
 	const record = recordAfter(context, before, change);
 	putHistory(context.view, change.main, change.sub, record, change.kv);
 	context.latest.put(context.view, change.kv.key, record);
-}
-
-/** The same at the engine's desk, of a put without a lease. Returns what `latest` said before. */
-export function appendPutAt(desk: Desk, context: AppendContext, { key, value }: PutOperation, main: number, sub: number): LatestRecord | null {
-	const keySum = sumOfKey(key);
-	const before = getLatestAt(desk, key, keySum);
-	const isLive = before !== null && !before.tombstone;
-	const kv = { key, createRevision: isLive ? before.create : main, modRevision: main, version: isLive ? before.version + 1 : 1, value, lease: 0n };
-	const record = recordAfter(context, before, { main, sub, tombstone: false, kv });
-	putHistoryAt(desk, main, sub, record, kv);
-	putLatestAt(desk, key, keySum, record);
-	return before;
 }
 
 function recordAfter(context: AppendContext, before: LatestRecord | null, { main, sub, tombstone, kv }: NewRecord): LatestRecord & HistoryHeader {
@@ -92,16 +79,13 @@ function placeAfter({ view, compactRevision }: AppendContext, before: LatestReco
 	if (!nextJumpsFar(before.depth)) {
 		return { depth, jumpMain: before.main, jumpSub: before.sub };
 	}
-	if (before.jumpMain === 0 || jumpsNowhere(depth)) {
+	// A compacted record leads only to older ones, which no search needs.
+	if (before.jumpMain <= Math.max(0, compactRevision) || jumpsNowhere(depth)) {
 		return { depth, jumpMain: 0, jumpSub: 0 };
 	}
 	const header = getHeader(view, before.jumpMain, before.jumpSub);
 	if (header === null) {
-		// Compacted away, and with it all that it could lead to: no search will come that far.
-		if (before.jumpMain > compactRevision) {
-			throw missingRecord('history', revisionKey(before.jumpMain, before.jumpSub), 'a newer record of the key jumps to it and it is not compacted');
-		}
-		return { depth, jumpMain: 0, jumpSub: 0 };
+		throw missingRecord('history', revisionKey(before.jumpMain, before.jumpSub), 'a newer record of the key jumps to it and it is not compacted');
 	}
 	return { depth, jumpMain: header.jumpMain, jumpSub: header.jumpSub };
 }

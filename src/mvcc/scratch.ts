@@ -2,7 +2,12 @@
  * Memory for a record on its way into the engine, which has copied it when its put returns: one buffer a thread instead of one a record.
  * The bytes are only good until the next call, so nothing that is kept or handed on may be made here.
  */
-import type { Sheet } from '../base/engine.ts';
+
+/** Memory, and a DataView that begins where it does. */
+export interface Sheet {
+	readonly bytes: Uint8Array;
+	readonly words: DataView;
+}
 
 const FIRST_BYTES = 64 * 2 ** 10;
 /** A request of the default size fits. */

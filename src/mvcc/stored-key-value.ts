@@ -23,8 +23,6 @@ const TAG_MOD = 0x18;
 const TAG_VERSION = 0x20;
 const TAG_VALUE = 0x2a;
 const TAG_LEASE = 0x30;
-/** Beside key and value: six tags, each with a varint. */
-export const KEY_VALUE_FRAME_BYTES_MAX = 6 * 11;
 
 export function keyValueSize(kv: KeyValue): number {
 	return (
@@ -33,13 +31,8 @@ export function keyValueSize(kv: KeyValue): number {
 		numberFieldSize(kv.modRevision) +
 		numberFieldSize(kv.version) +
 		bytesFieldSize(kv.value) +
-		leaseFieldSize(kv.lease)
+		(kv.lease === 0n ? 0 : 1 + varint64Size(kv.lease))
 	);
-}
-
-/** All that stands behind the value. */
-export function leaseFieldSize(lease: bigint): number {
-	return lease === 0n ? 0 : 1 + varint64Size(lease);
 }
 
 /** Writes it at an offset and returns the offset behind it. */

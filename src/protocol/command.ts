@@ -9,7 +9,6 @@
 import { ANONYMOUS, type Identity, THE_MEMBER } from '../auth/identity.ts';
 import { assert } from '../base/assert.ts';
 import type { RequestId, Slot, Term } from '../base/brand.ts';
-import { takeHeadRoom } from '../base/head-room.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
 import { ENTRY_KIND, type EntryKind } from '../raft/state.ts';
 
@@ -128,8 +127,7 @@ export function encodeCommand(command: Command, take: (size: number) => Uint8Arr
 	const user = who.user === '' ? null : nameBytes(who.user);
 	const userBytes = user === null ? 0 : user.length;
 	assert(userBytes < 65_536, () => `user name of ${userBytes} bytes`);
-	const inPlace = takeHeadRoom(command.body, HEADER_BYTES + userBytes);
-	const bytes = inPlace ?? take(HEADER_BYTES + userBytes + command.body.length);
+	const bytes = take(HEADER_BYTES + userBytes + command.body.length);
 	bytes[0] = VERSION;
 	bytes[1] = command.kind;
 	writeUint16(bytes, 2, command.origin.slot);
@@ -143,9 +141,7 @@ export function encodeCommand(command: Command, take: (size: number) => Uint8Arr
 	if (user !== null) {
 		bytes.set(user, HEADER_BYTES);
 	}
-	if (inPlace === null) {
-		bytes.set(command.body, HEADER_BYTES + userBytes);
-	}
+	bytes.set(command.body, HEADER_BYTES + userBytes);
 	return bytes;
 }
 

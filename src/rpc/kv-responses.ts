@@ -140,23 +140,10 @@ function deleteRangeBodySize(result: DeleteRangeResult): number {
 
 function writeTxnBody(result: TxnResult): void {
 	writer.number(TAG_NUMBER_2, result.succeeded ? 1 : 0);
-	// All puts of a txn have one revision: where one follows another, and neither gives back what was there, both answers are the same.
-	const { results } = result;
-	for (let at = 0; at < results.length; ) {
-		const each = results[at++] as OperationResult;
-		const before = writer.length;
+	for (const each of result.results) {
 		writer.head(TAG_MESSAGE_3, fieldSize(innerSize(each)));
 		writeInner(each);
-		const next = at;
-		while (at < results.length && isPlainPut(each) && isPlainPut(results[at] as OperationResult)) {
-			at++;
-		}
-		writer.repeat(writer.length - before, at - next);
 	}
-}
-
-function isPlainPut(result: OperationResult): boolean {
-	return result.kind === 'put' && result.prevKv === null;
 }
 
 function txnBodySize(result: TxnResult): number {

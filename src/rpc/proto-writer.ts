@@ -49,18 +49,6 @@ export class ProtoWriter {
 		this.#length += bytes.length;
 	}
 
-	/** So many of the last bytes again and again; each copy doubles what there is. */
-	repeat(count: number, times: number): void {
-		this.#reserve(count * times);
-		const from = this.#length - count;
-		const end = this.#length + count * times;
-		while (this.#length < end) {
-			const copied = Math.min(this.#length - from, end - this.#length);
-			this.#bytes.copyWithin(this.#length, from, from + copied);
-			this.#length += copied;
-		}
-	}
-
 	/** What was written so far, in bytes of its own; the writer is empty again. */
 	take(): Uint8Array {
 		const bytes = this.#bytes;

@@ -3,13 +3,12 @@
  * workers/thread.worker.ts runs it as one long Piscina task; it returns when main says `end`.
  */
 
-import { crc32 } from 'node:zlib';
 import type { UrgentOutbox } from '../actors/actor.ts';
-import { useCrcOfLong } from '../base/crc32.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import type { Metric } from '../base/metric.ts';
 import { isShown, type MetricsScope } from '../base/shown-metrics.ts';
 import type { Config } from '../config/config.ts';
+import { useNativeChecksums } from '../disk/crc32.ts';
 import type { Turn } from '../ports/turn.ts';
 import type { OffloadJob, OffloadResult } from '../protocol/offload-jobs.ts';
 import type { Role } from '../protocol/routes.ts';
@@ -75,7 +74,7 @@ const METRICS_PAUSE_MILLISECONDS = 5;
 const KILL_AFTER_MILLISECONDS = 1_000;
 
 export function runActorThread(task: ThreadTask, openers: ActorOpeners, log: ThreadLog): Promise<void> {
-	useCrcOfLong(crc32);
+	useNativeChecksums();
 	return new Promise<void>((resolve) => {
 		new ActorThread(task, { openers, log, end: resolve }).begin();
 	});

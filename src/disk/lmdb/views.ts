@@ -6,22 +6,8 @@
 import type { Database, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
-import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import {
-	type CommitView,
-	DESK_VALUE_BYTES_MAX,
-	type Desk,
-	ENGINE_KEY_BYTES_MAX,
-	type ReadView,
-	type Sheet,
-	type Tree,
-	type Visit,
-	type WriteView,
-} from '../../base/engine.ts';
-import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
-import { DIRECT_VALUE, DirectPuts } from './direct-puts.ts';
-import { KeyOrder } from './key-order.ts';
-import { followValueBuffer, foundValue, NearReads } from './near-reads.ts';
+import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
 
@@ -33,11 +19,8 @@ const LEAF_RECORD_BYTES_MAX = PAGE_BYTES / 2 - 64;
 const RECORD_OVERHEAD_BYTES = 10;
 /** A record whose own pages are more than all else that a commit writes for it. */
 const LARGE_BYTES_MIN = 64 * 2 ** 10;
-/** Usually. */
-const REMOVED_A_LEAF = 8;
-/** Of keys that are put in their order, once so many have been: by chance that is rare. A leaf has some fifty, but others may lie between them. */
-const PUT_A_LEAF = 4;
-const IN_ORDER_MIN = 8;
+/** Removals come from compactions, where many share a leaf. */
+const REMOVAL_BYTES = PAGE_BYTES / 2;
 /** Branches, free list and meta page, whatever a commit holds: of a lone put's twelve pages, with ten thousand keys, all but its own leaf (strace). */
 const COMMIT_BYTES = 11 * PAGE_BYTES;
 
@@ -135,7 +118,6 @@ export function scanLightly(tree: LmdbTree): LmdbTree {
 		decoder: { decode: (value, length) => (skimming?.value ?? arena).copy(valueViews.of(value, 0, length)) },
 		decoderCopies: true,
 	};
-	followValueBuffer(tree);
 	return Object.assign(tree, reading);
 }
 
@@ -168,12 +150,7 @@ export class LmdbReadView implements ReadView {
 
 	get(tree: Tree, key: Uint8Array): Uint8Array | null {
 		const found = this.peek(tree, key);
-		if (found === null) {
-			return null;
-		}
-		const bytes = found.length < SPARE_BYTES_MIN ? arena.takeToFill(found.length) : spareBytes.borrow(found.length);
-		bytes.set(found);
-		return bytes;
+		return found === null ? null : arena.copy(found);
 	}
 
 	peek(tree: Tree, key: Uint8Array): Uint8Array | null {
@@ -256,79 +233,39 @@ export class LmdbReadView implements ReadView {
 	}
 }
 
-/** What is kept of a tree once it is written. */
-interface Written {
-	readonly direct: DirectPuts;
-	readonly near: NearReads;
-	/** Deletions of ranges and bulk loads put keys in their order; sweeps remove them so. */
-	readonly put: KeyOrder;
-	readonly removed: KeyOrder;
-}
+const APPEND = { append: true } as const;
 
-export class LmdbWriteView extends LmdbReadView implements WriteView, Desk {
-	readonly #written: (Written | null)[];
-	/** The last puts among other keys came in their order. So do the gets that go with them, of whichever tree. */
-	#isInOrder = false;
+export class LmdbWriteView extends LmdbReadView implements WriteView {
+	/** By tree: a key that none of its keys exceeds. null until the first put. */
+	readonly #greatest: (Refilled | null)[];
 	#dirtied = 0;
 	/** Of all large records that were put. */
 	largeBytes = 0;
 
 	constructor(trees: readonly LmdbTree[]) {
 		super(trees, null);
-		this.#written = trees.map(() => null);
+		this.#greatest = trees.map(() => null);
 	}
 
-	get desk(): Desk {
-		return this;
-	}
-
-	get found(): DataView {
-		return foundValue().words;
-	}
-
-	get value(): Sheet {
-		return DIRECT_VALUE;
-	}
-
-	override peek(tree: Tree, key: Uint8Array): Uint8Array | null {
-		const bytes = this.#findQuickly(tree, key);
-		return bytes === null ? super.peek(tree, key) : bytes < 0 ? null : valueViews.of(foundValue().bytes, 0, bytes);
-	}
-
-	find(tree: Tree, key: Uint8Array): number {
-		return this.#findQuickly(tree, key) ?? super.peek(tree, key)?.length ?? -1;
-	}
-
+	/** A key behind all others, as each revision is, is appended: that needs no search and fills the leaves. */
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void {
-		if (value.length <= DESK_VALUE_BYTES_MAX) {
-			DIRECT_VALUE.bytes.set(value);
-			this.putValue(tree, key, value.length);
-			return;
+		const store = this.#toWrite(tree, key);
+		const greatest = this.#greatest[tree] ?? this.#findGreatest(tree);
+		const isLast = compareBytes(key, greatest.last) > 0;
+		if (isLast) {
+			greatest.copy(key);
+			// lmdb-js returns false instead of throwing; its types leave that out.
+			const isPut: unknown = store.putSync(key, value, APPEND);
+			assert(isPut === true, () => `tree ${tree} has a greater key than one that was appended`);
+		} else {
+			store.putSync(key, value);
 		}
-		const { put } = this.#toWrite(tree, key);
-		// lmdb-js does not throw here, it answers; its types leave that out.
-		const isPut: unknown = this.tree(tree).putSync(key, value, { append: put.add(key) });
-		assert(isPut === true, () => `tree ${tree} has a greater key than one that was appended`);
-		this.#count(key.length + value.length + RECORD_OVERHEAD_BYTES, false, 0);
-	}
-
-	/** Records behind all others are put without a search for their place, and fill their leaves. */
-	putValue(tree: Tree, key: Uint8Array, bytes: number): void {
-		const { direct, put } = this.#toWrite(tree, key);
-		const isLast = put.add(key);
-		const isPut = direct.put(key.length, bytes, isLast);
-		assert(isPut, () => `tree ${tree} has a greater key than one that was appended`);
-		this.#count(key.length + bytes + RECORD_OVERHEAD_BYTES, isLast, put.ascending);
+		this.#count(key.length + value.length + RECORD_OVERHEAD_BYTES, isLast);
 	}
 
 	remove(tree: Tree, key: Uint8Array): boolean {
-		const { near, removed } = this.#toWrite(tree, key);
-		removed.add(key);
-		// Records that go in order share their leaves too.
-		this.#dirtied += removed.ascending > 1 ? PAGE_BYTES / REMOVED_A_LEAF : PAGE_BYTES;
-		near.close();
-		this.#isInOrder = false;
-		return this.tree(tree).removeSync(key);
+		this.#dirtied += REMOVAL_BYTES;
+		return this.#toWrite(tree, key).removeSync(key);
 	}
 
 	/** Since the last call of takeDirtied, without what a commit adds. */
@@ -336,52 +273,36 @@ export class LmdbWriteView extends LmdbReadView implements WriteView, Desk {
 		return this.#dirtied;
 	}
 
-	/** An estimate, from above, of the bytes of pages that the writes since the last call have dirtied; call it once a commit. */
+	/** An estimate of the bytes of pages that the writes since the last call have dirtied; call it once a commit. */
 	takeDirtied(): number {
 		const dirtied = this.#dirtied;
 		this.#dirtied = 0;
 		return dirtied === 0 ? 0 : dirtied + COMMIT_BYTES;
 	}
 
-	/** As find; null: a get has to say. A key behind all others is not there: who writes new keys in their order need not search for each. */
-	#findQuickly(tree: Tree, key: Uint8Array): number | null {
+	#toWrite(tree: Tree, key: Uint8Array): LmdbTree {
 		assertKey(key);
-		const written = this.#written[tree] ?? null;
-		if (written === null) {
-			return null;
-		}
-		return written.put.isAhead(key) ? -1 : this.#isInOrder ? written.near.find(key) : null;
-	}
-
-	#toWrite(tree: Tree, key: Uint8Array): Written {
-		assertKey(key);
-		const written = this.#written[tree] ?? this.#beginToWrite(tree);
+		const store = this.tree(tree);
 		assert(this.scans[tree] === 0, () => `tree ${tree} is written inside a scan of it: collect the keys first`);
-		return written;
+		return store;
 	}
 
-	#beginToWrite(tree: Tree): Written {
-		let greatest: Uint8Array = EMPTY_BYTES;
+	#findGreatest(tree: Tree): Refilled {
+		const greatest = new Refilled(KEY_BYTES_USUAL);
+		greatest.copy(EMPTY_BYTES);
 		this.scanBack(tree, EMPTY_BYTES, null, (key) => {
-			greatest = copyBytes(key);
+			greatest.copy(key);
 			return false;
 		});
-		const direct = new DirectPuts(this.tree(tree));
-		const removed = new KeyOrder(new Uint8Array(ENGINE_KEY_BYTES_MAX), greatest);
-		this.#written[tree] = { direct, near: new NearReads(this.tree(tree)), put: new KeyOrder(direct.key, greatest), removed };
-		return this.#written[tree];
+		this.#greatest[tree] = greatest;
+		return greatest;
 	}
 
-	/** Appended records share their leaves, so they count by size (history); any other put dirties a leaf of its own (latest), unless many come in order. */
-	#count(bytes: number, isLast: boolean, ascending: number): void {
-		if (bytes > LEAF_RECORD_BYTES_MAX) {
-			this.#dirtied += PAGE_BYTES + Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
-			this.largeBytes += bytes < LARGE_BYTES_MIN ? 0 : bytes;
-		} else if (isLast) {
-			this.#dirtied += bytes;
-		} else {
-			this.#isInOrder = ascending > IN_ORDER_MIN;
-			this.#dirtied += this.#isInOrder ? Math.max(bytes, PAGE_BYTES / PUT_A_LEAF) : PAGE_BYTES;
-		}
+	/** Appended records share their leaves, so they count by size; any other put dirties a leaf of its own. */
+	#count(bytes: number, isLast: boolean): void {
+		const isOverflow = bytes > LEAF_RECORD_BYTES_MAX;
+		this.#dirtied += isOverflow ? Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES : 0;
+		this.#dirtied += isLast ? (isOverflow ? 0 : bytes) : PAGE_BYTES;
+		this.largeBytes += bytes < LARGE_BYTES_MIN ? 0 : bytes;
 	}
 }

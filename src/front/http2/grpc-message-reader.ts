@@ -4,9 +4,8 @@
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { GRPC } from '../../base/error-codes.ts';
-import { bytesWithHeadRoom } from '../../base/head-room.ts';
+import { largeBytes } from '../../base/large-bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { SPARE_BYTES_MIN, spareBytes } from '../../base/spare-bytes.ts';
 import { unfoldGzip } from './grpc-gzip.ts';
 import { readUint32 } from './wire/frames.ts';
 
@@ -118,13 +117,8 @@ export class GrpcMessageReader {
 		const have = this.buffered;
 		const message = have < PREFIX_BYTES ? 0 : PREFIX_BYTES + readUint32(this.#bytes, this.#lo + 1);
 		const usual = message > have + more ? Math.min(message, GROWTH * have) : 2 * have;
-		const size = Math.max(have + more, usual);
-		// No message is given out of room that is too small for it: so that can be used again.
-		const grown = size < message && size >= SPARE_BYTES_MIN ? spareBytes.borrow(size) : bytesWithHeadRoom(size, PREFIX_BYTES);
+		const grown = largeBytes(Math.max(have + more, usual));
 		grown.set(this.#bytes.subarray(this.#lo, this.#hi));
-		if (this.#owned) {
-			spareBytes.giveBack(this.#bytes);
-		}
 		this.#bytes = grown;
 		this.#lo = 0;
 		this.#hi = have;

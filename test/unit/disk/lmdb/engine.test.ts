@@ -190,42 +190,6 @@ it('lmdb: dirtied: appends count by size, other puts by page', () => {
 	assert.equal(engine.takeDirtied(), 0);
 });
 
-it('lmdb: dirtied: what is put over others in order shares its leaves', () => {
-	const engine = openEngine();
-	const dirtiedBy = (keyOf: (n: number) => number): number => {
-		engine.write((view) => {
-			for (let n = 0; n < 200; n++) {
-				view.put(0, key(keyOf(n)), new Uint8Array(90));
-			}
-		});
-		return engine.takeDirtied();
-	};
-	dirtiedBy((n) => n);
-	const [inOrder, scattered] = [dirtiedBy((n) => n), dirtiedBy((n) => (n * 37) % 200)];
-	assert.ok(2 * inOrder < scattered && scattered >= 200 * 4_096, `${inOrder} ${scattered}`);
-});
-
-it('lmdb: dirtied: what is removed in order shares its leaves', () => {
-	const engine = openEngine();
-	engine.write((view) => {
-		for (let n = 0; n < 100; n++) {
-			view.put(0, key(n), new Uint8Array(90));
-		}
-	});
-	const dirtiedBy = (keys: readonly number[]): number => {
-		engine.takeDirtied();
-		engine.write((view) => {
-			for (const n of keys) {
-				view.remove(0, key(n));
-			}
-		});
-		return engine.takeDirtied();
-	};
-	const down = dirtiedBy(Array.from({ length: 50 }, (_, n) => 99 - n));
-	const up = dirtiedBy(Array.from({ length: 50 }, (_, n) => n));
-	assert.ok(2 * up < down, `${up} ${down}`);
-});
-
 it('lmdb: dirtied: each commit counts the pages that it writes anyway', () => {
 	const engine = openEngine();
 	const write = (commits: number): number => {
@@ -291,7 +255,7 @@ it('lmdb: two stores with the largest quota fit into one process', () => {
 	}
 });
 
-it('lmdb: keys of every length come back with their values, on both sides of the size that is put directly', () => {
+it('lmdb: keys of every length come back with their values', () => {
 	const engine = openEngine();
 	const records = Array.from({ length: 1_900 }, (_, i) => ({
 		key: new Uint8Array(i + 1).fill(i),

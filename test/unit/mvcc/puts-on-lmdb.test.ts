@@ -1,10 +1,9 @@
-/** Small plain puts go by the desk of LMDB. The engine in memory has none. */
+/** Puts on LMDB, whose buffers are reused, compared with the engine in memory. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { DESK_VALUE_BYTES_MAX } from '../../../src/base/engine.ts';
 import { SeededRandom } from '../../../src/base/random.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../src/base/store-trees.ts';
 import { openLmdbEngine } from '../../../src/disk/lmdb/engine.ts';
@@ -16,7 +15,7 @@ const PLAIN = { kind: 'put', lease: 0n, prevKv: false, ignoreValue: false, ignor
 const put = (key, value, more = {}) => ({ ...PLAIN, key: Buffer.from(key), value: Buffer.from(value), ...more });
 
 function onLmdb(t, defersCommits = true) {
-	const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-desk-'));
+	const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-puts-'));
 	const engine = openLmdbEngine({ path: directory, trees: STORE_TREE_NAMES, mode: 'checkpointed', mapBytes: 2 ** 30, defersCommits });
 	t.after(() => {
 		engine.close();
@@ -40,7 +39,7 @@ function randomTxn(random) {
 	const step = random.below(4) === 0 ? -1 : 1;
 	for (let number = 100 + random.below(100), left = random.below(40); left > 0; left--, number += step * (1 + random.below(2))) {
 		const key = `key ${number}`.padEnd(number % 31 === 0 ? 1_870 + (number % 40) : 0, '.');
-		const near = [0, 0, 0, 0, 170, DESK_VALUE_BYTES_MAX - 150, DESK_VALUE_BYTES_MAX - 70, 40_000][random.below(8)];
+		const near = [0, 0, 0, 0, 170, 2_048 - 150, 2_048 - 70, 40_000][random.below(8)];
 		const value = ''.padEnd(near + random.below(80), `${number} ${left};`);
 		const other = [put(key, value, { lease: LEASE }), { kind: 'delete_range', key: Buffer.from(key), rangeEnd: Buffer.alloc(0), prevKv: false }];
 		success.push(other[random.below(30)] ?? put(key, value));
@@ -49,8 +48,8 @@ function randomTxn(random) {
 }
 
 for (const defersCommits of [true, false]) {
-	test(`mvcc: desk: random txns leave the same bytes as without one (commits deferred: ${defersCommits})`, (t) => {
-		const [withDesk, without] = [onLmdb(t, defersCommits), new Subject()].map((subject) => {
+	test(`mvcc: on lmdb: random txns leave the same bytes as in memory (commits deferred: ${defersCommits})`, (t) => {
+		const [stored, inMemory] = [onLmdb(t, defersCommits), new Subject()].map((subject) => {
 			const random = new SeededRandom(1);
 			subject.write((view) => LEASES.put(view, { id: LEASE, ttl: 10, remaining: 0 }));
 			for (let round = 0; round < 200; round++) {
@@ -58,7 +57,7 @@ for (const defersCommits of [true, false]) {
 			}
 			return recordsOf(subject);
 		});
-		assert.deepEqual(withDesk, without);
+		assert.deepEqual(stored, inMemory);
 	});
 }
 
@@ -69,7 +68,7 @@ const DAMAGE = {
 };
 
 for (const [what, damage] of Object.entries(DAMAGE)) {
-	test(`mvcc: desk: a put finds that the record before it ${what}`, (t) => {
+	test(`mvcc: on lmdb: a put finds that the record before it ${what}`, (t) => {
 		const subject = onLmdb(t);
 		const key = Buffer.from('k');
 		subject.raw(put(key, 'one'));
