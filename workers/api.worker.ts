@@ -99,7 +99,6 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		readers,
 		logger,
 		announceServing,
-		clock: processClock,
 		roomBytes: () => readers.sizes().roomBytes,
 		describe: (done) => (dashboard === null ? done('') : dashboard.describe(done)),
 		describeBackups: (order, done) => done(keeper?.answer(order) ?? ''),
@@ -331,7 +330,7 @@ async function openBackups(config: Config, self: Self, { lane, actor, readers, a
 		},
 		isCurrent: () => new Promise((resolve) => actor.awaitLinearizable((code) => resolve(code === 0))),
 		revision: () => actor.reader.read(readStoreState).revision,
-		store: () => ({ store: readers.settle(), usedBytes: readers.sizes().usedBytes }),
+		store: () => ({ store: readers.path, usedBytes: readers.sizes().usedBytes }),
 		logger,
 	});
 }

@@ -21,11 +21,10 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, tu
 	}
 	const logger = openJsonLogger(config.logLevel, 'store', config.logging);
 	const ports = { turn, now: () => performance.now(), logger };
-	const defersCommits = hasAllOf('api', config.apiLanes) && hasAllOf('watch', config.watchLanes);
 	// Lanes on the store's thread block with it when the disk hangs, wherever the lock table is.
 	const locksInMemory = !hasAllOf('api', config.apiLanes);
 	const mapBytes = storeMapBytes(config.quotaBackendBytes);
-	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits, locksInMemory });
+	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
 	const actor = new StoreActor(
 		{
 			selfId: self.memberId,

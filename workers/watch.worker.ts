@@ -1,4 +1,5 @@
 /** Entry point of the watch actor: watchers, and a reader of the store of their own. */
+import type { TellStore } from '../src/actors/watch/subscription.ts';
 import { WatchActor } from '../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../src/base/bytes.ts';
 import { WATCH_SLICE_RECORDS } from '../src/base/limits.ts';
@@ -12,9 +13,8 @@ import { sharingTurn } from '../src/scheduling/sharing-turn.ts';
 /** etcd cuts a fragmented response at its request limit and the overhead of gRPC, 512 KiB. */
 const FRAGMENT_OVERHEAD_BYTES = 512 * 1_024;
 
-export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outbox, turn, hasAllOf }) => {
-	const lanesKnow = config.apiLanes === 1 || hasAllOf('api', config.apiLanes);
-	const askRevision = (): void => outbox.post('store', { kind: 'ask_revision', lane });
+export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outbox, turn }) => {
+	const tellStore: TellStore = (kind) => outbox.post('store', { kind, lane });
 	const actor = new WatchActor(
 		{
 			ids: makeHeaderIds(hexToId(self.clusterId), hexToId(self.memberId)),
@@ -23,7 +23,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outb
 			fragmentBytes: config.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES,
 			sliceRecords: WATCH_SLICE_RECORDS,
 		},
-		{ outbox, readers: new LmdbReaders(config.dataDir), turn: sharingTurn(turn), clock: processClock, ...(lanesKnow ? {} : { askRevision }) },
+		{ outbox, readers: new LmdbReaders(config.dataDir), turn: sharingTurn(turn), clock: processClock, tellStore },
 	);
 	return { actor, facts: null, metrics: () => actor.metrics(), afterTurn: null, accept: null, stopAccepting: null, close: async () => actor.close() };
 };

@@ -111,7 +111,7 @@ class Bench {
 		const before = process.cpuUsage();
 		for (const revision of revisions) {
 			const posted = this.#posts.length;
-			this.#actor.receive({ kind: 'changed', generation: 1, revision, compactRevision: -1 });
+			this.#actor.receive({ kind: 'changed', generation: 1, revision, compactRevision: -1, records: [] });
 			this.#actor.flush();
 			if (this.#posts.length > posted) {
 				this.#frameBytes += encodeFrame(this.#posts.slice(posted)).byteLength;

@@ -81,24 +81,15 @@ export interface EngineReader {
 	/** Runs work on one consistent view of the newest commit (of any thread's). */
 	read<T>(work: (view: ReadView) => T): T;
 	pin(): PinnedView;
-	/** The newest commit has all that this reader sees. Left out: it always has. */
-	commit?(): void;
 	close(): void;
 }
 
 export interface Engine extends EngineReader {
-	/** One transaction: all of what work puts and removes, or nothing if it throws. Visible to readers when it returns. */
+	/** All of what work puts and removes, or nothing if it throws. This handle sees it when it returns, and other readers after a commit. */
 	write<T>(work: (view: WriteView) => T): T;
-	/** Left out, or null: each write ends with a commit. */
-	readonly deferral?: Deferral | null;
-}
-
-/** Of an engine whose readers are all on the writer's thread, and see what is not committed. For the work of a write, where what it has written is whole. */
-export interface Deferral {
-	/** The write ends with a commit, since so much has gathered. */
-	readonly isCommitDue: boolean;
-	/** The work may read, as it could between two writes. */
-	interrupt(work: () => void): void;
+	/** Always false for an engine that commits each write. */
+	readonly hasUncommitted: boolean;
+	commit(): void;
 }
 
 /** For visits that keep nothing of a record. */

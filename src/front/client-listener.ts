@@ -9,7 +9,7 @@ import { bindUrls, boundUrl, isSecureUrl, urlsByAddress } from '../net/bind-url.
 import type { ConnectionGate } from '../net/connection-gate.ts';
 import { makeGatedServer } from '../net/gated-server.ts';
 import type { TlsDoor } from '../net/protocol-sniffer.ts';
-import { doorOf, makeSecureServer } from '../net/tls/secure-server.ts';
+import { doorOf, makeSecureServer, type TakeStranger } from '../net/tls/secure-server.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import { type Logger, SILENT } from '../ports/logger.ts';
 
@@ -27,7 +27,7 @@ export interface ListenerOptions {
 	/** Best first: how a TLS caller may be told what is spoken. */
 	readonly protocols?: readonly string[];
 	/** See SecureServerOptions. */
-	readonly takeStranger?: (socket: Socket) => boolean;
+	readonly takeStranger?: TakeStranger;
 	readonly logger?: Logger;
 }
 
@@ -86,7 +86,7 @@ function makeServer(options: ListenerOptions, urls: readonly string[], accept: A
 }
 
 function secureServer(
-	{ tls, protocols = ['http/1.1', 'h2'], takeStranger = () => false, logger = SILENT }: ListenerOptions,
+	{ tls, protocols = ['http/1.1', 'h2'], takeStranger = (_socket, decline) => decline(), logger = SILENT }: ListenerOptions,
 	accept: AcceptClient,
 ): SecureServer {
 	const options = { endpoint: 'client' as const, protocols, takeStranger };

@@ -239,13 +239,8 @@ function readinessOf(lane: Lane): () => boolean {
 function openJoining(opener: HttpOpener, context: ServiceContext, ports: JoinPorts) {
 	const route = joinRoute(context, ports);
 	const server = openHttp1(opener, [route], null);
-	const take = (socket: Socket): boolean => {
-		const isExpected = hasInvitations(context);
-		if (isExpected) {
-			server.accept(socket);
-		}
-		return isExpected;
-	};
+	const take = (socket: Socket, decline: () => void): void =>
+		context.lane.awaitApplied(() => (hasInvitations(context) && !socket.destroyed ? server.accept(socket) : decline()));
 	return { route, server, take };
 }
 

@@ -28,6 +28,16 @@ export interface LaneDiskView {
 	readonly isStalled: boolean;
 }
 
+/** The store's own answer to a get. */
+export interface FoundKey {
+	readonly revision: number;
+	/** The stored key-value; null: the key is missing. */
+	readonly kv: Uint8Array | null;
+}
+
+/** With code 0 and no `found`, the lane's reader sees what the read must see. */
+export type ReadDone = (code: number, found: FoundKey | null) => void;
+
 export interface Lane {
 	readonly disk: LaneDiskView;
 	/**
@@ -37,13 +47,15 @@ export interface Lane {
 	 * who: by whose rights every member judges it when it is executed (actors/store/command-execution.ts); default: ANONYMOUS, who has none once access control is on.
 	 */
 	propose(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void, who?: Identity): void;
-	/**
-	 * The same for a caller that does nothing with the answer but send it on: done may come before the store can be read as it leaves it, and must
-	 * read nothing. Whatever this lane is asked next is read behind it.
-	 */
+	/** The same for a caller that only forwards the response: done may come before the reader sees the result, which saves a commit. */
 	proposePlain(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void, who?: Identity): void;
-	/** done(0) once this lane's reader sees everything that was acknowledged before the call; reads of one turn share a round. */
-	awaitLinearizable(done: (code: number) => void): void;
+	/**
+	 * Waits for everything that the cluster acknowledged before the call; the reads of one turn share a ReadIndex round.
+	 * key: the caller needs only the current value of this key, so the store may answer in place of the reader.
+	 */
+	awaitLinearizable(done: ReadDone, key?: Uint8Array | null): void;
+	/** The same for everything that this member has applied. */
+	awaitApplied(done: ReadDone, key?: Uint8Array | null): void;
 	/**
 	 * Asks the lessor, wherever the leader is: gives the lease its whole time again, or says how long it has left, as seen after all that was
 	 * acknowledged before. Seconds; granted 0: there is no such lease. Code: as of a proposal (after a time-out it may have been renewed).
@@ -54,7 +66,10 @@ export interface Lane {
 	 * given back is called, or for a minute.
 	 */
 	holdRevision(revision: number): () => void;
-	/** The store of the current generation: begins a fresh snapshot with each read. */
+	/**
+	 * The last commit of the store: each read begins a fresh snapshot. Keys, leases and the revision may be behind what was acknowledged,
+	 * unless the caller has awaited them. Everything else is current.
+	 */
 	readonly reader: EngineReader;
 	/** How many keys that store has, and what was read of it lately, as far as ranges know it. */
 	readonly rangeMemory: RangeMemory;
@@ -62,6 +77,8 @@ export interface Lane {
 	/** 0 until known. */
 	readonly selfSlot: Slot;
 	readonly applied: Index;
+	/** Of the keyspace at `applied`. */
+	readonly revision: number;
 	/** null: raft did not answer in the request's time. */
 	inquireStatus(done: (status: RaftStatus | null) => void): void;
 	/** How far every member is; empty unless this member leads, null if raft did not answer in the request's time. */

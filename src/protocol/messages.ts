@@ -169,6 +169,18 @@ export interface ReadsHeld {
 	readonly oldest: number;
 }
 
+/**
+ * Reads that need more of the store than is committed. Once the store has applied index, it looks up the keys itself, or commits
+ * so that the lane can read. Answered by `store_ready`.
+ */
+export interface AwaitStore {
+	readonly kind: 'await_store';
+	readonly requestId: RequestId;
+	readonly index: Index;
+	/** One for each read; null: some read is more than a get of one key. */
+	readonly keys: readonly Uint8Array[] | null;
+}
+
 // ---- api, peer -> store
 
 /** Asks the lessor, for which this member must lead: to give these leases their whole time again, or how long they have left. Answered by `leases_told`. */
@@ -199,10 +211,19 @@ export interface LeasesTold {
 /** In the codes of `settled`: the request was executed, and its answer follows once the work that it asked for is done. */
 export const ANSWER_FOLLOWS = -1;
 
-/** Committed and visible before it is said. Sent to every lane after each batch; the columns hold only that lane's requests. */
+/**
+ * To every lane after each batch and each commit; the columns hold only that lane's requests. The batch is durable in the WAL. It is
+ * also committed in the store, unless all its requests are plain (base/brand.ts) and it changed only keys and leases.
+ */
 export interface Settled {
 	readonly kind: 'settled';
 	readonly upTo: Index;
+	/** Of the keyspace at upTo. */
+	readonly revision: number;
+	/** Readers of the store see the entries up to here. */
+	readonly visible: Index;
+	/** Lanes must act on it even without a request of their own: v2 watches, for one. */
+	readonly isUrgent: boolean;
 	/** Which store directory readers must have open. */
 	readonly generation: number;
 	readonly requestIds: readonly RequestId[];
@@ -211,16 +232,13 @@ export interface Settled {
 	readonly responses: readonly Uint8Array[];
 }
 
-/**
- * Committed, durable, and about to be visible: said inside the store's transaction of a small batch, before `settled`, which does not say it again.
- * Only of plain requests (base/brand.ts), whose answers are sent on as they are; a lane reads nothing before its reader has applied upTo.
- */
-export interface Answered {
-	readonly kind: 'answered';
-	readonly upTo: Index;
-	readonly requestIds: readonly RequestId[];
-	readonly codes: readonly number[];
-	readonly responses: readonly Uint8Array[];
+export interface StoreReady {
+	readonly kind: 'store_ready';
+	readonly requestId: RequestId;
+	/** At which the keys were read. */
+	readonly revision: number;
+	/** The stored key-value of each key, or null for a missing key. null for all: the store has committed, and the lane reads by itself. */
+	readonly kvs: readonly (Uint8Array | null)[] | null;
 }
 
 /** What this member is in the cluster, to every lane, at boot and after each change. */
@@ -296,8 +314,8 @@ export type SnapshotReceived = Input<'snapshot_received'>;
 // ---- store -> watch
 
 /**
- * The keyspace has got so far, visible to every reader before it is said. To every watch actor after each batch that changed the revision or
- * compacted, at boot, and after a snapshot was installed. It carries no events: the watch actor reads them in history, once for all its watchers.
+ * The keyspace has reached this revision. To every watch actor after a commit that changed the revision or compacted, at boot, and
+ * after a snapshot was installed. A subscribed watch actor also gets it for each batch between commits, with the history records.
  */
 export interface Changed {
 	readonly kind: 'changed';
@@ -306,19 +324,26 @@ export interface Changed {
 	readonly revision: number;
 	/** -1: never compacted. */
 	readonly compactRevision: number;
+	/** The history records of each revision since the last message. Empty: everything is committed. */
+	readonly records: readonly (readonly Uint8Array[])[];
 }
 
-/** Asked by `ask_revision`: what the last answered write made it, which may not be visible yet. */
-export interface RevisionTold {
-	readonly kind: 'revision_told';
-	readonly revision: number;
+/** Follows the `changed` of every write that was acknowledged before `subscribe` was sent. */
+export interface Subscribed {
+	readonly kind: 'subscribed';
 }
 
 // ---- watch -> store
 
-/** Where "now" is, for those who want to watch from it. Answered by `revision_told`. */
-export interface AskRevision {
-	readonly kind: 'ask_revision';
+/** Asks to be brought up to date, and for the records of every later batch. Answered by `subscribed`; may be repeated. */
+export interface Subscribe {
+	readonly kind: 'subscribe';
+	readonly lane: number;
+}
+
+/** The watch actor has no watchers left. */
+export interface Unsubscribe {
+	readonly kind: 'unsubscribe';
 	readonly lane: number;
 }
 
@@ -339,7 +364,7 @@ export interface WatchCreate {
 	readonly rangeEnd: Uint8Array;
 	/** 0: from now, which is after stamp. Negative: refused as compacted, as etcd does. */
 	readonly startRevision: number;
-	/** The revision that the lane could read when the request came. */
+	/** The revision that the lane knew when the request came. */
 	readonly stamp: number;
 	readonly noPut: boolean;
 	readonly noDelete: boolean;

@@ -8,7 +8,7 @@ export interface Routes {
 	readonly api: {
 		readonly raft: m.Propose | m.ReadIndex | m.TransferLeader | m.Ask<'api', 'status' | 'progress' | 'stages'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchTaken | m.WatchClose;
-		readonly store: m.AskLeases | m.ReadsHeld | QuorumRoom | m.Ask<'api', 'space'>;
+		readonly store: m.AwaitStore | m.AskLeases | m.ReadsHeld | QuorumRoom | m.Ask<'api', 'space'>;
 		readonly peer: DiskChanged | m.Ask<'api', 'figures' | 'past'> | m.Told<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {
@@ -21,16 +21,16 @@ export interface Routes {
 	readonly log: { readonly raft: m.LogOpened | m.Persisted | m.Fetched; readonly peer: m.Send };
 	readonly store: {
 		readonly raft: m.StoreOpened | m.Applied | m.Tuned | m.Checkpointed | m.Restored | m.RestoreFailed | m.Propose | m.ReadIndex;
-		readonly api: m.Settled | m.Answered | m.StandingChanged | m.TenantsChanged | m.LeasesTold | m.Told<'space'>;
+		readonly api: m.Settled | m.StoreReady | m.StandingChanged | m.TenantsChanged | m.LeasesTold | m.Told<'space'>;
 		readonly peer: m.MembersChanged | m.SnapshotSpooled | m.LeasesTold | m.Ask<'store', 'hashes'> | m.Told<'hash'>;
-		readonly watch: m.Changed | m.RevisionTold;
+		readonly watch: m.Changed | m.Subscribed;
 	};
 	readonly peer: {
 		readonly raft: m.Received | m.LinkDown | m.SnapshotSent | m.SnapshotReceived | m.TransferLeader | m.Ask<'peer', 'progress'>;
 		readonly store: m.AskLeases | m.Ask<'peer', 'hash'> | m.Told<'hashes'>;
 		readonly api: m.Ask<'peer', 'state' | 'backups' | 'versions'> | m.Told<'figures' | 'past'>;
 	};
-	readonly watch: { readonly api: m.WatchResponses; readonly store: m.AskRevision };
+	readonly watch: { readonly api: m.WatchResponses; readonly store: m.Subscribe | m.Unsubscribe };
 }
 
 export type Role = keyof Routes;

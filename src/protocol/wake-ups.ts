@@ -13,6 +13,8 @@ import type { AnyMessage } from './routes.ts';
 /** False only for a report of progress, which the receiver needs at once only while it awaits progress. */
 export function wakesReceiver(message: AnyMessage): boolean {
 	switch (message.kind) {
+		case 'settled':
+			return message.requestIds.length > 0 || message.isUrgent;
 		default:
 			return true;
 	}

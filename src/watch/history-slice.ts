@@ -21,6 +21,7 @@ import { keyPlace } from '../mvcc/stored-key-value.ts';
 import { encodeEvent, forgetEvents, type WatchEvent } from './event-encoding.ts';
 import { lengthOf } from './event-memory.ts';
 import type { Interest } from './interest.ts';
+import type { RecentHistory } from './recent-history.ts';
 import type { WatchIndex } from './watch-index.ts';
 
 export interface SliceRequest {
@@ -31,6 +32,8 @@ export interface SliceRequest {
 	readonly bytesMax: number;
 	/** No record of these revisions has gone. */
 	readonly isWhole: boolean;
+	/** The revisions that the view may lack. */
+	readonly recent: RecentHistory;
 	/** Where all of them are, to be read there; null: by the view. */
 	readonly commit: CommitView | null;
 }
@@ -42,6 +45,8 @@ export interface Slice {
 	readonly touched: readonly Interest[];
 }
 
+type GetRecord = (main: number, sub: number) => Uint8Array | null;
+
 /** A chain of records of one key within one revision cannot be longer than its operations. */
 const STEPS_MAX = 1_000_000;
 /** So few revisions are looked up one by one: to begin a scan takes as long as twenty look-ups, and a lone writer's puts come one at a time. */
@@ -50,10 +55,13 @@ const LOOKED_UP_MAX = 4;
 /** Its events are good until the next slice is read, by whomever on this thread. */
 export function readSlice(view: ReadView, index: WatchIndex, request: SliceRequest): Slice {
 	forgetEvents();
-	const gatherer = new Gatherer(view, index);
-	if (request.isWhole && request.upTo - request.from < LOOKED_UP_MAX) {
-		return lookUp(view, gatherer, request);
+	const { recent } = request;
+	const get: GetRecord = (main, sub) => (main >= recent.first ? recent.get(main, sub) : getHistory(view, main, sub));
+	const gatherer = new Gatherer(get, index);
+	if (request.from >= recent.first || (request.isWhole && request.upTo - request.from < LOOKED_UP_MAX)) {
+		return lookUp(get, gatherer, request);
 	}
+	const upTo = Math.min(request.upTo, recent.first - 1);
 	let records = 0;
 	let last = request.from - 1;
 	let isCut = false;
@@ -68,23 +76,23 @@ export function readSlice(view: ReadView, index: WatchIndex, request: SliceReque
 		gatherer.take(main, readSubAt(keys, keyAt), bytes, lo, hi);
 		return true;
 	};
-	const [lo, hi] = [revisionKey(request.from, 0), revisionKey(request.upTo + 1, 0)];
+	const [lo, hi] = [revisionKey(request.from, 0), revisionKey(upTo + 1, 0)];
 	const visitWhole: Visit = (key, record) => visit(key, 0, record, 0, record.length);
 	if (request.commit !== null) {
 		request.commit.each(TREE.history, lo, hi, visit);
 	} else {
 		skim(view, TREE.history, lo, hi, visitWhole);
 	}
-	return { upTo: isCut ? last : request.upTo, touched: gatherer.touched };
+	return { upTo: isCut ? last : upTo, touched: gatherer.touched };
 }
 
 /** The records of a revision are numbered from 0 on, without a gap. */
-function lookUp(view: ReadView, gatherer: Gatherer, { from, upTo, recordsMax, bytesMax }: SliceRequest): Slice {
+function lookUp(get: GetRecord, gatherer: Gatherer, { from, upTo, recordsMax, bytesMax }: SliceRequest): Slice {
 	let records = 0;
 	let main = from;
 	for (; main <= upTo && records < recordsMax && gatherer.bytes < bytesMax; main++) {
 		let sub = 0;
-		for (let record = getHistory(view, main, sub); record !== null; record = getHistory(view, main, sub)) {
+		for (let record = get(main, sub); record !== null; record = get(main, sub)) {
 			gatherer.take(main, sub, record, 0, record.length);
 			sub++;
 		}
@@ -97,7 +105,7 @@ class Gatherer {
 	readonly touched: Interest[] = [];
 	/** Of encoded events. */
 	bytes = 0;
-	readonly #view: ReadView;
+	readonly #get: GetRecord;
 	readonly #index: WatchIndex;
 	/** The interests in the record at hand: the first so many. */
 	readonly #hits: Interest[] = [];
@@ -106,8 +114,8 @@ class Gatherer {
 		this.#hits[this.#hitCount++] = interest;
 	};
 
-	constructor(view: ReadView, index: WatchIndex) {
-		this.#view = view;
+	constructor(get: GetRecord, index: WatchIndex) {
+		this.#get = get;
 		this.#index = index;
 	}
 
@@ -140,7 +148,7 @@ class Gatherer {
 		const isDelete = isTombstoneAt(bytes, lo);
 		const kv = bytes.subarray(kvAt, hi);
 		const plain = wantsPlain ? encodeEvent({ revision: main, isDelete, kv, previous: null }) : null;
-		const previous = wantsPrevious ? readPrevious(this.#view, main, headerOf(bytes.subarray(lo, kvAt))) : null;
+		const previous = wantsPrevious ? readPrevious(this.#get, main, headerOf(bytes.subarray(lo, kvAt))) : null;
 		const withPrevious = wantsPrevious ? encodeEvent({ revision: main, isDelete, kv, previous }) : null;
 		this.bytes += lengthOf(plain) + lengthOf(withPrevious);
 		return { revision: main, isDelete, plain, withPrevious };
@@ -148,14 +156,14 @@ class Gatherer {
 }
 
 /** What the key was at the revision before, as etcd shows it: null if it was not there, or if compaction has dropped it. */
-function readPrevious(view: ReadView, main: number, header: HistoryHeader): Uint8Array | null {
+function readPrevious(get: GetRecord, main: number, header: HistoryHeader): Uint8Array | null {
 	let { previousIsTombstone, previousMain, previousSub } = header;
 	for (let step = 0; step < STEPS_MAX; step++) {
 		// A put over a deletion creates the key, even if the deletion is of the same revision.
 		if (previousMain === 0 || previousIsTombstone) {
 			return null;
 		}
-		const record = getHistory(view, previousMain, previousSub);
+		const record = get(previousMain, previousSub);
 		if (record === null) {
 			return null;
 		}

@@ -114,7 +114,7 @@ function openStore(around: Surroundings, seat: Seat): StoreActor {
 		upkeep: NO_UPKEEP,
 	};
 	return new StoreActor(options, {
-		outbox: seat.outbox as UrgentOutbox<'store'>,
+		outbox: seat.outbox as Outbox<'store'>,
 		environment,
 		turn: seat,
 		slice: new CountedSlice(SWEEP_SLICE_RECORDS),
@@ -131,7 +131,8 @@ function openWatch({ habitat, store }: Surroundings, seat: Seat): WatchActor {
 		fragmentBytes: FRAGMENT_BYTES,
 		sliceRecords: SWEEP_SLICE_RECORDS,
 	};
-	return new WatchActor(options, { outbox: seat.outbox as Outbox<'watch'>, readers: environment, turn: seat });
+	const outbox = seat.outbox as Outbox<'watch'>;
+	return new WatchActor(options, { outbox, readers: environment, turn: seat, tellStore: (kind) => outbox.post('store', { kind, lane: 0 }) });
 }
 
 function openRaft({ habitat, dice, logger, boot, isUp }: Surroundings, seat: Seat): RaftActor {

@@ -1,8 +1,9 @@
-/** An engine in memory whose writes go through a hook: a disk's steps, a store's commits. */
+/** An engine in memory whose writes go through a hook: a disk's steps. */
 import type { Engine, PinnedView, ReadView, WriteView } from '../../src/base/engine.ts';
 import type { MemoryEngine } from '../support/memory-engine.ts';
 
 export class HookedEngine implements Engine {
+	readonly hasUncommitted = false;
 	readonly #live: MemoryEngine;
 	readonly #write: <T>(work: (view: WriteView) => T) => T;
 
@@ -22,6 +23,8 @@ export class HookedEngine implements Engine {
 	write<T>(work: (view: WriteView) => T): T {
 		return this.#write(work);
 	}
+
+	commit(): void {}
 
 	close(): void {}
 }

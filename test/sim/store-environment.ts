@@ -9,9 +9,9 @@ import { checkStoreRecord } from '../../src/mvcc/check-record.ts';
 import { appliedPoint } from '../../src/mvcc/store-state.ts';
 import type { ReaderProvider } from '../../src/ports/reader-provider.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../src/ports/store-environment.ts';
+import { DeferringEngine } from '../support/deferring-engine.ts';
 import type { MemoryEngine } from '../support/memory-engine.ts';
 import type { Dice } from './dice.ts';
-import { HookedEngine } from './hooked-engine.ts';
 import type { Plan } from './plan.ts';
 import type { Seat } from './seat.ts';
 import { emptyStore, type StoreDisk, type StoreImage } from './store-disk.ts';
@@ -29,24 +29,26 @@ export interface StoreSurroundings {
 	isHealed(): boolean;
 	/** How long a commit takes on this member's machine, beyond what a turn does; 0 for most. */
 	readonly commitMicroseconds: number;
-	/** A transaction of the store is committed. */
+	/** The store has written a batch, which clients may now hear of. */
 	committed(engine: MemoryEngine): void;
 	/** What a checkpoint saves in place of this image: canaries change it. */
 	saving(image: MemoryEngine): MemoryEngine;
 }
 
+/** The engine commits unasked now and then, as LMDB's does when a transaction has grown large. */
+const WRITES_PER_OWN_COMMIT = 23;
 const NOTHING: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 
 export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 	readonly #world: StoreSurroundings;
 	#generation: number;
 	#current: MemoryEngine;
-	#engine: Engine;
+	#engine: DeferringEngine;
 	#checkpointed: AppliedPoint;
 	/** The generations whose directories are there. */
-	readonly #present = new Map<number, MemoryEngine>();
-	#commits = 0;
-	#commitsHeld = 0;
+	readonly #present = new Map<number, DeferringEngine>();
+	#writes = 0;
+	#writesHeld = 0;
 	#begunAt: number;
 	#isRunning = false;
 	#spooling: ((path: string | null, point: AppliedPoint) => void)[] | null = null;
@@ -66,7 +68,7 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		this.#generation = generation;
 		this.#current = image.fork();
 		this.#engine = this.#watched(this.#current);
-		this.#present.set(generation, this.#current);
+		this.#present.set(generation, this.#engine);
 		this.#checkpointed = point;
 		this.#begunAt = world.timeline.now;
 	}
@@ -89,7 +91,7 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 	}
 
 	get mustWait(): boolean {
-		return this.#isRunning && this.#commits - this.#commitsHeld > this.#world.plan.beyondCheckpointMax;
+		return this.#isRunning && this.#writes - this.#writesHeld > this.#world.plan.beyondCheckpointMax;
 	}
 
 	get sweepMustWait(): boolean {
@@ -103,12 +105,12 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 
 	isCheckpointDue(): boolean {
 		const { timeline, plan } = this.#world;
-		return !this.#isRunning && this.#commits > this.#commitsHeld && timeline.now - this.#begunAt >= plan.checkpointMicroseconds;
+		return !this.#isRunning && this.#writes > this.#writesHeld && timeline.now - this.#begunAt >= plan.checkpointMicroseconds;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void): boolean {
 		assert(!this.#isClosed, 'a checkpoint of a closed store');
-		if (this.#isRunning || this.#commits === this.#commitsHeld) {
+		if (this.#isRunning || this.#writes === this.#writesHeld) {
 			return false;
 		}
 		this.#assertHolds(point);
@@ -152,6 +154,7 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		const waiting = [done];
 		this.#spooling = waiting;
 		const { dice, plan, disk, seat } = this.#world;
+		this.#engine.commit();
 		const image = this.#current.fork();
 		this.#laterThanTurn(dice.skewed(plan.network.snapshotMicroseconds), () => {
 			seat.run(() => {
@@ -204,19 +207,20 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		if (engine === undefined) {
 			throw new FatalError('store_damaged', `sim: no directory of generation ${generation}`);
 		}
-		return { read: (work) => engine.read(work), pin: () => engine.pin(), close: () => {} };
+		return engine.openReader();
 	}
 
 	/** The new generation is checkpointed before CURRENT names it, in this turn; a crash within it finds either. */
 	#switch(image: MemoryEngine, point: AppliedPoint): void {
 		const { disk, seat } = this.#world;
+		this.#engine.commit();
 		this.#generation++;
 		this.#current = image.fork();
 		this.#engine = this.#watched(this.#current);
-		this.#present.set(this.#generation, this.#current);
+		this.#present.set(this.#generation, this.#engine);
 		this.#checkpointed = point;
-		this.#commits++;
-		this.#commitsHeld = this.#commits;
+		this.#writes++;
+		this.#writesHeld = this.#writes;
 		const { round } = seat.thread;
 		const isReached = (): boolean => seat.thread.isReached(round);
 		const taken: StoreImage = { generation: this.#generation, image: this.#current.fork(), point, isReached };
@@ -227,16 +231,19 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		this.#tell(this.#current);
 	}
 
-	#watched(engine: MemoryEngine): Engine {
-		return new HookedEngine(engine, (work) => {
-			const result = engine.write(work);
-			const { seat, dice, commitMicroseconds } = this.#world;
-			if (commitMicroseconds > 0 && !this.#world.isHealed()) {
-				seat.spend(dice.skewed(commitMicroseconds));
-			}
-			this.#commits++;
-			this.#tell(engine);
-			return result;
+	#watched(engine: MemoryEngine): DeferringEngine {
+		const { seat, dice, commitMicroseconds } = this.#world;
+		return new DeferringEngine(engine, {
+			written: () => {
+				this.#writes++;
+				this.#tell(engine);
+				return this.#writes % WRITES_PER_OWN_COMMIT === 0;
+			},
+			committed: () => {
+				if (commitMicroseconds > 0 && !this.#world.isHealed()) {
+					seat.spend(dice.skewed(commitMicroseconds));
+				}
+			},
 		});
 	}
 
@@ -247,7 +254,8 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 	}
 
 	#hold(point: AppliedPoint): StoreImage {
-		this.#commitsHeld = this.#commits;
+		this.#engine.commit();
+		this.#writesHeld = this.#writes;
 		this.#begunAt = this.#world.timeline.now;
 		return { generation: this.#generation, image: this.#world.saving(this.#current.fork()), point, isReached: () => true };
 	}

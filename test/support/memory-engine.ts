@@ -180,6 +180,7 @@ class MemoryDraft extends MemoryView implements WriteView {
 }
 
 export class MemoryEngine implements Engine {
+	readonly hasUncommitted = false;
 	#trees: readonly Chunks[];
 	#state: 'idle' | 'reading' | 'writing' | 'closed' = 'idle';
 
@@ -204,6 +205,8 @@ export class MemoryEngine implements Engine {
 			return result;
 		});
 	}
+
+	commit(): void {}
 
 	/** Another engine with the same content, which goes its own way from here: a crash image for the simulator. */
 	fork(): MemoryEngine {

@@ -16,8 +16,8 @@ export interface LaneDiskOptions {
 export interface LaneDiskPorts {
 	/** null: the disk does not say. */
 	readonly roomBytes: () => number | null;
-	/** The store has not committed in time what it let this lane answer. */
-	readonly isCommitOverdue: () => boolean;
+	/** For how long the store has not responded to a read that needs no further entries. */
+	readonly storeWaitMilliseconds: () => number;
 }
 
 /** For lanes without a real disk. */
@@ -39,7 +39,7 @@ export class LaneDisk implements LaneDiskView {
 	}
 
 	get isStalled(): boolean {
-		return this.waitedMilliseconds >= this.#options.stalledMilliseconds || this.#ports.isCommitOverdue();
+		return Math.max(this.waitedMilliseconds, this.#ports.storeWaitMilliseconds()) >= this.#options.stalledMilliseconds;
 	}
 
 	tick(): void {

@@ -6,7 +6,7 @@
 import { ANONYMOUS, type Identity, THE_MEMBER } from '../../auth/identity.ts';
 import { AUTH_NAME_BYTES_MAX } from '../../auth/operations.ts';
 import { assert, unreachable } from '../../base/assert.ts';
-import { type Index, NOBODY, type RequestId, type Slot, type Term, toIndex } from '../../base/brand.ts';
+import { type Index, NOBODY, type RequestId, type Slot, type Term } from '../../base/brand.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { EngineReader } from '../../base/engine.ts';
@@ -14,12 +14,11 @@ import { CODES } from '../../base/error-codes.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { list } from '../../members/table.ts';
 import type { RangeMemory } from '../../mvcc/list-reading.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
-import type { Lane, LeaderView, MemberProgress } from '../../ports/lane.ts';
+import type { Lane, LeaderView, MemberProgress, ReadDone } from '../../ports/lane.ts';
 import type { LeaseAnswer, LeaseQuestion } from '../../ports/leader-leases.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../../protocol/command.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
-import type { Answered, PastFigures, PeerFigures, RaftStatus, RoleChanged, Settled, SpaceFigures } from '../../protocol/messages.ts';
+import type { PastFigures, PeerFigures, RaftStatus, RoleChanged, Settled, SpaceFigures } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import { FEATURES } from '../../versions/features.ts';
 import type { Actor } from '../actor.ts';
@@ -33,7 +32,7 @@ import { LeaderNews } from './leader-news.ts';
 import { LaneLeases, type LeaseDone } from './leases.ts';
 import type { LaneOptions, LanePorts } from './options.ts';
 import { LaneProposals, type NewProposal, type ProposalDone } from './proposals.ts';
-import { LaneReads, type ReadDone } from './reads.ts';
+import { LaneReads, type NewRead } from './reads.ts';
 import { LaneStages } from './stages.ts';
 import { LanePublication, LaneStanding } from './standing.ts';
 import { LaneStore } from './store.ts';
@@ -42,7 +41,6 @@ import { LaneVersions } from './versions.ts';
 import { LaneWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
-const MILLISECONDS_A_SECOND = 1_000;
 /** So long after storage has stalled, outstanding requests fail: ahead of their timeout, whose ticks come late on a machine in trouble. */
 const STALL_GIVE_UP_MILLISECONDS = 2_000;
 
@@ -72,6 +70,8 @@ export class LaneActor implements Actor<'api'>, Lane {
 	/** Commands are kept about as long as those before and behind them: until they are applied. */
 	readonly #arena = new ByteArena(COMMAND_BLOCK_BYTES);
 	readonly #take = (size: number): Uint8Array => this.#arena.takeToFill(size);
+	/** They wait for the flush, by when the lane has received all that the store has reported. */
+	#localReads: NewRead[] = [];
 	/** A turn that will flush is already on its way. */
 	#awake = false;
 
@@ -82,17 +82,17 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.selfSlot = options.selfSlot;
 		this.#options = options;
 		this.#ports = ports;
-		this.#store = new LaneStore(ports.readers, options, ports.clock);
+		this.#store = new LaneStore(ports.readers, options);
 		this.disk = new LaneDisk(options.disk ?? NO_DISK, {
 			roomBytes: ports.roomBytes ?? (() => null),
-			isCommitOverdue: () => this.#store.isCommitOverdue,
+			storeWaitMilliseconds: () => this.#reads.storeWaitTicks * (options.disk?.tickMilliseconds ?? 0),
 		});
 		this.#admission = new LaneAdmission(options);
 		const publication = options.publication === null ? null : new LanePublication(options.publication, options.readRepeatTicks, ports.logger);
 		this.#leaderNews = publication === null ? null : new LeaderNews(ports.logger);
 		this.#standing = new LaneStanding({ leaderlessTicks: options.leaderlessTicks, publication, announceServing: ports.announceServing });
 		this.#proposals = new LaneProposals(this.#admission, (kind, body, plain, who) => this.#send(kind, body, plain, who));
-		this.#reads = new LaneReads({ repeatTicks: options.readRepeatTicks }, this.#admission, () => this.#askReadIndex());
+		this.#reads = new LaneReads({ repeatTicks: options.readRepeatTicks }, this.#admission, this.#store, outbox);
 		this.#questions = new Questions(() => this.#admission.nextId());
 		this.#inquiries = new LaneInquiries(this.#admission, this.#questions, outbox);
 		this.stages = new LaneStages(
@@ -111,7 +111,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.#holds = new LaneHolds((oldest) => outbox.post('store', { kind: 'reads_held', lane: options.lane, oldest }));
 		this.watches = new LaneWatches(options.lane, {
 			post: (message) => outbox.post('watch', message, options.watchLane),
-			revision: () => this.reader.read(currentRevision),
+			revision: () => this.revision,
 			wake,
 		});
 		this.v2Watches = new LaneV2Watches({ read: (work) => this.reader.read(work), wake });
@@ -133,6 +133,10 @@ export class LaneActor implements Actor<'api'>, Lane {
 
 	get applied(): Index {
 		return this.#store.applied;
+	}
+
+	get revision(): number {
+		return this.#store.revision;
 	}
 
 	get fullness(): number {
@@ -187,14 +191,19 @@ export class LaneActor implements Actor<'api'>, Lane {
 		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit(bytes);
 	}
 
-	awaitLinearizable(done: ReadDone): void {
+	awaitLinearizable(done: ReadDone, key: Uint8Array | null = null): void {
 		const refusal = this.#admit(0);
 		if (refusal === 0) {
-			this.#reads.add({ deadline: this.#admission.deadline, done });
+			this.#reads.add({ deadline: this.#admission.deadline, done, key });
 			this.#wake();
 		} else {
-			done(refusal);
+			done(refusal, null);
 		}
+	}
+
+	awaitApplied(done: ReadDone, key: Uint8Array | null = null): void {
+		this.#localReads.push({ deadline: this.#admission.deadline, done, key });
+		this.#wake();
 	}
 
 	askLease(id: bigint, renew: boolean, done: LeaseDone): void {
@@ -273,7 +282,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 	// ---- what the host calls
 
 	start(): void {
-		this.#store.settled(this.#options.generation, toIndex(0));
+		this.#store.open(this.#options.generation);
 	}
 
 	receive(message: Inbox<'api'>): void {
@@ -282,11 +291,11 @@ export class LaneActor implements Actor<'api'>, Lane {
 			case 'settled':
 				this.#settled(message);
 				break;
-			case 'answered':
-				this.#answered(message);
+			case 'store_ready':
+				this.#reads.storeReady(message);
 				break;
 			case 'read_granted':
-				this.#granted(message.requestId, message.index);
+				this.#reads.grant(message.requestId, message.index);
 				break;
 			case 'refused':
 				if (!this.#proposals.refuse(message.requestId, message.code)) {
@@ -350,6 +359,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 	/** All reads that came in since the last flush share one round. */
 	flush(): void {
 		this.#awake = false;
+		this.#flushLocalReads();
 		if (this.#standing.hasLeader && this.#reads.hasGathered) {
 			this.#reads.askForGathered(this.#admission.now);
 		}
@@ -377,6 +387,25 @@ export class LaneActor implements Actor<'api'>, Lane {
 
 	// ---- details
 
+	#flushLocalReads(): void {
+		const reads = this.#localReads;
+		if (reads.length === 0) {
+			return;
+		}
+		this.#localReads = [];
+		const { applied, visible } = this.#store;
+		const admitted: NewRead[] = [];
+		for (const read of reads) {
+			const refusal = visible < applied ? this.#admit(0) : null;
+			if (refusal === 0) {
+				admitted.push(read);
+			} else {
+				read.done(refusal ?? CODES.ok.code, null);
+			}
+		}
+		this.#reads.addAt(applied, admitted);
+	}
+
 	#tickDisk(): void {
 		this.disk.tick();
 		const { disk } = this.#options;
@@ -390,9 +419,6 @@ export class LaneActor implements Actor<'api'>, Lane {
 				this.#reads.failAll(CODES.storage_stalled.code);
 			}
 		}
-		// Deadlines count the time for which the thread was blocked.
-		const blockedMilliseconds = this.#store.takeBlockedSeconds() * MILLISECONDS_A_SECOND;
-		this.#admission.now += disk === undefined ? 0 : Math.floor(blockedMilliseconds / disk.tickMilliseconds);
 	}
 
 	#makeVersions(): LaneVersions {
@@ -433,12 +459,6 @@ export class LaneActor implements Actor<'api'>, Lane {
 		return requestId;
 	}
 
-	#askReadIndex(): RequestId {
-		const requestId = this.#admission.nextId();
-		this.#ports.outbox.post('raft', { kind: 'read_index', requestId });
-		return requestId;
-	}
-
 	/** null: it could not be asked. */
 	#askMember(leader: Slot, question: LeaseQuestion, done: (answer: LeaseAnswer | null) => void): void {
 		const member = this.reader.read(list).find(({ slot }) => slot === leader);
@@ -450,15 +470,9 @@ export class LaneActor implements Actor<'api'>, Lane {
 		}
 	}
 
-	/** Before it can be seen: this lane reads nothing more until it can. */
-	#answered(message: Answered): void {
-		this.#store.promised(message.upTo);
-		this.#settleAll(message);
-	}
-
 	#settled(message: Settled): void {
 		// Before any answer: whoever has it may read at once, and must find what was answered.
-		if (this.#store.settled(message.generation, message.upTo)) {
+		if (this.#store.settled(message)) {
 			this.#proposals.loseExecuted();
 			this.#versions.storeReplaced();
 			this.#standing.publicationMayBeLost();
@@ -469,11 +483,12 @@ export class LaneActor implements Actor<'api'>, Lane {
 			});
 		}
 		this.#settleAll(message);
-		this.#reads.appliedTo(this.#store.applied);
-		this.v2Watches.settled();
+		if (message.isUrgent) {
+			this.v2Watches.settled();
+		}
 	}
 
-	#settleAll({ upTo, requestIds, codes, responses }: Answered | Settled): void {
+	#settleAll({ upTo, requestIds, codes, responses }: Settled): void {
 		assert(requestIds.length === codes.length && codes.length === responses.length, 'the columns of answers have one length');
 		this.stages.settling = upTo;
 		requestIds.forEach((requestId, i) => {
@@ -494,13 +509,6 @@ export class LaneActor implements Actor<'api'>, Lane {
 		} else {
 			say(tell);
 		}
-	}
-
-	#granted(requestId: RequestId, index: Index): void {
-		if (index > this.#store.applied) {
-			this.#store.look();
-		}
-		this.#reads.grant(requestId, index, this.#store.applied);
 	}
 
 	#roleChanged(message: RoleChanged): void {

@@ -1,7 +1,6 @@
 /** What an api lane is made with. Times are in ticks, as an actor has no clock. */
 import type { Slot } from '../../base/brand.ts';
 import type { PublishBody } from '../../members/commands.ts';
-import type { Clock } from '../../ports/clock.ts';
 import type { AskLeader } from '../../ports/leader-leases.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
@@ -43,8 +42,6 @@ export interface LanePorts {
 	readonly logger: Logger;
 	/** What the store may still take of its disk. Default: unknown. */
 	readonly roomBytes?: () => number | null;
-	/** Bounds the wait for a commit, during which no tick can come. Default: stands still. */
-	readonly clock?: Clock;
 	/** Another member's lessor. */
 	readonly askLeader: AskLeader;
 	/** Another member's protocol version. Default: no request is sent, and only published versions count. */

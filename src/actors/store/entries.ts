@@ -42,12 +42,14 @@ export interface OwedAnswer {
 	readonly sweptFirst: number;
 }
 
-/** What a transaction came to, told once it is committed. */
+/** The result of a batch. */
 export interface ExecutedBatch {
 	readonly state: StoreState;
 	readonly changes: readonly Changed[];
 	readonly owed: readonly OwedAnswer[];
 	readonly leaseChanges: readonly LeaseChange[];
+	/** It may have changed more than keys and leases. Lanes read all else without asking the store, so it must be committed at once. */
+	readonly needsCommit: boolean;
 }
 
 /** This member in the table of members; nobody before the founding members are known. */
@@ -56,8 +58,16 @@ interface Place {
 	readonly ids: HeaderIds;
 }
 
-/** Its execution takes several times as long as to send an answer. */
-const LARGE_ENTRY_BYTES = 8 * 2 ** 10;
+/** Commands that change nothing but keys and leases. */
+const DEFERRABLE: ReadonlySet<number> = new Set([
+	COMMAND_KIND.put,
+	COMMAND_KIND.delete_range,
+	COMMAND_KIND.txn,
+	COMMAND_KIND.lease_grant,
+	COMMAND_KIND.lease_revoke,
+	COMMAND_KIND.lease_checkpoint,
+	COMMAND_KIND.lease_expire,
+]);
 
 export class StoreEntries {
 	readonly #self: Self;
@@ -110,12 +120,12 @@ export class StoreEntries {
 		return this.#place?.slot ?? NOBODY;
 	}
 
-	/** behindLarge: called behind each large entry, with its index; the store is whole then. */
-	execute(view: WriteView, batches: readonly EntryColumns[], answers: LaneAnswers, behindLarge?: (index: Index) => void): ExecutedBatch {
+	execute(view: WriteView, batches: readonly EntryColumns[], answers: LaneAnswers): ExecutedBatch {
 		const state = readStoreState(view);
 		const owed: OwedAnswer[] = [];
 		const leaseChanges: LeaseChange[] = [];
 		const changes: Changed[] = [];
+		let needsCommit = false;
 		for (const { first, terms, kinds, payloads } of batches) {
 			for (let i = 0; i < payloads.length; i++) {
 				const index = (first + i) as Index;
@@ -123,9 +133,10 @@ export class StoreEntries {
 				assert(index === state.appliedIndex + 1, () => `entry ${index} handed to a store that has applied ${state.appliedIndex}`);
 				const payload = payloads[i] as Uint8Array;
 				if (kinds[i] !== ENTRY_KIND.noop) {
-					const entry = { view, state, index, term, answers, owed, leaseChanges };
+					const entry = { view, state, index, term, answers, owed, leaseChanges, isDeferrable: false };
 					const isLeave = kinds[i] === ENTRY_KIND.membership && payload.length === 0;
 					const changed = isLeave ? this.#leaveJoint(entry) : this.#executeEntry(entry, payload);
+					needsCommit ||= !entry.isDeferrable;
 					if (changed !== null) {
 						changes.push(changed);
 						this.#readAgain(view, changed);
@@ -133,19 +144,11 @@ export class StoreEntries {
 				}
 				state.appliedIndex = index;
 				state.appliedTerm = term;
-				if (payload.length >= LARGE_ENTRY_BYTES && behindLarge !== undefined) {
-					this.#save(view, state);
-					behindLarge(index);
-				}
 			}
 		}
-		this.#save(view, state);
-		return { state, changes, owed, leaseChanges };
-	}
-
-	#save(view: WriteView, state: StoreState): void {
 		this.#meter.space.watched.save(view, state.revision);
 		writeStoreState(view, state);
+		return { state, changes, owed, leaseChanges, needsCommit };
 	}
 
 	/** The leader's own entry, which ends what a replacement of members began (raft/state.ts); the asker hears only now, when it is whole. */
@@ -197,6 +200,7 @@ export class StoreEntries {
 			this.#logger.log('error', 'an entry holds no command that this version knows; it was applied as nothing', { index, bytes: payload.length });
 			return null;
 		}
+		entry.isDeferrable = DEFERRABLE.has(command.kind);
 		const ids = this.#isOwn(command) ? (this.#place?.ids ?? null) : null;
 		// A leader-only command is void once another leader has taken over before it got into the log.
 		const isVoid = command.term !== 0 && command.term !== term;
@@ -265,4 +269,6 @@ interface EntryContext {
 	readonly answers: LaneAnswers;
 	readonly owed: OwedAnswer[];
 	readonly leaseChanges: LeaseChange[];
+	/** Set once the command is decoded. */
+	isDeferrable: boolean;
 }

@@ -1,7 +1,9 @@
 /** What a batch of the store has to say to the lanes: one `settled` for each, with only its own requests in it; and to the store itself. */
 import { assert } from '../../base/assert.ts';
-import { type Index, isPlain, laneOf, type RequestId, STORE_LANE } from '../../base/brand.ts';
-import type { Answered, Settled } from '../../protocol/messages.ts';
+import { isPlain, laneOf, type RequestId, STORE_LANE } from '../../base/brand.ts';
+import type { Settled } from '../../protocol/messages.ts';
+
+export type StoreProgress = Omit<Settled, 'kind' | keyof Columns>;
 
 interface Columns {
 	readonly requestIds: RequestId[];
@@ -12,6 +14,8 @@ interface Columns {
 export class LaneAnswers {
 	readonly #columns: Columns[];
 	readonly #own: Columns = { requestIds: [], codes: [], responses: [] };
+	/** The receiver of some response will read the store as the request left it. */
+	needsCommit = false;
 
 	constructor(lanes: number) {
 		assert(lanes > 0, () => `a member with ${lanes} lanes`);
@@ -21,29 +25,15 @@ export class LaneAnswers {
 		}
 	}
 
-	/** The plain ones, out of what `settled` will say; null: the lane has none. */
-	takePlain(lane: number, upTo: Index): Answered | null {
-		const columns = this.#columns[lane];
-		assert(columns !== undefined, () => `no lane ${lane}`);
-		const { requestIds, codes, responses } = columns;
-		if (!requestIds.some(isPlain)) {
-			return null;
-		}
-		const plain = noColumns();
-		const rest = noColumns();
-		requestIds.forEach((requestId, i) => {
-			push(isPlain(requestId) ? plain : rest, requestId, codes[i] as number, responses[i] as Uint8Array);
-		});
-		this.#columns[lane] = rest;
-		return { kind: 'answered', upTo, ...plain };
-	}
-
 	/** A request of a lane that there is not comes from a damaged command: nobody waits for it. */
 	add(requestId: RequestId, code: number, response: Uint8Array): void {
 		const lane = laneOf(requestId);
 		const columns = lane === STORE_LANE ? this.#own : this.#columns[lane];
 		if (columns !== undefined) {
-			push(columns, requestId, code, response);
+			columns.requestIds.push(requestId);
+			columns.codes.push(code);
+			columns.responses.push(response);
+			this.needsCommit ||= lane !== STORE_LANE && !isPlain(requestId);
 		}
 	}
 
@@ -54,19 +44,14 @@ export class LaneAnswers {
 		});
 	}
 
-	toSettled(lane: number, upTo: Index, generation: number): Settled {
+	toSettled(lane: number, { upTo, revision, visible, isUrgent, generation }: StoreProgress): Settled {
 		const columns = this.#columns[lane];
 		assert(columns !== undefined, () => `no lane ${lane}`);
-		return { kind: 'settled', upTo, generation, requestIds: columns.requestIds, codes: columns.codes, responses: columns.responses };
+		const { requestIds, codes, responses } = columns;
+		return { kind: 'settled', upTo, revision, visible, isUrgent, generation, requestIds, codes, responses };
 	}
 }
 
 function noColumns(): Columns {
 	return { requestIds: [], codes: [], responses: [] };
-}
-
-function push(columns: Columns, requestId: RequestId, code: number, response: Uint8Array): void {
-	columns.requestIds.push(requestId);
-	columns.codes.push(code);
-	columns.responses.push(response);
 }

@@ -1,6 +1,6 @@
 /**
- * The store: executes committed entries, a turn's worth in one transaction, and only then lets anything be said about them, so that
- * whoever is told can read it. It owns the engine's writer, checkpoints, compaction sweeps and snapshots; lanes read by themselves.
+ * The store: executes committed entries, one batch a turn, in a transaction that stays open until commits.ts ends it. It owns the
+ * engine's writer, checkpoints, compaction sweeps and snapshots; lanes read by themselves.
  *
  *   apply, restore, spool_snapshot --> [queue] --flush--> engine.write --> settled, applied, members_changed
  *   tick --> checkpoint --> checkpointed          idle turns --> a slice of a sweep
@@ -23,10 +23,10 @@ import type { Membership } from '../../raft/state.ts';
 import { totalsOf } from '../../space/folder-totals.ts';
 import { readV2Stats } from '../../v2/stats.ts';
 import { FEATURES, refusalOf } from '../../versions/features.ts';
-import type { Actor, UrgentOutbox } from '../actor.ts';
+import type { Actor, Outbox } from '../actor.ts';
+import { StoreCommits } from './commits.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
-import { type ExecutedBatch, type OwedAnswer, StoreEntries } from './entries.ts';
-import type { LaneAnswers } from './lane-answers.ts';
+import { type OwedAnswer, StoreEntries } from './entries.ts';
 import { LeaderCommands } from './leader-commands.ts';
 import { Lessor } from './lessor.ts';
 import { StoreMeter } from './metrics.ts';
@@ -56,7 +56,7 @@ export interface StoreOptions {
 }
 
 export interface StorePorts {
-	readonly outbox: UrgentOutbox<'store'>;
+	readonly outbox: Outbox<'store'>;
 	readonly environment: StoreEnvironment;
 	readonly turn: Turn;
 	/** For sweeps and hashes, which can wait. Default: turns like any other. */
@@ -74,11 +74,6 @@ const QUEUE_BYTES_MAX = 2 * APPLY_INFLIGHT_BYTES_MAX;
 /** A sweep waits no longer for a lane's reads. */
 const HOLD_MILLISECONDS_MAX = 60_000;
 const MILLISECONDS_A_SECOND = 1_000;
-/**
- * A batch of so many is answered inside its transaction: it is durable in the log, and its commit takes 60 to 100 us, which is a good part of a lone
- * put's time. It is little of a large batch's, for whose commit a lane with something to read would have to wait.
- */
-const ENTRIES_ANSWERED_EARLY_MAX = 8;
 
 export class StoreActor implements Actor<'store'> {
 	readonly #options: StoreOptions;
@@ -90,9 +85,10 @@ export class StoreActor implements Actor<'store'> {
 	readonly #sweep: CompactionSweep;
 	readonly #upkeep: StoreUpkeep;
 	readonly #words: StoreWords;
+	readonly #commits: StoreCommits;
 	readonly #snapshots: StoreSnapshots;
 	#applied: AppliedPoint = { index: 0 as Index, term: 0 as Term };
-	/** Where the keyspace stands since the last commit. */
+	/** Where the keyspace stands after the last batch. */
 	#keyspace = { revision: 1, compactRevision: -1 };
 	#queue: EntryColumns[] = [];
 	#queuedBytes = 0;
@@ -104,6 +100,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#ports = ports;
 		const background = { ...ports, turn: ports.background ?? ports.turn };
 		this.#words = new StoreWords(options, ports);
+		this.#commits = new StoreCommits(options, ports);
 		this.#meter = new StoreMeter(ports.clock ?? STANDING_CLOCK);
 		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter);
 		this.#commands = new LeaderCommands({
@@ -174,8 +171,14 @@ export class StoreActor implements Actor<'store'> {
 			case 'reads_held':
 				this.#sweep.hold(message.lane, message.oldest);
 				break;
-			case 'ask_revision':
-				this.#ports.outbox.post('watch', { kind: 'revision_told', revision: this.#keyspace.revision }, message.lane);
+			case 'await_store':
+				this.#commits.await(message);
+				break;
+			case 'subscribe':
+				this.#commits.subscribe(message.lane);
+				break;
+			case 'unsubscribe':
+				this.#commits.unsubscribe(message.lane);
 				break;
 			case 'ask':
 				this.#asked(message);
@@ -193,6 +196,7 @@ export class StoreActor implements Actor<'store'> {
 
 	flush(): void {
 		this.#work();
+		this.#commits.serve();
 		this.#lessor.flush();
 	}
 
@@ -202,6 +206,7 @@ export class StoreActor implements Actor<'store'> {
 		if (!this.#draining) {
 			this.#upkeep.tick({ applied: this.#applied.index, revision: this.#keyspace.revision, compactRevision: this.#keyspace.compactRevision });
 		}
+		this.#commits.tick();
 		this.#maybeCheckpoint();
 	}
 
@@ -213,6 +218,7 @@ export class StoreActor implements Actor<'store'> {
 
 	#startCheckpoint(): void {
 		const { environment, outbox } = this.#ports;
+		this.#commits.commit();
 		environment.startCheckpoint(this.#applied, (point) => {
 			outbox.post('raft', { kind: 'checkpointed', index: point.index, term: point.term });
 		});
@@ -312,13 +318,13 @@ export class StoreActor implements Actor<'store'> {
 
 	#execute(): void {
 		const { environment, outbox } = this.#ports;
-		const answers = this.#words.noAnswers();
+		const answers = this.#commits.noAnswers();
 		const queue = this.#queue;
 		this.#queue = [];
 		this.#queuedBytes = 0;
 		const before = this.#applied.index;
 		const began = this.#meter.now();
-		const batch = this.#write(queue, answers);
+		const batch = environment.engine.write((view) => this.#entries.execute(view, queue, answers));
 		const seconds = this.#meter.executed(began, batch.state.appliedIndex - before, batch.leaseChanges);
 		this.#maybeWarn(seconds, batch.state.appliedIndex - before, batch.state.appliedIndex);
 		this.#applied = { index: batch.state.appliedIndex as Index, term: batch.state.appliedTerm as Term };
@@ -330,7 +336,7 @@ export class StoreActor implements Actor<'store'> {
 		if (batch.changes.includes('tenants')) {
 			this.#words.tenants();
 		}
-		this.#words.settled(answers, this.#applied.index, this.#keyspace);
+		this.#commits.applied(this.#applied.index, this.#keyspace, answers, batch.needsCommit);
 		answers.forStore((requestId, code, response) => this.#commands.settled(requestId, code, response));
 		const membership = batch.changes.includes('members') ? environment.engine.read(membershipOf) : null;
 		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership });
@@ -349,27 +355,6 @@ export class StoreActor implements Actor<'store'> {
 		}
 	}
 
-	/** Nobody waits for more than his own entry needs: not for large entries behind it, and not for a commit. */
-	#write(queue: readonly EntryColumns[], answers: LaneAnswers): ExecutedBatch {
-		const { environment } = this.#ports;
-		const { deferral = null } = environment.engine;
-		const isEarly = deferral !== null || this.#queuedUpTo - this.#applied.index <= ENTRIES_ANSWERED_EARLY_MAX;
-		const answer = (upTo: Index): void => {
-			if (deferral === null) {
-				this.#words.answerPlain(answers, upTo);
-			} else {
-				deferral.interrupt(() => this.#words.answerPlain(answers, upTo));
-			}
-		};
-		return environment.engine.write((view) => {
-			const executed = this.#entries.execute(view, queue, answers, isEarly ? answer : undefined);
-			if (deferral === null ? isEarly : deferral.isCommitDue || environment.isCheckpointDue()) {
-				answer(executed.state.appliedIndex as Index);
-			}
-			return executed;
-		});
-	}
-
 	/** As etcd says it of one request; here of a transaction. */
 	#maybeWarn(seconds: number, entries: number, upTo: number): void {
 		const milliseconds = seconds * MILLISECONDS_A_SECOND;
@@ -385,7 +370,7 @@ export class StoreActor implements Actor<'store'> {
 	#tellAll(): void {
 		this.#words.tuned();
 		this.#words.tenants();
-		this.#words.settled(this.#words.noAnswers(), this.#applied.index, this.#keyspace);
+		this.#commits.applied(this.#applied.index, this.#keyspace, this.#commits.noAnswers(), true);
 		this.#words.members();
 	}
 
@@ -407,10 +392,10 @@ export class StoreActor implements Actor<'store'> {
 
 	/** Compactions that were asked to be physical are answered. */
 	#release(owed: readonly OwedAnswer[]): void {
-		const answers = this.#words.noAnswers();
+		const answers = this.#commits.noAnswers();
 		for (const { requestId, response } of owed) {
 			answers.add(requestId, 0, response);
 		}
-		this.#words.settled(answers, this.#applied.index, this.#keyspace);
+		this.#commits.commit(answers);
 	}
 }

@@ -11,6 +11,7 @@ import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_M
 import { readStoreState, type StoreState } from '../../mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../watch/history-slice.ts';
 import type { Interest } from '../../watch/interest.ts';
+import type { RecentHistory } from '../../watch/recent-history.ts';
 import { WatchIndex } from '../../watch/watch-index.ts';
 import type { Watcher } from '../../watch/watcher.ts';
 
@@ -19,8 +20,7 @@ export interface CatchUpFeed {
 	/** Everything up to here has been sent to the live watchers. */
 	readonly liveRevision: number;
 	read<T>(work: (view: ReadView) => T): T;
-	/** Has the store commit what can be read of it, for who reads commits. */
-	commit(): void;
+	readonly recent: RecentHistory;
 	deliver(interest: Interest): void;
 	/** Parks the watcher, which goes on from this revision later, if its stream has no room. */
 	maybePark(watcher: Watcher, from: number): void;
@@ -62,7 +62,6 @@ export class CatchUps {
 	/** The first is the next to take its turn. */
 	readonly #catchUps: CatchUp[] = [];
 	readonly #waiting = new Set<Watcher>();
-	#wantsCommit = false;
 
 	constructor(sliceRecords: number, feed: CatchUpFeed) {
 		this.#sliceRecords = sliceRecords;
@@ -107,10 +106,6 @@ export class CatchUps {
 		const catchUp = this.#catchUps.shift();
 		if (catchUp === undefined) {
 			return;
-		}
-		if (this.#wantsCommit) {
-			this.#wantsCommit = false;
-			this.#feed.commit();
 		}
 		const slice = this.#feed.read((view) => this.#slice(view, catchUp));
 		for (const interest of slice.touched) {
@@ -157,10 +152,8 @@ export class CatchUps {
 		assert(from <= liveRevision, () => `a catch-up at ${from}, the actor at ${liveRevision}`);
 		const bounds = { recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords), bytesMax: WATCH_SLICE_BYTES };
 		const upTo = commit === null ? liveRevision : Math.min(liveRevision, state.revision);
-		const slice = readSlice(view, catchUp.index, { from, upTo, ...bounds, isWhole: false, commit });
+		const slice = readSlice(view, catchUp.index, { from, upTo, ...bounds, isWhole: false, commit, recent: this.#feed.recent });
 		catchUp.position = slice.upTo + 1;
-		// A whole slice was not committed, and more follows.
-		this.#wantsCommit = commit === null && slice.upTo < upTo;
 		return slice;
 	}
 

@@ -13,6 +13,7 @@ import type { Changed } from '../../protocol/messages.ts';
 import { encodeWatchCompacted } from '../../rpc/watch-responses.ts';
 import { readSlice, type Slice } from '../../watch/history-slice.ts';
 import type { Interest } from '../../watch/interest.ts';
+import { RecentHistory } from '../../watch/recent-history.ts';
 import { WatchIndex } from '../../watch/watch-index.ts';
 import type { Watcher } from '../../watch/watcher.ts';
 import { type CatchUpFeed, CatchUps } from './catch-ups.ts';
@@ -55,6 +56,7 @@ export interface WatchHistory {
 }
 
 export class WatchFeed implements CatchUpFeed, WatchHistory {
+	readonly recent = new RecentHistory();
 	readonly #sliceRecords: number;
 	readonly #parts: FeedParts;
 	/** The live watchers. Invariant: each has been sent all of its events up to #live. */
@@ -113,9 +115,15 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		this.#reader = null;
 	}
 
-	changed({ generation, revision, compactRevision }: Changed): void {
+	changed({ generation, revision, compactRevision, records }: Changed): void {
 		if (generation > this.#generation) {
 			this.#open(generation);
+		}
+		if (records.length === 0) {
+			this.recent.clear();
+		} else {
+			assert(revision - records.length === this.#visible, () => `${records.length} revisions up to ${revision}, after ${this.#visible}`);
+			this.recent.add(this.#visible + 1, records);
 		}
 		// At its start the actor has read the store, perhaps further than words that were on their way to it.
 		this.#visible = Math.max(this.#visible, revision);
@@ -191,10 +199,6 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		return this.#reader.read(work);
 	}
 
-	commit(): void {
-		this.#reader?.commit?.();
-	}
-
 	deliver(interest: Interest): void {
 		const { meter, delivery } = this.#parts;
 		meter.sendEvents(() => delivery.deliver(interest, this));
@@ -240,6 +244,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 			recordsMax: this.#sliceRecords,
 			bytesMax: WATCH_SLICE_BYTES,
 			isWhole,
+			recent: this.recent,
 			commit: null,
 		});
 	}

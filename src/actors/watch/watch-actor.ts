@@ -1,6 +1,6 @@
 /**
- * The watch actor: the watchers of the v3 keyspace, fed from the store's history. The store says only how far it has got; the actor reads
- * what happened by itself, once for all its live watchers. Here are the requests and the words of the answers, etcd's; who is brought forward
+ * The watch actor: the watchers of the v3 keyspace, fed from the store's history. The actor reads committed history by itself and gets the
+ * rest from the store, once for all its live watchers. Here are the requests and the words of the answers, etcd's; who is brought forward
  * when is feed.ts's business, and who gets what delivery.ts's.
  *
  *   changed ------> [visible] --flush--> a slice of history --> one response for all with the same events and id --> lanes
@@ -24,10 +24,10 @@ import { WatchClosings } from './closings.ts';
 import { Parcel, WatchDelivery, type WatchOutbox } from './delivery.ts';
 import { type FeedParts, WatchFeed, type WatchHistory } from './feed.ts';
 import { WatchMeter } from './metrics.ts';
-import { Newcomers, type Said } from './newcomers.ts';
 import { WatchProgressTimer } from './progress.ts';
 import { RevisionTimes } from './revision-times.ts';
 import { WatchStreams } from './streams.ts';
+import { Subscription, type TellStore, type WatchRequest } from './subscription.ts';
 
 export interface WatchOptions {
 	readonly ids: HeaderIds;
@@ -43,8 +43,8 @@ export interface WatchOptions {
 
 export interface WatchPorts {
 	readonly outbox: WatchOutbox;
-	/** Asks the store where the keyspace is; `revision_told` answers. Default: the lanes know, since there is one, or all share this thread. */
-	readonly askRevision?: () => void;
+	/** Default: there is no store to ask, and `changed` comes for every revision. */
+	readonly tellStore?: TellStore;
 	readonly readers: ReaderProvider;
 	/** Catching up goes in slices, each in a turn of its own. */
 	readonly turn: Turn;
@@ -72,9 +72,7 @@ export class WatchActor implements Actor<'watch'> {
 	readonly #progress: WatchProgressTimer;
 	readonly #closings = new WatchClosings((watcher) => this.#remove(watcher));
 	readonly #meter: WatchMeter;
-	readonly #newcomers: Newcomers | null;
-	/** What the store has told newcomers. */
-	#now = 0;
+	readonly #subscription: Subscription | null;
 	#isScheduled = false;
 
 	constructor(options: WatchOptions, ports: WatchPorts) {
@@ -85,7 +83,7 @@ export class WatchActor implements Actor<'watch'> {
 		this.#meter = new WatchMeter(this.#clock);
 		this.#delivery = new WatchDelivery(this.#streams, options.fragmentBytes, { ids: options.ids, revision: 0, term: 0 });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
-		this.#newcomers = ports.askRevision === undefined ? null : new Newcomers(ports.askRevision);
+		this.#subscription = ports.tellStore === undefined ? null : new Subscription(ports.tellStore);
 		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
 		this.#feed = ports.history?.(parts) ?? new WatchFeed(options.sliceRecords, parts);
 	}
@@ -104,20 +102,19 @@ export class WatchActor implements Actor<'watch'> {
 			case 'role_changed':
 				this.#delivery.header = { ...this.#delivery.header, term: message.term };
 				break;
-			case 'revision_told':
-				this.#now = message.revision;
-				for (const said of this.#newcomers?.told() ?? []) {
-					this.#serve(said);
+			case 'subscribed':
+				for (const request of this.#subscription?.confirmed() ?? []) {
+					this.#serve(request);
 				}
 				break;
 			default:
-				if (this.#newcomers?.holds(message) !== true) {
+				if (this.#subscription?.holds(message) !== true) {
 					this.#serve(message);
 				}
 		}
 	}
 
-	#serve(message: Said): void {
+	#serve(message: WatchRequest): void {
 		switch (message.kind) {
 			case 'watch_create':
 				this.#meter.answer(() => this.#create(message));
@@ -140,6 +137,9 @@ export class WatchActor implements Actor<'watch'> {
 	}
 
 	tick(): void {
+		if (this.#streams.watchers === 0) {
+			this.#subscription?.maybeEnd();
+		}
 		this.#revisionTimes.note(this.#delivery.header.revision, this.#clock());
 		const parcel = new Parcel((id) => encodeWatchProgress(this.#delivery.header, id));
 		this.#tickProgress((watcher) => (this.#feed.isSynced(watcher) ? parcel : null));
@@ -165,7 +165,7 @@ export class WatchActor implements Actor<'watch'> {
 	}
 
 	flush(): void {
-		this.#newcomers?.flush();
+		this.#subscription?.flush();
 		this.#feed.advance();
 		if (this.#feed.isUpToDate) {
 			this.#progress.answer((stream) => this.#answerProgress(stream));
@@ -221,7 +221,7 @@ export class WatchActor implements Actor<'watch'> {
 			this.#delivery.answer(stream, encodeWatchRefused(this.#delivery.header, reason));
 			return;
 		}
-		const now = Math.max(message.stamp, this.#now, this.#feed.visibleRevision);
+		const now = Math.max(message.stamp, this.#feed.visibleRevision);
 		const next = message.startRevision > 0 ? message.startRevision : now + 1;
 		const watcher = new Watcher(stream, asked === 0 ? stream.freeId() : asked, keys, flagsOf(message), next);
 		this.#streams.add(watcher);

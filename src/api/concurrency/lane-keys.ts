@@ -64,10 +64,18 @@ export class LaneKeys {
 		);
 	}
 
-	/** What this member holds now. It holds what it was answered itself, but may lack what others were. */
+	/** What this member has applied. It includes what it has acknowledged, but may lack what other members have. */
 	local(operation: RangeOperation, done: Done<RangeResult>): void {
+		this.#context.lane.awaitApplied((code) => this.#read(code, operation, done));
+	}
+
+	linearizable(operation: RangeOperation, done: Done<RangeResult>): void {
+		this.#context.lane.awaitLinearizable((code) => this.#read(code, operation, done));
+	}
+
+	#read(refusal: number, operation: RangeOperation, done: Done<RangeResult>): void {
 		const { lane, tables } = this.#context;
-		const who = this.#caller.identify();
+		const who = refusal === CODES.ok.code ? this.#caller.identify() : refusal;
 		if (typeof who === 'number') {
 			done(refusedWith(who));
 			return;
@@ -77,16 +85,6 @@ export class LaneKeys {
 			return code === CODES.ok.code ? readRange(view, operation) : { kind: 'refusal' as const, code };
 		});
 		done(result.kind === 'refusal' ? refusedWith(result.code) : good(result));
-	}
-
-	linearizable(operation: RangeOperation, done: Done<RangeResult>): void {
-		this.#context.lane.awaitLinearizable((code) => {
-			if (code === CODES.ok.code) {
-				this.local(operation, done);
-			} else {
-				done(refusedWith(code));
-			}
-		});
 	}
 
 	#propose<T>(kind: CommandKind, body: Uint8Array, refusal: number, decode: (response: Uint8Array) => T, done: Done<T>): void {

@@ -45,7 +45,7 @@ export function eventStreams(states: ClusterStates, lane: Lane): EventStreams {
 		const range = rangeOfPrefix(new Uint8Array(Buffer.from(prefix, 'base64')));
 		const judge = (): number => lane.reader.read((view) => checkRange(tables.of(view), who, range));
 		const sendTail = (batch: TailBatch): boolean => send(response, Buffer.from(`event: tail\ndata: ${JSON.stringify(batch)}\n\n`));
-		const start = startAfter(after, lane.reader.read(readStoreState));
+		const start = startAfter(after, { ...lane.reader.read(readStoreState), revision: lane.revision });
 		return new KeyTail(range, start, { lane, judge, send: sendTail, again: () => response.end() });
 	};
 	const handle = (request: IncomingMessage, response: ServerResponse, who: Identity = ANONYMOUS): void => {

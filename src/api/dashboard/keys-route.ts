@@ -49,12 +49,16 @@ export function keyRoutes(lane: Lane, options: KeyRouteOptions): readonly HttpRo
 				return;
 			}
 			const mayRead: MayRead = (view, key, rangeEnd) => checkRange(tables.of(view), who, { key, rangeEnd }) === CODES.ok.code;
-			const found = read(parametersOf(request.url ?? '/'), mayRead);
-			if (found === null) {
-				sendText(response, 403, `${CODES.permission_denied.text}\n`);
-			} else {
-				sendJson(response, 200, JSON.stringify(found));
-			}
+			lane.awaitApplied((code) => {
+				const found = code === CODES.ok.code ? read(parametersOf(request.url ?? '/'), mayRead) : null;
+				if (found !== null) {
+					sendJson(response, 200, JSON.stringify(found));
+				} else if (code === CODES.ok.code) {
+					sendText(response, 403, `${CODES.permission_denied.text}\n`);
+				} else {
+					sendText(response, 503, `${(codeRow(code) ?? CODES.timeout).text}\n`);
+				}
+			});
 		},
 	});
 	/** Of the keys that begin with ?prefix=, from ?after= on. */

@@ -9,7 +9,6 @@ import { type MetricsScope, shownMetrics } from '../../base/shown-metrics.ts';
 import { QUORATE_VERSION } from '../../base/version.ts';
 import type { MemberRecord } from '../../members/record.ts';
 import { list } from '../../members/table.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { BackupState, ElectionState, LinkState, MemberState, OverloadState, PrefixState, SlowLists } from '../../ports/dashboard-state.ts';
 import type { Lane, MemberProgress } from '../../ports/lane.ts';
 import type { LatencyFigures, PeerFigures, RaftStatus } from '../../protocol/messages.ts';
@@ -162,7 +161,7 @@ export class OwnState {
 			lastIndex: raft.last,
 			commit: raft.commit,
 			applied: raft.applied,
-			revision: currentRevision(view),
+			revision: this.#ports.lane.revision,
 			fileBytes,
 			usedBytes,
 			quotaBytes,

@@ -5,7 +5,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { GRPC } from '../../base/error-codes.ts';
 import { H2_SOCKET_BYTES_DEAF } from '../../base/limits.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { Lane } from '../../ports/lane.ts';
 import { readBody } from '../http/body.ts';
 import { wantsEventStream } from '../http/event-stream.ts';
@@ -18,12 +17,12 @@ import { GATEWAY_METHODS, PREFIXES } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
 import { PiecesWriter } from './pieces-writer.ts';
 import { BodySink, LinesSink, type Sink, sendFailure } from './sinks.ts';
-import { openWatchEvents, watchOfParameters } from './watch-events.ts';
+import { type AwaitRevision, openWatchEvents, watchOfParameters } from './watch-events.ts';
 import { type TakeUpgrade, webSocketBridge } from './websocket-bridge.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 
-function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptions, revisionNow: () => number): readonly HttpRoute[] {
+function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptions, awaitRevision: AwaitRevision): readonly HttpRoute[] {
 	const handle: HttpRoute['handle'] = (request, response) => {
 		const url = request.url ?? '/';
 		const method = GATEWAY_METHODS.get(pathOf(url));
@@ -45,7 +44,7 @@ function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptio
 			} else {
 				const exchange = { request, response, method, handler, encoding, load: loadOf(request.socket), options };
 				if (wantsEvents) {
-					openEvents(exchange, revisionNow);
+					openEvents(exchange, awaitRevision);
 				} else {
 					open(exchange);
 				}
@@ -95,9 +94,9 @@ function unaryCall(exchange: Exchange): GatewayCall {
 	return makeCall(exchange, sink, new PiecesWriter(response, sink, { shape: method.response, encoding }));
 }
 
-function openEvents(exchange: Exchange, revisionNow: () => number): void {
+function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {
 	const { request, response } = exchange;
-	const openWith = (json: string): void => openWatchEvents(exchange, json, (sink) => makeCall(exchange, sink, null), revisionNow);
+	const openWith = (json: string): void => openWatchEvents(exchange, json, (sink) => makeCall(exchange, sink, null), awaitRevision);
 	if (request.method === 'POST') {
 		withBody(exchange, openWith);
 		return;
@@ -153,10 +152,10 @@ interface GatewaySettings extends GatewayOptions {
 	readonly enabled: boolean;
 }
 
-export function openGateway({ enabled, ...options }: GatewaySettings, ports: GatewayPorts, lane: Pick<Lane, 'reader'>): Gateway {
+export function openGateway({ enabled, ...options }: GatewaySettings, ports: GatewayPorts, lane: Pick<Lane, 'awaitApplied' | 'revision'>): Gateway {
 	return enabled
 		? {
-				routes: gatewayRoutes(ports, options, () => lane.reader.read(currentRevision)),
+				routes: gatewayRoutes(ports, options, (done) => lane.awaitApplied(() => done(lane.revision))),
 				takeUpgrade: webSocketBridge(ports, options),
 			}
 		: { routes: [], takeUpgrade: null };

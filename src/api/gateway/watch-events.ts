@@ -35,8 +35,10 @@ export function watchOfParameters(url: string): string | null {
 	return JSON.stringify({ create_request: create });
 }
 
-/** currentRevision: what this lane can read. */
-export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sink: Sink) => GatewayCall, currentRevision: () => number): void {
+/** Calls back with the revision that this member has applied. */
+export type AwaitRevision = (done: (revision: number) => void) => void;
+
+export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sink: Sink) => GatewayCall, awaitRevision: AwaitRevision): void {
 	const { request, response, method, handler, encoding } = exchange;
 	const last = readLastEventId(request);
 	const refuse = (message: string): void => sendFailure(response, 400, { status: GRPC.invalidArgument, message });
@@ -52,12 +54,17 @@ export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sin
 		return;
 	}
 	const asksFrom = BigInt(create.start_revision?.toString() ?? '0');
-	// Said out loud, so that who is cut off before the first event has a revision to go on from.
-	const start = last !== null ? last + 1n : asksFrom > 0n ? asksFrom : BigInt(currentRevision()) + 1n;
-	create.start_revision = longFromBigint(start);
-	const call = makeCall(new EventsSink(response, start - 1n));
-	call.begin(handler);
-	call.hand(etcdserverpb.WatchRequest.encode(message).finish());
+	// The start is explicit, so that a client that is cut off before the first event has a revision to resume from.
+	awaitRevision((revision) => {
+		if (response.destroyed) {
+			return;
+		}
+		const start = last !== null ? last + 1n : asksFrom > 0n ? asksFrom : BigInt(revision) + 1n;
+		create.start_revision = longFromBigint(start);
+		const call = makeCall(new EventsSink(response, start - 1n));
+		call.begin(handler);
+		call.hand(etcdserverpb.WatchRequest.encode(message).finish());
+	});
 }
 
 export class EventsSink implements Sink {

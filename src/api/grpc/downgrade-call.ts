@@ -8,7 +8,6 @@ import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ETCD_CLUSTER_VERSION, PROTOCOL_VERSION, releaseOf } from '../../base/version.ts';
 import { encodeDowngrade } from '../../members/version-commands.ts';
 import { clusterVersions } from '../../members/versions.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../rpc/generated/messages.js';
@@ -74,7 +73,7 @@ function propose(context: ServiceContext, target: number | null, call: RpcCall):
 
 function answer(context: ServiceContext, code: number, call: RpcCall): void {
 	if (code === CODES.ok.code) {
-		const header = headerMessage(context, context.lane.reader.read(currentRevision));
+		const header = headerMessage(context, context.lane.revision);
 		call.succeed(DowngradeResponse.encode({ header, version: minorOf(ETCD_CLUSTER_VERSION) }).finish());
 	} else {
 		failWithCode(call, code);

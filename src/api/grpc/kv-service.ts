@@ -12,6 +12,7 @@ import { isReadOnly, readTxn } from '../../mvcc/execute.ts';
 import type { PutOperation, RangeOperation, TxnOperation } from '../../mvcc/operations.ts';
 import { readStoreState } from '../../mvcc/store-state.ts';
 import { STANDING_CLOCK } from '../../ports/clock.ts';
+import type { FoundKey, ReadDone } from '../../ports/lane.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../rpc/kv-codec.ts';
@@ -21,13 +22,14 @@ import { askForVote, type Served } from '../access/gate.ts';
 import type { Request } from '../overload/overload-guard.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
-import { AnswerTurns, type Read } from '../turns/answer-turns.ts';
+import { AnswerTurns } from '../turns/answer-turns.ts';
 import { callerName, type FairCaller, FairTurns } from '../turns/fair-turns.ts';
 import { LongReads } from '../turns/long-reads.ts';
 import { QuotaGate } from './quota-gate.ts';
-import { answerRange } from './range-call.ts';
+import { answerFound, answerRange, isGet } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { answering, failMalformed, failWithCode, headerAt, type LimitedContext } from './service-context.ts';
+import { proposeWrite } from './visibility.ts';
 
 /** etcd measures the request as it stands in its log: with a header (request id) and the tags around both. */
 const ENTRY_OVERHEAD_BYTES = 18;
@@ -84,11 +86,11 @@ function range(context: KvContext, request: Uint8Array, call: RpcCall, who: Iden
 function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCall, who: Identity): void {
 	if (isAccepted(call, checkRange(operation))) {
 		const turns = operation.rangeEnd.length === 0 ? context.keyTurns : context.turns;
-		const by = { serializable: operation.serializable, who, key: operation.key };
+		const by = { serializable: operation.serializable, who, key: operation.key, isGet: isGet(operation) };
 		const kind = isLarge(operation) ? 'large_read' : 'read';
 		paced(context, { kind, who, key: operation.key }, call, () =>
-			whenReadable({ lane: context.lane, reads: context.reads, tenants: context.tenants, turns }, by, call, () =>
-				answerRange(context, operation, call, who),
+			whenReadable({ lane: context.lane, reads: context.reads, tenants: context.tenants, turns }, by, call, (found) =>
+				found === null ? answerRange(context, operation, call, who) : answerFound(context, { operation, found }, call, who),
 			),
 		);
 	}
@@ -126,7 +128,7 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, who: Identi
 	} else if (isAccepted(call, checkTxn(operation, context.options.maxTxnOps))) {
 		const key = context.tenants.isOn ? firstKeyOf(operation) : EMPTY_BYTES;
 		if (isReadOnly(operation)) {
-			const by = { serializable: isSerializable(operation), who, key };
+			const by = { serializable: isSerializable(operation), who, key, isGet: false };
 			paced(context, { kind: 'read', who, key }, call, () => whenReadable(context, by, call, () => answerTxn(context, operation, call, who)));
 			return;
 		}
@@ -215,7 +217,7 @@ function propose(context: KvContext, { kind, cost, who, key, operation }: Propos
 			admission.release();
 			context.writes.leave(caller);
 		};
-		context.lane.proposePlain(kind, request, done, who);
+		proposeWrite(context, kind, request, done, who);
 	};
 	if (!context.writes.run(nameOf(context, { who, key }, call), { call, bytes: request.length, begin })) {
 		failWithCode(call, CODES.too_many_requests.code);
@@ -234,22 +236,28 @@ interface ReadBy {
 	readonly serializable: boolean;
 	readonly who: Identity;
 	readonly key: Uint8Array;
+	/** The store may answer it. */
+	readonly isGet: boolean;
 }
 
 type Readable = Pick<KvContext, 'lane' | 'reads' | 'turns' | 'tenants'>;
 
-function whenReadable({ lane, reads, turns, tenants }: Readable, by: ReadBy, call: RpcCall, read: Read): void {
+function whenReadable({ lane, reads, turns, tenants }: Readable, by: ReadBy, call: RpcCall, read: (found: FoundKey | null) => number): void {
+	const key = by.isGet ? by.key : null;
+	const ready: ReadDone = (code, found) => {
+		if (!call.isOver && isAccepted(call, code)) {
+			turns.run(call, () => read(found));
+		}
+	};
 	if (by.serializable) {
-		turns.run(call, read);
+		lane.awaitApplied(ready, key);
 		return;
 	}
 	const begin = (caller: FairCaller): void => {
-		lane.awaitLinearizable((code) => {
-			if (!call.isOver && isAccepted(call, code)) {
-				turns.run(call, read);
-			}
+		lane.awaitLinearizable((code, found) => {
+			ready(code, found);
 			reads.leave(caller);
-		});
+		}, key);
 	};
 	if (!reads.run(nameOf({ tenants }, by, call), { call, bytes: 0, begin })) {
 		failWithCode(call, CODES.too_many_requests.code);

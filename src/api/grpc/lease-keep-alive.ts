@@ -3,9 +3,9 @@
  * answered in the order in which they came, as etcd does. A lease that is not there is answered with a TTL of 0, and the stream goes on.
  */
 import { checkLeaseRenewal } from '../../auth/check-lease.ts';
+import { copyBytes } from '../../base/bytes.ts';
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { KEEP_ALIVES_ASKED_MAX, KEEP_ALIVES_MAX } from '../../base/limits.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { RpcStream, RpcStreamEvents } from '../../ports/rpc-engine.ts';
 import { decodeLeaseKeepAlive, encodeLeaseKeepAliveResponse } from '../../rpc/lease-codec.ts';
 import type { Caller } from '../access/gate.ts';
@@ -14,6 +14,8 @@ import { endWithCode, headerAt, type ServiceContext, UNREADABLE_MESSAGE } from '
 /** Its response is null until it is answered. */
 interface Renewal {
 	readonly id: bigint;
+	/** For the audit log. */
+	readonly request: Uint8Array;
 	response: Uint8Array | null;
 }
 
@@ -34,7 +36,7 @@ class KeepAliveStream {
 	/** Asked for, oldest first: answered or not, none of the answers is sent. */
 	#asked: Renewal[] = [];
 	/** Behind them. */
-	#waiting: bigint[] = [];
+	#waiting: Renewal[] = [];
 	#isClogged = false;
 	#isHalfClosed = false;
 	#isOver = false;
@@ -55,14 +57,14 @@ class KeepAliveStream {
 			this.#stream.end(GRPC.internal, UNREADABLE_MESSAGE);
 		} else if (this.#waiting.length >= KEEP_ALIVES_MAX) {
 			this.#fail(CODES.too_many_requests.code);
-		} else if (this.#isAllowed(asked.id, bytes)) {
-			this.#waiting.push(asked.id);
+		} else {
+			this.#waiting.push({ id: asked.id, request: copyBytes(bytes), response: null });
 			this.#askSome();
 		}
 	}
 
 	/** False: he may not renew it, and the stream is over. */
-	#isAllowed(id: bigint, request: Uint8Array): boolean {
+	#isAllowed({ id, request }: Renewal): boolean {
 		const { lane, tables } = this.#context;
 		const who = this.#caller.identify();
 		const code = typeof who === 'number' ? who : lane.reader.read((view) => checkLeaseRenewal(tables.of(view), who, view, id));
@@ -95,23 +97,35 @@ class KeepAliveStream {
 		if (this.#asked.length >= KEEP_ALIVES_ASKED_MAX) {
 			return;
 		}
-		const ids = this.#waiting.splice(0, KEEP_ALIVES_ASKED_MAX - this.#asked.length);
-		for (const id of ids) {
-			this.#ask({ id, response: null });
+		const { lane, tables } = this.#context;
+		const renewals = this.#waiting.splice(0, KEEP_ALIVES_ASKED_MAX - this.#asked.length);
+		if (renewals.length === 0) {
+			return;
+		}
+		this.#asked.push(...renewals);
+		const askAll = (): void => {
+			for (const renewal of renewals) {
+				if (!this.#isOver && this.#isAllowed(renewal)) {
+					this.#ask(renewal);
+				}
+			}
+		};
+		// The right to renew a lease depends on its keys, which may not be committed yet.
+		if (lane.reader.read((view) => tables.of(view).enabled)) {
+			lane.awaitApplied((code) => (code === CODES.ok.code ? askAll() : this.#fail(code)));
+		} else {
+			askAll();
 		}
 	}
 
 	#ask(renewal: Renewal): void {
-		this.#asked.push(renewal);
 		const { lane } = this.#context;
-		// As in etcd the header is that of before the renewal.
-		const header = headerAt(this.#context, lane.reader.read(currentRevision));
 		lane.askLease(renewal.id, true, (code, remaining) => {
 			if (code !== CODES.ok.code) {
 				this.#fail(code);
 				return;
 			}
-			renewal.response = encodeLeaseKeepAliveResponse(header, renewal.id, remaining);
+			renewal.response = encodeLeaseKeepAliveResponse(headerAt(this.#context, lane.revision), renewal.id, remaining);
 			this.#send();
 		});
 	}

@@ -26,6 +26,7 @@ import { AnswerTurns } from '../turns/answer-turns.ts';
 import { openKeepAlive } from './lease-keep-alive.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { answering, failMalformed, failWithCode, headerAt, type LimitedContext } from './service-context.ts';
+import { proposeWrite, whenApplied } from './visibility.ts';
 
 interface LeaseContext extends LimitedContext {
 	readonly turns: AnswerTurns;
@@ -39,7 +40,10 @@ export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'
 		'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', handle: (request, call, who) => revoke(context, request, call, who) },
 		'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'stream', open: (stream, caller) => openKeepAlive(context, stream, caller) },
 		'/etcdserverpb.Lease/LeaseTimeToLive': { shape: 'unary', handle: (request, call, who) => timeToLive(context, request, call, who) },
-		'/etcdserverpb.Lease/LeaseLeases': { shape: 'unary', handle: (_request, call, who) => leases(context, call, who) },
+		'/etcdserverpb.Lease/LeaseLeases': {
+			shape: 'unary',
+			handle: (_request, call, who) => whenApplied(context, call, () => leases(context, call, who)),
+		},
 	};
 }
 
@@ -66,14 +70,14 @@ function grant(context: LeaseContext, request: Uint8Array, call: RpcCall, who: I
 	const id = asked.id === 0n ? chosen : asked.id;
 	const ttl = Math.max(asked.ttl, context.options.minLeaseTtlSeconds);
 	const by = who.isCertificate ? context.lane.reader.read((view) => proposerFor(context.tables.of(view), who)) : who;
-	context.lane.propose(COMMAND_KIND.lease_grant, encodeLeaseGrant({ id, ttl }), answering(call), by);
+	proposeWrite(context, COMMAND_KIND.lease_grant, encodeLeaseGrant({ id, ttl }), answering(call), by);
 }
 
 function revoke(context: LeaseContext, request: Uint8Array, call: RpcCall, who: Identity): void {
 	if (decodeLeaseRevoke(request) === null) {
 		failMalformed(call);
 	} else {
-		context.lane.propose(COMMAND_KIND.lease_revoke, request, answering(call), who);
+		proposeWrite(context, COMMAND_KIND.lease_revoke, request, answering(call), who);
 	}
 }
 
@@ -123,7 +127,7 @@ function answerTimeToLive(context: LeaseContext, call: RpcCall, { id, remaining,
 		if (code !== CODES.ok.code) {
 			return code;
 		}
-		const header = headerAt(context, currentRevision(view));
+		const header = headerAt(context, context.lane.revision);
 		const isThere = granted > 0 && (!withKeys || LEASES.has(view, id));
 		const keys = isThere && withKeys ? LEASES.keysOf(view, id) : [];
 		return encodeLeaseTimeToLiveResponse(header, { id, remaining: isThere ? remaining : -1, granted: isThere ? granted : 0, keys });

@@ -4,7 +4,6 @@
  */
 import type { User } from '../../auth/operations.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { etcdserverpb } from '../../rpc/generated/messages.js';
 import type { Access } from '../access/access.ts';
@@ -79,7 +78,7 @@ export class Login {
 			if (code === CODES.credential_changed.code) {
 				this.#repeat(asked, call, repeats);
 			} else if (code === CODES.ok.code) {
-				const header = headerMessage(this.#context, this.#context.lane.reader.read(currentRevision));
+				const header = headerMessage(this.#context, this.#context.lane.revision);
 				call.succeed(AuthenticateResponse.encode({ header, token }).finish());
 			} else {
 				failWithCode(call, code);

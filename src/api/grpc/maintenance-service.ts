@@ -25,6 +25,7 @@ import type { Served } from '../access/gate.ts';
 import { downgrade, downgradeInfo } from './downgrade-call.ts';
 import { answering, decodeFor, failMalformed, failWithCode, headerAt, headerMessage, type ServiceContext } from './service-context.ts';
 import { SnapshotCall } from './snapshot-service.ts';
+import { whenApplied } from './visibility.ts';
 
 const { MoveLeaderRequest, StatusResponse } = etcdserverpb;
 
@@ -33,12 +34,33 @@ export function maintenanceMethods(context: ServiceContext, snapshots: SnapshotE
 		'/etcdserverpb.Maintenance/Status': { shape: 'unary', handle: (_request, call) => status(context, call) },
 		'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', handle: (request, call, who) => alarm(context, request, call, who) },
 		'/etcdserverpb.Maintenance/Downgrade': { shape: 'unary', handle: (request, call) => downgrade(context, request, call) },
-		'/etcdserverpb.Maintenance/Hash': { shape: 'unary', handle: (_request, call) => hash(context, call) },
+		'/etcdserverpb.Maintenance/Hash': { shape: 'unary', handle: (_request, call) => whenApplied(context, call, () => hash(context, call)) },
 		'/etcdserverpb.Maintenance/HashKV': { shape: 'unary', handle: (request, call) => hashKv(context, request, call) },
 		// LMDB uses freed pages again by itself; the answer has no header in etcd either.
 		'/etcdserverpb.Maintenance/Defragment': { shape: 'unary', handle: (_request, call) => call.succeed(EMPTY_BYTES) },
 		'/etcdserverpb.Maintenance/MoveLeader': { shape: 'unary', handle: (request, call) => moveLeader(context, request, call) },
-		'/etcdserverpb.Maintenance/Snapshot': { shape: 'stream', open: (stream) => new SnapshotCall(snapshots, stream) },
+		'/etcdserverpb.Maintenance/Snapshot': { shape: 'stream', open: (stream) => new SnapshotCall(ofApplied(context, snapshots), stream) },
+	};
+}
+
+/** A snapshot holds every write that this member has acknowledged. */
+function ofApplied({ lane }: ServiceContext, snapshots: SnapshotExports): SnapshotExports {
+	return {
+		begin: (done) => {
+			let isWanted = true;
+			let giveUp = (): void => {};
+			lane.awaitApplied((code) => {
+				if (isWanted && code === CODES.ok.code) {
+					giveUp = snapshots.begin(done);
+				} else if (isWanted) {
+					done(code);
+				}
+			});
+			return () => {
+				isWanted = false;
+				giveUp();
+			};
+		},
 	};
 }
 
@@ -59,7 +81,7 @@ function encodeStatus(context: ServiceContext, view: ReadView, raft: RaftStatus)
 	const self = members.find((member) => member.slot === context.lane.selfSlot);
 	const sizes = context.storeSizes();
 	return StatusResponse.encode({
-		header: headerMessage(context, readStoreState(view).revision),
+		header: headerMessage(context, context.lane.revision),
 		version: ETCD_API_VERSION,
 		dbSize: longFromNumber(sizes.fileBytes),
 		dbSizeInUse: longFromNumber(sizes.usedBytes),
@@ -113,9 +135,12 @@ const PAGE_RECORDS = 1_000;
 
 function hashKv(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
 	const revision = decodeFor(call, () => HashKVRequest.decode(request).revision.toNumber());
-	if (revision === null) {
-		return;
+	if (revision !== null) {
+		whenApplied(context, call, () => hashKvAt(context, revision, call));
 	}
+}
+
+function hashKvAt(context: ServiceContext, revision: number, call: RpcCall): void {
 	const answer = (result: HashKvResult): void => call.succeed(encodeHashKvResponse(headerAt(context, result.revision), result));
 	const { kept, state } = context.lane.reader.read((view) => ({ kept: findCompactionHash(view, revision), state: readStoreState(view) }));
 	if (kept === null) {

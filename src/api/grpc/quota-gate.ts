@@ -45,6 +45,11 @@ export class QuotaGate {
 		this.#quotaBytes = context.options.quotaBytes;
 	}
 
+	/** Little room was left at the last measurement. */
+	get isTight(): boolean {
+		return this.#factor === 1;
+	}
+
 	/** Whether there is room for a request of this cost (alarms/cost.ts). One that adds nothing always passes. */
 	admits(cost: number): boolean {
 		if (cost === 0) {

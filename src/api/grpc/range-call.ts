@@ -2,10 +2,14 @@
  * KV.Range. What one page can hold is answered at once, which is nearly every range; a larger one is read in pages, and its answer is encoded as they
  * come and sent in pieces, so that it exists once. One on whose heels a compaction was is begun anew, if it asked for no revision of its own.
  */
+import { checkRange } from '../../auth/check.ts';
 import type { Identity } from '../../auth/identity.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ANSWER_BYTES_MAX, GZIP_ANSWER_BYTES_MAX, RANGE_RESTARTS_MAX } from '../../base/limits.ts';
 import type { RangeOperation } from '../../mvcc/operations.ts';
+import { checkRangeShape } from '../../mvcc/range.ts';
+import { hasFilter } from '../../mvcc/range-reading.ts';
+import type { FoundKey } from '../../ports/lane.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { encodeRangeHead, encodeRangeResponse, encodeRangeTail } from '../../rpc/kv-responses.ts';
 import type { LongRead, LongReads } from '../turns/long-reads.ts';
@@ -40,6 +44,29 @@ export function answerRange(context: RangeContext, operation: RangeOperation, ca
 		failWithCode(call, CODES.too_many_requests.code);
 	}
 	return spent;
+}
+
+/** It asks for the current value of one key, and for nothing else. */
+export function isGet(operation: RangeOperation): boolean {
+	const { rangeEnd, revision, keysOnly, countOnly } = operation;
+	return rangeEnd.length === 0 && revision <= 0 && !keysOnly && !countOnly && !hasFilter(operation) && checkRangeShape(operation) === CODES.ok.code;
+}
+
+/** Sends what the store has found for a get. Returns the bytes of the key-value. */
+export function answerFound(
+	context: ServiceContext,
+	{ operation, found: { revision, kv } }: { readonly operation: RangeOperation; readonly found: FoundKey },
+	call: RpcCall,
+	who: Identity,
+): number {
+	const code = context.lane.reader.read((view) => checkRange(context.tables.of(view), who, operation));
+	if (code !== CODES.ok.code) {
+		failWithCode(call, code);
+		return 0;
+	}
+	const kvs = kv === null ? [] : [kv];
+	call.succeed(encodeRangeResponse(headerAt(context, revision), { kind: 'range', revision, kvs, more: false, count: kvs.length }));
+	return kv?.length ?? 0;
 }
 
 /** Returns the bytes of its key-values. */

@@ -65,16 +65,14 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 			this.#fail(code);
 		} else if (unsupported !== null) {
 			this.#end(GRPC.unimplemented, unsupported);
-		} else if (operation.serializable) {
-			this.#begin(operation);
 		} else {
-			this.#context.lane.awaitLinearizable((refusal) => {
-				if (refusal === CODES.ok.code) {
-					this.#begin(operation);
-				} else {
-					this.#fail(refusal);
-				}
-			});
+			const { lane } = this.#context;
+			const ready = (refusal: number): void => (refusal === CODES.ok.code ? this.#begin(operation) : this.#fail(refusal));
+			if (operation.serializable) {
+				lane.awaitApplied(ready);
+			} else {
+				lane.awaitLinearizable(ready);
+			}
 		}
 	}
 

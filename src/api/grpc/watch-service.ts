@@ -4,7 +4,6 @@
  */
 import { checkRange } from '../../auth/check.ts';
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
-import { currentRevision } from '../../mvcc/store-state.ts';
 import type { RpcStream, RpcStreamEvents } from '../../ports/rpc-engine.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../ports/watches.ts';
 import { encodeWatchRefused } from '../../rpc/watch-responses.ts';
@@ -105,5 +104,5 @@ function create({ context, caller, stream, watch, charges }: Watcher, request: W
 	const isFull = admitted !== null && typeof admitted !== 'function';
 	const { grpc, text } = isFull ? { grpc: GRPC.resourceExhausted, text: refusalText(admitted) } : (codeRow(code) ?? CODES.permission_denied);
 	caller.note(bytes, text);
-	stream.send(encodeWatchRefused(headerAt(context, lane.reader.read(currentRevision)), spellError(grpc, text)));
+	stream.send(encodeWatchRefused(headerAt(context, lane.revision), spellError(grpc, text)));
 }

@@ -19,8 +19,8 @@ export interface LaneSnapshotOptions {
 }
 
 export interface LaneSnapshotPorts {
-	/** The store that the lane reads; settle() says where, for a reader on another thread. */
-	readonly store: { settle(): string };
+	/** The store that the lane reads; path says where, for a reader on another thread. */
+	readonly store: { readonly path: string };
 	readonly offload: (job: ExportSnapshotJob) => Promise<OffloadResult>;
 	readonly logger: Logger;
 }
@@ -72,7 +72,7 @@ export class LaneSnapshotExports implements SnapshotExports {
 		const job: Job = { result: null };
 		const log = (error: unknown): void => this.#log(progress, file, error);
 		try {
-			const whole = offload({ kind: 'export_snapshot', store: store.settle(), file, progress: progress.memory }).then((result) => {
+			const whole = offload({ kind: 'export_snapshot', store: store.path, file, progress: progress.memory }).then((result) => {
 				job.result = result;
 				if (!result.ok) {
 					log(result.why);

@@ -52,7 +52,7 @@ export function openLogToRead(dataDirectory: string): LogToRead | null {
 }
 
 function readOnly(view: LmdbFileView): Engine {
-	return { read: (work) => work(view), write: refuse, pin: refuse, close: () => {} };
+	return { read: (work) => work(view), write: refuse, pin: refuse, hasUncommitted: false, commit: refuse, close: () => {} };
 }
 
 function refuse(): never {

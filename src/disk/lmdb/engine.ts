@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
 import { assert, must } from '../../base/assert.ts';
 import { useCrcOfLong } from '../../base/crc32.ts';
-import type { Deferral, Engine, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
+import type { Engine, EngineReader, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
 import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { REBUILD } from '../../base/rebuild.ts';
@@ -20,7 +20,6 @@ import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
-import { Sharing, type StoreReader } from './shared-reader.ts';
 import { LmdbReadView, type LmdbTree, LmdbWriteView, PAGE_BYTES, scanLightly } from './views.ts';
 
 export interface LmdbReaderOptions {
@@ -41,10 +40,7 @@ export interface LmdbEngineOptions extends LmdbReaderOptions {
 	 * no page of that state until releaseOpeningPin: the store's recovery rests on it.
 	 */
 	readonly pinAtOpening?: boolean;
-	/**
-	 * Writes gather in an open transaction, which is committed when a pin needs it, at commit(), and after so many bytes. Who reads on the writer's thread does it by
-	 * Sharing.join (lmdb/shared-reader.ts), and sees what is in it.
-	 */
+	/** Writes gather in an open transaction, which is committed at commit(), when a pin needs it, and when it has grown large. */
 	readonly defersCommits?: boolean;
 	/**
 	 * Of a synced one: fsync the file after each commit. LMDB writes the meta page with O_DSYNC, which on macOS leaves it in the drive's cache, while
@@ -148,7 +144,7 @@ class LmdbPinnedView extends LmdbReadView implements PinnedView {
 }
 
 /** What the writer and the readers share: views of the newest commit. */
-export class LmdbReader implements StoreReader {
+export class LmdbReader implements EngineReader {
 	readonly #options: LmdbReaderOptions;
 	protected readonly root: Root;
 	protected readonly trees: readonly LmdbTree[];
@@ -220,9 +216,6 @@ export class LmdbReader implements StoreReader {
 		return pagesOf(must(this.trees[tree], 'a tree of this engine').getStats() as PageCounts) * PAGE_BYTES;
 	}
 
-	/** A reader sees nothing that others do not. */
-	commit(): void {}
-
 	/** Synchronous in effect, since nothing asynchronous was ever begun. Pins that are still held are released. */
 	close(): void {
 		if (this.state === 'closed') {
@@ -248,7 +241,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#largeCommitted = 0;
 	/** null: each write is a transaction of its own. */
 	readonly #open: OpenTransaction | null;
-	readonly #sharing: Sharing | null;
 	/** Of its own handle: one that writes reads in its open transaction, whatever other it is told. */
 	#pinner: LmdbReader | null = null;
 	/** Seconds of commits: from the end of the work to when it is visible, and flushed where it is. */
@@ -258,7 +250,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		super(options, root, trees);
 		this.#options = options;
 		this.#open = options.defersCommits === true ? new OpenTransaction(root) : null;
-		this.#sharing = this.#open === null ? null : new Sharing(this, () => openLmdbReader(options));
 		this.#writer = new LmdbWriteView(trees);
 		this.#openingPin = openingPin;
 	}
@@ -310,30 +301,21 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#writeOpen<T>(open: OpenTransaction, work: (view: WriteView) => T): T {
 		open.begin();
 		const value = work(this.#writer);
-		if (this.isCommitDue) {
+		if (this.#isCommitDue) {
 			this.#commitOpen(open);
 		}
 		return value;
 	}
 
-	get deferral(): Deferral | null {
-		return this.#open === null ? null : this;
+	get hasUncommitted(): boolean {
+		return this.#open?.isOpen === true;
 	}
 
-	get isCommitDue(): boolean {
+	get #isCommitDue(): boolean {
 		return this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX;
 	}
 
-	interrupt(work: () => void): void {
-		assert(this.state === 'writing' && this.#open !== null, () => `an interruption while ${this.state}: ${this.path}`);
-		this.state = 'idle';
-		work();
-		this.state = 'writing';
-		// The work may have had it committed.
-		this.#open.begin();
-	}
-
-	override commit(): void {
+	commit(): void {
 		if (this.#open?.isOpen !== true || this.#broken !== null) {
 			return;
 		}
@@ -427,7 +409,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	override close(): void {
 		if (this.state !== 'closed') {
 			this.commit();
-			this.#sharing?.end();
 			this.#pinner?.close();
 			this.releaseOpeningPin();
 		}

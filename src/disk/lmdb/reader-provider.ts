@@ -5,28 +5,25 @@ import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../ports/reader-provider.ts';
 import { storeRoomBytesAt } from '../full-disk.ts';
-import { openLmdbReader } from './engine.ts';
-import { Sharing, type StoreReader } from './shared-reader.ts';
+import { type LmdbReader, openLmdbReader } from './engine.ts';
 
 export class LmdbReaders implements ReaderProvider {
 	readonly #storeDirectory: string;
-	#newest: StoreReader | null = null;
+	#newest: LmdbReader | null = null;
 
 	constructor(dataDirectory: string) {
 		this.#storeDirectory = join(dataDirectory, 'store');
 	}
 
-	openGeneration(generation: number): StoreReader {
+	openGeneration(generation: number): LmdbReader {
 		const path = join(this.#storeDirectory, String(generation));
-		this.#newest = Sharing.join(path) ?? openLmdbReader({ path, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES });
+		this.#newest = openLmdbReader({ path, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES });
 		return this.#newest;
 	}
 
-	/** The directory of the generation opened last, with all that this thread sees in it, for a reader on another. */
-	settle(): string {
-		const reader = must(this.#newest, 'an open generation');
-		reader.commit();
-		return reader.path;
+	/** The directory of the generation opened last, for a reader on another thread. */
+	get path(): string {
+		return must(this.#newest, 'an open generation').path;
 	}
 
 	/** Of the generation opened last. */

@@ -53,7 +53,7 @@ export interface GenerationOptions {
 	/** Monotonic milliseconds. */
 	readonly now: () => number;
 	readonly logger: Logger;
-	/** Everybody who reads the store is on its thread (lmdb/engine.ts). */
+	/** See lmdb/engine.ts. Only tools that build a store offline do without it. */
 	readonly defersCommits: boolean;
 	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). Default: no. */
 	readonly locksInMemory?: boolean;

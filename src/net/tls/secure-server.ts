@@ -11,13 +11,15 @@ import { type Lookups, refusalOfAddress, refusalOfChain, weaknessOf } from './ce
 import { RefusalLog, type Refused } from './refusal-log.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
 
+export type TakeStranger = (socket: TLSSocket, decline: () => void) => void;
+
 export interface SecureServerOptions {
 	/** For the log. */
 	readonly endpoint: 'client' | 'peer';
 	/** Best first. */
 	readonly protocols: readonly string[];
-	/** Where callers must show a certificate: takes over one that has none, or returns false. Default: nobody does. */
-	readonly takeStranger?: (socket: TLSSocket) => boolean;
+	/** Where callers must show a certificate: takes over a connection without one, or calls decline. Default: it is declined. */
+	readonly takeStranger?: TakeStranger;
 }
 
 /** Of a TLS handshake; Node's own is 120 s. */
@@ -89,17 +91,19 @@ export function makeSecureServer(
 			ports.accept(socket);
 			return;
 		}
-		if (socket.getPeerX509Certificate() === undefined && options.takeStranger?.(socket) === true) {
-			return;
-		}
-		const check = checkCaller(socket, material, loaded).catch((error) => `the client certificate cannot be read: ${String(error)}`);
-		check.then((refusal) => {
+		const check = async (): Promise<void> => {
+			const refusal = await checkCaller(socket, material, loaded).catch((error) => `the client certificate cannot be read: ${String(error)}`);
 			if (refusal !== null) {
 				refuse(refusal);
 			} else if (!socket.destroyed) {
 				ports.accept(socket);
 			}
-		});
+		};
+		if (socket.getPeerX509Certificate() === undefined && options.takeStranger !== undefined) {
+			options.takeStranger(socket, () => void check());
+		} else {
+			void check();
+		}
 	});
 	server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
 		// A caller that goes away, as a health check of a load balancer does, is no event.

@@ -13,6 +13,16 @@ export const PLANTED_SESSIONS: readonly Planted[] = [
 		focus: null,
 	},
 	{
+		name: 'uncommitted-events-skipped',
+		about: 'a watcher that catches up from committed history passes over the events that are not committed yet',
+		file: 'src/watch/history-slice.ts',
+		find: 'const upTo = Math.min(request.upTo, recent.first - 1);',
+		replace: 'const upTo = request.upTo;',
+		seedsMax: 300,
+		caughtBy: 1,
+		focus: 'watches',
+	},
+	{
 		name: 'event-sent-twice',
 		about: 'a watch that resumes begins with what its client had',
 		file: 'src/actors/watch/watch-actor.ts',

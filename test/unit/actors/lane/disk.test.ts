@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LaneDisk } from '../../../../src/actors/lane/disk.ts';
-import { LaneStore } from '../../../../src/actors/lane/store.ts';
 import { type Slot, toIndex } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { bootstrap } from '../../../../src/members/table.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
-import { ApiHarness, REQUEST_TICKS, SELF, storeAt } from './lane-harness.ts';
+import { ApiHarness, REQUEST_TICKS, SELF } from './lane-harness.ts';
 
 const MIB = 2 ** 20;
 const OTHER = 1 as Slot;
@@ -14,7 +13,7 @@ const DISK = { tickMilliseconds: 100, measureTicks: 1, stalledMilliseconds: 3_00
 
 test('lane: disk: it is short below 2 MiB of room, and stays so until there are 16', () => {
 	const rooms = [3, 1, 3, 15, 16, 3];
-	const disk = new LaneDisk(DISK, { roomBytes: () => (rooms.shift() ?? 0) * MIB, isCommitOverdue: () => false });
+	const disk = new LaneDisk(DISK, { roomBytes: () => (rooms.shift() ?? 0) * MIB, storeWaitMilliseconds: () => 0 });
 	const states = [...rooms].map(() => {
 		disk.tick();
 		return disk.isShort;
@@ -37,18 +36,17 @@ test('lane: disk: while storage is stalled a proposed write times out, and later
 	assert.equal(harness.take('propose').length, 1);
 });
 
-test('lane: disk: a commit that does not come blocks the thread for one second only, and is overdue until it is reported', () => {
-	let seconds = 0;
-	const clock = (): number => {
-		seconds += 0.125;
-		return seconds;
-	};
-	const store = new LaneStore({ openGeneration: () => storeAt(0) }, { listCacheBytes: MIB, listCacheTicks: 100 }, clock);
-	store.settled(1, toIndex(0));
-	store.promised(toIndex(1));
-	assert.deepEqual([store.isCommitOverdue, store.isCommitOverdue, Math.floor(store.takeBlockedSeconds())], [true, true, 1]);
-	store.settled(1, toIndex(1));
-	assert.equal(store.isCommitOverdue, false);
+test('lane: disk: a store that does not answer a read counts as stalled until it does', () => {
+	const harness = new ApiHarness({ disk: DISK });
+	harness.settled(1, [], 1, 0);
+	harness.actor.awaitApplied(() => {});
+	harness.actor.flush();
+	const states = [29, 1].map((ticks) => {
+		harness.ticks(ticks);
+		return harness.actor.disk.isStalled;
+	});
+	harness.storeReady();
+	assert.deepEqual([...states, harness.actor.disk.isStalled], [false, true, false]);
 });
 
 test('lane: disk: a renewal that waits for the own store goes to the next leader', () => {

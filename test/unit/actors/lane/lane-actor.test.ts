@@ -14,7 +14,7 @@ const OTHER = 1 as Slot;
 /** The outcomes of calls, in the order in which they came. */
 function outcomes() {
 	const seen: (readonly [number, string])[] = [];
-	return { seen, done: (code: number, response?: Uint8Array) => void seen.push([code, response === undefined ? '' : text(response)]) };
+	return { seen, done: (code: number, response) => void seen.push([code, response instanceof Uint8Array ? text(response) : '']) };
 }
 
 test('api: proposals: the command says who asked, and settled answers it with the response of the store', () => {
@@ -207,28 +207,59 @@ test('api: reads: one that comes after the flush starts a round of its own', () 
 	assert.equal(harness.take('read_index').length, 2);
 });
 
-test('api: reads: a granted read waits until the store has applied its index', () => {
+test('api: reads: a granted read waits for the store, unless its index is committed', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.awaitLinearizable(done);
-	harness.actor.flush();
-	harness.granted(harness.takeRead(), 5);
-	harness.settled(4);
-	assert.equal(seen.length, 0);
-	harness.settled(5);
-	assert.deepEqual(seen, [[0, '']]);
+	harness.settled(5, [], 1, 4);
+	const answered = [4, 5].map((index) => {
+		harness.actor.awaitLinearizable(done);
+		harness.actor.flush();
+		harness.granted(harness.takeRead(), index);
+		return seen.length;
+	});
+	harness.storeReady();
+	assert.deepEqual([...answered, seen.length], [1, 1, 2]);
 });
 
 test('api: reads: an index that the store held before this lane started needs no settled', () => {
 	const harness = new ApiHarness();
 	const { seen, done } = outcomes();
+	setApplied(harness.engines.get(1), 9);
+	harness.actor.start();
 	harness.leader(OTHER);
 	harness.actor.awaitLinearizable(done);
 	harness.actor.flush();
-	setApplied(harness.engines.get(1), 9);
 	harness.granted(harness.takeRead(), 9);
 	assert.deepEqual(seen, [[0, '']]);
+});
+
+test('api: reads: serializable gets after an uncommitted write are answered by the store, each with its own value', () => {
+	const harness = new ApiHarness();
+	const found = [];
+	harness.settled(5, [], 1, 4);
+	for (const key of ['a', 'b']) {
+		harness.actor.awaitApplied((_code, each) => found.push(each), bytes(key));
+	}
+	harness.actor.flush();
+	assert.deepEqual(harness.posted.at(-1).keys, [bytes('a'), bytes('b')]);
+	harness.storeReady([null, bytes('kv')]);
+	assert.deepEqual(found, [
+		{ revision: 7, kv: null },
+		{ revision: 7, kv: bytes('kv') },
+	]);
+});
+
+test('api: reads: a range among gets makes the store commit', () => {
+	const harness = new ApiHarness();
+	harness.settled(5, [], 1, 4);
+	harness.actor.awaitApplied(() => {}, bytes('a'));
+	harness.actor.awaitApplied(() => {});
+	harness.actor.flush();
+	assert.deepEqual(
+		harness.take('await_store').map(({ index, keys }) => [index, keys]),
+		[[5, null]],
+	);
 });
 
 test('api: reads: a refused round is asked for again, after a tick and not at once', () => {

@@ -12,7 +12,7 @@ import type { Propose } from '../../../../src/protocol/messages.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 
-type Posted = Routes['api']['raft'];
+type Posted = Routes['api']['raft' | 'store'];
 
 export const SELF = 2 as Slot;
 export const NOBODY = 0 as Slot;
@@ -111,10 +111,13 @@ export class ApiHarness {
 		this.actor.flush();
 	}
 
-	settled(upTo: number, answers: readonly (readonly [RequestId, number, string])[] = [], generation = 1): void {
+	settled(upTo: number, answers: readonly (readonly [RequestId, number, string])[] = [], generation = 1, visible = upTo): void {
 		this.actor.receive({
 			kind: 'settled',
 			upTo: upTo as Index,
+			revision: upTo,
+			visible: visible as Index,
+			isUrgent: false,
 			generation,
 			requestIds: answers.map(([id]) => id),
 			codes: answers.map(([, code]) => code),
@@ -123,14 +126,12 @@ export class ApiHarness {
 		this.actor.flush();
 	}
 
-	answered(upTo: number, answers: readonly (readonly [RequestId, string])[]): void {
-		this.actor.receive({
-			kind: 'answered',
-			upTo: upTo as Index,
-			requestIds: answers.map(([id]) => id),
-			codes: answers.map(() => 0),
-			responses: answers.map(([, response]) => bytes(response)),
-		});
+	/** Answers all requests to the store since. */
+	storeReady(kvs: readonly (Uint8Array | null)[] | null = null): void {
+		for (const { requestId } of this.take('await_store')) {
+			this.actor.receive({ kind: 'store_ready', requestId, revision: 7, kvs });
+		}
+		this.actor.flush();
 	}
 
 	refused(requestId: RequestId, code: number): void {

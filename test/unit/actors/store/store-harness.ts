@@ -100,7 +100,7 @@ export class StoreHarness {
 		this.environment = new TestEnvironment(engine);
 		const logger: Logger = { log: (_level, message, fields = {}) => this.logged.push({ message, fields }), isEnabled: () => true };
 		const post = (to: string, message: AnyMessage, lane = 0): unknown => this.posted.push({ to, lane, message });
-		const outbox = { post, postNow: post };
+		const outbox = { post };
 		const turn = { run: (work: () => void) => this.steps.push(work) };
 		this.actor = new StoreActor(
 			{ selfId: SELF, boot: BOOT, lanes, watchLanes: 1, tickMilliseconds: 100, electionTicks: 10, upkeep: NO_UPKEEP, slowApplyMilliseconds: 100 },

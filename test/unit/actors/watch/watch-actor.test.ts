@@ -265,7 +265,7 @@ test('watch: actor: what the store said before the watch actor read it moves not
 		store.raw(put('k', '3'));
 	});
 	harness.create(1, 'k');
-	harness.say({ kind: 'changed', generation: 1, revision: 2, compactRevision: -1 });
+	harness.say({ kind: 'changed', generation: 1, revision: 2, compactRevision: -1, records: [] });
 	harness.commit(put('k', '4'));
 	assert.deepEqual(harness.events(1), ['put k@4=4']);
 });

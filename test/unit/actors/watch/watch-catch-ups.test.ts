@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { type CatchUpFeed, CatchUps } from '../../../../src/actors/watch/catch-ups.ts';
 import type { ReadView } from '../../../../src/base/engine.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
+import { RecentHistory } from '../../../../src/watch/recent-history.ts';
 import { toWatchedKeys } from '../../../../src/watch/watched-keys.ts';
 import { Watcher, WatchStream } from '../../../../src/watch/watcher.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
@@ -26,6 +27,7 @@ function step(hasRoom: boolean): { readonly scans: number; readonly parked: read
 	const feed: CatchUpFeed = {
 		liveRevision: LIVE_REVISION,
 		read: (work) => engine.read((view) => work(counted(view))),
+		recent: new RecentHistory(),
 		deliver: () => {},
 		maybePark: (watcher, from) => {
 			if (!hasRoom) {

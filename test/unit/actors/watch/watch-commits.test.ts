@@ -49,15 +49,14 @@ test('watch: commits: a watcher from the first revision on hears each event once
 	assert.deepEqual(heard, expected);
 });
 
-test('watch: commits: what is far behind is committed once, and then read as it was written', () => {
+test('watch: commits: history in the data file is read as it was written', () => {
 	const { harness, engine } = open();
 	harness.commit(put('a', 'x'.repeat(9_000)), txn(put('b', '1'), remove('a')), ...Array.from({ length: 40 }, (_, i) => put('b', String(i))));
-	assert.ok(engine.deferredBytes > 0);
+	engine.commit();
 	harness.settle();
 	harness.create(1, 'a', { rangeEnd: 'c', startRevision: 2, prevKv: true });
 	harness.settle();
 	const events = harness.heard(1).flatMap((heard) => heard.events);
-	assert.equal(engine.deferredBytes, 0);
 	assert.deepEqual([events.length, events[0]?.value.length, events[2]?.type, events[2]?.previous?.length], [43, 9_000, 'DELETE', 9_000]);
 	assert.deepEqual([events[3]?.previous, events.at(-1)?.value, events.at(-1)?.previous], ['1', '39', '38']);
 });

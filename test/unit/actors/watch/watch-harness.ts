@@ -99,7 +99,7 @@ export class WatchHarness {
 	constructor(
 		options: Partial<WatchOptions> = {},
 		before: (subject: Subject) => void = () => {},
-		{ engine, ...ports }: Pick<WatchPorts, 'askRevision' | 'clock'> & { readonly engine?: Engine } = {},
+		{ engine, ...ports }: Pick<WatchPorts, 'tellStore' | 'clock'> & { readonly engine?: Engine } = {},
 	) {
 		this.subject = new Subject(undefined, engine);
 		this.#engines = new Map([[1, this.subject.engine]]);
@@ -138,7 +138,7 @@ export class WatchHarness {
 
 	changed(): void {
 		const { revision, compactRevision } = this.subject.state();
-		this.say({ kind: 'changed', generation: this.#generation, revision, compactRevision });
+		this.say({ kind: 'changed', generation: this.#generation, revision, compactRevision, records: [] });
 	}
 
 	/** What a snapshot install does: another store, at the same point or further, under a new number. */

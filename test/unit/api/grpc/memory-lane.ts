@@ -16,7 +16,7 @@ import { KeyCounts } from '../../../../src/mvcc/key-counts.ts';
 import { LEASES } from '../../../../src/mvcc/lease-tree.ts';
 import { ListCache } from '../../../../src/mvcc/list-cache.ts';
 import { currentRevision, readStoreState, writeStoreState } from '../../../../src/mvcc/store-state.ts';
-import type { Lane, LeaderView } from '../../../../src/ports/lane.ts';
+import type { Lane, LeaderView, ReadDone } from '../../../../src/ports/lane.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
 import type { RaftStatus } from '../../../../src/protocol/messages.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
@@ -43,6 +43,7 @@ export class MemoryLane implements Lane {
 	/** What raft knows of the members: all are there and have everything. Empty: it does not lead. */
 	progress: readonly MemberProgress[] | null = MEMBER_IDS.map((_, i) => ({ slot: (i + 1) as Slot, match: 100 as Index, isActive: true }));
 	applied = 0 as Index;
+	revision = 1;
 	/** What proposals and linearizable reads are told instead of being done; 0: they are done. */
 	refusal = 0;
 	/** Proposals that nobody answers. */
@@ -94,9 +95,13 @@ export class MemoryLane implements Lane {
 		}
 	}
 
-	awaitLinearizable(done: (code: number) => void): void {
+	awaitLinearizable(done: ReadDone): void {
 		this.linearizableReads += 1;
-		setImmediate(() => done(this.refusal));
+		setImmediate(() => done(this.refusal, null));
+	}
+
+	awaitApplied(done: ReadDone): void {
+		done(0, null);
 	}
 
 	/** The lessor, without a clock: a lease has as much left as it was granted. */
@@ -184,6 +189,7 @@ export class MemoryLane implements Lane {
 				body,
 			);
 			writeStoreState(view, state);
+			this.revision = state.revision;
 			return executed ?? { code: CODES.timeout.code, response: EMPTY_BYTES };
 		});
 	}

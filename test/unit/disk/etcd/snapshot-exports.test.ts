@@ -27,7 +27,7 @@ interface Asked {
 function openLane(): { readonly lane: LaneSnapshotExports; readonly asked: Asked[] } {
 	const asked: Asked[] = [];
 	const offload = (job: ExportSnapshotJob): Promise<OffloadResult> => new Promise((answer) => asked.push({ job, answer }));
-	return { lane: new LaneSnapshotExports({ directory, lane: 0 }, { store: { settle: () => '/store/1' }, offload, logger: SILENT }), asked };
+	return { lane: new LaneSnapshotExports({ directory, lane: 0 }, { store: { path: '/store/1' }, offload, logger: SILENT }), asked };
 }
 
 function write({ job, answer }: Asked): void {

@@ -6,7 +6,6 @@ import { after, afterEach, it } from 'node:test';
 import { must } from '../../../../src/base/assert.ts';
 import type { EngineReader } from '../../../../src/base/engine.ts';
 import { type LmdbEngine, openLmdbEngine, openLmdbReader } from '../../../../src/disk/lmdb/engine.ts';
-import { Sharing } from '../../../../src/disk/lmdb/shared-reader.ts';
 import { engineConformance } from '../../../support/engine-conformance.ts';
 
 const base = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-deferred-'));
@@ -66,14 +65,13 @@ engineConformance(
 	{ rollsBack: false },
 );
 
-it('lmdb: deferred: a write is seen by those who share the thread, and by others after a commit', () => {
+it('lmdb: deferred: the writer sees a write at once, and a reader that was opened meanwhile after the commit', () => {
 	const engine = openEngine();
-	const shared = must(Sharing.join(engine.path), 'a writer that defers');
-	const outside = openOutside(engine);
 	put(engine, 1);
-	assert.deepEqual([has(engine, 1), has(shared, 1), has(outside, 1)], [true, true, false]);
-	shared.commit();
-	assert.equal(has(outside, 1), true);
+	const outside = openOutside(engine);
+	assert.deepEqual([has(engine, 1), has(outside, 1), engine.hasUncommitted], [true, false, true]);
+	engine.commit();
+	assert.deepEqual([has(outside, 1), engine.hasUncommitted], [true, false]);
 	outside.close();
 });
 
@@ -84,25 +82,6 @@ it('lmdb: deferred: a pinned view holds what was written before it, and nothing 
 	put(engine, 2);
 	assert.deepEqual([pin.get(0, key(1)) !== null, pin.get(0, key(2))], [true, null]);
 	pin.release();
-});
-
-it('lmdb: deferred: who shares the thread reads on when the writer has closed', () => {
-	const engine = openEngine();
-	const shared = must(Sharing.join(engine.path), 'a writer that defers');
-	put(engine, 1);
-	closeAll();
-	assert.equal(has(shared, 1), true);
-	assert.equal(Sharing.join(engine.path), null);
-	shared.close();
-});
-
-it('lmdb: deferred: who shares the thread may close twice, and the writer stays open', () => {
-	const engine = openEngine();
-	const shared = must(Sharing.join(engine.path), 'a writer that defers');
-	shared.close();
-	shared.close();
-	put(engine, 1);
-	assert.equal(has(engine, 1), true);
 });
 
 it('lmdb: deferred: what has grown large is committed without being asked', () => {
@@ -131,31 +110,8 @@ it('lmdb: deferred: a write that fails half way is never committed, nor is any o
 for (const how of ['read', 'pin'] as const) {
 	it(`lmdb: deferred: after a write has failed, a ${how} fails too and does not go back to the last commit`, () => {
 		const engine = openEngine();
-		const shared = must(Sharing.join(engine.path), 'a writer that defers');
 		put(engine, 1);
 		assert.throws(() => engine.write(() => must(null, 'a teapot')), /a teapot/);
-		assert.throws(() => (how === 'read' ? has(shared, 1) : shared.pin()), /a teapot/);
-		shared.close();
+		assert.throws(() => (how === 'read' ? has(engine, 1) : engine.pin()), /a teapot/);
 	});
 }
-
-it('lmdb: deferred: an interruption reads what was written before it', () => {
-	const engine = openEngine();
-	const seen: boolean[] = [];
-	engine.write((view) => {
-		view.put(0, key(1), key(1));
-		engine.deferral?.interrupt(() => seen.push(has(engine, 1), has(engine, 2)));
-		view.put(0, key(2), key(2));
-	});
-	assert.deepEqual(seen, [true, false]);
-});
-
-it('lmdb: deferred: a write goes on behind an interruption that had it committed', () => {
-	const engine = openEngine();
-	engine.write((view) => {
-		view.put(0, key(1), key(1));
-		engine.deferral?.interrupt(() => engine.pin().release());
-		view.put(0, key(2), key(2));
-	});
-	assert.deepEqual([has(engine, 1), has(engine, 2)], [true, true]);
-});

@@ -1,0 +1,210 @@
+/**
+ * The store's side of the commit protocol: when the open transaction is committed, and what lanes and watch actors learn meanwhile.
+ *
+ * Entries are durable in the WAL, so a commit only makes them visible to readers. It costs more than several puts, and rewrites every
+ * page that it touches. So the store commits on demand, and until then it serves gets and sends history records to the watch actors.
+ */
+import { type Index, laneOf, toIndex } from '../../base/brand.ts';
+import type { ReadView } from '../../base/engine.ts';
+import { getHistory } from '../../mvcc/history.ts';
+import { LATEST } from '../../mvcc/latest-tree.ts';
+import { type ReadPoint, readLatestKeyValue } from '../../mvcc/range.ts';
+import type { StoreEnvironment } from '../../ports/store-environment.ts';
+import type { AwaitStore } from '../../protocol/messages.ts';
+import type { Outbox } from '../actor.ts';
+import { LaneAnswers } from './lane-answers.ts';
+
+export interface CommitsOptions {
+	readonly lanes: number;
+	readonly watchLanes: number;
+}
+
+export interface CommitsPorts {
+	readonly outbox: Outbox<'store'>;
+	readonly environment: StoreEnvironment;
+}
+
+/** After so many gets the store commits, so that a load of mostly reads returns to the lanes. */
+const GETS_PER_COMMIT_MAX = 256;
+/** A commit is cheaper than copying more than this to another thread: one value of a get, or the records of one batch. */
+const GET_BYTES_MAX = 32 * 2 ** 10;
+const RECORDS_BYTES_MAX = 2 ** 20;
+/** Requests that wait for entries. Further ones are dropped, and time out in their lane. */
+const WAITING_MAX = 2 ** 16;
+
+export class StoreCommits {
+	readonly #options: CommitsOptions;
+	readonly #ports: CommitsPorts;
+	#applied = toIndex(0);
+	#visible = toIndex(0);
+	#keyspace: ReadPoint = { revision: 0, compactRevision: -1 };
+	/** The last commit that the watch actors were told of. */
+	#reported = { generation: -1, revision: 0, compactRevision: -1 };
+	readonly #subscribers = new Set<number>();
+	#waiting: AwaitStore[] = [];
+	#gets = 0;
+	#isIdle = true;
+
+	constructor(options: CommitsOptions, ports: CommitsPorts) {
+		this.#options = options;
+		this.#ports = ports;
+	}
+
+	noAnswers(): LaneAnswers {
+		return new LaneAnswers(this.#options.lanes);
+	}
+
+	/** A batch was executed, or the store was opened. isUrgent: it is committed at once, and wakes every lane. */
+	applied(upTo: Index, keyspace: ReadPoint, answers: LaneAnswers, isUrgent: boolean): void {
+		const from = this.#keyspace.revision + 1;
+		this.#applied = upTo;
+		this.#keyspace = keyspace;
+		this.#isIdle = false;
+		if (isUrgent || answers.needsCommit || !this.#sendRecords(from)) {
+			this.#ports.environment.engine.commit();
+		}
+		this.#report(answers, isUrgent);
+	}
+
+	/** Makes everything visible. answers: responses that waited for that. */
+	commit(answers: LaneAnswers | null = null): void {
+		this.#ports.environment.engine.commit();
+		if (answers !== null || this.#visible < this.#applied) {
+			this.#report(answers ?? this.noAnswers(), false);
+		}
+	}
+
+	/** Under a steady load the commits come with the checkpoints. */
+	tick(): void {
+		if (this.#isIdle) {
+			this.commit();
+		}
+		this.#isIdle = true;
+	}
+
+	subscribe(lane: number): void {
+		if (!this.#subscribers.has(lane)) {
+			// Records are sent from here on, so the earlier ones must be readable.
+			this.commit();
+			this.#subscribers.add(lane);
+		}
+		this.#ports.outbox.post('watch', { kind: 'subscribed' }, lane);
+	}
+
+	unsubscribe(lane: number): void {
+		this.#subscribers.delete(lane);
+	}
+
+	await(request: AwaitStore): void {
+		if (this.#waiting.length < WAITING_MAX) {
+			this.#waiting.push(request);
+		}
+	}
+
+	/** Serves the requests whose index is applied. */
+	serve(): void {
+		const waiting = this.#waiting;
+		if (waiting.length === 0) {
+			return;
+		}
+		this.#waiting = [];
+		for (const request of waiting) {
+			if (request.index > this.#applied) {
+				this.#waiting.push(request);
+			} else {
+				this.#answer(request);
+			}
+		}
+	}
+
+	#answer({ requestId, index, keys }: AwaitStore): void {
+		const { environment, outbox } = this.#ports;
+		let kvs: (Uint8Array | null)[] | null = null;
+		if (index > this.#visible) {
+			if (keys !== null && this.#gets + keys.length <= GETS_PER_COMMIT_MAX) {
+				this.#gets += keys.length;
+				kvs = environment.engine.read((view) => getAll(view, keys));
+			}
+			if (kvs === null) {
+				this.commit();
+			}
+		}
+		outbox.post('api', { kind: 'store_ready', requestId, revision: this.#keyspace.revision, kvs }, laneOf(requestId));
+	}
+
+	/** False: the records are too large to send. */
+	#sendRecords(from: number): boolean {
+		const { engine, generation } = this.#ports.environment;
+		const { revision, compactRevision } = this.#keyspace;
+		if (this.#subscribers.size === 0 || from > revision || !engine.hasUncommitted) {
+			return true;
+		}
+		const records = engine.read((view) => readRecords(view, from, revision));
+		if (records === null) {
+			return false;
+		}
+		for (const lane of this.#subscribers) {
+			this.#ports.outbox.post('watch', { kind: 'changed', generation, revision, compactRevision, records }, lane);
+		}
+		return true;
+	}
+
+	/** The watch actors come first, so that none is behind a response for longer than a message takes. */
+	#report(answers: LaneAnswers, isUrgent: boolean): void {
+		const { environment, outbox } = this.#ports;
+		// The engine also commits by itself, when its transaction has grown large.
+		if (!environment.engine.hasUncommitted) {
+			this.#visible = this.#applied;
+			this.#gets = 0;
+			this.#reportCommit();
+		}
+		const progress = { upTo: this.#applied, revision: this.#keyspace.revision, visible: this.#visible, isUrgent, generation: environment.generation };
+		for (let lane = 0; lane < this.#options.lanes; lane++) {
+			outbox.post('api', answers.toSettled(lane, progress), lane);
+		}
+	}
+
+	#reportCommit(): void {
+		const { generation } = this.#ports.environment;
+		const { revision, compactRevision } = this.#keyspace;
+		const reported = this.#reported;
+		if (reported.generation !== generation || reported.revision !== revision || reported.compactRevision !== compactRevision) {
+			this.#reported = { generation, revision, compactRevision };
+			for (let lane = 0; lane < this.#options.watchLanes; lane++) {
+				this.#ports.outbox.post('watch', { kind: 'changed', generation, revision, compactRevision, records: [] }, lane);
+			}
+		}
+	}
+}
+
+/** null: a value is too large. */
+function getAll(view: ReadView, keys: readonly Uint8Array[]): (Uint8Array | null)[] | null {
+	const kvs: (Uint8Array | null)[] = [];
+	for (const key of keys) {
+		const record = LATEST.get(view, key);
+		const kv = record === null || record.tombstone ? null : readLatestKeyValue(view, record);
+		if (kv !== null && kv.length > GET_BYTES_MAX) {
+			return null;
+		}
+		kvs.push(kv);
+	}
+	return kvs;
+}
+
+/** null: they are too large. The records of a revision are numbered from 0, without a gap. */
+function readRecords(view: ReadView, from: number, upTo: number): Uint8Array[][] | null {
+	const revisions: Uint8Array[][] = [];
+	let bytes = 0;
+	for (let main = from; main <= upTo; main++) {
+		const records: Uint8Array[] = [];
+		for (let record = getHistory(view, main, 0); record !== null; record = getHistory(view, main, records.length)) {
+			bytes += record.length;
+			if (bytes > RECORDS_BYTES_MAX) {
+				return null;
+			}
+			records.push(record);
+		}
+		revisions.push(records);
+	}
+	return revisions;
+}

@@ -1,0 +1,33 @@
+/** Where requests about keys and leases have to wait for a commit of the store, which they otherwise do not. */
+import type { Identity } from '../../auth/identity.ts';
+import { CODES } from '../../base/error-codes.ts';
+import type { RpcCall } from '../../ports/rpc-engine.ts';
+import type { CommandKind } from '../../protocol/command.ts';
+import type { QuotaGate } from './quota-gate.ts';
+import { failWithCode, type LimitedContext, type ServiceContext } from './service-context.ts';
+
+/** Tenants' limits and a nearly full quota are checked against committed counts, so the next request must find this one in them. */
+export function proposeWrite(
+	{ lane, tenants, quota }: LimitedContext & { readonly quota: QuotaGate },
+	kind: CommandKind,
+	body: Uint8Array,
+	done: (code: number, response: Uint8Array) => void,
+	who: Identity,
+): void {
+	if (tenants.isOn || quota.isTight) {
+		lane.propose(kind, body, done, who);
+	} else {
+		lane.proposePlain(kind, body, done, who);
+	}
+}
+
+/** Runs a read once the lane's reader sees all that this member has applied. */
+export function whenApplied({ lane }: ServiceContext, call: RpcCall, read: () => void): void {
+	lane.awaitApplied((code) => {
+		if (code !== CODES.ok.code) {
+			failWithCode(call, code);
+		} else if (!call.isOver) {
+			read();
+		}
+	});
+}

@@ -1,0 +1,56 @@
+/** An engine in memory that commits only when it is told to, as the store's does. Its readers see the last commit. */
+import type { Engine, EngineReader, PinnedView, ReadView, WriteView } from '../../src/base/engine.ts';
+import type { MemoryEngine } from './memory-engine.ts';
+
+export interface DeferringHooks {
+	/** After each write. True: the engine commits by itself, as it does when a transaction has grown large. */
+	readonly written?: () => boolean;
+	readonly committed?: () => void;
+}
+
+export class DeferringEngine implements Engine {
+	hasUncommitted = false;
+	commits = 0;
+	readonly #live: MemoryEngine;
+	readonly #hooks: DeferringHooks;
+	#visible: MemoryEngine;
+
+	constructor(live: MemoryEngine, hooks: DeferringHooks = {}) {
+		this.#live = live;
+		this.#hooks = hooks;
+		this.#visible = live.fork();
+	}
+
+	openReader(): EngineReader {
+		return { read: (work) => this.#visible.read(work), pin: () => this.#visible.pin(), close: () => {} };
+	}
+
+	read<T>(work: (view: ReadView) => T): T {
+		return this.#live.read(work);
+	}
+
+	pin(): PinnedView {
+		this.commit();
+		return this.#live.pin();
+	}
+
+	write<T>(work: (view: WriteView) => T): T {
+		const result = this.#live.write(work);
+		this.hasUncommitted = true;
+		if (this.#hooks.written?.() === true) {
+			this.commit();
+		}
+		return result;
+	}
+
+	commit(): void {
+		if (this.hasUncommitted) {
+			this.hasUncommitted = false;
+			this.commits++;
+			this.#visible = this.#live.fork();
+			this.#hooks.committed?.();
+		}
+	}
+
+	close(): void {}
+}

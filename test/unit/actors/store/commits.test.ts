@@ -1,0 +1,109 @@
+/** When the store commits, and what it sends instead. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { toPlainRequestId } from '../../../../src/base/brand.ts';
+import { readBody } from '../../../../src/mvcc/history.ts';
+import { decodeKeyValue } from '../../../../src/mvcc/stored-key-value.ts';
+import { wakesReceiver } from '../../../../src/protocol/wake-ups.ts';
+import { DeferringEngine } from '../../../support/deferring-engine.ts';
+import { bytes, text } from '../lane/lane-harness.ts';
+import { putBody, putCommand, requestId, StoreHarness } from './store-harness.ts';
+
+/** A store at entry 1 and revision 1. */
+function open() {
+	const harness = StoreHarness.founded(2);
+	const engine = new DeferringEngine(harness.engine);
+	harness.environment.engine = engine;
+	const put = (key, value = 'v', id = toPlainRequestId(0, 1)) => {
+		harness.apply([putCommand(key, id, { body: putBody(key, value) })]);
+		harness.actor.flush();
+	};
+	const send = (message) => {
+		harness.actor.receive(message);
+		harness.actor.flush();
+	};
+	const read = (index, keys) => send({ kind: 'await_store', requestId: requestId(1, 9), index, keys: keys?.map(bytes) ?? null });
+	return { harness, engine, put, send, read };
+}
+
+const valuesOf = ({ kvs }) => kvs?.map((kv) => (kv === null ? null : text(decodeKeyValue(kv).value))) ?? null;
+
+test('store: commits: a plain put is answered without a commit, and wakes only its own lane', () => {
+	const { harness, engine, put } = open();
+	put('a');
+	const reports = harness.all('settled').map((each) => [each.upTo, each.revision, each.visible, wakesReceiver(each)]);
+	assert.deepEqual(reports, [
+		[2, 2, 1, true],
+		[2, 2, 1, false],
+	]);
+	assert.deepEqual([engine.commits, harness.all('changed')], [0, []]);
+});
+
+test('store: commits: a request whose caller reads the result is committed before its response', () => {
+	const { harness, put } = open();
+	put('a', 'v', requestId(0, 1));
+	assert.equal(harness.settledOf(0)[0].visible, 2);
+});
+
+test('store: commits: a command about more than keys and leases is committed at once, and wakes every lane', () => {
+	const { harness, put } = open();
+	put('a');
+	harness.applyCompaction(2);
+	const last = harness.settledOf(1).at(-1);
+	assert.deepEqual([last.visible, wakesReceiver(last)], [3, true]);
+});
+
+test('store: commits: the first tick without a batch commits', () => {
+	const { harness, engine, put } = open();
+	const commits = [true, true, false, false].map((hasBatch) => {
+		if (hasBatch) {
+			put('a');
+		}
+		harness.actor.tick();
+		return engine.commits;
+	});
+	assert.deepEqual(commits, [0, 0, 1, 1]);
+});
+
+test('store: commits: gets are answered from the open transaction, once their index is applied', () => {
+	const { harness, engine, put, read } = open();
+	put('a', 'old');
+	read(3, ['a', 'missing']);
+	assert.deepEqual(harness.all('store_ready'), []);
+	put('a', 'new');
+	assert.deepEqual([harness.all('store_ready').map(valuesOf), engine.commits], [[['new', null]], 0]);
+});
+
+for (const [what, value, keys] of [
+	['a range', 'v', null],
+	['a get of a large value', 'v'.repeat(40_000), ['a']],
+	['a flood of gets', 'v', Array(300).fill('a')],
+]) {
+	test(`store: commits: ${what} gets a commit, and is left to the lane`, () => {
+		const { harness, put, read } = open();
+		put('a', value);
+		read(2, keys);
+		assert.deepEqual([harness.all('store_ready').map(valuesOf), harness.settledOf(1).at(-1).visible], [[null], 2]);
+	});
+}
+
+test('store: commits: a subscription commits the earlier records, and gets the later ones until it ends', () => {
+	const { harness, engine, put, send } = open();
+	put('a');
+	send({ kind: 'subscribe', lane: 0 });
+	put('b');
+	send({ kind: 'unsubscribe', lane: 0 });
+	put('c');
+	const keysOf = ({ revision, records }) => records.flat().map((record) => text(decodeKeyValue(readBody(revision, 0, record)).key));
+	assert.deepEqual([harness.all('changed').map(keysOf), engine.commits], [[[], ['b']], 1]);
+});
+
+test('store: commits: records of more than a megabyte are committed instead of being sent', () => {
+	const { harness, put, send } = open();
+	send({ kind: 'subscribe', lane: 0 });
+	put('a', 'v'.repeat(2 ** 20));
+	assert.deepEqual(
+		harness.all('changed').map(({ revision, records }) => [revision, records]),
+		[[2, []]],
+	);
+});

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { put, WatchHarness } from './watch-harness.ts';
+
+function askingHarness() {
+	const told = [];
+	return { harness: new WatchHarness({}, () => {}, { tellStore: (kind) => told.push(kind) }), told };
+}
+
+test('watch: subscription: a watcher from now does not get a write that another lane acknowledged before', () => {
+	const { harness } = askingHarness();
+	harness.create(1, 'k', { stamp: 1 });
+	harness.turn();
+	harness.commitUnsaid(put('k', 'before'));
+	harness.changed();
+	harness.say({ kind: 'subscribed' });
+	harness.commit(put('k', 'after'));
+	harness.settle();
+	const values = harness.heard(1).flatMap(({ events }) => events.map(({ value }) => value));
+	assert.deepEqual(values, ['after']);
+});
+
+test('watch: subscription: what came after the question waits for the next answer', () => {
+	const { harness, told } = askingHarness();
+	harness.create(1, 'k');
+	harness.turn();
+	harness.create(2, 'k');
+	harness.turn();
+	harness.say({ kind: 'subscribed' });
+	harness.turn();
+	assert.deepEqual({ first: harness.heard(1).length, second: harness.heard(2).length, asked: told.length }, { first: 1, second: 0, asked: 2 });
+});
+
+test('watch: subscription: a cancellation does not overtake the creation that it is for', () => {
+	const { harness } = askingHarness();
+	harness.create(1, 'k', { watchId: 7n });
+	harness.cancel(1, 7n);
+	harness.turn();
+	harness.say({ kind: 'subscribed' });
+	harness.settle();
+	assert.deepEqual(
+		harness.heard(1).map(({ created, canceled }) => [created, canceled]),
+		[
+			[true, false],
+			[false, true],
+		],
+	);
+});
+
+test('watch: subscription: a watcher with a start revision waits for the store only if it is the first', () => {
+	const { harness, told } = askingHarness();
+	harness.create(1, 'k', { startRevision: 1 });
+	harness.turn();
+	const before = harness.heard(1).length;
+	harness.say({ kind: 'subscribed' });
+	harness.create(2, 'k', { startRevision: 1 });
+	harness.settle();
+	assert.deepEqual([before, harness.heard(1).length, harness.heard(2).length, told], [0, 1, 1, ['subscribe']]);
+});
+
+test('watch: subscription: it ends at the first tick without watchers', () => {
+	const { harness, told } = askingHarness();
+	harness.create(1, 'k', { watchId: 7n });
+	harness.turn();
+	harness.say({ kind: 'subscribed' });
+	harness.actor.tick();
+	const before = [...told];
+	harness.cancel(1, 7n);
+	harness.actor.tick();
+	harness.actor.tick();
+	assert.deepEqual([before, told], [['subscribe'], ['subscribe', 'unsubscribe']]);
+});
