@@ -150,7 +150,6 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		facts: null,
 		metrics: (): readonly Metric[] => [...actor.metrics(), ...(frontEnd?.metrics() ?? []), ...(keeper?.metrics() ?? [])],
 		afterTurn: shared.heavy.stepped,
-		afterPostNow: () => frontEnd?.flush(),
 		accept,
 		stopAccepting: () => {
 			opened.close();

@@ -1,21 +1,26 @@
 /** Entry point of the log actor: a journal of flushed records, folded into an LMDB environment of the log's own. */
 import { randomInt } from 'node:crypto';
 import { LogActor } from '../src/actors/log/log-actor.ts';
-import { LOG_SWEEP_RECORDS_MAX } from '../src/base/limits.ts';
+import { JOURNAL_FLUSH_OFF_AT_BYTES, JOURNAL_FLUSH_OFF_AT_ENTRIES, LOG_SWEEP_RECORDS_MAX } from '../src/base/limits.ts';
 import { turnFlushesOff } from '../src/disk/flushes.ts';
 import { openJournaledLog } from '../src/disk/journal/journaled-log.ts';
 import { JournalMeter } from '../src/disk/journal/metrics.ts';
 import { openJsonLogger } from '../src/logs/json-logger.ts';
+import { ROLES } from '../src/protocol/routes.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
+import { processClock } from '../src/runtime/process-clock.ts';
 
-export const open: OpenActor<'log'> = async ({ config, outbox, turn }) => {
+export const open: OpenActor<'log'> = async ({ config, outbox, turn, hasAllOf }) => {
 	if (config.unsafeNoFsync) {
 		turnFlushesOff();
 	}
 	const logger = openJsonLogger(config.logLevel, 'log', config.logging);
 	const meter = new JournalMeter();
 	const store = openJournaledLog(config.dataDir, randomInt(2 ** 32), turn, undefined, meter, logger);
-	const actor = new LogActor({ sweepRecordsMax: LOG_SWEEP_RECORDS_MAX }, { outbox, store, logger });
+	const lanes = { raft: 1, store: 1, peer: 1, watch: config.watchLanes, api: config.apiLanes };
+	const isShared = ROLES.some((role) => role !== 'log' && hasAllOf(role, lanes[role]));
+	const backgroundFsync = isShared ? { flushOffAtEntries: JOURNAL_FLUSH_OFF_AT_ENTRIES, flushOffAtBytes: JOURNAL_FLUSH_OFF_AT_BYTES } : null;
+	const actor = new LogActor({ sweepRecordsMax: LOG_SWEEP_RECORDS_MAX, backgroundFsync }, { outbox, store, logger, clock: processClock });
 	const { hardState, last } = store.contents();
 	return {
 		actor,

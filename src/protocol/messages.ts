@@ -77,7 +77,7 @@ export interface Append extends EntryColumns {
 	/** Drop all entries and start after this (index, term). */
 	readonly resetTo: readonly [Index, Term] | null;
 	readonly after: readonly PeerFrame[];
-	/** The leader's: other members are sent the entries at the same time, and their words had better find its thread free. */
+	/** The leader's: other members are sent the entries at the same time. */
 	readonly isSent: boolean;
 }
 /** Wants entries [lo, hi) for a follower, or for the store (member NOBODY). */
@@ -110,7 +110,11 @@ export interface LogOpened {
 	/** The newest flushed snapshot mark, or null. */
 	readonly mark: readonly [Index, Term] | null;
 }
-export type Persisted = Input<'persisted'>;
+/** When it happened, in seconds of the process's clock. The message may be received much later (wake-ups.ts). */
+interface Timed {
+	readonly at: number;
+}
+export type Persisted = Input<'persisted'> & Timed;
 /** From lo on, at least one unless compacted, bounded by bytesMax. */
 export interface Fetched extends EntryColumns {
 	readonly kind: 'fetched';
@@ -147,7 +151,7 @@ export interface StoreOpened {
 	readonly appliedTerm: Term;
 	readonly membership: Membership;
 }
-export type Applied = Input<'applied'>;
+export type Applied = Input<'applied'> & Timed;
 /** The cluster has given itself this election timeout. Said in the store's first words, behind `store_opened`, and whenever it has changed. */
 export interface Tuned {
 	readonly kind: 'tuned';

@@ -15,6 +15,10 @@ export function wakesReceiver(message: AnyMessage): boolean {
 	switch (message.kind) {
 		case 'settled':
 			return message.requestIds.length > 0 || message.isUrgent;
+		case 'persisted':
+			return false;
+		case 'applied':
+			return message.membership !== null;
 		default:
 			return true;
 	}

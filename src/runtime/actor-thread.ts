@@ -3,7 +3,7 @@
  * workers/thread.worker.ts runs it as one long Piscina task; it returns when main says `end`.
  */
 
-import type { UrgentOutbox } from '../actors/actor.ts';
+import type { Outbox } from '../actors/actor.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import type { Metric } from '../base/metric.ts';
 import { isShown, type MetricsScope } from '../base/shown-metrics.ts';
@@ -24,7 +24,7 @@ export interface ActorContext<R extends Role> {
 	readonly self: Self;
 	readonly lane: number;
 	readonly facts: Facts;
-	readonly outbox: UrgentOutbox<R>;
+	readonly outbox: Outbox<R>;
 	readonly turn: Turn;
 	/** For work that nobody waits for: see Host. */
 	readonly background: Turn;
@@ -44,7 +44,6 @@ export interface OpenedActor {
 	readonly facts: Partial<Facts> | null;
 	readonly afterTurn: (() => void) | null;
 	/** See SeatEvents of host.ts. */
-	readonly afterPostNow?: () => void;
 	readonly isUrgent?: boolean;
 	readonly tickMilliseconds?: number;
 	/** Opens the doors to the outside, once the actor has said its first words. */

@@ -2,7 +2,7 @@
  * Runs the actors of one thread in turns: drain the mailboxes, step each message, flush once, then tick. That is where batching,
  * and with it group commit, comes from. It knows rings and queues, and nothing of what the messages mean.
  */
-import type { Actor, UrgentOutbox } from '../actors/actor.ts';
+import type { Actor, Outbox } from '../actors/actor.ts';
 import { assert } from '../base/assert.ts';
 import type { Metric } from '../base/metric.ts';
 import type { Turn } from '../ports/turn.ts';
@@ -36,8 +36,6 @@ export interface HostOptions {
 export interface SeatEvents {
 	/** Behind each turn of the thread. */
 	readonly afterTurn: (() => void) | null;
-	/** Behind what the actor was told in the midst of another's work (Outbox.postNow): what follows leaves at once. */
-	readonly afterPostNow?: () => void;
 	/** What actors of its thread post to it is received and flushed next, before another actor's flush can block the thread. */
 	readonly isUrgent?: boolean;
 	readonly seated: () => void;
@@ -53,7 +51,6 @@ interface Seat {
 	tick: number;
 	actor: AnyActor | null;
 	afterTurn: (() => void) | null;
-	afterPostNow: (() => void) | null;
 	whenDrained: (() => void) | null;
 	isDraining: boolean;
 	isUrgent: boolean;
@@ -125,7 +122,6 @@ export class Host implements Turn {
 			tick,
 			actor: null,
 			afterTurn: null,
-			afterPostNow: null,
 			whenDrained: null,
 			isDraining: false,
 			isUrgent: false,
@@ -141,7 +137,7 @@ export class Host implements Turn {
 	}
 
 	/** What the local actor posts goes to the seat on this thread, or to the channel that leads to the remote one. */
-	outbox(channels: ReadonlyMap<string, Channel>): UrgentOutbox<Role> {
+	outbox(channels: ReadonlyMap<string, Channel>): Outbox<Role> {
 		const ways = new Map<Role, (Outbound | Seat)[]>();
 		const findWay = (role: Role, lane: number): Outbound | Seat => {
 			const channel = channels.get(addressKey({ role, lane }));
@@ -160,19 +156,7 @@ export class Host implements Turn {
 			}
 			this.#schedule();
 		};
-		const postNow = (to: Role, message: AnyMessage, lane = 0): void => {
-			const way = ways.get(to)?.[lane] ?? findWay(to, lane);
-			if ('ring' in way) {
-				this.#outbound.post(way, message);
-				this.#outbound.publish();
-			} else {
-				const before = this.meter.charge(way.meter);
-				this.#deliver(way, message);
-				way.afterPostNow?.();
-				this.meter.charge(before);
-			}
-		};
-		return { post, postNow } as unknown as UrgentOutbox<Role>;
+		return { post } as unknown as Outbox<Role>;
 	}
 
 	/** The actor takes its seat and says its first words; `seated` is called when it has. */
@@ -184,7 +168,6 @@ export class Host implements Turn {
 			seat.tick = events.tickMilliseconds ?? this.#options.tickMilliseconds;
 			this.#beginTicks(seat.tick);
 			seat.afterTurn = events.afterTurn;
-			seat.afterPostNow = events.afterPostNow ?? null;
 			actor.start?.();
 			for (const message of seat.early.splice(0)) {
 				actor.receive(message as never);
@@ -219,7 +202,6 @@ export class Host implements Turn {
 		}
 		seat.actor = null;
 		seat.afterTurn = null;
-		seat.afterPostNow = null;
 	}
 
 	/** Every actor is flushed behind it. */

@@ -190,7 +190,7 @@ class Machine {
 				const batches = this.#batches(log);
 				this.#turn(
 					batches.map((each) => (shadow) => shadow.append([each])),
-					() => log.append(batches, { done: () => this.#settle(), always: choice % 2 === 0 }),
+					() => log.append(batches, choice % 3 === 0 ? undefined : () => this.#settle()),
 					log,
 				);
 			} else if (choice < 15) {

@@ -29,8 +29,6 @@ const options = {
 	sliceAtEntries: 20,
 	sliceAtBytes: 2 ** 12,
 	fullSegmentsLeft: 1,
-	flushOffAtEntries: 20,
-	flushOffAtBytes: 2 ** 12,
 };
 const log = new JournalLogStore(options, {
 	files: new JournalFiles(path.join(directory, 'journal')),

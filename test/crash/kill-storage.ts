@@ -48,8 +48,6 @@ const SMALL_SEGMENTS = {
 	sliceAtEntries: 20,
 	sliceAtBytes: 2 ** 12,
 	fullSegmentsLeft: 1,
-	flushOffAtEntries: 20,
-	flushOffAtBytes: 2 ** 12,
 };
 
 const random = new SeededRandom(seed);
@@ -84,7 +82,10 @@ class Life {
 		const ports = { turn, now: () => CLOCK_SPEED * performance.now(), logger: SILENT };
 		this.#environment = openDaemonStore(directory, isLogEmpty, ports, { defersCommits });
 		const outbox = { post: (to: string, message: AnyMessage) => to === 'raft' && void this.#inbox.push(message) };
-		this.#log = new LogActor({ sweepRecordsMax: 50 }, { outbox: outbox as never, store: this.#logStore, logger: SILENT });
+		this.#log = new LogActor(
+			{ sweepRecordsMax: 50, backgroundFsync: { flushOffAtEntries: 20, flushOffAtBytes: 2 ** 12 } },
+			{ outbox: outbox as never, store: this.#logStore, logger: SILENT },
+		);
 		this.#store = new StoreActor(
 			{
 				selfId: SELF_ID,

@@ -3,7 +3,7 @@
  * that is new to the product does not compile until it has one here.
  */
 import { crc32 } from 'node:zlib';
-import type { Outbox, UrgentOutbox } from '../../src/actors/actor.ts';
+import type { Outbox } from '../../src/actors/actor.ts';
 import { LaneActor } from '../../src/actors/lane/lane-actor.ts';
 import { LogActor } from '../../src/actors/log/log-actor.ts';
 import { PeerActor } from '../../src/actors/peer/peer-actor.ts';
@@ -81,7 +81,8 @@ function openLog(around: Surroundings, seat: Seat): LogActor {
 	around.log = store;
 	seat.afterTurn = () => store.keepUp();
 	habitat.openedLog(store.contents());
-	return new LogActor({ sweepRecordsMax: SWEEP_RECORDS }, { outbox: seat.outbox as UrgentOutbox<'log'>, store, logger });
+	const backgroundFsync = habitat.plan.placement === 'own' ? null : habitat.plan.journal;
+	return new LogActor({ sweepRecordsMax: SWEEP_RECORDS, backgroundFsync }, { outbox: seat.outbox as Outbox<'log'>, store, logger });
 }
 
 function openStore(around: Surroundings, seat: Seat): StoreActor {
@@ -169,7 +170,7 @@ function openRaft({ habitat, dice, logger, boot, isUp }: Surroundings, seat: Sea
 			watchLanes: WATCH_LANES,
 			tickSeconds: plan.tunes ? TUNING_TICK_SECONDS : 10 * TUNING_TICK_SECONDS,
 		},
-		{ outbox: seat.outbox as UrgentOutbox<'raft'>, random: dice.fork(), logger, later },
+		{ outbox: seat.outbox as Outbox<'raft'>, random: dice.fork(), logger, later },
 	);
 }
 

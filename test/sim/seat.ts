@@ -44,9 +44,7 @@ export class Seat implements Turn {
 		this.#shell = shell;
 		this.thread = thread;
 		const post = (to: Role, message: AnyMessage, lane = 0): void => thread.post(this, shell.seatAt(`${to}/${lane}`), message);
-		// One on another thread hears of it with the rest of the round, by when all of it is committed; runtime tests have the difference.
-		const postNow = (to: Role, message: AnyMessage, lane = 0): void => thread.postNow(this, shell.seatAt(`${to}/${lane}`), message);
-		this.outbox = { post, postNow } as unknown as Outbox<Role>;
+		this.outbox = { post } as unknown as Outbox<Role>;
 		thread.add(this);
 	}
 

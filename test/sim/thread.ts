@@ -116,16 +116,6 @@ export class SimThread {
 		this.schedule();
 	}
 
-	/** Inside this call, where it stays on this thread. */
-	postNow(from: Seat, to: Seat, message: AnyMessage): void {
-		if (to.thread === this) {
-			this.#effects.push(() => this.#shell.told(from.address, to.key, message));
-			to.receive(message);
-		} else {
-			this.post(from, to, message);
-		}
-	}
-
 	schedule(): void {
 		if (!this.#isScheduled) {
 			this.#isScheduled = true;
@@ -257,6 +247,12 @@ export class SimThread {
 	#flush(): void {
 		for (const seat of this.#seats) {
 			seat.actor?.flush();
+			// As in the host, the peer actor is served next.
+			const urgent = this.#local.filter((letter) => letter.seat.address.role === 'peer');
+			this.#local = this.#local.filter((letter) => letter.seat.address.role !== 'peer');
+			for (const letter of urgent) {
+				letter.seat.receive(letter.message);
+			}
 		}
 		this.#endRound();
 	}

@@ -26,8 +26,6 @@ export const SMALL_JOURNAL: JournalOptions = {
 	sliceAtEntries: 1,
 	sliceAtBytes: 64,
 	fullSegmentsLeft: 0,
-	flushOffAtEntries: 3,
-	flushOffAtBytes: 200,
 };
 
 export class EngineMedium implements LogMedium {

@@ -2,28 +2,34 @@
  * The actor that makes words durable: one write and one flush a turn for all that was appended in it, then `persisted` and the held peer frames.
  * It takes no Raft decision. Old entries are read in the flush too, behind the turn's write, so that a fetch sees what was appended before it.
  *
- * The store may leave the flush of a large turn to another thread. Until it is done the turn's words are held, and what is appended meanwhile gathers,
+ * On a shared thread the fsync may run in the background (fsync-choice.ts). Until it is done the turn's words are held, and what is appended meanwhile gathers,
  * to be written at once: group commit. Entries that are not flushed may be read, and sent to followers, as the leader sends its newest ones (thesis
  * 10.2.1); the core takes entries for durable by `persisted` alone.
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import type { Index, Term } from '../../base/brand.ts';
 import type { LogBatch, LogStore } from '../../log/log-store.ts';
+import { type Clock, STANDING_CLOCK } from '../../ports/clock.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { Append, Fetch, PeerFrame } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { EntryId } from '../../raft/state.ts';
 import type { Actor, Outbox } from '../actor.ts';
+import { type BackgroundFsync, isFsyncInBackground } from './fsync-choice.ts';
 
 export interface LogActorOptions {
 	/** Compacted entries removed in one turn without appends: a bound on how long an append may find the log busy. */
 	readonly sweepRecordsMax: number;
+	/** Null: the actor has its thread to itself. */
+	readonly backgroundFsync: BackgroundFsync | null;
 }
 
 export interface LogActorPorts {
 	readonly outbox: Outbox<'log'>;
 	readonly store: LogStore;
 	readonly logger: Logger;
+	/** Default: stands still. */
+	readonly clock?: Clock;
 }
 
 export class LogActor implements Actor<'log'> {
@@ -31,6 +37,7 @@ export class LogActor implements Actor<'log'> {
 	readonly #outbox: Outbox<'log'>;
 	readonly #store: LogStore;
 	readonly #logger: Logger;
+	readonly #clock: Clock;
 	#appends: Append[] = [];
 	#fetches: Fetch[] = [];
 	#compactTo: Index | null = null;
@@ -47,6 +54,7 @@ export class LogActor implements Actor<'log'> {
 		this.#outbox = ports.outbox;
 		this.#store = ports.store;
 		this.#logger = ports.logger;
+		this.#clock = ports.clock ?? STANDING_CLOCK;
 	}
 
 	start(): void {
@@ -119,9 +127,8 @@ export class LogActor implements Actor<'log'> {
 		this.#appends = [];
 		this.#mayHaveStale = true;
 		// A compaction comes behind the turn's flush. Under load there would always be the next one to wait for, so this one is done at once.
-		const always = appends.some(({ isSent, terms }) => isSent && terms.length > 0);
-		const later = this.#compactTo === null ? { done: () => this.#flushed(appends), always } : undefined;
-		const isDurable = this.#store.append(appends.map(toBatch), later);
+		const isInBackground = this.#compactTo === null && isFsyncInBackground(appends, this.#options.backgroundFsync);
+		const isDurable = this.#store.append(appends.map(toBatch), isInBackground ? () => this.#flushed(appends) : undefined);
 		this.#isFlushing = !isDurable;
 		if (isDurable) {
 			this.#speak(appends);
@@ -151,6 +158,7 @@ export class LogActor implements Actor<'log'> {
 				batch: append.batch,
 				lastIndex: (count === 0 ? 0 : append.first + count - 1) as Index,
 				lastTerm: (append.terms[count - 1] ?? 0) as Term,
+				at: this.#clock(),
 			});
 		}
 	}

@@ -223,11 +223,11 @@ export class RaftActor implements Actor<'raft'> {
 				return;
 			}
 			case 'persisted':
-				this.#stages.persisted(message.lastIndex);
+				this.#stages.persisted(message.lastIndex, message.at);
 				core.step(message);
 				return;
 			case 'applied':
-				this.#stages.applied(message.upTo);
+				this.#stages.applied(message.upTo, message.at);
 				core.step(message);
 				return;
 			case 'tuned':

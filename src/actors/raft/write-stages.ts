@@ -49,17 +49,17 @@ export class WriteStages {
 		this.#first = Math.max(this.#first, this.#end - BATCHES_MAX);
 	}
 
-	persisted(last: number): void {
-		this.#reached(last, this.#persistedAt, this.#flush, this.#appendedAt);
+	persisted(last: number, at: number = this.#clock()): void {
+		this.#reached({ last, now: at }, this.#persistedAt, this.#flush, this.#appendedAt);
 	}
 
 	/** Entries up to this one were handed to the store. */
 	committed(last: number): void {
-		this.#reached(last, this.#committedAt, this.#quorum, this.#persistedAt);
+		this.#reached({ last, now: this.#clock() }, this.#committedAt, this.#quorum, this.#persistedAt);
 	}
 
-	applied(last: number): void {
-		this.#reached(last, this.#appliedAt, this.#apply, this.#committedAt);
+	applied(last: number, at: number = this.#clock()): void {
+		this.#reached({ last, now: at }, this.#appliedAt, this.#apply, this.#committedAt);
 	}
 
 	/** The follower has entries up to this one, durable. */
@@ -104,8 +104,7 @@ export class WriteStages {
 	}
 
 	/** The batches up to this entry that have not come so far yet, which are the last of those: from the end on back. */
-	#reached(last: number, moments: Float64Array, stage: Histogram, before: Float64Array): void {
-		const now = this.#clock();
+	#reached({ last, now }: { last: number; now: number }, moments: Float64Array, stage: Histogram, before: Float64Array): void {
 		for (let number = this.#numberBehind(last) - 1; number >= this.#first; number--) {
 			const at = number & MASK;
 			if (moments[at] !== NOT_YET) {
@@ -115,7 +114,7 @@ export class WriteStages {
 			// Others may have flushed it before this member has: then the append is what comes before.
 			const began = before[at] === NOT_YET ? (this.#appendedAt[at] as number) : (before[at] as number);
 			if (this.#leads) {
-				stage.observe(now - began);
+				stage.observe(Math.max(0, now - began));
 			}
 		}
 	}

@@ -339,7 +339,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits.applied(this.#applied.index, this.#keyspace, answers, batch.needsCommit);
 		answers.forStore((requestId, code, response) => this.#commands.settled(requestId, code, response));
 		const membership = batch.changes.includes('members') ? environment.engine.read(membershipOf) : null;
-		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership });
+		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership, at: this.#ports.clock?.() ?? 0 });
 		if (batch.changes.includes('times')) {
 			this.#words.tuned();
 		}

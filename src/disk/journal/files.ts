@@ -1,18 +1,17 @@
 /**
  * The journal's segments as files of one directory: `segment-<id>-<bytes>`, the size in the name so that a file that was cut short is noticed.
  * A new one is filled under a temporary name, flushed, renamed, and its directory flushed: one that has its name is complete.
- * Synchronous, on the log's thread, but for flushOff, writeOff and zeros that nobody waits for. After the first error nothing is tried again, here or by the caller.
+ * Synchronous, on the log's thread, but for flushOff and zeros that nobody waits for. After the first error nothing is tried again, here or by the caller.
  */
 import fs from 'node:fs';
 import path from 'node:path';
 import { assert, must } from '../../base/assert.ts';
 import { damaged } from '../../log/damage.ts';
-import type { PlacedRecord, Segment, SegmentFiles } from '../../log/journal/segment-files.ts';
+import type { Segment, SegmentFiles } from '../../log/journal/segment-files.ts';
 import type { Turn } from '../../ports/turn.ts';
 import { asFatalFault, flushDirectory } from '../durable-files.ts';
-import { areFlushesOff, fdatasyncCall, fdatasyncNow } from '../flushes.ts';
+import { fdatasyncCall, fdatasyncNow } from '../flushes.ts';
 import { JournalMeter } from './metrics.ts';
-import { CAN_WRITE_THROUGH, openToWriteThrough, overlay, shortWrite } from './written-through.ts';
 
 const NAME = /^segment-(\d+)-(\d+)$/;
 const TEMPORARY = /^segment-\d+-\d+\.tmp$/;
@@ -58,13 +57,10 @@ export class JournalFiles implements SegmentFiles {
 	readonly #meter: JournalMeter;
 	readonly #segments = new Map<number, Segment>();
 	readonly #descriptors = new Map<number, number>();
-	/** Each opened when it is first needed. */
-	readonly #throughDescriptors = new Map<number, number>();
 	readonly #zeros = new Uint8Array(ZEROS_BYTES);
 	#idLast = 0;
 	#preparation: Preparation | null = null;
 	#isFlushingOff = false;
-	#unwritten: PlacedRecord | null = null;
 	#broken: unknown = null;
 
 	/**
@@ -202,35 +198,13 @@ export class JournalFiles implements SegmentFiles {
 	}
 
 	flushOff(id: number, done: () => void): void {
-		this.#goOff(`flushing segment ${id}`, (end) => this.#system.fdatasync(this.#descriptorOf(id), end), done);
-	}
-
-	writeOff(record: PlacedRecord, done: () => void): boolean {
-		if (!CAN_WRITE_THROUGH || areFlushesOff()) {
-			return false;
-		}
-		const { id, at, parts } = record;
-		const write = (end: (error: NodeJS.ErrnoException | null) => void): void => {
-			const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-			this.#checkRange(id, at, bytes);
-			this.#unwritten = record;
-			this.#system.writev(this.#throughDescriptorOf(id), [...parts], at, (error, written) => {
-				this.#unwritten = null;
-				end(error ?? (written < bytes ? shortWrite(this.#directory, { written, bytes }) : null));
-			});
-			this.#meter.handedOver(bytes);
-		};
-		this.#goOff(`writing segment ${id}`, write, done);
-		return true;
-	}
-
-	#goOff(what: string, begin: (end: (error: NodeJS.ErrnoException | null) => void) => void, done: () => void): void {
+		const what = `flushing segment ${id}`;
 		assert(!this.#isFlushingOff, 'one flush is under way at a time');
 		const turn = must(this.#turn, 'a flush off the thread ends in a turn');
 		this.#guard(what, () => {
 			this.#isFlushingOff = true;
 			const began = performance.now();
-			begin((error) => {
+			this.#system.fdatasync(this.#descriptorOf(id), (error) => {
 				this.#isFlushingOff = false;
 				this.#meter.flushed(began);
 				if (error !== null) {
@@ -257,20 +231,16 @@ export class JournalFiles implements SegmentFiles {
 				}
 				done += bytes;
 			}
-			if (this.#unwritten?.id === id) {
-				overlay(this.#unwritten, at, into);
-			}
 		});
 	}
 
 	close(): void {
 		assert(!this.#isFlushingOff, 'a descriptor is not closed under a flush, which could meet the next file of its number');
 		const prepared = this.#preparation?.isBusy === false ? [this.#preparation.descriptor] : [];
-		for (const descriptor of [...this.#descriptors.values(), ...this.#throughDescriptors.values(), ...prepared]) {
+		for (const descriptor of [...this.#descriptors.values(), ...prepared]) {
 			fs.closeSync(descriptor);
 		}
 		this.#descriptors.clear();
-		this.#throughDescriptors.clear();
 		this.#preparation = null;
 	}
 
@@ -295,12 +265,6 @@ export class JournalFiles implements SegmentFiles {
 
 	#descriptorOf(id: number): number {
 		return must(this.#descriptors.get(id), 'the segment is open');
-	}
-
-	#throughDescriptorOf(id: number): number {
-		const descriptor = this.#throughDescriptors.get(id) ?? openToWriteThrough(this.#pathOf(must(this.#segments.get(id), 'the segment is there')));
-		this.#throughDescriptors.set(id, descriptor);
-		return descriptor;
 	}
 
 	#checkRange(id: number, at: number, bytes: number): void {

@@ -3,8 +3,6 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import {
 	JOURNAL_FIRST_SEGMENT_BYTES,
-	JOURNAL_FLUSH_OFF_AT_BYTES,
-	JOURNAL_FLUSH_OFF_AT_ENTRIES,
 	JOURNAL_FULL_SEGMENTS_LEFT,
 	JOURNAL_PREPARE_AT_BYTES,
 	JOURNAL_RECORD_BYTES_MAX,
@@ -27,7 +25,7 @@ import { checkLogFile } from './log-check.ts';
 import type { JournalMeter } from './metrics.ts';
 
 /**
- * salt: 32 random bits, used if the journal is new. A data directory from before there was a journal gets one. turn: of the log's actor, where large
+ * salt: 32 random bits, used if the journal is new. A data directory from before there was a journal gets one. turn: of the log's actor, where
  * turns may be flushed off the thread.
  */
 export function openJournaledLog(
@@ -63,8 +61,6 @@ export function journalOptions(salt: number): JournalOptions {
 		sliceAtEntries: JOURNAL_SLICE_AT_ENTRIES,
 		sliceAtBytes: JOURNAL_SLICE_AT_BYTES,
 		fullSegmentsLeft: JOURNAL_FULL_SEGMENTS_LEFT,
-		flushOffAtEntries: JOURNAL_FLUSH_OFF_AT_ENTRIES,
-		flushOffAtBytes: JOURNAL_FLUSH_OFF_AT_BYTES,
 	};
 }
 

@@ -15,11 +15,6 @@ export class JournalMeter {
 		this.#writes.observe((performance.now() - began) / MILLISECONDS_A_SECOND);
 	}
 
-	/** To another thread, whose write counts as a part of its flush. */
-	handedOver(bytes: number): void {
-		this.#bytes += bytes;
-	}
-
 	/** A flush of records that began then, by performance.now(), is done. Those that fill new segments are not told. */
 	flushed(began: number): void {
 		this.#flushes.observe((performance.now() - began) / MILLISECONDS_A_SECOND);
@@ -27,11 +22,7 @@ export class JournalMeter {
 
 	metrics(): readonly Metric[] {
 		return [
-			histogram(
-				'etcd_disk_wal_fsync_duration_seconds',
-				'Duration of log flushes, with the write of entries from 64 KiB on. All appends of a turn share one.',
-				this.#flushes,
-			),
+			histogram('etcd_disk_wal_fsync_duration_seconds', 'Duration of log flushes. All appends of a turn share one.', this.#flushes),
 			histogram('etcd_disk_wal_write_duration_seconds', 'Duration of log writes, without the flush.', this.#writes),
 			gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.', this.#bytes),
 		];

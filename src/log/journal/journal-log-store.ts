@@ -4,7 +4,7 @@
  * What the log holds is kept here as of the last append, and the engine's log follows behind: reads take from each what is newest there.
  * Not here: files (segment-files.ts), recovery, folding, which segment is next.
  *
- * The last flush of a large turn may go on off the thread (late-flush.ts). No record is written meanwhile, but the other work goes on: a fold takes
+ * The last flush of a turn may go on off the thread (late-flush.ts). No record is written meanwhile, but the other work goes on: a fold takes
  * full segments alone, and the record that is being flushed is in the active one and not its first, so all that is folded, and the record after that,
  * were flushed before.
  */
@@ -14,18 +14,18 @@ import { damaged } from '../damage.ts';
 import type { EngineLogStore } from '../engine-log-store.ts';
 import { type Checksum, ENTRY_HEADER_BYTES } from '../layout.ts';
 import { type LogMoment, LogState } from '../log-state.ts';
-import type { Later, LogBatch, LogColumns, LogContents, LogStore } from '../log-store.ts';
+import type { LogBatch, LogColumns, LogContents, LogStore } from '../log-store.ts';
 import { JournalEntries } from './entries.ts';
 import { Fold, partOf, type SegmentEnd, segmentEnd } from './fold.ts';
-import { LateFlush, type LateFlushOptions } from './late-flush.ts';
+import { LateFlush } from './late-flush.ts';
 import { type JournalMark, markBehind } from './mark.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND, type RecordHeader, type RecordKind, spanOf } from './record.ts';
 import { RecordWriter } from './record-writer.ts';
 import { ALL_JOURNAL_RULES, type FoundRecord, type JournalRules, recoverJournal } from './recovery.ts';
-import { type Segment, type SegmentFiles, writeParts } from './segment-files.ts';
+import type { Segment, SegmentFiles } from './segment-files.ts';
 import { prepareFirst, type RingOptions, SegmentRing } from './segment-ring.ts';
 
-export interface JournalOptions extends RingOptions, LateFlushOptions {
+export interface JournalOptions extends RingOptions {
 	/** 32 random bits, for a journal that is new. */
 	readonly salt: number;
 	/** A turn's batches beyond so many bytes go into another record. */
@@ -98,7 +98,7 @@ export class JournalLogStore implements LogStore {
 		this.#ring = new SegmentRing(options, files, { ...found, spares: [...found.spares, ...made] });
 		this.#writer = new RecordWriter(mark.salt, checksum);
 		this.#fold = new Fold(ports, { at: found.foldAt, mark });
-		this.#lateFlush = new LateFlush(options, files);
+		this.#lateFlush = new LateFlush(files);
 		this.#compactedTo = this.#state.before.index;
 		this.#moment = this.#state.moment();
 		this.#salt = mark.salt;
@@ -111,18 +111,17 @@ export class JournalLogStore implements LogStore {
 		return this.#state.contents();
 	}
 
-	append(batches: readonly LogBatch[], later?: Later): boolean {
+	append(batches: readonly LogBatch[], later?: () => void): boolean {
 		return this.#guard(() => {
 			// All of them are checked before any of them is written.
 			for (const batch of batches) {
 				this.#state.take(batch);
 			}
-			const isLate = later !== undefined && (later.always || this.#lateFlush.isLargeTurn(batches));
 			const flushed = (): void => {
 				this.#noteDurable();
-				later?.done();
+				later?.();
 			};
-			const late = isLate ? flushed : null;
+			const late = later === undefined ? null : flushed;
 			let from = 0;
 			while (from < batches.length) {
 				from = this.#writeBatches(batches, from, late);
@@ -242,14 +241,16 @@ export class JournalLogStore implements LogStore {
 		this.#makeRoom(RECORD_HEADER_BYTES + this.#writer.length);
 		const { id, generation, end: at } = this.#ring.active;
 		const { parts, crc } = this.#writer.seal({ generation, sequence: this.#sequence + 1, previous: this.#chain, kind });
+		let end = at;
+		for (const part of parts) {
+			files.write(id, end, part);
+			end += part.length;
+		}
 		// A segment's first record is flushed at once: a fold of all before it would have the engine's mark count on that record (mark.ts).
 		if (late !== null && at > 0 && this.#rules.flushEachRecord) {
-			this.#lateFlush.begin({ id, at, parts }, late);
-		} else {
-			writeParts(files, { id, at, parts });
-			if (this.#rules.flushEachRecord) {
-				files.flush(id);
-			}
+			this.#lateFlush.begin(id, late);
+		} else if (this.#rules.flushEachRecord) {
+			files.flush(id);
 		}
 		this.#sequence++;
 		this.#chain = crc;

@@ -1,6 +1,6 @@
 /**
  * The files under the journal: segments of a fixed size, filled with zeros before they are used, so that a flush changes no metadata of the file.
- * Everything is synchronous, on the log's own thread, but for flushOff and writeOff. The first error is a FatalError (disk_failed, disk_full), and nothing works
+ * Everything is synchronous, on the log's own thread, but for flushOff. The first error is a FatalError (disk_failed, disk_full), and nothing works
  * after it.
  * Implemented by disk/journal/files.ts, and in memory by the tests (test/support/journal-disk.ts).
  */
@@ -8,13 +8,6 @@ export interface Segment {
 	/** From 1 on, never used twice. */
 	readonly id: number;
 	readonly bytes: number;
-}
-
-/** Its parts one behind the other, from a place of a segment on. */
-export interface PlacedRecord {
-	readonly id: number;
-	readonly at: number;
-	readonly parts: readonly Uint8Array[];
 }
 
 export interface SegmentFiles {
@@ -36,20 +29,7 @@ export interface SegmentFiles {
 	 * no segment is written to, nor the files closed, before it is over.
 	 */
 	flushOff(id: number, done: () => void): void;
-	/**
-	 * As writeParts and flushOff, all of it off the thread. The parts are read back at once, and stay as they are until done.
-	 * False, or left out: the caller has to do it by those two.
-	 */
-	writeOff?(record: PlacedRecord, done: () => void): boolean;
 	/** Fills the array with the bytes from there on; they must be within the segment. */
 	read(id: number, at: number, into: Uint8Array): void;
 	close(): void;
-}
-
-export function writeParts(files: SegmentFiles, { id, at, parts }: PlacedRecord): void {
-	let end = at;
-	for (const part of parts) {
-		files.write(id, end, part);
-		end += part.length;
-	}
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import type { Outbox } from '../../../../src/actors/actor.ts';
+import type { BackgroundFsync } from '../../../../src/actors/log/fsync-choice.ts';
 import { LogActor } from '../../../../src/actors/log/log-actor.ts';
 import type { Index, Slot, Term } from '../../../../src/base/brand.ts';
 import { EngineLogStore } from '../../../../src/log/engine-log-store.ts';
@@ -49,7 +50,10 @@ function start(engine = newLogEngine()) {
 		posted.push([to, message as unknown as Posted[1]]);
 		notes.push(`${message.kind} to ${to}`);
 	};
-	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post }, store: new NotingStore(engine, notes), logger: SILENT });
+	const actor = new LogActor(
+		{ sweepRecordsMax: 4, backgroundFsync: null },
+		{ outbox: { post }, store: new NotingStore(engine, notes), logger: SILENT },
+	);
 	actor.start();
 	const take = (): Posted[] => posted.splice(0);
 	return { actor, notes, take };
@@ -134,9 +138,9 @@ test('log actor: append: each batch is told persisted with its own last entry', 
 	actor.receive(append(3, 0, [], { term: 3 as Term, vote: 1 as Slot }));
 	actor.flush();
 	assert.deepEqual(take(), [
-		['raft', { kind: 'persisted', batch: 1, lastIndex: 2, lastTerm: 1 }],
-		['raft', { kind: 'persisted', batch: 2, lastIndex: 2, lastTerm: 2 }],
-		['raft', { kind: 'persisted', batch: 3, lastIndex: 0, lastTerm: 0 }],
+		['raft', { kind: 'persisted', batch: 1, lastIndex: 2, lastTerm: 1, at: 0 }],
+		['raft', { kind: 'persisted', batch: 2, lastIndex: 2, lastTerm: 2, at: 0 }],
+		['raft', { kind: 'persisted', batch: 3, lastIndex: 0, lastTerm: 0, at: 0 }],
 	]);
 });
 
@@ -173,8 +177,8 @@ test('log actor: append: the reset at boot has number 0, and is persisted before
 	actor.receive(append(1, 8, [1], { commit: 7 as Index }));
 	actor.flush();
 	assert.deepEqual(take(), [
-		['raft', { kind: 'persisted', batch: 0, lastIndex: 0, lastTerm: 0 }],
-		['raft', { kind: 'persisted', batch: 1, lastIndex: 8, lastTerm: 1 }],
+		['raft', { kind: 'persisted', batch: 0, lastIndex: 0, lastTerm: 0, at: 0 }],
+		['raft', { kind: 'persisted', batch: 1, lastIndex: 8, lastTerm: 1, at: 0 }],
 	]);
 });
 
@@ -243,7 +247,7 @@ test('log actor: drain: it is drained once its turn is flushed', () => {
 });
 
 /** A log with a journal whose flush off the thread is ended by hand; three entries are a large turn. */
-function startLate() {
+function startLate(backgroundFsync: BackgroundFsync | null = { flushOffAtEntries: 3, flushOffAtBytes: 200 }) {
 	const notes: string[] = [];
 	const medium = new JournalMedium({ firstSegmentBytes: 65_536, prepareAtBytes: 65_536, recordBytesMax: 65_536 });
 	const store = medium.open();
@@ -258,7 +262,7 @@ function startLate() {
 		const { kind, ...rest } = message as { kind: string; batch?: number; terms?: readonly number[] };
 		notes.push([kind, rest.batch ?? rest.terms?.length ?? '', 'to', to].join(' '));
 	};
-	const actor = new LogActor({ sweepRecordsMax: 4 }, { outbox: { post }, store, logger: SILENT });
+	const actor = new LogActor({ sweepRecordsMax: 4, backgroundFsync }, { outbox: { post }, store, logger: SILENT });
 	const take = (): string[] => notes.splice(0);
 	return { actor, store, disk: medium.disk, take };
 }
@@ -275,6 +279,21 @@ test('log actor: late flush: words and held frames leave when it is done, in ord
 	actor.flush();
 	assert.deepEqual(take(), ['flush', 'send  to peer', 'persisted 1 to raft', 'persisted 2 to raft']);
 });
+
+for (const [what, message] of [
+	['many entries', append(1, 2, [1, 1, 1])],
+	['many bytes', append(1, 2, [1], { payloads: [new Uint8Array(200)] })],
+	["a leader's entry that followers get too", append(1, 2, [1], { isSent: true })],
+] as const) {
+	test(`log actor: fsync: ${what}: in the background on a shared thread, inline on its own`, () => {
+		const steps = [startLate(), startLate(null)].map(({ actor, take }) => {
+			actor.receive(message);
+			actor.flush();
+			return take();
+		});
+		assert.deepEqual(steps, [['write'], ['write', 'flush', 'persisted 1 to raft']]);
+	});
+}
 
 test('log actor: late flush: what is appended meanwhile gathers, and is written in one go when it is done', () => {
 	const { actor, disk, take } = startLate();

@@ -33,8 +33,6 @@ function openLog(): { readonly log: JournalLogStore; readonly journal: LiveJourn
 		sliceAtEntries: 1,
 		sliceAtBytes: 1,
 		fullSegmentsLeft: 1,
-		flushOffAtEntries: 1_000,
-		flushOffAtBytes: BYTES_MAX,
 	};
 	const files = new JournalFiles(path.join(dataDirectory, 'journal'));
 	const log = new JournalLogStore(options, { files, engineLog, checksum: crc32 });

@@ -3,7 +3,6 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
-import { JOURNAL_FLUSH_OFF_AT_ENTRIES } from '../../../../src/base/limits.ts';
 import { JournalFiles, type JournalSystem } from '../../../../src/disk/journal/files.ts';
 import { openJournaledLog } from '../../../../src/disk/journal/journaled-log.ts';
 import type { Segment } from '../../../../src/log/journal/segment-files.ts';
@@ -150,7 +149,7 @@ function stepsOf(): { readonly turn: Turn; next(): Promise<() => void> } {
 
 /** The first record of a segment is flushed at once, whatever its size. */
 const FIRST = batch({ first: 1, terms: [1] });
-const LARGE = batch({ first: 2, terms: new Array(JOURNAL_FLUSH_OFF_AT_ENTRIES).fill(1) });
+const LARGE = batch({ first: 2, terms: new Array(32).fill(1) });
 
 test('journal files: a large turn is flushed off the thread, and done is a step of a turn', async () => {
 	const directory = newDirectory();
@@ -160,11 +159,8 @@ test('journal files: a large turn is flushed off the thread, and done is a step 
 	log.append([FIRST]);
 	let isDone = false;
 	assert.equal(
-		log.append([LARGE], {
-			done: () => {
-				isDone = true;
-			},
-			always: false,
+		log.append([LARGE], () => {
+			isDone = true;
 		}),
 		false,
 	);
@@ -188,7 +184,10 @@ for (const [code, reason] of [
 		const log = openJournaledLog(directory, 7, turn, system);
 		log.append([FIRST]);
 		system.isOn = true;
-		assert.equal(log.append([LARGE], { done: () => assert.fail('it was never flushed'), always: false }), false);
+		assert.equal(
+			log.append([LARGE], () => assert.fail('it was never flushed')),
+			false,
+		);
 		const step = await next();
 		const { calls } = system;
 		assert.throws(() => log.append([batch({ first: LARGE.entries.terms.length + 2, terms: [1] })]));

@@ -5,15 +5,12 @@ import { crc32 } from 'node:zlib';
 import type { Index } from '../../../../src/base/brand.ts';
 import { EngineLogStore } from '../../../../src/log/engine-log-store.ts';
 import type { JournalLogStore } from '../../../../src/log/journal/journal-log-store.ts';
-import type { Later } from '../../../../src/log/log-store.ts';
 import { batch, texts } from '../../../support/log-fixtures.ts';
 import { JournalMedium } from '../../../support/log-media.ts';
 
 const BYTES_MAX = 2 ** 20;
-const UNWANTED: Later = { done: () => assert.fail('it was durable at once'), always: false };
-const IGNORED: Later = { done: () => {}, always: false };
+const IGNORED = (): void => {};
 
-/** As many entries as make a large turn, and not more. */
 function large(first: number) {
 	return batch({ first, terms: [1, 1, 1], commit: first - 1 });
 }
@@ -27,14 +24,11 @@ function start(before = 1) {
 	const medium = new JournalMedium();
 	const log = medium.open();
 	for (let i = 0; i < before; i++) {
-		log.append([small(i + 1)], UNWANTED);
+		log.append([small(i + 1)]);
 	}
 	let done = 0;
-	const isDurable = log.append([large(before + 1)], {
-		done: () => {
-			done++;
-		},
-		always: false,
+	const isDurable = log.append([large(before + 1)], () => {
+		done++;
 	});
 	return { medium, log, isDurable, done: () => done };
 }
@@ -51,52 +45,12 @@ test('journal: late flush: a large turn is written at once and durable later; it
 	assert.deepEqual([medium.disk.isDirty, done()], [false, 1]);
 });
 
-test('journal: late flush: a small turn, and a large one of a caller that does not wait, are durable at once', () => {
+test('journal: late flush: without a callback a turn is durable at once', () => {
 	const medium = new JournalMedium();
 	const log = medium.open();
-	assert.equal(log.append([small(1), small(2)], UNWANTED), true);
+	assert.equal(log.append([small(1), small(2)]), true);
 	assert.equal(log.append([large(3)]), true);
 	assert.deepEqual([medium.disk.isFlushing, medium.disk.isDirty], [false, false]);
-});
-
-test('journal: late flush: a small turn of a caller that has better things to do is durable later', () => {
-	const { medium, log } = start();
-	medium.disk.endFlush();
-	let isDone = false;
-	const later: Later = {
-		done: () => {
-			isDone = true;
-		},
-		always: true,
-	};
-	assert.equal(log.append([small(5)], later), false);
-	assert.equal(isDone, false);
-	medium.disk.endFlush();
-	assert.equal(isDone, true);
-});
-
-test('journal: late flush: a few entries of many bytes are a large turn too', () => {
-	const medium = new JournalMedium();
-	const log = medium.open();
-	log.append([small(1)]);
-	assert.equal(log.append([batch({ first: 2, terms: [1], label: '.'.repeat(medium.options.flushOffAtBytes) })], IGNORED), false);
-});
-
-test('journal: late flush: fewer bytes are enough for some turns after one that was shared, and never for a lone writer', () => {
-	const medium = new JournalMedium();
-	const log = medium.open();
-	const isLate = (terms: number[], bytes: number): boolean => {
-		const isDurable = log.append([batch({ first: log.contents().last + 1, terms, label: '.'.repeat(bytes) })], IGNORED);
-		if (!isDurable) {
-			medium.disk.endFlush();
-		}
-		return !isDurable;
-	};
-	const middling = (): boolean => isLate([1], medium.options.flushOffAtBytes / 2);
-	const alone = [middling(), middling(), middling()];
-	isLate([1, 1], 0);
-	const shared = Array.from({ length: 9 }, middling);
-	assert.deepEqual([alone.includes(true), shared[0], shared.at(-1)], [false, true, false]);
 });
 
 test('journal: late flush: of several records of a turn all but the last are flushed before the next is written', () => {
