@@ -100,19 +100,20 @@ export class RaftCore {
 	 * are stepped before it.
 	 */
 	get awaitsStorage(): boolean {
-		const { log, state, ledger, applying, install, membershipUpTo, isSole } = this.#replica;
-		if (install !== null || applying.inflight.isFull || membershipUpTo > log.applied) {
+		const { log, state, ledger, install, membershipUpTo, isSole } = this.#replica;
+		// Committed entries that the store has not got wait for the fsync, for the apply window, or for the next turn.
+		if (log.handed < log.commit || install !== null || membershipUpTo > log.applied) {
 			return true;
 		}
 		if (state.role !== 'leader') {
-			return !ledger.isIdle && (state.role !== 'follower' || log.commit > log.persisted);
+			return state.role !== 'follower' && !ledger.isIdle;
 		}
 		// The leader's own fsync completes a quorum only if it is the sole voter, or a follower has been faster.
 		let match = isSole ? log.last : 0;
 		for (const progress of state.progress.values()) {
 			match = Math.max(match, progress.match);
 		}
-		return Math.max(match, log.commit) > log.persisted;
+		return match > log.persisted;
 	}
 
 	/** Of every member; null while this one does not lead. */

@@ -39,6 +39,9 @@ export class Member {
 	#terms = new Map<number, number>();
 	/** Which of them are changes of membership. */
 	#changes = new Set<number>();
+	/** Since its last turn the core has awaited no progress, and had no other input. */
+	#isAsleep = false;
+	#hasSleptThrough = false;
 	#commit = 0;
 
 	constructor(slot: Slot, config: Omit<RaftConfig, 'boot' | 'self'>, random: Random, world: Surroundings) {
@@ -77,11 +80,14 @@ export class Member {
 			this.#writeOnly(must(this.#logWork[i] ?? null, 'work'));
 		}
 		this.#core = null;
+		this.#hasSleptThrough = false;
 		this.#logWork = [];
 		this.#storeWork = [];
 	}
 
 	step(input: RaftInput): void {
+		this.#isAsleep &&= input.kind === 'persisted' || (input.kind === 'applied' && input.membership === null);
+		this.#hasSleptThrough = this.#isAsleep;
 		this.core.step(input);
 		const status = this.core.status();
 		if (status.role === 'leader' && status.commit > this.#commit) {
@@ -95,6 +101,13 @@ export class Member {
 	/** One turn's output to where it belongs. */
 	turn(): void {
 		const output = this.core.takeOutput();
+		if (this.#hasSleptThrough) {
+			const { untold: _, ...rest } = output;
+			const isEmpty = Object.values(rest).every((value) => value === null || (Array.isArray(value) && value.length === 0));
+			assert(isEmpty, () => `${this.slot}: progress that was not awaited causes ${JSON.stringify(rest)}`);
+		}
+		this.#isAsleep = !this.core.awaitsStorage;
+		this.#hasSleptThrough = false;
 		this.#judge(output);
 		for (const envelope of output.send) {
 			this.#leave(envelope);
