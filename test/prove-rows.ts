@@ -413,8 +413,8 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { RUNS: '40' },
 	},
 	'store-models': {
-		shows: 'random histories and questions, 15,000 of each: what is kept of counts and lists never differs from a look at every key',
-		files: ['test/unit/mvcc/key-counts.property.test.ts', 'test/unit/mvcc/list-cache.property.test.ts', 'test/unit/mvcc/etcd.test.ts'],
+		shows: 'random histories and questions, 15,000 of each: what is kept of counts never differs from a look at every key',
+		files: ['test/unit/mvcc/key-counts.property.test.ts', 'test/unit/mvcc/etcd.test.ts'],
 		environment: { RUNS: '15000' },
 	},
 	raft: {

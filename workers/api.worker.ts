@@ -55,7 +55,7 @@ import type { Self } from '../src/runtime/control.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { commandLine, descriptorLimit } from '../src/runtime/process-facts.ts';
 import { askProfile } from '../src/runtime/thread-profiler.ts';
-import { HeavyTurns } from '../src/scheduling/heavy-turns.ts';
+import { fairQueue } from '../src/scheduling/fair-queue.ts';
 
 /** The request's time is 5 s and two election timeouts. */
 const REQUEST_MILLISECONDS = 5_000;
@@ -76,10 +76,6 @@ const LEASES_MILLISECONDS = 2_000;
 /** Storage counts as stalled after this and an election timeout: later than a leader hands over, and well before a request times out. */
 const STALLED_MILLISECONDS = 2_000;
 const HAND_OVER_MILLISECONDS_MIN = 1_000;
-/** What lists have read lately is kept in memory, over all lanes, and for how long nobody needs to ask for it. */
-const LIST_CACHE_BYTES = 32 * 2 ** 20;
-const LIST_CACHE_BYTES_MIN = 4 * 2 ** 20;
-const LIST_CACHE_MILLISECONDS = 60_000;
 
 export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox, turn, announceServing, offload, scrape }) => {
 	const logger = openJsonLogger(config.logLevel, `api/${lane}`, config.logging);
@@ -109,10 +105,10 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new LaneSnapshotExports({ directory: join(config.dataDir, 'spool'), lane }, { store: readers, offload, logger });
 	const account = await openLaneAccess(config.auth, { lane: actor, offload, logger });
-	const shared = { heavy: new HeavyTurns(), loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
+	const shared = { loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
 	const { redirects } = facts;
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
-	const v2 = openV2(config, { lane: actor, changes, account, later: shared.heavy.later, redirects, loadOf }, readers);
+	const v2 = openV2(config, { lane: actor, changes, account, later: fairQueue.later, redirects, loadOf }, readers);
 	const looks = openLooks(config, self, { actor, lane, logger, changes, addresseeOf });
 	const slow = await openSlowCalls(config, { actor, lane, logger });
 	const opened = openDashboard(dashboardOptions(config, self), {
@@ -149,7 +145,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 		actor,
 		facts: null,
 		metrics: (): readonly Metric[] => [...actor.metrics(), ...(frontEnd?.metrics() ?? []), ...(keeper?.metrics() ?? [])],
-		afterTurn: shared.heavy.stepped,
+		afterTurn: null,
 		accept,
 		stopAccepting: () => {
 			opened.close();
@@ -404,8 +400,6 @@ function actorOptions(config: Config, self: Self, { lane, generation }: { readon
 		readRepeatTicks: ticks(READ_REPEAT_MILLISECONDS),
 		drainTicks: ticks(DRAIN_MILLISECONDS),
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
-		listCacheBytes: Math.max(LIST_CACHE_BYTES / config.apiLanes, LIST_CACHE_BYTES_MIN),
-		listCacheTicks: ticks(LIST_CACHE_MILLISECONDS),
 		watchLane: lane % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
 		bytesMax: config.laneBytesMax,

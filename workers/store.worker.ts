@@ -9,13 +9,9 @@ import { appliedPoint } from '../src/mvcc/store-state.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { upkeepOptions } from '../src/runtime/upkeep-options.ts';
-import { restingTurn } from '../src/scheduling/resting-turn.ts';
-import { TimedSlice } from '../src/scheduling/timed-slice.ts';
+import { BackgroundBudget } from '../src/scheduling/background-budget.ts';
 
-/** Background work that a request may have to wait for: a sweep, or a hash. */
-const SLICE_MILLISECONDS = 0.5;
-
-export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, turn, background, hasAllOf }) => {
+export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, turn, hasAllOf }) => {
 	if (config.unsafeNoFsync) {
 		turnFlushesOff();
 	}
@@ -25,6 +21,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, tu
 	const locksInMemory = !hasAllOf('api', config.apiLanes);
 	const mapBytes = storeMapBytes(config.quotaBackendBytes);
 	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
+	const background = new BackgroundBudget(turn);
 	const actor = new StoreActor(
 		{
 			selfId: self.memberId,
@@ -37,7 +34,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, tu
 			prefixesMax: config.metricsPrefixes,
 			upkeep: upkeepOptions(config, () => environment.roomBytes()),
 		},
-		{ outbox, environment, turn, background: restingTurn(background), slice: new TimedSlice(SLICE_MILLISECONDS), logger, clock: processClock },
+		{ outbox, environment, turn, background, slice: background, logger, clock: processClock },
 	);
 	const close = async (): Promise<void> => {
 		environment.checkpointNow(environment.engine.read(appliedPoint));

@@ -5,16 +5,19 @@ import { hexToId } from '../src/base/bytes.ts';
 import { WATCH_SLICE_RECORDS } from '../src/base/limits.ts';
 import { ticksOf } from '../src/base/ticks.ts';
 import { LmdbReaders } from '../src/disk/lmdb/reader-provider.ts';
+import type { Turn } from '../src/ports/turn.ts';
 import { makeHeaderIds } from '../src/rpc/response-header.ts';
 import type { OpenActor } from '../src/runtime/actor-thread.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
-import { sharingTurn } from '../src/scheduling/sharing-turn.ts';
+import { fairQueue } from '../src/scheduling/fair-queue.ts';
 
 /** etcd cuts a fragmented response at its request limit and the overhead of gRPC, 512 KiB. */
 const FRAGMENT_OVERHEAD_BYTES = 512 * 1_024;
 
-export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outbox, turn }) => {
+export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outbox, runNow }) => {
 	const tellStore: TellStore = (kind) => outbox.post('store', { kind, lane });
+	// The slices of catch-ups: sockets come between them, so that a client reads one while the next is made.
+	const turn: Turn = { run: (slice) => fairQueue.add(() => runNow(slice)) };
 	const actor = new WatchActor(
 		{
 			ids: makeHeaderIds(hexToId(self.clusterId), hexToId(self.memberId)),
@@ -23,7 +26,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, lane, facts, outb
 			fragmentBytes: config.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES,
 			sliceRecords: WATCH_SLICE_RECORDS,
 		},
-		{ outbox, readers: new LmdbReaders(config.dataDir), turn: sharingTurn(turn), clock: processClock, tellStore },
+		{ outbox, readers: new LmdbReaders(config.dataDir), turn, clock: processClock, tellStore },
 	);
 	return { actor, facts: null, metrics: () => actor.metrics(), afterTurn: null, accept: null, stopAccepting: null, close: async () => actor.close() };
 };

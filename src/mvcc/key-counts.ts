@@ -4,10 +4,9 @@
  * revisions. Nothing of it is stored: each lane has its own.
  */
 import { compareBytes, concatBytes, copyBytes, equalBytes } from '../base/bytes.ts';
-import type { ReadView } from '../base/engine.ts';
+import { type ReadView, skim } from '../base/engine.ts';
 import { partitionPoint } from '../base/partition-point.ts';
 import { TREE } from '../base/store-trees.ts';
-import { takeChanges } from './changes-since.ts';
 import { isUntouched } from './compaction.ts';
 import { readBody, readHeader, readRevisionKey, revisionKey } from './history.ts';
 import type { LatestTree } from './latest-tree.ts';
@@ -125,9 +124,20 @@ export class KeyCounts {
 		if (COST_CHANGE * behind > patience) {
 			return 0;
 		}
-		const task = { since: this.#revision, upTo: state.revision, costEach: COST_CHANGE, costMax };
-		const { revision, cost } = takeChanges(view, task, (main, sub, record) => this.#take(main, sub, record));
-		this.#revision = revision;
+		let cost = 0;
+		let isThrough = true;
+		skim(view, TREE.history, revisionKey(this.#revision + 1, 0), revisionKey(state.revision + 1, 0), (key, record) => {
+			const { main, sub } = readRevisionKey(key);
+			// A revision is taken whole.
+			isThrough = main === this.#revision || cost < costMax;
+			if (isThrough) {
+				this.#revision = main;
+				cost += COST_CHANGE;
+				this.#take(main, sub, record);
+			}
+			return isThrough;
+		});
+		this.#revision = isThrough ? state.revision : this.#revision;
 		this.#trim();
 		return cost;
 	}

@@ -5,7 +5,7 @@
 import type { Identity } from '../auth/identity.ts';
 import type { Index, Slot } from '../base/brand.ts';
 import type { EngineReader } from '../base/engine.ts';
-import type { RangeMemory } from '../mvcc/list-reading.ts';
+import type { KeyCounts } from '../mvcc/key-counts.ts';
 import type { CommandKind } from '../protocol/command.ts';
 import type { RaftStatus } from '../protocol/messages.ts';
 import type { MemberProgress } from '../raft/inquiry.ts';
@@ -71,8 +71,8 @@ export interface Lane {
 	 * unless the caller has awaited them. Everything else is current.
 	 */
 	readonly reader: EngineReader;
-	/** How many keys that store has, and what was read of it lately, as far as ranges know it. */
-	readonly rangeMemory: RangeMemory;
+	/** How many keys that store has, as far as ranges know it. */
+	readonly keyCounts: KeyCounts;
 	readonly leaderView: LeaderView;
 	/** 0 until known. */
 	readonly selfSlot: Slot;

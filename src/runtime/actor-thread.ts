@@ -26,8 +26,8 @@ export interface ActorContext<R extends Role> {
 	readonly facts: Facts;
 	readonly outbox: Outbox<R>;
 	readonly turn: Turn;
-	/** For work that nobody waits for: see Host. */
-	readonly background: Turn;
+	/** For a scheduler that measures the work: see Host. */
+	readonly runNow: (work: () => void) => void;
 	/** A lane tells main that it serves. */
 	readonly announceServing: () => void;
 	/** Whether all lanes of a role, so many, are on this thread. */
@@ -166,7 +166,7 @@ class ActorThread {
 			facts,
 			outbox: this.#host.outbox(this.#portsOf(address)),
 			turn: this.#host.turnOf(address),
-			background: this.#host.background,
+			runNow: (work) => this.#host.runNow(address, work),
 			announceServing: () => {
 				isServing = true;
 				maybeTell();

@@ -67,22 +67,12 @@ interface Letter {
 
 type Work = () => void;
 
-/** Of background work, for one without messages. */
-const TURNS_WAITED_MAX = 4;
-
 function awaitsProgress({ actor }: Seat): boolean {
 	return actor?.awaitsProgress?.() === true;
 }
 
 export class Host implements Turn {
 	readonly meter = new TurnMeter();
-	/** For works that nobody waits for: they have a turn without messages, if one comes soon. */
-	readonly background: Turn = {
-		run: (work) => {
-			this.#lateWorks.push(work);
-			this.#schedule();
-		},
-	};
 	readonly #options: HostOptions;
 	readonly #fail: (error: unknown) => void;
 	readonly #seats: Seat[] = [];
@@ -91,8 +81,6 @@ export class Host implements Turn {
 	#local: Letter[] = [];
 	#urgent: Letter[] = [];
 	#works: Work[] = [];
-	#lateWorks: Work[] = [];
-	#turnsWaited = 0;
 	#inTurn = false;
 	#scheduled = false;
 	/** Messages and works of the turn under way. */
@@ -227,6 +215,13 @@ export class Host implements Turn {
 		};
 	}
 
+	/** The same in a turn that is over when this returns. */
+	runNow(address: Address, work: Work): void {
+		assert(!this.#inTurn, 'a turn inside a turn');
+		this.turnOf(address).run(work);
+		this.#turn(false);
+	}
+
 	/** How busy this thread and its actors are. */
 	metrics(): readonly Metric[] {
 		const seats = this.#seats.map(({ address, meter }) => [address, meter] as const);
@@ -298,7 +293,6 @@ export class Host implements Turn {
 				this.#tickDue();
 			}
 			this.#endTurn();
-			this.#runLateWorks();
 		} catch (error) {
 			this.#stopped = true;
 			this.#fail(error);
@@ -309,7 +303,7 @@ export class Host implements Turn {
 		this.meter.charge(null);
 		const isCut = this.#local.length > 0 || this.#works.length > 0 || this.#inbound.isCut;
 		this.meter.turn(performance.now() - this.#began, this.#count, isCut);
-		const hasWork = isCut || this.#outbound.hasPending || this.#urgent.length > 0 || this.#lateWorks.length > 0;
+		const hasWork = isCut || this.#outbound.hasPending || this.#urgent.length > 0;
 		if (hasWork || !this.#inbound.sleep(this.#seats.some(awaitsProgress))) {
 			this.#schedule();
 		}
@@ -319,27 +313,10 @@ export class Host implements Turn {
 		const works = this.#works;
 		if (works.length > 0) {
 			this.#works = [];
-			this.#runAll(works);
-		}
-	}
-
-	/** What a turn answers leaves the process when the turn is over, so work at its end would hold up the answers. */
-	#runLateWorks(): void {
-		const works = this.#lateWorks;
-		if (works.length > 0 && (this.#count === 0 || this.#turnsWaited++ === TURNS_WAITED_MAX)) {
-			this.#lateWorks = [];
-			this.#turnsWaited = 0;
-			this.#runAll(works);
-			this.#stirAll();
-			this.#flush();
-			this.#endTurn();
-		}
-	}
-
-	#runAll(works: readonly Work[]): void {
-		this.#count += works.length;
-		for (const work of works) {
-			work();
+			this.#count += works.length;
+			for (const work of works) {
+				work();
+			}
 		}
 	}
 

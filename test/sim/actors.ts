@@ -198,8 +198,6 @@ function openLane({ habitat, boot, store, logger, links }: Surroundings, seat: S
 			readRepeatTicks: ticksOf(500),
 			drainTicks: ticksOf(1_500),
 			leaderlessTicks: 3 * plan.electionTicks,
-			listCacheBytes: 2 ** 20,
-			listCacheTicks: 100,
 			watchLane: 0,
 			requestsMax: LANE_REQUESTS_MAX,
 			bytesMax: LANE_BYTES_MAX,

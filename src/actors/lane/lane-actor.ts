@@ -13,7 +13,7 @@ import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { list } from '../../members/table.ts';
-import type { RangeMemory } from '../../mvcc/list-reading.ts';
+import type { KeyCounts } from '../../mvcc/key-counts.ts';
 import type { Lane, LeaderView, MemberProgress, ReadDone } from '../../ports/lane.ts';
 import type { LeaseAnswer, LeaseQuestion } from '../../ports/leader-leases.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../../protocol/command.ts';
@@ -82,7 +82,7 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.selfSlot = options.selfSlot;
 		this.#options = options;
 		this.#ports = ports;
-		this.#store = new LaneStore(ports.readers, options);
+		this.#store = new LaneStore(ports.readers);
 		this.disk = new LaneDisk(options.disk ?? NO_DISK, {
 			roomBytes: ports.roomBytes ?? (() => null),
 			storeWaitMilliseconds: () => this.#reads.storeWaitTicks * (options.disk?.tickMilliseconds ?? 0),
@@ -123,8 +123,8 @@ export class LaneActor implements Actor<'api'>, Lane {
 		return this.#store.reader;
 	}
 
-	get rangeMemory(): RangeMemory {
-		return this.#store.rangeMemory;
+	get keyCounts(): KeyCounts {
+		return this.#store.keyCounts;
 	}
 
 	get leaderView(): LeaderView {
@@ -344,7 +344,6 @@ export class LaneActor implements Actor<'api'>, Lane {
 		this.#leases.expire(now);
 		this.#standing.tick();
 		this.#leaderNews?.look(this.leaderView, this.reader);
-		this.#store.tick();
 		if (this.#standing.hasLeader) {
 			this.#retry();
 		}

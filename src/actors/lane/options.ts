@@ -7,10 +7,9 @@ import type { ReaderProvider } from '../../ports/reader-provider.ts';
 import type { Turn } from '../../ports/turn.ts';
 import type { Outbox } from '../actor.ts';
 import type { LaneDiskOptions } from './disk.ts';
-import type { ListCacheOptions } from './store.ts';
 import type { AskVersion } from './versions.ts';
 
-export interface LaneOptions extends ListCacheOptions {
+export interface LaneOptions {
 	readonly lane: number;
 	/** 48 random bits of the process. */
 	readonly boot: number;

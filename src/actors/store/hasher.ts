@@ -1,6 +1,6 @@
 /**
- * HashKV of this member's store for the members' comparisons: one job after the other, in slices, and only so many a tick, so that it takes
- * a small part of the store's thread however large the store is.
+ * HashKV of this member's store for the members' comparisons: one job after the other, in time slices of the background budget, so that it
+ * takes a bounded share of the store's thread however large the store is.
  */
 import { CODES } from '../../base/error-codes.ts';
 import { HashKv } from '../../mvcc/hash-kv.ts';
@@ -28,14 +28,11 @@ interface Job {
 }
 
 const JOBS_MAX = 16;
-/** Of a millisecond each while nobody else has work. */
-const SLICES_A_TICK = 20;
 const PAGE_RECORDS = 64;
 
 export class StoreHasher {
 	readonly #ports: StoreHasherPorts;
 	readonly #jobs: Job[] = [];
-	#slicesLeft = SLICES_A_TICK;
 	#scheduled = false;
 
 	constructor(ports: StoreHasherPorts) {
@@ -55,8 +52,8 @@ export class StoreHasher {
 		}
 	}
 
+	/** Resumes after a snapshot was installed. */
 	tick(): void {
-		this.#slicesLeft = SLICES_A_TICK;
 		this.#schedule();
 	}
 
@@ -68,7 +65,7 @@ export class StoreHasher {
 	}
 
 	#schedule(): void {
-		if (this.#jobs.length > 0 && this.#slicesLeft > 0 && !this.#scheduled) {
+		if (this.#jobs.length > 0 && !this.#scheduled) {
 			this.#scheduled = true;
 			this.#ports.turn.run(() => {
 				this.#scheduled = false;
@@ -83,7 +80,6 @@ export class StoreHasher {
 		if (job === undefined || !mayRead()) {
 			return;
 		}
-		this.#slicesLeft -= 1;
 		slice.begin();
 		const outcome = environment.engine.read((view): Parameters<HashDone> | null => {
 			for (;;) {

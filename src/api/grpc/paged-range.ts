@@ -81,7 +81,7 @@ export class PagedRange {
 			}
 			const state = readStoreState(view);
 			if (this.#reading === null) {
-				const reading = beginRange(this.#operation, state, LATEST, this.#lane.rangeMemory.counts);
+				const reading = beginRange(this.#operation, state, LATEST, this.#lane.keyCounts);
 				if (!(reading instanceof RangeReading)) {
 					return reading.code;
 				}

@@ -364,3 +364,14 @@ test('host: non-waking: an actor that awaits progress is woken, also by a frame 
 		['receive 1', 'receive 2'],
 	);
 });
+
+test('host: a work that is run now has been done and flushed when the call returns', async (t) => {
+	const { host } = openHost(t);
+	const events: string[] = [];
+	host.reserve(LOG);
+	host.seat(LOG, recorder(events), UNWATCHED);
+	await nextTurn(host);
+	events.length = 0;
+	host.runNow(LOG, () => events.push('work'));
+	assert.deepEqual(events, ['work', 'flush']);
+});

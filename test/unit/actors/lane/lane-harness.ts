@@ -56,8 +56,6 @@ export class ApiHarness {
 			readRepeatTicks: 2,
 			drainTicks: 3,
 			leaderlessTicks: 4,
-			listCacheBytes: 2 ** 20,
-			listCacheTicks: 100,
 			watchLane: 0,
 			requestsMax: 100,
 			bytesMax: 1_000,

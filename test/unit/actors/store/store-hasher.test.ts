@@ -69,14 +69,6 @@ test('store hasher: it hashes as HashKV does, and says what was applied', () => 
 	assert.deepEqual(subject.outcomes, [expected]);
 });
 
-test('store hasher: a tick has only so many turns for it', () => {
-	const subject = new Subject();
-	subject.ask(0);
-	assert.ok(subject.work() <= 21);
-	assert.deepEqual(subject.outcomes, []);
-	assert.equal(subject.work(), 0);
-});
-
 test('store hasher: questions about one revision share the work', () => {
 	const subject = new Subject();
 	subject.ask(500);
@@ -104,7 +96,7 @@ test('store hasher: too many questions are refused at once', () => {
 test('store hasher: it waits while the store is being replaced, and begins anew on the next one', () => {
 	const subject = new Subject();
 	subject.ask(0);
-	subject.work();
+	subject.steps.shift()?.();
 	subject.mayRead = false;
 	subject.workOn(20);
 	assert.deepEqual(subject.outcomes, []);

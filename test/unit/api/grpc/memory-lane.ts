@@ -14,7 +14,6 @@ import { encodeBootstrap } from '../../../../src/members/commands.ts';
 import type { MemberRecord } from '../../../../src/members/record.ts';
 import { KeyCounts } from '../../../../src/mvcc/key-counts.ts';
 import { LEASES } from '../../../../src/mvcc/lease-tree.ts';
-import { ListCache } from '../../../../src/mvcc/list-cache.ts';
 import { currentRevision, readStoreState, writeStoreState } from '../../../../src/mvcc/store-state.ts';
 import type { Lane, LeaderView, ReadDone } from '../../../../src/ports/lane.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
@@ -30,7 +29,7 @@ const TERM = 7 as Term;
 
 export class MemoryLane implements Lane {
 	readonly reader = new MemoryEngine(STORE_TREE_NAMES);
-	readonly rangeMemory = { counts: new KeyCounts(), cache: new ListCache(2 ** 20) };
+	readonly keyCounts = new KeyCounts();
 	/** Slot 3 has no vote. */
 	selfSlot = 1 as Slot;
 	leaderView: LeaderView = { role: 'leader', term: TERM, leader: 1 as Slot };

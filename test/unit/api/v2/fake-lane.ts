@@ -15,7 +15,6 @@ import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import type { MemberRecord } from '../../../../src/members/record.ts';
 import { bootstrap, list } from '../../../../src/members/table.ts';
 import { KeyCounts } from '../../../../src/mvcc/key-counts.ts';
-import { ListCache } from '../../../../src/mvcc/list-cache.ts';
 import { readStoreState } from '../../../../src/mvcc/store-state.ts';
 import type { Lane, LeaderView } from '../../../../src/ports/lane.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
@@ -50,7 +49,7 @@ export function fakeLane(members: readonly MemberRecord[] = [ALONE]): FakeLane {
 		disk: { roomBytes: null, isShort: false, waitedMilliseconds: 0, isStalled: false },
 		v2Watches,
 		reader: engine,
-		rangeMemory: { counts: new KeyCounts(), cache: new ListCache(0) },
+		keyCounts: new KeyCounts(),
 		leaderView: { role: 'leader', term: toTerm(2), leader: toSlot(1) },
 		refuseWith: 0,
 		selfSlot: toSlot(1),
