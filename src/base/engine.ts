@@ -46,27 +46,6 @@ export interface WriteView extends ReadView {
 	put(tree: Tree, key: Uint8Array, value: Uint8Array): void;
 	/** Whether the key was there. */
 	remove(tree: Tree, key: Uint8Array): boolean;
-	/** For who reads and writes many small records. Left out: nothing is faster than peek and put. */
-	readonly desk?: Desk;
-}
-
-/** Memory, and a DataView that begins where it does. */
-export interface Sheet {
-	readonly bytes: Uint8Array;
-	readonly words: DataView;
-}
-
-export const DESK_VALUE_BYTES_MAX = 2_048;
-
-/** Records of a write transaction in the engine's own memory, without a copy or a view of each. All of it is good until the next call, of the view too. */
-export interface Desk {
-	/** The value that find has found, unless it is larger than one that could be put here. */
-	readonly found: DataView;
-	/** Where the caller writes the value of the next put. */
-	readonly value: Sheet;
-	/** The bytes of the key's value; -1: there is none. */
-	find(tree: Tree, key: Uint8Array): number;
-	putValue(tree: Tree, key: Uint8Array, bytes: number): void;
 }
 
 /** A view of one commit that stays the same while others are committed. Held briefly: pages it sees are not reused. */

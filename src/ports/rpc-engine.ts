@@ -22,6 +22,8 @@ export interface RpcCall extends RpcPeer {
 	succeed(response: Uint8Array, ...rest: readonly Uint8Array[]): void;
 	/** With a response whose bytes are these one after the other, none of them empty. It may be of any size: they are let go as they are sent. */
 	succeedInPieces(pieces: readonly Uint8Array[]): void;
+	/** Before `succeed`: done is called when its bytes are read no more, if that is ever known. */
+	whenSent?(done: () => void): void;
 	fail(status: number, message: string): void;
 	/** The caller has cancelled or its deadline has passed: long work may stop. */
 	readonly isOver: boolean;

@@ -7,9 +7,22 @@ const TAG_KVS = 0x12;
 const HEAD_BYTES_MAX = 6;
 /** A response that waits for its client keeps its first and last block alive. */
 const BLOCK_BYTES = 64 * 2 ** 10;
+/** 8 MiB: several large values, or pages of a list, at a time. */
+const FREE_BLOCKS_MAX = 128;
+
+/** Of this thread. V8 runs a full collection for each 64 MiB of new buffers, which costs more than sending them. */
+const freeBlocks: Uint8Array[] = [];
+
+/** Returns what to call, once, when these pieces were sent. A piece that is a whole block shares it with no other response. */
+export function recyclerOf(pieces: readonly Uint8Array[]): () => void {
+	const blocks = pieces.slice(0, FREE_BLOCKS_MAX).filter(({ length }) => length === BLOCK_BYTES);
+	return () => {
+		freeBlocks.push(...blocks.slice(0, FREE_BLOCKS_MAX - freeBlocks.length));
+	};
+}
 
 export class RangePartWriter {
-	#block = largeBytes(BLOCK_BYTES);
+	#block: Uint8Array = largeBytes(BLOCK_BYTES);
 	/** [#lo, #hi) of the block is written and not yet among the pieces. */
 	#lo = 0;
 	#hi = 0;
@@ -18,21 +31,21 @@ export class RangePartWriter {
 	/** Copies the key-value. */
 	readonly add = (kv: KeyValueBytes): void => {
 		if (this.#hi + HEAD_BYTES_MAX > this.#block.length) {
-			this.#nextBlock(BLOCK_BYTES);
+			this.#nextBlock();
 		}
 		this.#block[this.#hi] = TAG_KVS;
 		this.#hi = writeVarint(this.#block, this.#hi + 1, kv.length);
-		const free = this.#block.length - this.#hi;
-		if (kv.length <= free) {
-			this.#append(kv);
-		} else {
-			this.#append(kv.subarray(0, free));
-			this.#nextBlock(Math.max(BLOCK_BYTES, kv.length - free));
-			this.#append(kv.subarray(free));
+		let rest = kv;
+		while (rest.length > BLOCK_BYTES - this.#hi) {
+			const free = BLOCK_BYTES - this.#hi;
+			this.#append(rest.subarray(0, free));
+			rest = rest.subarray(free);
+			this.#nextBlock();
 		}
+		this.#append(rest);
 	};
 
-	/** All that was added since the last call, in pieces of which none is empty. They are never written again. */
+	/** All that was added since the last call, in pieces of which none is empty. They are not written again unless they are recycled. */
 	take(): readonly Uint8Array[] {
 		this.#endPiece();
 		const pieces = this.#pieces;
@@ -52,9 +65,9 @@ export class RangePartWriter {
 		}
 	}
 
-	#nextBlock(bytes: number): void {
+	#nextBlock(): void {
 		this.#endPiece();
-		this.#block = largeBytes(bytes);
+		this.#block = freeBlocks.pop() ?? largeBytes(BLOCK_BYTES);
 		this.#lo = 0;
 		this.#hi = 0;
 	}

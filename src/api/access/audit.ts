@@ -105,6 +105,10 @@ export class AuditedCall implements RpcCall {
 		this.#call.succeedInPieces(pieces);
 	}
 
+	whenSent(done: () => void): void {
+		this.#call.whenSent?.(done);
+	}
+
 	fail(status: number, message: string): void {
 		noteRequest(this.#audit, this.#asked, message);
 		this.#call.fail(status, message);

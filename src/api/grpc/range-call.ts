@@ -12,6 +12,7 @@ import { hasFilter } from '../../mvcc/range-reading.ts';
 import type { FoundKey } from '../../ports/lane.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import { encodeRangeHead, encodeRangeResponse, encodeRangeTail } from '../../rpc/kv-responses.ts';
+import { recyclerOf } from '../../rpc/range-part.ts';
 import type { LongRead, LongReads } from '../turns/long-reads.ts';
 import { type Page, PagedRange } from './paged-range.ts';
 import { failWithCode, headerAt, type ServiceContext } from './service-context.ts';
@@ -76,6 +77,7 @@ function answerAtOnce(context: ServiceContext, call: RpcCall, range: PagedRange,
 	const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
 	// A response in parts saves a copy, but cannot be compressed.
 	if (bytes > GZIP_ANSWER_BYTES_MAX) {
+		call.whenSent?.(recyclerOf(pieces));
 		call.succeed(encodeRangeHead(header), ...pieces, encodeRangeTail(range));
 	} else {
 		call.succeed(encodeRangeResponse(header, { kind: 'range', revision, kvs: [], more, count }, pieces));
@@ -160,6 +162,7 @@ class LargeRange implements LongRead {
 		if (tail.length > 0) {
 			this.#push(tail);
 		}
+		this.#call.whenSent?.(recyclerOf(this.#pieces));
 		this.#call.succeedInPieces(this.#pieces);
 		return false;
 	}

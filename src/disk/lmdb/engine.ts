@@ -7,12 +7,11 @@
 import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
 import { assert, must } from '../../base/assert.ts';
-import { useCrcOfLong } from '../../base/crc32.ts';
 import type { Engine, EngineReader, PinnedView, ReadView, Tree, WriteView } from '../../base/engine.ts';
 import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { REBUILD } from '../../base/rebuild.ts';
-import { crc32 } from '../crc32.ts';
+import { useNativeChecksums } from '../crc32.ts';
 import { asFatalFault, flushDirectory, flushFile } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
@@ -20,7 +19,7 @@ import { open } from './library.ts';
 import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
-import { LmdbReadView, type LmdbTree, LmdbWriteView, PAGE_BYTES, scanLightly } from './views.ts';
+import { LmdbReadView, type LmdbTree, LmdbWriteView, PAGE_BYTES, RECORD_CODECS } from './views.ts';
 
 export interface LmdbReaderOptions {
 	/** The environment's directory; lmdb makes data.mdb and lock.mdb in it. */
@@ -66,7 +65,7 @@ const ENCODING = { encoding: 'binary', keyEncoding: 'binary', cache: false } as 
 
 function openRoot(options: LmdbReaderOptions, flags: { readonly noSync?: boolean; readonly readOnly?: boolean }): Root {
 	// Whoever opens it sums its records: threads of the pool, and looks at the data from outside the daemon.
-	useCrcOfLong(crc32);
+	useNativeChecksums();
 	try {
 		return open<Uint8Array, Uint8Array>({
 			...ENCODING,
@@ -87,11 +86,11 @@ function openRoot(options: LmdbReaderOptions, flags: { readonly noSync?: boolean
 
 function openTrees(root: Root, options: LmdbReaderOptions): LmdbTree[] {
 	return options.trees.map((name) => {
-		const tree: LmdbTree | undefined = root.openDB<Uint8Array, Uint8Array>(name, { ...ENCODING });
+		const tree: LmdbTree | undefined = root.openDB<Uint8Array, Uint8Array>(name, { encoding: 'binary', cache: false, ...RECORD_CODECS });
 		if (tree === undefined) {
 			throw new FatalError(options.damage ?? 'store_damaged', `lmdb: ${options.path} has no tree "${name}"; ${REBUILD}`);
 		}
-		return scanLightly(tree);
+		return tree;
 	});
 }
 

@@ -39,14 +39,6 @@ interface FastReads {
 	getBinaryFast(key: Uint8Array, options?: { readonly transaction: Transaction }): Uint8Array | undefined;
 }
 
-/** What lmdb-js reads the records of a scan with; its types leave it out. */
-interface ScanReading {
-	readKey(source: Uint8Array, lo: number, hi: number): Uint8Array;
-	decoder: { decode(value: Uint8Array, length: number): Uint8Array };
-	/** Its own buffer is handed over, and not a copy. */
-	decoderCopies: boolean;
-}
-
 const ARENA_BLOCK_BYTES = 2 ** 16;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);
 const KEPT_VIEW_BYTES_MAX = 1_024;
@@ -74,7 +66,7 @@ class Views {
 const keyViews = new Views();
 const valueViews = new Views();
 
-const ANY_KEY = Uint8Array.of(0);
+const LEAST_KEY = Uint8Array.of(0);
 const KEY_BYTES_USUAL = 64;
 const VALUE_BYTES_USUAL = 4_096;
 
@@ -111,15 +103,20 @@ class Skim {
 	readonly value = new Refilled(VALUE_BYTES_USUAL);
 }
 
-/** By itself lmdb-js allocates two buffers for each record of a scan, which takes longer than to find it. */
-export function scanLightly(tree: LmdbTree): LmdbTree {
-	const reading: ScanReading = {
-		readKey: (source, lo, hi) => (skimming?.key ?? arena).copy(keyViews.of(source, lo, hi - lo)),
-		decoder: { decode: (value, length) => (skimming?.value ?? arena).copy(valueViews.of(value, 0, length)) },
-		decoderCopies: true,
-	};
-	return Object.assign(tree, reading);
-}
+/** Options of each tree. With its own binary encodings lmdb-js allocates two buffers for each record of a scan, which takes longer than to find it. */
+export const RECORD_CODECS = {
+	keyEncoder: {
+		writeKey: (key: Uint8Array, target: Uint8Array, at: number): number => {
+			target.set(key, at);
+			return at + key.length;
+		},
+		readKey: (source: Uint8Array, lo: number, hi: number): Uint8Array => (skimming?.key ?? arena).copy(keyViews.of(source, lo, hi - lo)),
+	},
+	encoder: {
+		encode: (value: Uint8Array): Uint8Array => value,
+		decode: (value: Uint8Array): Uint8Array => (skimming?.value ?? arena).copy(valueViews.of(value, 0, value.length)),
+	},
+} as const;
 
 /** While lmdb-js reads a record of it: a visit may begin other scans. */
 let skimming: Skim | null = null;
@@ -163,11 +160,8 @@ export class LmdbReadView implements ReadView {
 	/** skim: where the records are read into, instead of bytes of their own. */
 	scan(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit, skim: Skim | null = null): void {
 		assertBound(lo);
-		const query: RangeQuery = {};
-		// An empty bound is left out: lmdb-js takes a zero-length key for "from the first".
-		if (lo.length > 0) {
-			query.start = lo;
-		}
+		// Without a start, lmdb-js would skip the keys that begin with a byte below 5.
+		const query: RangeQuery = { start: lo.length > 0 ? lo : LEAST_KEY };
 		if (hi !== null) {
 			assertBound(hi);
 			if (compareBytes(lo, hi) >= 0) {
@@ -201,7 +195,7 @@ export class LmdbReadView implements ReadView {
 			return null;
 		}
 		// lmdb-js begins the read transaction with the first look-up, and that must hold the pages before anybody looks for the newest.
-		this.get(0, ANY_KEY);
+		this.get(0, LEAST_KEY);
 		return this.#newest();
 	}
 

@@ -66,6 +66,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isBehind = false;
 	/** Not among what waits in the response yet. */
 	#pieces: AnswerPieces | null = null;
+	#whenSent: (() => void) | null = null;
 
 	constructor(options: CallOptions, fields: readonly HeaderField[], ports: StreamPorts) {
 		this.streamId = options.streamId;
@@ -151,6 +152,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			this.#ports.load.change(wholeBytes);
 			this.#feed(this.#pieces);
 		}
+	}
+
+	whenSent(done: () => void): void {
+		this.#whenSent = done;
 	}
 
 	fail(status: number, message: string): void {
@@ -259,6 +264,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#isOver = true;
 		this.#dropPieces();
 		this.#stopReading();
+		this.#whenSent?.();
+		this.#whenSent = null;
 	}
 
 	/** Some of what waited has gone out. */

@@ -1,7 +1,8 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { ProtoWriter } from '../../../src/rpc/proto-writer.ts';
-import { RangePartWriter } from '../../../src/rpc/range-part.ts';
+import { RangePartWriter, recyclerOf } from '../../../src/rpc/range-part.ts';
 
 const BLOCK_BYTES = 64 * 2 ** 10;
 const size = fc.oneof(
@@ -29,4 +30,17 @@ test('rpc: range part: the pieces of each page are its key-values as field 2, wh
 		}),
 		{ numRuns: 200 },
 	);
+});
+
+test('rpc: range part: recycling a response reuses its whole blocks, and changes no other response', () => {
+	const writer = new RangePartWriter();
+	const respond = (fill: number): readonly Uint8Array[] => {
+		writer.add(new Uint8Array(3 * BLOCK_BYTES).fill(fill));
+		return writer.take();
+	};
+	const [before, sent, after] = [respond(1), respond(2), respond(3)];
+	const expected = Buffer.concat([...before, ...after]);
+	recyclerOf(sent)();
+	const reused = respond(4).filter((piece) => sent.some(({ buffer }) => buffer === piece.buffer));
+	assert.deepEqual([reused.length, Buffer.concat([...before, ...after]).equals(expected)], [2, true]);
 });

@@ -105,6 +105,19 @@ test('h2 calls: a caller may ping for each part of a large answer, as grpc-go do
 	assert.deepEqual(await caller.answer(1), framed(message));
 });
 
+test('h2 calls: the bytes of an answer are given back only when the last of them has been framed', async () => {
+	const answer = numbered(2_000);
+	const handle = (_bytes: Uint8Array, call: RpcCall): void => {
+		call.whenSent?.(() => answer.fill(0));
+		call.succeed(answer);
+	};
+	const caller = await open({ '/large': { shape: 'unary', handle } }, setting(4, 100));
+	caller.call(1, '/large', Buffer.from('x'));
+	await caller.heard(() => caller.data(1).length === 100);
+	caller.send(frame(TYPE.window, 0, 1, uint32(10_000)));
+	assert.deepEqual([await caller.answer(1), answer], [framed(numbered(2_000)), Buffer.alloc(2_000)]);
+});
+
 test('h2 calls: a window of nothing holds the data and the trailers, not the head', async () => {
 	const caller = await open(undefined, setting(4, 0));
 	caller.call(1, '/echo', Buffer.from('hello'));
