@@ -6,8 +6,7 @@
 import { H2_STREAM_WRITES_A_TURN } from '../../base/limits.ts';
 
 export interface Flushed {
-	/** isAlone: no other connection has had anything to say during its last writes. */
-	flush(isAlone: boolean): void;
+	flush(): void;
 	/** Its turn in the line has come. */
 	flushInLine(): void;
 	/** The next piece of its large list may go. */
@@ -25,7 +24,6 @@ export interface FlushTimes {
 
 /** However many wait, so that none is taken for a caller that does not read (limits/slow-readers.ts). */
 const HEAVY_TURNS_A_ROUND = 16;
-const ALONE_WRITES_MIN = 4;
 
 export class FlushLine {
 	readonly #times: FlushTimes;
@@ -34,9 +32,6 @@ export class FlushLine {
 	#line: Flushed[] = [];
 	/** Likewise. */
 	readonly #heavy: Flushed[] = [];
-	/** Who was flushed last at the end of a turn, and how often in a row. */
-	#last: Flushed | null = null;
-	#writesOfLast = 0;
 	#isEndAwaited = false;
 	#isTurnAwaited = false;
 
@@ -82,9 +77,7 @@ export class FlushLine {
 		const urgent = this.#urgent;
 		this.#urgent = [];
 		for (const connection of urgent) {
-			this.#writesOfLast = connection === this.#last ? Math.min(this.#writesOfLast + 1, ALONE_WRITES_MIN) : 0;
-			this.#last = connection;
-			connection.flush(this.#writesOfLast === ALONE_WRITES_MIN && urgent.length === 1 && this.#line.length === 0);
+			connection.flush();
 		}
 	}
 

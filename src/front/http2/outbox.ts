@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
-import { H2_SOCKET_BYTES_ALONE, H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import { SoleWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
@@ -189,16 +189,14 @@ export class H2Outbox implements Flushed {
 	flushHeavy(): void {
 		this.#isHeavyAwaited = false;
 		this.#turns.push(...this.#heavy.splice(0));
-		this.#flush(H2_SOCKET_BYTES_MAX, true);
+		this.#flush(true);
 	}
 
-	flush(isAlone = false): void {
-		// Not with TLS, where a byte takes several times as long, and not to who is behind already.
-		const isDirect = isAlone && this.#direct.bytesWritten > 0 && this.#direct.queued === 0;
-		this.#flush(isDirect ? H2_SOCKET_BYTES_ALONE : H2_SOCKET_BYTES_MAX, false);
+	flush(): void {
+		this.#flush(false);
 	}
 
-	#flush(bytesMax: number, isHeavyTurn: boolean): void {
+	#flush(isHeavyTurn: boolean): void {
 		this.#isRequested = false;
 		if (this.#isHeld) {
 			return;
@@ -211,7 +209,7 @@ export class H2Outbox implements Flushed {
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer, bytesMax - this.#direct.queued, isHeavyTurn);
+		this.#writeTurns(writer, H2_SOCKET_BYTES_MAX - this.#direct.queued, isHeavyTurn);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();

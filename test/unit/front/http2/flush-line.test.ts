@@ -78,14 +78,3 @@ test('h2 flush line: of many lists several go out in a heavy turn', () => {
 	}
 	assert.equal(thread.nextTurn().length, 10);
 });
-
-test('h2 flush line: a connection is alone after some writes in a row, until another has something to say', () => {
-	const thread = new Thread();
-	const said: boolean[] = [];
-	const large = { ...thread.connection('large'), flush: (isAlone: boolean) => void said.push(isAlone) };
-	for (const connection of [...new Array(6).fill(large), thread.connection('small'), large]) {
-		thread.line.add(connection);
-		thread.endTurn();
-	}
-	assert.deepEqual(said, [false, false, false, false, true, true, false]);
-});
