@@ -1,10 +1,12 @@
 /** Entry point of one api lane: the lane's actor, and the front ends that share its thread. */
+
 import { createHash, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { LaneActor } from '../src/actors/lane/lane-actor.ts';
 import type { LaneOptions } from '../src/actors/lane/options.ts';
 import { ExposureWarning } from '../src/api/access/v2-exposure.ts';
+import type { Activity } from '../src/api/dashboard/activity.ts';
 import { type Dashboard, type DashboardOptions, openDashboard } from '../src/api/dashboard/routes.ts';
 import { DISK_LOOK_MILLISECONDS, DiskKeeper } from '../src/api/disk/disk-keeper.ts';
 import type { MeteredMethod } from '../src/api/grpc/call-metrics.ts';
@@ -17,7 +19,7 @@ import { varsRoute } from '../src/api/http/vars-route.ts';
 import { MemberChanges } from '../src/api/members/member-changes.ts';
 import { OwnPromotion } from '../src/api/members/own-promotion.ts';
 import { BusyPrefixes } from '../src/api/slow/busy-prefixes.ts';
-import { SlowCalls } from '../src/api/slow/slow-calls.ts';
+import { mergeSlowLists, SlowCalls } from '../src/api/slow/slow-calls.ts';
 import { TracedCalls } from '../src/api/slow/traced-calls.ts';
 import { type V2RoutesPorts, v2Routes } from '../src/api/v2/routes.ts';
 import type { BackupKeeper } from '../src/backups/schedule/keeper.ts';
@@ -42,7 +44,7 @@ import { minTtlSeconds } from '../src/lease/ttl-bounds.ts';
 import { openJsonLogger, setLogLevel } from '../src/logs/json-logger.ts';
 import { list } from '../src/members/table.ts';
 import { readStoreState } from '../src/mvcc/store-state.ts';
-import { isSecureUrl } from '../src/net/bind-url.ts';
+import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../src/net/bind-url.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
 import { askVersion } from '../src/peers/ask-version.ts';
@@ -56,6 +58,7 @@ import { processClock } from '../src/runtime/process-clock.ts';
 import { commandLine, descriptorLimit } from '../src/runtime/process-facts.ts';
 import { askProfile } from '../src/runtime/thread-profiler.ts';
 import { fairQueue } from '../src/scheduling/fair-queue.ts';
+import { WorkerGroup } from '../src/shared/worker-group.ts';
 
 /** The request's time is 5 s and two election timeouts. */
 const REQUEST_MILLISECONDS = 5_000;
@@ -86,6 +89,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	if (lane === 0 && config.initialCorruptCheck) {
 		await checkStore(readers.openGeneration(facts.generation), self, { tls, logger });
 	}
+	const workers = new WorkerGroup({ memory: facts.shared, name: config.dataDir, worker: lane, workers: config.apiLanes });
 	let dashboard: Dashboard | null = null;
 	let keeper: BackupKeeper | null = null;
 	let frontEnd: FrontEnd | null = null;
@@ -104,35 +108,36 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	keeper = await openBackups(config, self, { lane, actor, readers, addresseeOf, logger });
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new LaneSnapshotExports({ directory: join(config.dataDir, 'spool'), lane }, { store: readers, offload, logger });
-	const account = await openLaneAccess(config.auth, { lane: actor, offload, logger });
+	const account = await openLaneAccess(config.auth, { lane: actor, offload, logger, workers, clock: processClock });
 	const shared = { loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
-	const { redirects } = facts;
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
-	const v2 = openV2(config, { lane: actor, changes, account, later: fairQueue.later, redirects, loadOf }, readers);
+	const v2 = openV2(config, { lane: actor, changes, account, later: fairQueue.later, workers, loadOf }, readers);
 	const looks = openLooks(config, self, { actor, lane, logger, changes, addresseeOf });
-	const slow = await openSlowCalls(config, { actor, lane, logger });
+	const slow = await openSlowCalls(config, { actor, lane, logger }, workers);
+	const states = () => ({ backups: keeper?.state ?? null, overload: frontEnd?.overload() ?? null });
+	const activity = (): Activity => ({ ...slow.activity(), callers: shared.callers.totals(), ...states() });
 	const opened = openDashboard(dashboardOptions(config, self), {
 		...shared,
 		lane: actor,
-		...slow.told,
-		backups: () => keeper?.state ?? null,
-		overload: () => frontEnd?.overload() ?? null,
+		activity: workers.query('activity', activity),
 		files: await readDashboardFiles(),
 		ask: (member) => ask(STATE, {}, addresseeOf(member), STATE_MILLISECONDS),
 		askPast: (member) => ask(PAST, {}, addresseeOf(member), ASK_MILLISECONDS),
 	});
 	dashboard = opened;
-	const backups = config.backups === null ? [] : backupRoutes(keeper, actor);
+	const backups = await openBackupRoutes(config, { keeper, actor, workers });
 	const otherRoutes = [slow.route, openVars(self, actor), openFacts(config, self, readers), logLevelRoute(setLogLevel), ...backups, ...v2];
 	const accept = async (): Promise<void> => {
 		looks.begin();
 		const clientTls = await TlsMaterial.openIfSecured(config.clientTls, logger);
 		const options = { ...frontEndOptions(config, self, lane), tls: clientTls, peerTls: tls };
 		const routes = [...opened.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(askProfile)] : [])];
-		const ports = { lane: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes };
+		const ports = { lane: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes, workers, clock: processClock };
+		await claimSharedPorts(config, lane);
 		frontEnd = sayServed(await openApiFrontEnd(options, ports), lane, logger);
 	};
 	const close = async (): Promise<void> => {
+		workers.close();
 		looks.close();
 		keeper?.close();
 		await frontEnd?.close();
@@ -261,7 +266,7 @@ interface SlowCallParts {
 	readonly logger: Logger;
 }
 
-async function openSlowCalls(config: Config, { actor: { stages }, lane, logger }: SlowCallParts) {
+async function openSlowCalls(config: Config, { actor: { stages }, lane, logger }: SlowCallParts, workers: WorkerGroup) {
 	const randomHex = (bytes: number): string => randomBytes(bytes).toString('hex');
 	const options = { warningMilliseconds: config.warningUnaryRequestDuration };
 	const calls = new SlowCalls(options, { stages, logger, clock: processClock, wallClock: () => Date.now(), randomHex });
@@ -271,7 +276,7 @@ async function openSlowCalls(config: Config, { actor: { stages }, lane, logger }
 		busy.tick();
 	};
 	const timer = setInterval(tick, SLOW_TICK_MILLISECONDS).unref();
-	const lists = () => calls.lists();
+	const lists = workers.query('slow calls', () => calls.lists());
 	const traced = await openTracedCalls(config, { actor: { stages }, logger });
 	const watch = (methods: readonly MeteredMethod[]): void => {
 		calls.watch(methods);
@@ -282,7 +287,8 @@ async function openSlowCalls(config: Config, { actor: { stages }, lane, logger }
 		clearInterval(timer);
 		return traced.close();
 	};
-	return { route: slowRoute(lane, lists), told: { slow: lists, prefixes: () => busy.list() }, watch, close };
+	const activity = () => ({ slow: calls.lists(), prefixes: [busy.counts()] });
+	return { route: slowRoute(lane, () => lists().then(mergeSlowLists)), activity, watch, close };
 }
 
 /** The packages for it are loaded only here. */
@@ -330,6 +336,20 @@ async function openBackups(config: Config, self: Self, { lane, actor, readers, a
 	});
 }
 
+/** Every worker serves these routes. Only worker 0 has the keeper, which knows the schedule. */
+async function openBackupRoutes(
+	{ backups: settings, dataDir }: Config,
+	{ keeper, actor, workers }: { readonly keeper: BackupKeeper | null; readonly actor: LaneActor; readonly workers: WorkerGroup },
+) {
+	if (settings === null) {
+		return [];
+	}
+	const { storedBackups } = await import('../src/backups/schedule/keeper.ts');
+	const query = workers.query('backups', (wants: boolean) => keeper?.ask(wants) ?? null, REQUEST_MILLISECONDS);
+	const ask = async (wants: boolean) => (await query(wants)).find((state) => state !== null) ?? null;
+	return backupRoutes({ ...storedBackups({ settings, dataDirectory: dataDir }), ask }, actor);
+}
+
 type AddressOf = (member: { readonly id: string; readonly peerUrls: readonly string[] }) => Addressee;
 
 function addressBook({ clusterId, memberId: selfId }: Self, tls: TlsMaterial | null, connections: KeptConnections): AddressOf {
@@ -347,10 +367,20 @@ function openChanges(config: Config, lane: LaneActor, addresseeOf: AddressOf): M
 	});
 }
 
-/** The kernel shares a port among lanes only where it knows how, and a unix socket nowhere; elsewhere one lane accepts for all. */
+/**
+ * SO_REUSEPORT would let a second member listen on the same port without an error. Main has checked the ports, but a member that started at the same
+ * time was not listening yet. So worker 0 checks again, just before it listens.
+ */
+async function claimSharedPorts(config: Config, lane: number): Promise<void> {
+	if (lane === 0 && config.apiLanes > 1) {
+		await claimPorts(config.socketReusePort, clientClaimsOf(config));
+	}
+}
+
+/** Worker 0 alone serves the URLs that cannot be shared. */
 function frontEndOptions(config: Config, { memberId, clusterId }: Self, lane: number) {
 	const sharesPorts = config.apiLanes > 1 && process.platform === 'linux';
-	const ours = (urls: readonly string[]): readonly string[] => urls.filter((url) => lane === 0 || (sharesPorts && !url.startsWith('unix')));
+	const ours = (urls: readonly string[]): readonly string[] => urls.filter((url) => lane === 0 || isSharedByWorkers(url));
 	return {
 		// With what has the same name there: sizes, numbers, who may call from a browser.
 		...config,
@@ -362,7 +392,6 @@ function frontEndOptions(config: Config, { memberId, clusterId }: Self, lane: nu
 		listenHttpUrls: ours(config.listenClientHttpUrls),
 		listenMetricsUrls: lane === 0 ? config.listenMetricsUrls : [],
 		reusePort: sharesPorts || config.socketReusePort,
-		lanes: sharesPorts ? config.apiLanes : 1,
 		gateway: config.enableGrpcGateway,
 		connectionsMax: config.laneConnectionsMax,
 		addressConnectionsMax: config.laneAddressConnectionsMax,

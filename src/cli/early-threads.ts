@@ -1,23 +1,39 @@
 /** Decides which actors share a thread, and begins the threads. Loaded by main.ts before all that serving needs. */
+
 import { availableParallelism } from 'node:os';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
-import { MAIN_PLACEMENT, makePlacement, type PlacementGroups } from '../config/placement.ts';
+import { defaultApiLanes, MAIN_PLACEMENT, type Machine, makePlacement, type PlacementGroups } from '../config/placement.ts';
+import { isSharedByWorkers } from '../net/bind-url.ts';
 import { openActorPools } from '../runtime/actor-pools.ts';
 import { memoryBytes } from '../runtime/process-memory.ts';
 import type { ThreadPool } from '../runtime/thread-pool.ts';
 import { openMainThread } from './main-thread.ts';
 
 export interface EarlyThreads {
+	/** Replaces these fields of the configuration. The connection limits are those of the whole member. */
+	readonly resolved: Pick<Config, 'apiLanes' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
 	readonly groups: PlacementGroups;
 	readonly pools: readonly ThreadPool[];
 }
 
-export function beginThreads({ placement, apiLanes, watchLanes }: Config): EarlyThreads {
+export function beginThreads(config: Config): EarlyThreads {
+	const { placement, watchLanes } = config;
 	const machine = { cores: availableParallelism(), memoryBytes: memoryBytes() };
-	const placed = makePlacement({ placement, lanes: { api: apiLanes, watch: watchLanes }, machine });
+	const resolved = resolveApiLanes(config, machine);
+	const placed = makePlacement({ placement, lanes: { api: resolved.apiLanes, watch: watchLanes }, machine });
 	if (!placed.ok) {
 		throw new FatalError('bad_config', `--placement: ${placed.rule}`);
 	}
-	return { groups: placed.groups, pools: placement === MAIN_PLACEMENT ? [openMainThread()] : openActorPools(placed.groups) };
+	return { resolved, groups: placed.groups, pools: placement === MAIN_PLACEMENT ? [openMainThread()] : openActorPools(placed.groups) };
+}
+
+/** Workers that the operator asked for bring their own connection limits. Those that come by default share one. */
+function resolveApiLanes(config: Config, machine: Machine): EarlyThreads['resolved'] {
+	const { apiLanes, placement, listenClientUrls, laneConnectionsMax, laneAddressConnectionsMax } = config;
+	if (apiLanes > 0) {
+		return { apiLanes, laneConnectionsMax: apiLanes * laneConnectionsMax, laneAddressConnectionsMax: apiLanes * laneAddressConnectionsMax };
+	}
+	const isBalanced = listenClientUrls.some(isSharedByWorkers);
+	return { apiLanes: isBalanced ? defaultApiLanes(placement, machine) : 1, laneConnectionsMax, laneAddressConnectionsMax };
 }

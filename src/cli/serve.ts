@@ -44,7 +44,7 @@ const STRANGERS_SHOWN = 10;
 export async function serve(
 	{ config: given, settings, warnings }: Configured,
 	launcher: LauncherPipe | null,
-	{ groups, pools }: EarlyThreads,
+	{ resolved, groups, pools }: EarlyThreads,
 ): Promise<void> {
 	const isPlaced = settings.some((setting) => setting.name === 'data-dir' && setting.text !== '');
 	const configured = isPlaced ? given : { ...given, dataDir: defaultDirectory(given.dataDir, given.name) };
@@ -61,7 +61,7 @@ export async function serve(
 	const found = await findFounders(await keepCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
 	const self = await settleSelf(found, directory, { tls: certificates.peer, logger });
-	const config = { ...found, enableV2: v2Flag ?? v2Default(directory, logger) };
+	const config = { ...found, ...resolved, enableV2: v2Flag ?? v2Default(directory, logger) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
 	const logArchive = await openLogArchive(config, self, logger);

@@ -72,7 +72,7 @@ export const LIMIT_OPTIONS = {
 		min: 16,
 		max: CONNECTIONS_MAX,
 		default: 16_384,
-		help: 'Maximum number of client connections of one api lane. Further connections are closed. The limit is lower if the process may not open so many files.',
+		help: 'Maximum number of client connections of the member; multiplied by --api-lanes if that is set. Further connections are closed. The limit is lower if the process may not open so many files.',
 	},
 	'lane-address-connections-max': {
 		group: 'quorate',

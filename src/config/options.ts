@@ -192,10 +192,10 @@ export const OPTIONS = {
 		group: 'quorate',
 		type: 'integer',
 		unit: 'lanes',
-		min: 1,
+		min: 0,
 		max: 64,
-		default: 1,
-		help: 'Number of actors that serve clients. Each has its own thread, unless --placement groups api with another role.',
+		default: 0,
+		help: 'Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another role. 0: if they have their own threads, one for every two cores and 512 MiB of memory, at most 8; otherwise one. Only on Linux, and only for TCP, do several share the connections.',
 	},
 	'watch-lanes': {
 		group: 'quorate',

@@ -24,6 +24,13 @@ const OWN_CORES_MIN = 4;
 /** Each thread has a heap with the program in it. Under load they leave no room for the store's pages in half of this. */
 const OWN_BYTES_MIN = 2 ** 30;
 
+/** The other half of the cores is for the other actors, the collector and the kernel. */
+const CORES_AN_API_WORKER = 2;
+/** For a worker's heap, caches and outstanding requests, with room left for the other actors and the store's pages. */
+const BYTES_AN_API_WORKER = 512 * 2 ** 20;
+/** Beyond this the store's thread is the limit, and more workers only cost memory. */
+const API_WORKERS_MAX = 8;
+
 /** How many lanes the roles have that may have several. */
 export interface LaneCounts {
 	readonly api: number;
@@ -46,6 +53,14 @@ export function makePlacement(options: { readonly placement: string; readonly la
 		return roles.length === 1 ? actors.map((actor) => [actor]) : [actors];
 	});
 	return { ok: true, groups };
+}
+
+/** The default number of API workers: one, unless the placement gives each a thread of its own. */
+export function defaultApiLanes(placement: string, machine: Machine): number {
+	const parsed = parseGroups(resolve(placement, machine));
+	const hasThreads = parsed.ok && parsed.groups.some((roles) => roles.length === 1 && roles[0] === 'api');
+	const affordable = Math.min(API_WORKERS_MAX, machine.cores / CORES_AN_API_WORKER, machine.memoryBytes / BYTES_AN_API_WORKER);
+	return hasThreads ? Math.max(1, Math.floor(affordable)) : 1;
 }
 
 function lanesOf(role: PlacedRole, { api, watch }: LaneCounts): PlacedActor[] {

@@ -40,6 +40,7 @@ import type { Logger } from '../ports/logger.ts';
 import type { SnapshotExports } from '../ports/snapshot-exports.ts';
 import { makeHeaderIds } from '../rpc/response-header.ts';
 import { fairQueue } from '../scheduling/fair-queue.ts';
+import type { WorkerGroup } from '../shared/worker-group.ts';
 import type { LaneAccess } from './access/lane-access.ts';
 import type { Callers } from './callers.ts';
 import { ClientListener } from './client-listener.ts';
@@ -63,8 +64,6 @@ export interface FrontEndOptions {
 	/** For the metrics: what the peer port shows. */
 	readonly peerTls?: TlsMaterial | null;
 	readonly reusePort: boolean;
-	/** Lanes of this process that accept, this one included. */
-	readonly lanes: number;
 	readonly access: AccessSettings;
 	/** --client-cert-auth: whose certificate is checked is known by its common name. Default: not. */
 	readonly namesByCertificate?: boolean;
@@ -88,13 +87,15 @@ export interface FrontEndOptions {
 	readonly joinSecurity?: JoinPorts['security'];
 }
 
-export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId' | 'clock'> {
+export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> {
 	/** Who calls, and what he may. Null: nobody is asked. */
 	readonly account: LaneAccess | null;
 	/** Shared by all that gives large answers on the thread. Default: with nothing outside of this. */
 	readonly loads?: LargeAnswers;
 	/** Counts who calls. Default: nobody does. */
 	readonly callers?: Callers;
+	/** All API workers of the member. They need the same `clock`. Default: this one alone. */
+	readonly workers?: WorkerGroup;
 	readonly changes: MemberChanges;
 	readonly snapshots: SnapshotExports;
 	/** The page of metrics of the whole member. Default: none is served. */
@@ -137,12 +138,12 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const { lane, changes, snapshots, account, loads: largeAnswers = new LargeAnswers() } = ports;
 	account?.begin();
 	const context = makeContext(options, ports);
-	const services = createServices(context, { changes, access: account, snapshots });
+	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
 	const origins = new OriginRules(options.access, hostname());
 	const audit = account?.audit ?? null;
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
-	const gate = makeGate(options, ports.logger);
+	const gate = makeGate(options, ports);
 	const blame = gate.blame.bind(gate);
 	const refused = refusalSayer(ports.logger, audit, new RefusedConnections(blame));
 	const opener = { origins, callers: ports.callers, largeAnswers, blame, refused };
@@ -256,7 +257,7 @@ function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['se
 	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { lane, storeSizes, account, clock }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -265,7 +266,7 @@ function makeContext(options: FrontEndOptions, { lane, storeSizes, account }: Fr
 		storeSizes,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
-		clock: () => performance.now() / MILLISECONDS_A_SECOND,
+		clock: clock ?? (() => performance.now() / MILLISECONDS_A_SECOND),
 		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
 	};
 }
@@ -365,13 +366,16 @@ function refusalSayer(logger: Logger, audit: Audit | null, connections: RefusedC
 	};
 }
 
-function makeGate({ connectionsMax, addressConnectionsMax, lanes }: FrontEndOptions, logger: Logger): ConnectionGate {
-	const affordable = affordableConnections(connectionsMax, lanes);
+function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { logger, workers }: FrontEndPorts): ConnectionGate {
+	const affordable = affordableConnections(connectionsMax, 1);
 	if (affordable < connectionsMax) {
 		const fields = { 'lane-connections-max': connectionsMax, connections: affordable };
 		logger.log('warn', 'fewer connections of clients than configured: the process may not open so many files', fields);
 	}
 	// Below the bound in all, so that one address cannot have everything where files are few either.
 	const share = affordable < connectionsMax ? Math.ceil((affordable * addressConnectionsMax) / connectionsMax) : addressConnectionsMax;
-	return new ConnectionGate({ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share }, logger);
+	return new ConnectionGate(
+		{ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share, counts: workers?.table('connections') },
+		logger,
+	);
 }

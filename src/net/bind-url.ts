@@ -66,6 +66,17 @@ export interface PortClaim {
 	readonly urls: readonly string[];
 }
 
+export function clientClaimsOf(
+	urls: Readonly<Record<'listenClientUrls' | 'listenClientHttpUrls' | 'listenMetricsUrls', readonly string[]>>,
+): PortClaim[] {
+	const addressesOf = (all: readonly string[]): readonly string[] => urlsByAddress(all).map(([first]) => first);
+	return [
+		{ option: '--listen-client-urls', urls: addressesOf(urls.listenClientUrls) },
+		{ option: '--listen-client-http-urls', urls: addressesOf(urls.listenClientHttpUrls) },
+		{ option: '--listen-metrics-urls', urls: addressesOf(urls.listenMetricsUrls) },
+	];
+}
+
 /**
  * Binds every address that this member will serve once, alone, and lets them go: a port that is taken is told before the data directory is
  * touched. And lanes that accept with reusePort would else share a port with another process without a word: the kernel lets any process of the
@@ -97,6 +108,11 @@ export function urlsByAddress(urls: readonly string[]): readonly (readonly [stri
 		}
 	}
 	return [...found.values()];
+}
+
+/** Only Linux balances connections among the listeners of a port. A unix socket has one listener, and port 0 would give each worker another port. */
+export function isSharedByWorkers(url: string): boolean {
+	return process.platform === 'linux' && !UNIX.test(url) && new URL(url).port !== '0';
 }
 
 /** Whether what is spoken there is TLS. */

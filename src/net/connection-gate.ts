@@ -1,17 +1,21 @@
 /**
- * How many connections one lane has at a time, in all and from one address: whoever opens all he can leaves room for others. Over
+ * How many connections a member has at a time, in all and from one address: whoever opens all he can leaves room for others. Over
  * all listeners of a front end, from the moment that the kernel hands a connection over, handshakes of TLS included.
  */
+
 import { BlockList, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
 import { FadingCount } from '../base/fading-count.ts';
 import type { Logger } from '../ports/logger.ts';
+import { SharedTable } from '../shared/table.ts';
 
 export interface GateOptions {
 	/** For the log. */
 	readonly endpoint: 'client' | 'peer';
 	readonly connectionsMax: number;
 	readonly addressConnectionsMax: number;
+	/** The connections of all API workers, by address. Default: of this gate alone. */
+	readonly counts?: SharedTable | undefined;
 }
 
 /** One line in so long says what was dropped. */
@@ -25,15 +29,16 @@ const BLAME_AGAIN = 8;
 const SILENT_MAX = 4_096;
 const SILENT_TAKEN_IN = 16;
 const BLAMED_ADDRESSES_MAX = 4_096;
+/** The key of the total among the addresses. */
+const ALL = 'all';
 
 export class ConnectionGate {
 	readonly #options: GateOptions;
 	readonly #logger: Logger;
 	readonly #now: () => number;
-	readonly #byAddress = new Map<string, number>();
+	readonly #counts: SharedTable;
 	readonly #silent = new Map<string, number>();
 	readonly #blamed = new Map<string, FadingCount>();
-	#connections = 0;
 	#dropped = 0;
 	/** Came where too many were silent. */
 	#crowding = 0;
@@ -41,12 +46,13 @@ export class ConnectionGate {
 
 	constructor(options: GateOptions, logger: Logger, now: () => number = () => performance.now()) {
 		this.#options = options;
+		this.#counts = options.counts ?? new SharedTable();
 		this.#logger = logger;
 		this.#now = now;
 	}
 
 	get connections(): number {
-		return this.#connections;
+		return this.#counts.get(ALL) ?? 0;
 	}
 
 	/** For a server that listens: whom it need not take in. To make a socket only to close it costs as much as a request, and some ask for ten thousand a second. */
@@ -73,10 +79,10 @@ export class ConnectionGate {
 			socket.destroy();
 			return false;
 		}
-		this.#connections += 1;
+		this.#counts.add(ALL, 1);
 		if (address !== null) {
 			this.#suspect(address);
-			change(this.#byAddress, address, 1);
+			this.#counts.add(address, 1);
 		}
 		socket.once('close', () => this.#leave(address));
 		return true;
@@ -94,11 +100,11 @@ export class ConnectionGate {
 	/** And says so. */
 	#isRefused(address: string | null): boolean {
 		const { connectionsMax, addressConnectionsMax } = this.#options;
-		if (this.#connections >= connectionsMax) {
+		if (this.connections >= connectionsMax) {
 			this.#sayRefused(address, 'all');
 		} else if (address === null) {
 			return false;
-		} else if ((this.#byAddress.get(address) ?? 0) >= addressConnectionsMax) {
+		} else if ((this.#counts.get(address) ?? 0) >= addressConnectionsMax) {
 			this.#sayRefused(address, 'its address');
 		} else if (this.#blameOf(address) > BLAME_MAX) {
 			this.#sayRefused(address, 'its misbehaviour');
@@ -135,9 +141,9 @@ export class ConnectionGate {
 	}
 
 	#leave(address: string | null): void {
-		this.#connections -= 1;
+		this.#counts.add(ALL, -1);
 		if (address !== null) {
-			change(this.#byAddress, address, -1);
+			this.#counts.add(address, -1);
 		}
 	}
 

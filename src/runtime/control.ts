@@ -31,8 +31,8 @@ export interface Facts {
 	readonly isLogEmpty: boolean;
 	/** From the store: which of its directories is current. */
 	readonly generation: number;
-	/** Memory of all api lanes: when clients of v2 were sent to the leader (api/v2/redirects.ts). */
-	readonly redirects: SharedArrayBuffer;
+	/** Memory that all API workers share (shared/worker-group.ts). */
+	readonly shared: SharedArrayBuffer;
 }
 
 /** What a thread is started with: plain JSON, and ports. */

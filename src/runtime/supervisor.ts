@@ -12,6 +12,7 @@ import { featuresOf } from '../config/feature-gates.ts';
 import type { Logger } from '../ports/logger.ts';
 import type { OffloadJob } from '../protocol/offload-jobs.ts';
 import type { Role } from '../protocol/routes.ts';
+import { groupMemory } from '../shared/worker-group.ts';
 import { openActorPools } from './actor-pools.ts';
 import type { ControlRequest, Facts, Failure, Self } from './control.ts';
 import { type Address, addressKey } from './host.ts';
@@ -85,11 +86,13 @@ export class Supervisor {
 			const task = { config, self, actors, ports: ports[i] ?? [] };
 			this.#handles.push({ handle: new ThreadHandle({ task, pool: must(pools[i], 'a pool for each thread') }, events), actors });
 		}
-		let facts: Facts = { isLogEmpty: false, generation: 0, redirects: new SharedArrayBuffer(Uint32Array.BYTES_PER_ELEMENT) };
+		let facts: Facts = { isLogEmpty: false, generation: 0, shared: groupMemory() };
 		for (const role of OPEN_ORDER) {
-			const opened = await this.#each(role, (address) => ({ kind: 'open', address, facts }));
-			for (const done of opened) {
-				facts = { ...facts, ...done.facts };
+			// Lane 0 goes first: no other API worker may listen before it has checked the store and claimed the ports.
+			for (const isDue of [(lane: number) => lane === 0, (lane: number) => lane > 0]) {
+				for (const done of await this.#each(role, (address) => ({ kind: 'open', address, facts }), isDue)) {
+					facts = { ...facts, ...done.facts };
+				}
 			}
 		}
 	}
@@ -154,11 +157,11 @@ export class Supervisor {
 		return scope === 'all' ? this.#metrics.write(threads) : this.#metrics.writeShown(threads);
 	}
 
-	#each(role: Role, request: (address: Address) => ControlRequest): Promise<Done[]> {
+	#each(role: Role, request: (address: Address) => ControlRequest, isDue = (_lane: number): boolean => true): Promise<Done[]> {
 		const answers: Promise<Done>[] = [];
 		for (const { handle, actors } of this.#handles) {
 			for (const address of actors) {
-				if (address.role === role) {
+				if (address.role === role && isDue(address.lane)) {
 					answers.push(handle.request(request(address)));
 				}
 			}

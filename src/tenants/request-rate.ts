@@ -5,26 +5,29 @@
 
 const BURST_SECONDS = 0.1;
 
+/** Atomically replaces the time at which the next request would go, if all had come evenly; null: there has been none. */
+export type UpdateNext = (change: (next: number | null) => number | null) => void;
+
 export class RequestRate {
 	readonly #interval: number;
 	readonly #burstSeconds: number;
-	/** When the next one would go, if all had come evenly. */
-	#next = Number.NEGATIVE_INFINITY;
+	readonly #update: UpdateNext;
 
-	constructor(perSecond: number) {
+	constructor(perSecond: number, update: UpdateNext) {
 		this.#interval = 1 / perSecond;
 		// One may always go after a pause.
 		this.#burstSeconds = Math.max(0, BURST_SECONDS - this.#interval);
+		this.#update = update;
 	}
 
 	/** Seconds until this one may go, which takes its place; null: it would be longer than patience, and it takes none. */
 	take(now: number, patience: number): number | null {
-		const next = Math.max(this.#next, now - this.#burstSeconds);
-		const wait = Math.max(0, next - now);
-		if (wait > patience) {
-			return null;
-		}
-		this.#next = next + this.#interval;
-		return wait;
+		let wait = 0;
+		this.#update((before) => {
+			const next = Math.max(before ?? Number.NEGATIVE_INFINITY, now - this.#burstSeconds);
+			wait = Math.max(0, next - now);
+			return wait > patience ? before : next + this.#interval;
+		});
+		return wait > patience ? null : wait;
 	}
 }

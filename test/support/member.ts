@@ -41,6 +41,8 @@ const NEAR = { 'election-timeout': '500' };
 export const QUICK_PLACEMENT = TEST_PLACEMENT ?? 'main';
 const IS_PLACED = !isFullForm || TEST_PLACEMENT !== undefined;
 const QUICK: Readonly<Record<string, string>> = IS_PLACED ? { placement: QUICK_PLACEMENT } : {};
+/** With TEST_PLACEMENT=own, members with that placement have as many API workers as on four cores. */
+const API_WORKERS: Readonly<Record<string, string>> = TEST_PLACEMENT === 'own' ? { 'api-lanes': '2' } : {};
 /** The same for what shells start. */
 export const QUICK_ENVIRONMENT: Readonly<Record<string, string>> = IS_PLACED ? { QUORATE_PLACEMENT: QUICK_PLACEMENT } : {};
 export const BY_DEFAULT: Readonly<Record<string, string>> = { placement: TEST_PLACEMENT ?? 'auto' };
@@ -93,7 +95,8 @@ export function quorateCommand(args: readonly string[], entry: 'main' | 'launche
 }
 
 function quorateSpec(addresses: MemberAddresses, options: MemberOptions, initialCluster: string): ServerSpec {
-	const plain = quorateCommand(flagsOf(addresses, options, initialCluster, QUICK));
+	const isOwn = (options.flags?.['placement'] ?? QUICK_PLACEMENT) === 'own';
+	const plain = quorateCommand(flagsOf(addresses, options, initialCluster, isOwn ? { ...QUICK, ...API_WORKERS } : QUICK));
 	const { command, args } = options.wrap?.(plain.command, plain.args) ?? plain;
 	return { name: addresses.name, command, args, env: options.env ?? {}, isReady: isReadyLine };
 }

@@ -2,17 +2,21 @@
  * Whether a password is a user's. The work is done off this thread (password-job.ts), at the cost that it takes whether there is such a user or not. What
  * was right once is known again by a keyed hash, so that logging in again and again costs no work; the password itself is kept nowhere.
  */
+
 import { networkOf } from '../../base/address-network.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { type OffloadResult, type PasswordJob, SAME } from '../../protocol/offload-jobs.ts';
+import type { SharedTable } from '../../shared/table.ts';
+import type { WorkerGroup } from '../../shared/worker-group.ts';
 import { ADDRESS_LIMIT, FailureLimits, NAME_LIMIT } from './failure-limits.ts';
 
 export interface CredentialPorts {
 	readonly offload: (job: PasswordJob) => Promise<OffloadResult>;
 	/** With a key that this process has made and tells nobody. */
 	readonly keyedHash: (text: string) => string;
-	/** Seconds, never backwards. */
+	/** Seconds, never backwards, the same for all workers. */
 	readonly now: () => number;
+	readonly workers: WorkerGroup;
 }
 
 /** storedHash: of the user there is; empty: nobody, or one whom no password fits. */
@@ -23,7 +27,6 @@ export interface Attempt {
 	readonly remoteAddress: string;
 }
 
-const VERIFIED_MAX = 4_096;
 /** bcrypt sees no further; what is longer is refused and not cut, as newer builds of etcd do. */
 const PASSWORD_BYTES_MAX = 72;
 /** Well formed, and the hash of nothing that anybody knows: what a name without a password is compared with. */
@@ -32,21 +35,24 @@ const SALT_AND_HASH = 'Q45fHjnmV/fWSI9G8krgV.hQxPe0NfU/Fdy9JZTmgMvahnyS5OrKy';
 export class Credentials {
 	readonly #ports: CredentialPorts;
 	readonly #cost: number;
-	readonly #byName = new FailureLimits(NAME_LIMIT);
-	readonly #byNetwork = new FailureLimits(ADDRESS_LIMIT);
-	/** Oldest first. */
-	readonly #verified = new Set<string>();
+	readonly #byName: FailureLimits;
+	readonly #byNetwork: FailureLimits;
+	/** When each keyed hash was verified. */
+	readonly #verified: SharedTable;
 
 	constructor(bcryptCost: number, ports: CredentialPorts) {
 		this.#cost = bcryptCost;
 		this.#ports = ports;
+		this.#byName = new FailureLimits(NAME_LIMIT, ports.workers.table('nameFailures'));
+		this.#byNetwork = new FailureLimits(ADDRESS_LIMIT, ports.workers.table('networkFailures'));
+		this.#verified = ports.workers.table('passwords');
 	}
 
 	/** done: ok, auth_failed, or too_many_requests. */
 	verify(attempt: Attempt, done: (code: number) => void): void {
 		const { name, storedHash, password, remoteAddress } = attempt;
 		const known = this.#ports.keyedHash(JSON.stringify([name, storedHash, password]));
-		if (this.#verified.has(known)) {
+		if (this.#verified.get(known) !== null) {
 			done(CODES.ok.code);
 			return;
 		}
@@ -68,7 +74,7 @@ export class Credentials {
 				done(CODES.auth_failed.code);
 			} else {
 				this.#forgive(attempt);
-				this.#remember(known);
+				this.#verified.set(known, now);
 				done(CODES.ok.code);
 			}
 		});
@@ -84,14 +90,6 @@ export class Credentials {
 	#forgive({ name, remoteAddress }: Attempt): void {
 		this.#byName.forgive(name);
 		this.#byNetwork.forgive(networkOf(remoteAddress));
-	}
-
-	#remember(known: string): void {
-		this.#verified.add(known);
-		if (this.#verified.size > VERIFIED_MAX) {
-			const [oldest] = this.#verified;
-			this.#verified.delete(oldest ?? known);
-		}
 	}
 }
 

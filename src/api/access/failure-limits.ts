@@ -1,9 +1,9 @@
 /**
- * Bounds on wrong passwords: each name and each address (of IPv6 each network) may be wrong so often at once, and then so often
- * a second. A right password that was verified before is never held up (credentials.ts), so that guessing at a name does not lock its owner's programs out. Both
- * tables are bounded; where they are full the one that was wrong longest ago goes.
+ * Throttles wrong passwords: each name and each address (for IPv6 each network) has a burst of failures, and then a rate. A right password that was
+ * verified before is never throttled (credentials.ts), so that guessing at a name does not lock out its owner's programs.
  */
 import { assert } from '../../base/assert.ts';
+import type { SharedTable } from '../../shared/table.ts';
 
 export interface LimitRule {
 	/** Failures at once. */
@@ -13,56 +13,33 @@ export interface LimitRule {
 
 export const NAME_LIMIT: LimitRule = { burst: 10, perSecond: 1 };
 export const ADDRESS_LIMIT: LimitRule = { burst: 20, perSecond: 2 };
-const ENTRIES_MAX = 4_096;
-
-interface Bucket {
-	failures: number;
-	at: number;
-}
+/** In seconds: sums of intervals are rounded. */
+const TOLERANCE = 1e-6;
 
 export class FailureLimits {
-	readonly #rule: LimitRule;
-	/** Oldest failure first. */
-	readonly #buckets = new Map<string, Bucket>();
+	readonly #burst: number;
+	readonly #interval: number;
+	/** When all failures of a key will have expired, one in each interval. */
+	readonly #clearAt: SharedTable;
 
-	constructor(rule: LimitRule) {
-		assert(rule.burst >= 1 && rule.perSecond > 0, 'nobody could ever err');
-		this.#rule = rule;
-	}
-
-	get size(): number {
-		return this.#buckets.size;
+	constructor({ burst, perSecond }: LimitRule, table: SharedTable) {
+		assert(burst >= 1 && perSecond > 0, 'nobody could ever err');
+		this.#burst = burst;
+		this.#interval = 1 / perSecond;
+		this.#clearAt = table;
 	}
 
 	/** now: seconds, never backwards. */
 	admits(key: string, now: number): boolean {
-		const bucket = this.#buckets.get(key);
-		return bucket === undefined || this.#leftOf(bucket, now) + 1 <= this.#rule.burst;
+		return (this.#clearAt.get(key) ?? now) - now <= (this.#burst - 1) * this.#interval + TOLERANCE;
 	}
 
 	/** Counted when an attempt begins, so that many at once do not all pass: forgive takes it back. */
 	attempt(key: string, now: number): void {
-		const bucket = this.#buckets.get(key);
-		const failures = (bucket === undefined ? 0 : this.#leftOf(bucket, now)) + 1;
-		this.#buckets.delete(key);
-		this.#buckets.set(key, { failures, at: now });
-		if (this.#buckets.size > ENTRIES_MAX) {
-			const [oldest] = this.#buckets.keys();
-			this.#buckets.delete(oldest ?? key);
-		}
+		this.#clearAt.update(key, (at) => Math.max(at ?? now, now) + this.#interval);
 	}
 
 	forgive(key: string): void {
-		const bucket = this.#buckets.get(key);
-		if (bucket !== undefined) {
-			bucket.failures = Math.max(0, bucket.failures - 1);
-			if (bucket.failures === 0) {
-				this.#buckets.delete(key);
-			}
-		}
-	}
-
-	#leftOf({ failures, at }: Bucket, now: number): number {
-		return Math.max(0, failures - (now - at) * this.#rule.perSecond);
+		this.#clearAt.update(key, (at) => (at === null ? null : at - this.#interval));
 	}
 }

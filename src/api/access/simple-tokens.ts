@@ -1,8 +1,9 @@
 /**
  * Tokens of etcd's simple kind: 16 letters that only their holder has, and the index of the entry that assigned them. The store
- * of every member knows them by a hash of the letters. How long one is good is a matter of each lane, which renews it with each use: one that this lane has
- * not seen counts from its assignment. What was assigned before this lane began is over, as in etcd after a restart.
+ * of every member knows them by a hash of the letters. Each member renews a token with each use, on any of its API workers: one that this member has
+ * not seen counts from its assignment. What was assigned before this member started is over, as in etcd after a restart.
  */
+
 import type { AuthTable } from '../../auth/auth-table.ts';
 import { type Identity, THE_MEMBER } from '../../auth/identity.ts';
 import type { User } from '../../auth/operations.ts';
@@ -11,6 +12,7 @@ import { CODES } from '../../base/error-codes.ts';
 import type { Lane } from '../../ports/lane.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { decodeTokenAssigned, encodeTokenAssignment } from '../../rpc/auth-codec.ts';
+import type { SharedTable } from '../../shared/table.ts';
 import type { AuthSight, Tokens } from './tokens.ts';
 
 export interface SimpleTokenPorts {
@@ -23,6 +25,8 @@ export interface SimpleTokenPorts {
 	/** Seconds, never backwards. */
 	readonly now: () => number;
 	readonly later: (milliseconds: number, work: () => void) => void;
+	/** Of the tokens that any API worker has seen, by the index of their entries. */
+	readonly deadlines: SharedTable;
 }
 
 const LETTERS = 16;
@@ -37,6 +41,7 @@ const LOOK_MILLISECONDS = 20;
 const LOOKS_MAX = 100;
 
 interface Known {
+	readonly index: number;
 	who: Identity;
 	/** Of the table that it was looked up with: a later one may have it no more. */
 	changes: number;
@@ -69,19 +74,15 @@ export class SimpleTokens implements Tokens {
 		if (known === undefined || known.changes !== table.changes || known.deadline <= now) {
 			return null;
 		}
-		known.deadline = now + this.#ttlSeconds;
+		this.#renew(known, now);
 		return known.who;
 	}
 
 	find(token: string, sight: AuthSight): Identity | number | null {
 		const now = this.#ports.now();
 		const known = this.#known.get(token);
-		if (known === undefined) {
+		if (known === undefined || known.deadline <= now) {
 			return this.#findUnknown(token, sight, now);
-		}
-		if (known.deadline <= now) {
-			this.#known.delete(token);
-			return CODES.invalid_auth_token.code;
 		}
 		if (known.changes !== sight.table.changes) {
 			const found = this.#lookUp(token, sight);
@@ -92,7 +93,7 @@ export class SimpleTokens implements Tokens {
 			known.who = { user: found.user, revision: sight.table.revision };
 			known.changes = sight.table.changes;
 		}
-		known.deadline = now + this.#ttlSeconds;
+		this.#renew(known, now);
 		return known.who;
 	}
 
@@ -120,7 +121,8 @@ export class SimpleTokens implements Tokens {
 
 	#findUnknown(token: string, sight: AuthSight, now: number): Identity | number | null {
 		const index = indexOf(token);
-		if (index === null || index <= (this.#steps[0] ?? 0)) {
+		const deadline = this.#ports.deadlines.get(String(index));
+		if (index === null || (deadline === null ? index <= (this.#steps[0] ?? 0) : deadline <= now)) {
 			return CODES.invalid_auth_token.code;
 		}
 		const found = this.#lookUp(token, sight);
@@ -128,12 +130,22 @@ export class SimpleTokens implements Tokens {
 			return index > this.#ports.lane.applied ? null : CODES.invalid_auth_token.code;
 		}
 		const who = { user: found.user, revision: sight.table.revision };
-		this.#known.set(token, { who, changes: sight.table.changes, deadline: now + this.#ttlSeconds });
+		const known = { who, index, changes: sight.table.changes, deadline: now };
+		this.#renew(known, now);
+		this.#known.set(token, known);
 		if (this.#known.size > KNOWN_MAX) {
 			const [oldest] = this.#known.keys();
 			this.#known.delete(oldest ?? token);
 		}
 		return who;
+	}
+
+	/** By one step more than the TTL, so that most uses need not write to the shared table. */
+	#renew(known: Known, now: number): void {
+		if (known.deadline < now + this.#ttlSeconds) {
+			known.deadline = now + this.#ttlSeconds * (1 + 1 / STEPS);
+			this.#ports.deadlines.set(String(known.index), known.deadline);
+		}
 	}
 
 	#lookUp(token: string, { view }: AuthSight): TokenRecord | null {

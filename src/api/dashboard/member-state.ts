@@ -9,10 +9,12 @@ import { type MetricsScope, shownMetrics } from '../../base/shown-metrics.ts';
 import { QUORATE_VERSION } from '../../base/version.ts';
 import type { MemberRecord } from '../../members/record.ts';
 import { list } from '../../members/table.ts';
-import type { BackupState, ElectionState, LinkState, MemberState, OverloadState, PrefixState, SlowLists } from '../../ports/dashboard-state.ts';
+import type { ElectionState, LinkState, MemberState, SlowLists } from '../../ports/dashboard-state.ts';
 import type { Lane, MemberProgress } from '../../ports/lane.ts';
 import type { LatencyFigures, PeerFigures, RaftStatus } from '../../protocol/messages.ts';
 import { isV2Exposed } from '../access/v2-exposure.ts';
+import { busiestPrefixes } from '../slow/busy-prefixes.ts';
+import { type Activity, mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
 import { type Pace, sleep } from './pace.ts';
 import { timesInForce } from './times-in-force.ts';
@@ -44,16 +46,9 @@ export interface OwnStateOptions {
 
 export interface OwnStatePorts {
 	readonly lane: DashboardLane;
-	readonly slow: () => SlowLists;
-	/** Default: it is never told of. */
-	readonly overload?: () => OverloadState | null;
-	/** Requests by address, since the start. */
-	readonly callers: { totals(): ReadonlyMap<string, number> };
-	/** Is counted from the first time on that somebody asks. */
-	readonly prefixes: () => readonly PrefixState[];
+	/** Of each API worker. */
+	readonly activity: () => Promise<readonly Activity[]>;
 	readonly storeSizes: () => { readonly fileBytes: number; readonly usedBytes: number };
-	/** Of a member that leads and sees to them; null: of none. Default: that. */
-	readonly backups?: () => BackupState | null;
 	/** Default: no pauses. */
 	readonly pace?: Pace;
 	/** The metrics, as a page. */
@@ -124,26 +119,27 @@ export class OwnState {
 		const metrics = shownMetrics(await scrape('shown'));
 		await probed;
 		await pace?.();
-		const [figures, raft, progress] = await Promise.all([
+		const [figures, raft, progress, activity] = await Promise.all([
 			this.#figures(),
 			new Promise<RaftStatus | null>((resolve) => lane.inquireStatus(resolve)),
 			new Promise<readonly MemberProgress[] | null>((resolve) => lane.inquireProgress(resolve)),
+			this.#ports.activity().then(mergeActivity),
 		]);
 		await pace?.();
 		if (figures === null || raft === null || lane.isStopping) {
 			return null;
 		}
-		return lane.reader.read((view) => this.#compose(view, { figures, raft, progress: progress ?? [], metrics }));
+		return lane.reader.read((view) => this.#compose(view, { figures, raft, progress: progress ?? [], metrics, activity }));
 	}
 
 	#figures(): Promise<PeerFigures | null> {
 		return new Promise((resolve) => this.#ports.lane.inquireFigures(resolve));
 	}
 
-	#compose(view: ReadView, { figures, raft, progress, metrics }: Told): MemberState {
+	#compose(view: ReadView, { figures, raft, progress, metrics, activity }: Told): MemberState {
 		const { memberId, heartbeatMs, quotaBytes, v2AnonymousAccess } = this.#options;
 		const { lane, storeSizes } = this.#ports;
-		const backups = this.#ports.backups?.() ?? null;
+		const { backups } = activity;
 		const members = list(view);
 		const ids = members.map(({ id }) => id).sort();
 		this.#place = Math.max(0, ids.indexOf(memberId)) % TURNS_MAX;
@@ -165,16 +161,16 @@ export class OwnState {
 			fileBytes,
 			usedBytes,
 			quotaBytes,
-			overload: this.#ports.overload?.() ?? null,
+			overload: activity.overload,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),
 			...(figures.lastRefusal === undefined ? {} : { lastRefusal: figures.lastRefusal }),
 			progress: progress.map(({ slot, match, isActive }) => ({ id: idOf(slot), match, isActive })),
 			elections: this.#elections(members),
-			slow: firstOf(this.#ports.slow()),
-			callers: this.#callers.look(this.#ports.callers.totals(), performance.now()),
-			prefixes: this.#ports.prefixes(),
+			slow: firstOf(activity.slow),
+			callers: this.#callers.look(activity.callers, performance.now()),
+			prefixes: busiestPrefixes(activity.prefixes),
 			...(backups === null ? {} : { backups }),
 			metrics,
 		};
@@ -209,6 +205,7 @@ interface Told {
 	readonly raft: RaftStatus;
 	readonly progress: readonly MemberProgress[];
 	readonly metrics: readonly string[];
+	readonly activity: Activity;
 }
 
 function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses }: LatencyFigures, heartbeatMs: number): LinkState {

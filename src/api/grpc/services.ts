@@ -1,9 +1,11 @@
 /** All gRPC services of one lane, each method behind its gate and with a meter. */
+
 import { CallMeter } from '../../base/call-meter.ts';
 import { WATCH_WORD_MILLISECONDS } from '../../base/limits.ts';
 import { STANDING_CLOCK } from '../../ports/clock.ts';
 import type { RpcMethod, RpcServices } from '../../ports/rpc-engine.ts';
 import type { SnapshotExports } from '../../ports/snapshot-exports.ts';
+import { WorkerGroup } from '../../shared/worker-group.ts';
 import type { Access } from '../access/access.ts';
 import { Gate, type ServedMethod } from '../access/gate.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
@@ -32,12 +34,16 @@ export interface MeteredServices extends RpcServices {
 
 type AuthPath = Extract<RpcPath, `/etcdserverpb.Auth/${string}`>;
 
-/** access: null: nobody is asked who he is, and there is no Auth service: for the simulator and tests. */
-export function createServices(
-	context: ServiceContext,
-	{ changes, access, snapshots }: { readonly changes: MemberChanges; readonly access: Access | null; readonly snapshots: SnapshotExports },
-): MeteredServices {
-	const tenants = new TenantGate({ ...context, clock: context.clock ?? STANDING_CLOCK });
+interface ServiceParts {
+	readonly changes: MemberChanges;
+	/** null: callers are not authenticated, and there is no Auth service: for the simulator and tests. */
+	readonly access: Access | null;
+	readonly snapshots: SnapshotExports;
+	readonly workers?: WorkerGroup | undefined;
+}
+
+export function createServices(context: ServiceContext, { changes, access, snapshots, workers = new WorkerGroup() }: ServiceParts): MeteredServices {
+	const tenants = new TenantGate({ ...context, workers, clock: context.clock ?? STANDING_CLOCK });
 	const overload = new OverloadGuard(context.later);
 	const limited = { ...context, tenants, overload };
 	const served: Readonly<Record<Exclude<RpcPath, AuthPath>, ServedMethod>> = {

@@ -70,7 +70,7 @@ function fromMessage(message: quoratepb.Tenant.$Properties): Tenant {
 	};
 }
 
-function toMessage({ use: { tenant, watches, requests, refused }, keys, bytes, leases }: TenantState): quoratepb.TenantState.$Properties {
+function toMessage({ use: { tenant }, keys, bytes, leases, watches, requests, refused }: TenantState): quoratepb.TenantState.$Properties {
 	const { name, prefix, user, role, limits } = tenant;
 	const long = (value: number | null) => longFromNumber(value ?? 0);
 	return {
@@ -90,6 +90,6 @@ function toMessage({ use: { tenant, watches, requests, refused }, keys, bytes, l
 		leases: long(leases),
 		watches: long(watches),
 		requests: long(requests),
-		refused: long(Object.values(refused).reduce((sum, count) => sum + count, 0)),
+		refused: long(refused),
 	};
 }

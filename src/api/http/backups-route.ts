@@ -40,8 +40,7 @@ const UNDER_WAY_MAX = 4;
 const BACKUPS_PROTOCOL_VERSION = 2;
 const STATUS: Readonly<Record<string, number>> = { missing: 404, settings: 500, damaged: 500, away: 502, full: 507 };
 
-/** backups: null on a lane that does not see to them, but is of a member that does. */
-export function backupRoutes(backups: AskedBackups | null, lane: Pick<Lane, 'reader' | 'leaderView'>): readonly HttpRoute[] {
+export function backupRoutes(backups: AskedBackups, lane: Pick<Lane, 'reader' | 'leaderView'>): readonly HttpRoute[] {
 	let underWay = 0;
 	const bounded = (response: ServerResponse, work: () => Promise<void>): void => {
 		if (underWay === UNDER_WAY_MAX) {
@@ -61,9 +60,7 @@ export function backupRoutes(backups: AskedBackups | null, lane: Pick<Lane, 'rea
 			return;
 		}
 		request.resume();
-		if (backups === null) {
-			sendText(response, 503, 'another lane of this member sees to backups: ask again\n', { Connection: 'close' });
-		} else if (path === '/backups') {
+		if (path === '/backups') {
 			void backups.ask(request.method === 'POST').then((state) => tellState(response, state, lane));
 		} else if (path === '/backups/list') {
 			bounded(response, async () => tell(response, await backups.list()));

@@ -27,6 +27,8 @@ interface Counts {
 	writes: number;
 }
 
+export type PrefixCounts = ReadonlyMap<string, Counts>;
+
 export class BusyPrefixes implements CallWatch {
 	readonly #paths = new Map<CallMeter, RpcPath>();
 	readonly #counts = new Map<string, Counts>();
@@ -69,19 +71,13 @@ export class BusyPrefixes implements CallWatch {
 		}
 	}
 
-	/** The busiest first. From now on it is counted, for a while. */
-	list(): readonly PrefixState[] {
+	/** From now on it is counted, for a while. */
+	counts(): PrefixCounts {
 		if (this.#patience === 0) {
 			this.#begin();
 		}
 		this.#patience = PATIENCE_SECONDS;
-		const all = [...this.#counts];
-		const reads = Math.max(1, sumOf(all.map(([, counts]) => counts.reads)));
-		const writes = Math.max(1, sumOf(all.map(([, counts]) => counts.writes)));
-		return all
-			.sort(([, a], [, b]) => b.reads + b.writes - a.reads - a.writes)
-			.slice(0, TOLD_MAX)
-			.map(([prefix, counts]) => ({ prefix, reads: shareOf(counts.reads, reads), writes: shareOf(counts.writes, writes) }));
+		return this.#counts;
 	}
 
 	ended(meter: CallMeter, request: Uint8Array, call: EndedCall): void {
@@ -125,6 +121,22 @@ export class BusyPrefixes implements CallWatch {
 			meter.watch = this.#other;
 		}
 	}
+}
+
+/** From the counts of each API worker; the busiest first. */
+export function busiestPrefixes(workers: readonly PrefixCounts[]): readonly PrefixState[] {
+	const totals = new Map<string, Counts>();
+	for (const [prefix, counts] of workers.flatMap((each) => [...each])) {
+		const total = totals.get(prefix) ?? { reads: 0, writes: 0 };
+		totals.set(prefix, { reads: total.reads + counts.reads, writes: total.writes + counts.writes });
+	}
+	const all = [...totals];
+	const reads = Math.max(1, sumOf(all.map(([, counts]) => counts.reads)));
+	const writes = Math.max(1, sumOf(all.map(([, counts]) => counts.writes)));
+	return all
+		.sort(([, a], [, b]) => b.reads + b.writes - a.reads - a.writes)
+		.slice(0, TOLD_MAX)
+		.map(([prefix, counts]) => ({ prefix, reads: shareOf(counts.reads, reads), writes: shareOf(counts.writes, writes) }));
 }
 
 /** The first folders of the key, or what is before the first mark in it: all members cut it alike, so that their counts can be added. */

@@ -39,6 +39,16 @@ const TRACE_BYTES = 16;
 const KEY_BYTES_MAX = 128;
 const TEXT = new TextDecoder();
 
+/** The lists of several API workers as one. */
+export function mergeSlowLists(lists: readonly SlowLists[]): SlowLists {
+	const slowest = (span: keyof SlowLists, { callsMax }: typeof MINUTE): readonly SlowCall[] =>
+		lists
+			.flatMap((each) => each[span])
+			.sort((a, b) => b.milliseconds - a.milliseconds)
+			.slice(0, callsMax);
+	return { minute: slowest('minute', MINUTE), hour: slowest('hour', HOUR) };
+}
+
 export class SlowCalls implements CallWatch {
 	floorSeconds = 0;
 	samples = SAMPLES_A_SECOND;

@@ -1,7 +1,8 @@
 /**
  * Holds one lane's requests to the limits of their tenants. Keys and bytes are those that the store counts, the same on every member; watches and requests are
- * this lane's. Whoever is root is not limited, nor is anything that gives something back: deletes, revokes, renewals. Without tenants it costs a comparison.
+ * this member's, over all its API workers. Whoever is root is not limited, nor is anything that gives something back: deletes, revokes, renewals. Without tenants it costs a comparison.
  */
+
 import type { AuthTables } from '../../auth/auth-table.ts';
 import type { Identity } from '../../auth/identity.ts';
 import type { ReadView } from '../../base/engine.ts';
@@ -12,6 +13,7 @@ import { LEASES } from '../../mvcc/lease-tree.ts';
 import type { PutOperation, TxnOperation } from '../../mvcc/operations.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Lane } from '../../ports/lane.ts';
+import type { WorkerGroup } from '../../shared/worker-group.ts';
 import { readWatched } from '../../space/watched-prefixes.ts';
 import { RequestRate } from '../../tenants/request-rate.ts';
 import { type KnownTenant, LIMIT_NAMES, type LimitName } from '../../tenants/tenant.ts';
@@ -22,6 +24,8 @@ import { TenantIndex } from './tenant-index.ts';
 export interface TenantGatePorts {
 	readonly lane: Pick<Lane, 'reader' | 'tenantChanges'>;
 	readonly tables: AuthTables;
+	readonly workers: WorkerGroup;
+	/** The same for all workers. */
 	readonly clock: Clock;
 	readonly later: (milliseconds: number, work: () => void) => void;
 }
@@ -30,8 +34,7 @@ export interface TenantGatePorts {
 export interface TenantUse {
 	readonly tenant: KnownTenant;
 	readonly rate: RequestRate | null;
-	watches: number;
-	/** Requests that were let through. */
+	/** Requests that this worker let through. */
 	requests: number;
 	/** Of puts that are on their way: more keys and bytes than the store has counted. */
 	pendingKeys: number;
@@ -44,7 +47,13 @@ export interface TenantState {
 	readonly keys: number;
 	readonly bytes: number;
 	readonly leases: number;
+	/** These three are of the whole member. */
+	readonly watches: number;
+	readonly requests: number;
+	readonly refused: number;
 }
+
+type Counted = 'watches' | 'requests' | 'refused';
 
 /** What a put adds, to whom. */
 interface Growth {
@@ -97,6 +106,7 @@ export class TenantGate {
 				return;
 			}
 			use.requests += 1;
+			this.#count(use, 'requests', 1);
 			wait = Math.max(wait, more);
 		}
 		if (wait === 0) {
@@ -142,18 +152,18 @@ export class TenantGate {
 	/** Gives back what is to be called once the watch is over. */
 	admitWatch(who: Identity, key: Uint8Array): (() => void) | TenantRefusal {
 		const uses = this.#askers(who, key);
-		const full = uses.find(({ tenant, watches }) => watches >= (tenant.limits.watches ?? Number.POSITIVE_INFINITY));
-		if (full !== undefined) {
-			return this.#refuse(full, 'watches');
-		}
-		for (const use of uses) {
-			use.watches += 1;
-		}
-		return () => {
+		// Counted first, or two workers could both take the last one.
+		const [full] = uses.filter((use) => this.#count(use, 'watches', 1) > (use.tenant.limits.watches ?? Number.POSITIVE_INFINITY));
+		const release = (): void => {
 			for (const use of uses) {
-				use.watches -= 1;
+				this.#count(use, 'watches', -1);
 			}
 		};
+		if (full === undefined) {
+			return release;
+		}
+		release();
+		return this.#refuse(full, 'watches');
 	}
 
 	/** All tenants, with what they have now. */
@@ -195,13 +205,14 @@ export class TenantGate {
 	// ---- details
 
 	#read(): void {
-		const { lane } = this.#ports;
+		const { lane, workers } = this.#ports;
 		this.#changes = lane.tenantChanges;
 		const before = new Map(this.#all.map((use) => [use.tenant.name, use]));
 		this.#all = lane.reader.read(listTenants).map((tenant) => {
 			const known = before.get(tenant.name);
 			const { requests } = tenant.limits;
-			const rate = requests === null ? null : requests === known?.tenant.limits.requests ? known.rate : new RequestRate(requests);
+			const key = `${tenant.number} ${requests}`;
+			const rate = requests === null ? null : new RequestRate(requests, (change) => workers.table('tenantRates').update(key, change));
 			// The same object where there was one: who holds something gives it back there.
 			return known === undefined ? newUse(tenant, rate) : Object.assign(known, { tenant, rate });
 		});
@@ -272,18 +283,26 @@ export class TenantGate {
 	#stateOf(view: ReadView, use: TenantUse): TenantState {
 		const { prefix, number, limits } = use.tenant;
 		const counted = readWatched(view, prefix) ?? { keys: 0, bytes: 0 };
-		return { use, ...counted, leases: limits.leases === null ? 0 : countLeases(view, number, limits.leases) };
+		const leases = limits.leases === null ? 0 : countLeases(view, number, limits.leases);
+		const total = (what: Counted): number => this.#count(use, what, 0);
+		return { use, ...counted, leases, watches: total('watches'), requests: total('requests'), refused: total('refused') };
+	}
+
+	/** Returns the total of all workers. */
+	#count({ tenant }: TenantUse, what: Counted, amount: number): number {
+		return this.#ports.workers.table('tenantCounts').add(`${what} ${tenant.number} ${tenant.name}`, amount);
 	}
 
 	#refuse(use: TenantUse, limit: LimitName): TenantRefusal {
 		use.refused[limit] += 1;
+		this.#count(use, 'refused', 1);
 		return { tenant: use.tenant, limit };
 	}
 }
 
 function newUse(tenant: KnownTenant, rate: RequestRate | null): TenantUse {
 	const refused = { bytes: 0, keys: 0, leases: 0, watches: 0, requests: 0 };
-	return { tenant, rate, watches: 0, requests: 0, pendingKeys: 0, pendingBytes: 0, refused };
+	return { tenant, rate, requests: 0, pendingKeys: 0, pendingBytes: 0, refused };
 }
 
 function hold(growths: ReadonlyMap<TenantUse, Growth>): () => void {

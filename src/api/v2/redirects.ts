@@ -2,31 +2,34 @@
  * What a client has written at the leader, where this member had sent it, it finds here when it reads next, as in etcd, whose members answer a write once they have
  * applied it. Here the leader answers, a moment before its followers apply. So for as long as such a write may take, reads wait for what is committed by now.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NOBODY } from '../../base/brand.ts';
 import type { Lane } from '../../ports/lane.ts';
+import { SharedTable } from '../../shared/table.ts';
 import type { HttpRoute } from '../http/router.ts';
 
 /** A leader that is gone answers nobody, and reads go on without one. */
 const WAIT_MILLISECONDS = 500;
 const REDIRECTED = 307;
+const LAST_REDIRECT = 'last redirect';
 
 export class Redirects {
 	readonly #lane: Lane;
 	readonly #milliseconds: number;
-	/** Seconds of the wall's clock. */
-	readonly #last: Uint32Array;
+	/** Has the time of the last redirect, in Unix milliseconds. */
+	readonly #table: SharedTable;
 
-	/** milliseconds: so long a write takes at most. memory: of all lanes, since a client's next connection may be another one's. */
-	constructor(lane: Lane, milliseconds: number, memory = new SharedArrayBuffer(Uint32Array.BYTES_PER_ELEMENT)) {
+	/** milliseconds: so long a write takes at most. table: of all lanes, since a client's next connection may be another one's. */
+	constructor(lane: Lane, milliseconds: number, table = new SharedTable()) {
 		this.#lane = lane;
 		this.#milliseconds = milliseconds;
-		this.#last = new Uint32Array(memory);
+		this.#table = table;
 	}
 
 	handle(request: IncomingMessage, response: ServerResponse, next: HttpRoute['handle']): void {
 		if (request.method !== 'GET' && request.method !== 'HEAD') {
-			response.once('finish', () => response.statusCode === REDIRECTED && this.#note());
+			response.once('finish', () => response.statusCode === REDIRECTED && this.#table.set(LAST_REDIRECT, Date.now()));
 			next(request, response);
 		} else if (this.#mustWait) {
 			this.#whenCurrent(() => response.destroyed || next(request, response));
@@ -35,15 +38,10 @@ export class Redirects {
 		}
 	}
 
-	#note(): void {
-		// Not sooner than it was, or the last write of all could be missed.
-		Atomics.store(this.#last, 0, Math.ceil(Date.now() / 1_000));
-	}
-
 	get #mustWait(): boolean {
 		const { leader } = this.#lane.leaderView;
 		const isFollower = leader !== NOBODY && leader !== this.#lane.selfSlot;
-		return isFollower && Date.now() - Atomics.load(this.#last, 0) * 1_000 <= this.#milliseconds;
+		return isFollower && Date.now() - (this.#table.get(LAST_REDIRECT) ?? 0) <= this.#milliseconds;
 	}
 
 	#whenCurrent(go: () => void): void {

@@ -2,10 +2,12 @@
  * All that one lane serves of v2 on the client port, modules of 0.4 included: a row each for the table of routes. Before all of them stands one gate, so that none
  * can be forgotten: while auth/door.ts is closed to guests, who does not log in gets no further. What a user may do is asked behind it.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Lane } from '../../ports/lane.ts';
 import type { PeerFigures } from '../../protocol/messages.ts';
+import { WorkerGroup } from '../../shared/worker-group.ts';
 import type { Audit } from '../access/audit.ts';
 import { redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf, sendNotFound } from '../http/router.ts';
@@ -60,8 +62,8 @@ export interface V2RoutesPorts {
 	};
 	/** With 0 in another turn of the thread, when others have had theirs. */
 	later(milliseconds: number, work: () => void): void;
-	/** Of all lanes: see Redirects. Default: of this one alone. */
-	readonly redirects?: SharedArrayBuffer;
+	/** Default: this one alone. */
+	readonly workers?: WorkerGroup;
 	/** For v2's share of the quota. Default: it has no limit. */
 	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
 	/** Large answers on their way, by address. Default: nobody counts. */
@@ -77,7 +79,8 @@ const CHANGEABLE = /^\/v2\/members(?:\/|$)/;
 /** Of a discovery token: 32 hex digits, as the classic service's had. */
 const TOKEN_BYTES = 16;
 
-export function v2Routes({ lane, changes, account, later, redirects, loadOf, quota }: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
+export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
+	const { lane, changes, account, later, workers = new WorkerGroup(), loadOf, quota } = ports;
 	const { credentials: passwords, audit, v3Users } = account;
 	const share = quota === undefined ? undefined : new V2QuotaShare(quota, lane, quota.sizes);
 	const door = new V2Door(options, { lane, passwords, v3Users, share });
@@ -85,7 +88,7 @@ export function v2Routes({ lane, changes, account, later, redirects, loadOf, quo
 	const stats = v2StatsRoute({
 		lane,
 		askFigures: (done) => lane.inquireFigures(done),
-		reads,
+		askCounts: workers.query('v2 counts', () => ({ ...reads, watchers: lane.v2Watches.size })),
 		startedAt: Date.now() - process.uptime() * 1_000,
 		leaderMilliseconds: () => lane.ticksOfLeader * options.tickMilliseconds,
 	});
@@ -94,7 +97,7 @@ export function v2Routes({ lane, changes, account, later, redirects, loadOf, quo
 		{ lane, changes, door, passwords },
 		{ ...options, reads, listings: new LongReads(later, LARGE_LISTINGS_MAX), ...(loadOf === undefined ? {} : { loadOf }) },
 	);
-	const sent = new Redirects(lane, options.requestMilliseconds, redirects);
+	const sent = new Redirects(lane, options.requestMilliseconds, workers.table('v2'));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => sent.handle(request, response, handle) });
 	const routes = [stats, v2LeaderRoute(lane), current(keys), discovery, current(modulesRoute(lane, door, options.writeRouting))];
 	return auditedRoutes(audit, gatedRoutes(lane, door, routes));

@@ -1,6 +1,6 @@
 /**
  * /v2/stats/self, /leader and /store, in etcd's words. What is counted in the tree is the cluster's; gets, watchers and the
- * time of the leader are those of the lane that is asked. Latencies are round trips of the probes between members.
+ * time of the leader are this member's. Latencies are round trips of the probes between members.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Lane, LeaderView } from '../../ports/lane.ts';
@@ -14,7 +14,8 @@ export interface V2StatsPorts {
 	readonly lane: Lane;
 	/** null: there was no answer in the request's time. */
 	readonly askFigures: (done: (figures: PeerFigures | null) => void) => void;
-	readonly reads: ReadCounts;
+	/** Of each API worker. */
+	readonly askCounts: () => Promise<readonly Readonly<Record<'success' | 'fail' | 'watchers', number>>[]>;
 	/** When the member started, and since when its leader has been known to lead; milliseconds. */
 	readonly startedAt: number;
 	readonly leaderMilliseconds: () => number;
@@ -120,9 +121,12 @@ function follower({ current, average, standardDeviation, minimum, maximum, succe
 	return { latency: { current, average, standardDeviation, minimum, maximum }, counts: { fail, success } };
 }
 
-function answerStore(response: ServerResponse, { lane, reads }: V2StatsPorts): void {
-	const { success, fail } = reads;
-	sendStats(response, { getsSuccess: success, getsFail: fail, ...lane.reader.read(readV2Stats), watchers: lane.v2Watches.size });
+function answerStore(response: ServerResponse, { lane, askCounts }: V2StatsPorts): void {
+	const ofTree = lane.reader.read(readV2Stats);
+	void askCounts().then((counts) => {
+		const total = (name: keyof (typeof counts)[number]): number => counts.reduce((sum, each) => sum + each[name], 0);
+		sendStats(response, { getsSuccess: total('success'), getsFail: total('fail'), ...ofTree, watchers: total('watchers') });
+	});
 }
 
 function sendStats(response: ServerResponse, stats: object): void {

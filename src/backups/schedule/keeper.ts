@@ -118,22 +118,6 @@ export class BackupKeeper {
 		return state === null || this.#options.settings.logMs === 0 ? state : { ...state, log: await this.#askLog() };
 	}
 
-	list(): Promise<Outcome<Values['list']>> {
-		const { settings } = this.#options;
-		return runWork<'list'>({ task: 'list', where: { settings } });
-	}
-
-	verify(name: string, restores: boolean): Promise<Outcome<Values['verify']>> {
-		const { settings, dataDirectory } = this.#options;
-		return runWork<'verify'>({ task: 'verify', where: { settings }, name, folder: join(dataDirectory, 'spool', VERIFY_FOLDER), restores });
-	}
-
-	/** Decrypted. */
-	send(name: string): SentBackup {
-		const { settings } = this.#options;
-		return sendWork({ task: 'send', where: { settings }, name });
-	}
-
 	metrics(): readonly Metric[] {
 		const { made, failed } = this.#maker.counts;
 		const seconds = this.state === null ? 0 : (Date.now() - this.state.ageFrom) / 1_000;
@@ -179,6 +163,18 @@ export class BackupKeeper {
 		}
 		return this.#isClosed ? null : parse<MakerReport>(await this.#ports.askMember(id, ORDERS[order]));
 	}
+}
+
+/** Reads the backups at their target. It needs no keeper, so every API worker can. */
+export function storedBackups({ settings, dataDirectory }: Pick<KeeperOptions, 'settings' | 'dataDirectory'>) {
+	const where = { settings };
+	return {
+		list: (): Promise<Outcome<Values['list']>> => runWork<'list'>({ task: 'list', where }),
+		verify: (name: string, restores: boolean): Promise<Outcome<Values['verify']>> =>
+			runWork<'verify'>({ task: 'verify', where, name, folder: join(dataDirectory, 'spool', VERIFY_FOLDER), restores }),
+		/** Decrypted. */
+		send: (name: string): SentBackup => sendWork({ task: 'send', where, name }),
+	};
 }
 
 const AGE_HELP = 'Time since the last good backup of the cluster was begun, or since there could have been one. Told by the leader alone.';

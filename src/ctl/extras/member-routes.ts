@@ -48,7 +48,7 @@ export interface MemberQuestion {
 	readonly silentMilliseconds?: number;
 	/** Of a server that has no such path: what it lacks. Default: it is an etcd. */
 	readonly absent?: string;
-	/** How often it is asked again while it answers 503: a leader may be about to be elected, or another lane know. Default: never. */
+	/** How often it is asked again while it answers 503: a leader may be about to be elected. Default: never. */
 	readonly repeats?: number;
 }
 

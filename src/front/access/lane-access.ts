@@ -1,14 +1,16 @@
 /** The access control of one lane with what it needs of the machine: chance, hashes, clocks, keys and the audit log's file. */
 
-import { createHash, createHmac, randomBytes, randomInt } from 'node:crypto';
+import { createHash, createHmac, randomInt } from 'node:crypto';
 import { type Access, openAccess } from '../../api/access/access.ts';
 import { HttpUsers } from '../../api/access/http-users.ts';
 import { AuthTables } from '../../auth/auth-table.ts';
 import { timerBound } from '../../base/timer-bound.ts';
 import type { AuthSettings } from '../../config/settings/auth.ts';
+import type { Clock } from '../../ports/clock.ts';
 import type { Lane } from '../../ports/lane.ts';
 import type { Logger } from '../../ports/logger.ts';
 import type { OffloadResult, PasswordJob } from '../../protocol/offload-jobs.ts';
+import type { WorkerGroup } from '../../shared/worker-group.ts';
 import { AuditLog } from './audit-log.ts';
 import { openJwtSigner } from './jwt-library.ts';
 
@@ -16,6 +18,9 @@ export interface LaneAccessPorts {
 	readonly lane: Lane;
 	readonly offload: (job: PasswordJob) => Promise<OffloadResult>;
 	readonly logger: Logger;
+	readonly workers: WorkerGroup;
+	/** The same for all workers. */
+	readonly clock: Clock;
 }
 
 export interface LaneAccess extends Access {
@@ -26,12 +31,11 @@ export interface LaneAccess extends Access {
 }
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
-const KEY_BYTES = 32;
 const MILLISECONDS_A_SECOND = 1_000;
 
 /** Throws FatalError where the configuration names files that cannot be used. */
-export async function openLaneAccess(settings: AuthSettings, { lane, offload, logger }: LaneAccessPorts): Promise<LaneAccess> {
-	const key = randomBytes(KEY_BYTES);
+export async function openLaneAccess(settings: AuthSettings, { lane, offload, logger, workers, clock }: LaneAccessPorts): Promise<LaneAccess> {
+	const key = workers.copySecret();
 	const tables = new AuthTables();
 	const audit = settings.auditLog === '' ? null : await AuditLog.open(settings.auditLog, logger);
 	const access = openAccess(settings, {
@@ -40,11 +44,12 @@ export async function openLaneAccess(settings: AuthSettings, { lane, offload, lo
 		offload,
 		logger,
 		audit,
+		workers,
 		signer: settings.token.kind === 'jwt' ? openJwtSigner(settings.token) : null,
 		keyedHash: (text) => createHmac('sha256', key).update(text).digest('base64'),
 		sha256: (text) => createHash('sha256').update(text).digest(),
 		randomLetters,
-		now: () => performance.now() / MILLISECONDS_A_SECOND,
+		now: clock,
 		unixSeconds: () => Date.now() / MILLISECONDS_A_SECOND,
 		later: (milliseconds, work) => void setTimeout(work, timerBound(milliseconds)).unref(),
 	});

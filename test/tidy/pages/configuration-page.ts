@@ -37,6 +37,34 @@ Set each option as a flag, as an environment variable, or in a configuration fil
 * Times are written as \`100ms\`, \`1m30s\` or \`2h\`.
 
 The options have the names, variables and defaults of etcd. Where a default differs, the table says so.
+
+## Threads
+
+API workers serve the clients. Where \`--placement\` gives them threads of their own, there is one for every two cores
+and 512 MiB of memory, at most eight. The limits of a container count. \`--api-lanes\` sets another number.
+
+* The kernel gives each connection to one worker (\`SO_REUSEPORT\`). That needs Linux and TCP; elsewhere the default is
+  one worker. A second member refuses a port that is in use, but another program of the same user can share it, if it
+  sets that socket option.
+* Tokens, login throttles, tenants' limits, connection limits, metrics and the dashboard cover all workers together.
+* \`--lane-requests-max\` and \`--lane-bytes-max\` apply to each worker.
+
+### Which setting helps which bottleneck
+
+The metric \`quorate_actor_busy_seconds_total\` and the dashboard show how busy each thread is. A thread that is busy most of
+the time is the bottleneck. \`npm run bench -- sweep\` compares the settings on your machine.
+
+| Bottleneck | Typical cause | What helps |
+|---|---|---|
+| the one thread of \`single\` | any load, with fewer than four cores | four cores and 1 GiB of memory, or \`--placement own\` |
+| all API workers | TLS, reads, lists, JSON, many connections | more cores, or a higher \`--api-lanes\` |
+| one API worker of several | one busy connection: a connection stays with the worker that accepted it | more connections in the client |
+| watch | many watchers, or many events | a higher \`--watch-lanes\`, up to the number of API workers; \`quorate grpc-proxy\` |
+| store | many writes, large transactions | a faster core; no setting, since one thread applies all writes |
+| log | slow fsyncs | a faster disk; more concurrent writers share an fsync |
+| raft, peer | many writes to many members | a faster core, or fewer members |
+| none, but \`too many requests\` | more outstanding requests than one API worker accepts | a higher \`--lane-requests-max\` or \`--lane-bytes-max\` |
+| memory | each thread has a heap | a lower \`--api-lanes\`, or \`--placement single\` |
 `;
 
 export function configurationPage(): string {

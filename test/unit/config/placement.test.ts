@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { makePlacement } from '../../../src/config/placement.ts';
+import { defaultApiLanes, makePlacement } from '../../../src/config/placement.ts';
 
 const GIBIBYTE = 2 ** 30;
 
@@ -41,4 +41,22 @@ test('config: placement: an unknown, missing or repeated role is named', () => {
 	assert.match(shape('raft+log+peer,api', 1, 1), /store, watch missing/);
 	assert.match(shape('raft+log+peer,store,watch,api,raft', 1, 1), /raft is there twice/);
 	assert.match(shape('', 1, 1), /"" is none/);
+});
+
+test('config: placement: by default there is an API worker for every two cores, at most eight', () => {
+	const workers = [2, 3, 4, 7, 8, 64].map((cores) => defaultApiLanes('own', { cores, memoryBytes: 64 * GIBIBYTE }));
+	assert.deepEqual(workers, [1, 1, 2, 3, 4, 8]);
+});
+
+test('config: placement: a small container has fewer API workers than its cores allow', () => {
+	const workers = [0.5, 1, 2].map((gibibytes) => defaultApiLanes('auto', { cores: 64, memoryBytes: gibibytes * GIBIBYTE }));
+	assert.deepEqual(workers, [1, 2, 4]);
+});
+
+test('config: placement: by default there is one API worker where it shares a thread', () => {
+	const placements = ['single', 'main', 'raft+log+peer,store,watch+api', 'raft+log+store+peer+watch,api'];
+	assert.deepEqual(
+		placements.map((placement) => defaultApiLanes(placement, { cores: 8, memoryBytes: 8 * GIBIBYTE })),
+		[1, 1, 1, 4],
+	);
 });

@@ -301,7 +301,6 @@ test('client port: closing does not wait for callers that never end', async () =
 		maxConcurrentStreams: 10,
 		memberId: '1',
 		clusterId: '2',
-		lanes: 1,
 		access: { hosts: [], ownHosts: [], origins: [] },
 		connectionsMax: 100,
 		addressConnectionsMax: 100,

@@ -2,19 +2,26 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequestRate } from '../../../src/tenants/request-rate.ts';
 
+function rateOf(perSecond: number): RequestRate {
+	let next: number | null = null;
+	return new RequestRate(perSecond, (change) => {
+		next = change(next);
+	});
+}
+
 test('tenants: rate: after a pause a tenth of a second goes at once, and then they go evenly', () => {
-	const rate = new RequestRate(100);
+	const rate = rateOf(100);
 	const waits = Array.from({ length: 13 }, () => Number(rate.take(0, 1)?.toFixed(3)));
 	assert.deepEqual(waits, [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0.01, 0.02, 0.03]);
 });
 
 test('tenants: rate: who would wait too long takes no place', () => {
-	const rate = new RequestRate(1);
+	const rate = rateOf(1);
 	assert.deepEqual([rate.take(0, 1), rate.take(0, 1), rate.take(0, 1), rate.take(0.5, 2)], [0, 1, null, 1.5]);
 });
 
 test('tenants: rate: no more than the rate gets through in the long run', () => {
-	const rate = new RequestRate(50);
+	const rate = rateOf(50);
 	let through = 0;
 	for (let at = 0; at < 10; at += 0.001) {
 		through += rate.take(at, 0) === 0 ? 1 : 0;

@@ -1,10 +1,11 @@
 /** Passwords: what was right is known again without work, guessing is bounded by name and by address, and a name that is not there costs the same (threat T5). */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Credentials } from '../../../../src/api/access/credentials.ts';
-import { FailureLimits } from '../../../../src/api/access/failure-limits.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { type OffloadResult, OTHER, type PasswordJob, SAME } from '../../../../src/protocol/offload-jobs.ts';
+import { WorkerGroup } from '../../../../src/shared/worker-group.ts';
 
 const OK = CODES.ok.code;
 const WRONG = CODES.auth_failed.code;
@@ -22,6 +23,7 @@ class Subject {
 		},
 		keyedHash: (text) => `hash of ${text}`,
 		now: () => this.now,
+		workers: new WorkerGroup(),
 	});
 
 	verify(password: string, more: { readonly name?: string; readonly storedHash?: string; readonly remoteAddress?: string } = {}): Promise<number> {
@@ -87,12 +89,4 @@ test('credentials: a full queue is no wrong password', async () => {
 	}
 	subject.answer = null;
 	assert.equal(await subject.verify('right'), OK);
-});
-
-test('limits: the table is bounded, and the oldest goes first', () => {
-	const limits = new FailureLimits({ burst: 1, perSecond: 1 });
-	for (let i = 0; i < 5_000; i++) {
-		limits.attempt(`k${i}`, i);
-	}
-	assert.equal(limits.size, 4_096);
 });

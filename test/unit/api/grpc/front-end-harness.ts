@@ -49,7 +49,6 @@ export class FrontEndHarness {
 			maxConcurrentStreams: 100,
 			memberId: MEMBER_IDS[0],
 			clusterId: CLUSTER_ID,
-			lanes: 1,
 			access: { hosts: [], ownHosts: [], origins: [] },
 			connectionsMax: 1_000,
 			addressConnectionsMax: 1_000,

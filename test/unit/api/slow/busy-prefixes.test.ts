@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meteredMethod } from '../../../../src/api/grpc/call-metrics.ts';
-import { BusyPrefixes, prefixOf } from '../../../../src/api/slow/busy-prefixes.ts';
+import { BusyPrefixes, busiestPrefixes, prefixOf } from '../../../../src/api/slow/busy-prefixes.ts';
 import { CallMeter, type CallWatch } from '../../../../src/base/call-meter.ts';
 import { etcdserverpb } from '../../../../src/rpc/generated/messages.js';
 
@@ -26,12 +26,12 @@ function open() {
 
 test('api: busy prefixes: reads and writes are told by their shares, the busiest first', () => {
 	const { busy, reads, writes, call } = open();
-	busy.list();
+	busy.counts();
 	for (const key of ['/a/x/1', '/a/x/2', '/a/y/1', '/a/x/3']) {
 		call(reads, key);
 	}
 	call(writes, '/b/z/1');
-	assert.deepEqual(busy.list(), [
+	assert.deepEqual(busiestPrefixes([busy.counts()]), [
 		{ prefix: '/a/x/', reads: 0.75, writes: 0 },
 		{ prefix: '/a/y/', reads: 0.25, writes: 0 },
 		{ prefix: '/b/z/', reads: 0, writes: 1 },
@@ -41,18 +41,18 @@ test('api: busy prefixes: reads and writes are told by their shares, the busiest
 test('api: busy prefixes: nothing is counted before somebody asks, nor when nobody has asked for a while', () => {
 	const { busy, reads, other, call } = open();
 	assert.equal(reads.watch, other);
-	busy.list();
+	busy.counts();
 	call(reads, '/a/x/1');
 	for (let second = 0; second < 5; second++) {
 		busy.tick();
 	}
 	assert.equal(reads.watch, other);
-	assert.deepEqual(busy.list(), []);
+	assert.deepEqual(busiestPrefixes([busy.counts()]), []);
 });
 
 test('api: busy prefixes: who looked at calls before still hears of them', () => {
 	const { busy, reads, heard, call } = open();
-	busy.list();
+	busy.counts();
 	call(reads, 'k');
 	assert.equal(heard.length, 1);
 });

@@ -8,6 +8,7 @@ import { ANONYMOUS, type Identity } from '../../../../src/auth/identity.ts';
 import type { Index } from '../../../../src/base/brand.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { LEASES } from '../../../../src/mvcc/lease-tree.ts';
+import { WorkerGroup } from '../../../../src/shared/worker-group.ts';
 import { encodeTenant, type TenantLimits } from '../../../../src/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/tenants/tenant-tree.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
@@ -41,7 +42,8 @@ function open() {
 		);
 		lane.tenantChanges += 1;
 	};
-	return { engine, clock, waiting, set, gate: new TenantGate({ lane, tables: new AuthTables(), clock: () => clock.seconds, later }) };
+	const ports = { lane, workers: new WorkerGroup(), tables: new AuthTables(), clock: () => clock.seconds, later };
+	return { engine, clock, waiting, set, gate: new TenantGate(ports), ofOtherWorker: new TenantGate(ports) };
 }
 
 /** How a request fares: now, later, or the text of its refusal. */
@@ -152,4 +154,19 @@ test('api: tenants: a watch that is over makes room for another', () => {
 	assert.equal(typeof gate.admitWatch(ANONYMOUS, bytes('/a/b')), 'object');
 	end();
 	assert.equal(typeof gate.admitWatch(ANONYMOUS, bytes('/a/b')), 'function');
+});
+
+test('api: tenants: watches are counted over all API workers', () => {
+	const { gate, ofOtherWorker, set } = open();
+	set('a', {}, { watches: 1 });
+	assert.equal(gate.isOn && ofOtherWorker.isOn, true);
+	assert.equal(typeof gate.admitWatch(ANONYMOUS, bytes('/a/')), 'function');
+	assert.equal(typeof ofOtherWorker.admitWatch(ANONYMOUS, bytes('/a/')), 'object');
+});
+
+test('api: tenants: all API workers share one request rate', () => {
+	const subject = open();
+	subject.set('a', {}, { requests: 1 });
+	const first = paceOf(subject, ANONYMOUS, '/a/');
+	assert.notEqual(paceOf({ ...subject, gate: subject.ofOtherWorker }, ANONYMOUS, '/a/'), first);
 });
