@@ -13,9 +13,6 @@ export type Tree = number;
 /** Called for each record of a scan; returns false to stop. The bytes are only valid during the call: copy what outlives it. */
 export type Visit = (key: Uint8Array, value: Uint8Array) => boolean;
 
-/** Of a record that is visited where it lies: its key begins in keys at keyAt, its value is values[lo, hi). Good until the call returns. False: no more. */
-export type VisitPlace = (keys: Uint8Array, keyAt: number, values: Uint8Array, lo: number, hi: number) => boolean;
-
 export interface ReadView {
 	/** The value, as bytes that the caller may keep, or null. */
 	get(tree: Tree, key: Uint8Array): Uint8Array | null;
@@ -27,17 +24,6 @@ export interface ReadView {
 	skim?(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void;
 	/** Descending over lo <= key < hi, from the greatest; hi null: from the end. */
 	scanBack(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void;
-	/**
-	 * For who reads thousands of records at once. It may be later than this view, or lack what this one sees of a transaction under way; it is good for as long
-	 * as this one. Left out, or null: nothing is faster than scan.
-	 */
-	newestCommit?(): CommitView | null;
-}
-
-/** A commit that is read where it lies: much of it faster than by other views, and single records more slowly. */
-export interface CommitView extends ReadView {
-	/** As scan, and without an object for each record. */
-	each(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: VisitPlace): void;
 }
 
 /** A tree is not written inside a scan of it (collect the keys first); other trees may be. */

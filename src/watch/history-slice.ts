@@ -3,7 +3,7 @@
  * within one, and after about so many records or bytes: only a single revision larger than that makes it longer.
  */
 import { assert } from '../base/assert.ts';
-import { type CommitView, type ReadView, skim, type Visit, type VisitPlace } from '../base/engine.ts';
+import { type ReadView, skim, type Visit } from '../base/engine.ts';
 import { TREE } from '../base/store-trees.ts';
 import {
 	getHistory,
@@ -15,7 +15,6 @@ import {
 	readMainAt,
 	readSubAt,
 	revisionKey,
-	verifyRecord,
 } from '../mvcc/history.ts';
 import { keyPlace } from '../mvcc/stored-key-value.ts';
 import { encodeEvent, forgetEvents, type WatchEvent } from './event-encoding.ts';
@@ -34,8 +33,6 @@ export interface SliceRequest {
 	readonly isWhole: boolean;
 	/** The revisions that the view may lack. */
 	readonly recent: RecentHistory;
-	/** Where all of them are, to be read there; null: by the view. */
-	readonly commit: CommitView | null;
 }
 
 export interface Slice {
@@ -65,24 +62,18 @@ export function readSlice(view: ReadView, index: WatchIndex, request: SliceReque
 	let records = 0;
 	let last = request.from - 1;
 	let isCut = false;
-	const visit: VisitPlace = (keys, keyAt, bytes, lo, hi) => {
-		const main = readMainAt(keys, keyAt);
+	const visit: Visit = (key, record) => {
+		const main = readMainAt(key, 0);
 		if (main !== last && (records >= request.recordsMax || gatherer.bytes >= request.bytesMax)) {
 			isCut = true;
 			return false;
 		}
 		last = main;
 		records++;
-		gatherer.take(main, readSubAt(keys, keyAt), bytes, lo, hi);
+		gatherer.take(main, readSubAt(key, 0), record);
 		return true;
 	};
-	const [lo, hi] = [revisionKey(request.from, 0), revisionKey(upTo + 1, 0)];
-	const visitWhole: Visit = (key, record) => visit(key, 0, record, 0, record.length);
-	if (request.commit !== null) {
-		request.commit.each(TREE.history, lo, hi, visit);
-	} else {
-		skim(view, TREE.history, lo, hi, visitWhole);
-	}
+	skim(view, TREE.history, revisionKey(request.from, 0), revisionKey(upTo + 1, 0), visit);
 	return { upTo: isCut ? last : upTo, touched: gatherer.touched };
 }
 
@@ -93,7 +84,7 @@ function lookUp(get: GetRecord, gatherer: Gatherer, { from, upTo, recordsMax, by
 	for (; main <= upTo && records < recordsMax && gatherer.bytes < bytesMax; main++) {
 		let sub = 0;
 		for (let record = get(main, sub); record !== null; record = get(main, sub)) {
-			gatherer.take(main, sub, record, 0, record.length);
+			gatherer.take(main, sub, record);
 			sub++;
 		}
 		records += sub;
@@ -119,15 +110,14 @@ class Gatherer {
 		this.#index = index;
 	}
 
-	/** A record that is bytes[lo, hi). */
-	take(main: number, sub: number, bytes: Uint8Array, lo: number, hi: number): void {
-		const kvAt = verifyRecord(main, sub, bytes, lo, hi);
+	take(main: number, sub: number, record: Uint8Array): void {
+		const kv = readBody(main, sub, record);
 		this.#hitCount = 0;
-		this.#index.match(keyPlace(bytes, kvAt, hi), this.#hit);
+		this.#index.match(keyPlace(kv), this.#hit);
 		if (this.#hitCount === 0) {
 			return;
 		}
-		const event = this.#encode(main, bytes, lo, kvAt, hi);
+		const event = this.#encode(main, record, kv);
 		for (let i = 0; i < this.#hitCount; i++) {
 			const interest = this.#hits[i] as Interest;
 			if (interest.push(event)) {
@@ -136,8 +126,7 @@ class Gatherer {
 		}
 	}
 
-	/** Of a record at lo, whose key-value is bytes[kvAt, hi). */
-	#encode(main: number, bytes: Uint8Array, lo: number, kvAt: number, hi: number): WatchEvent {
+	#encode(main: number, record: Uint8Array, kv: Uint8Array): WatchEvent {
 		let wantsPlain = false;
 		let wantsPrevious = false;
 		for (let i = 0; i < this.#hitCount; i++) {
@@ -145,10 +134,9 @@ class Gatherer {
 			wantsPlain ||= prevKvs < watchers.length;
 			wantsPrevious ||= prevKvs > 0;
 		}
-		const isDelete = isTombstoneAt(bytes, lo);
-		const kv = bytes.subarray(kvAt, hi);
+		const isDelete = isTombstoneAt(record, 0);
 		const plain = wantsPlain ? encodeEvent({ revision: main, isDelete, kv, previous: null }) : null;
-		const previous = wantsPrevious ? readPrevious(this.#get, main, headerOf(bytes.subarray(lo, kvAt))) : null;
+		const previous = wantsPrevious ? readPrevious(this.#get, main, headerOf(record)) : null;
 		const withPrevious = wantsPrevious ? encodeEvent({ revision: main, isDelete, kv, previous }) : null;
 		this.bytes += lengthOf(plain) + lengthOf(withPrevious);
 		return { revision: main, isDelete, plain, withPrevious };

@@ -6,9 +6,9 @@
  * those that read all of history. Who finds no catch-up waits, in order.
  */
 import { assert } from '../../base/assert.ts';
-import type { CommitView, ReadView } from '../../base/engine.ts';
+import type { ReadView } from '../../base/engine.ts';
 import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
-import { readStoreState, type StoreState } from '../../mvcc/store-state.ts';
+import { readStoreState } from '../../mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../watch/history-slice.ts';
 import type { Interest } from '../../watch/interest.ts';
 import type { RecentHistory } from '../../watch/recent-history.ts';
@@ -37,21 +37,11 @@ interface CatchUp {
 	position: number;
 }
 
-/** Where a slice is read, and how the store stands there. */
-interface Source {
-	/** null: by the view. */
-	readonly commit: CommitView | null;
-	readonly state: StoreState;
-}
-
 /** Those that wait and are looked at when a catch-up has ended. */
 const WAITING_LOOKED_AT = WATCH_CATCH_UP_WATCHERS_MAX;
 
 /** Of a slice of the live watchers. About what a client with a window of 64 KiB takes at a time: it then reads one slice while the next is made. */
 const SLICE_SHARE = 0.3;
-
-/** So few are found faster by LMDB. */
-const FEW_REVISIONS = 4;
 
 /** In a catch-up of more there is mostly one whose stream has room. */
 const LOOKED_AT_MAX = 4;
@@ -136,9 +126,7 @@ export class CatchUps {
 	/** The position moves before anything is sent: a watcher that is handed back must not join the very catch-up that has passed it. */
 	#slice(view: ReadView, catchUp: CatchUp): Slice {
 		const from = catchUp.position;
-		const { commit, state } = this.#sourceFor(view, from);
-		// A commit knows by itself what compaction has taken from it.
-		this.#cancelPassed(catchUp, state.compactRevision);
+		this.#cancelPassed(catchUp, readStoreState(view).compactRevision);
 		if (catchUp.index.size <= LOOKED_AT_MAX) {
 			// What is read for streams without room is read again when they have some.
 			for (const watcher of catchUp.index.watchers()) {
@@ -151,17 +139,9 @@ export class CatchUps {
 		const { liveRevision } = this.#feed;
 		assert(from <= liveRevision, () => `a catch-up at ${from}, the actor at ${liveRevision}`);
 		const bounds = { recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords), bytesMax: WATCH_SLICE_BYTES };
-		const upTo = commit === null ? liveRevision : Math.min(liveRevision, state.revision);
-		const slice = readSlice(view, catchUp.index, { from, upTo, ...bounds, isWhole: false, commit, recent: this.#feed.recent });
+		const slice = readSlice(view, catchUp.index, { from, upTo: liveRevision, ...bounds, isWhole: false, recent: this.#feed.recent });
 		catchUp.position = slice.upTo + 1;
 		return slice;
-	}
-
-	/** Much is read faster where it lies, as far as it is committed. Few records may be many revisions, and the other way round. */
-	#sourceFor(view: ReadView, from: number): Source {
-		const commit = this.#feed.liveRevision - from >= FEW_REVISIONS ? (view.newestCommit?.() ?? null) : null;
-		const state = readStoreState(commit ?? view);
-		return commit === null || state.revision >= from ? { commit, state } : { commit: null, state: readStoreState(view) };
 	}
 
 	/** Never silently past a compaction: what it dropped the watcher would miss (etcd-io/etcd#17529). */

@@ -245,7 +245,6 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 			bytesMax: WATCH_SLICE_BYTES,
 			isWhole,
 			recent: this.recent,
-			commit: null,
 		});
 	}
 }

@@ -16,7 +16,6 @@ import { asFatalFault, flushDirectory, flushFile } from '../durable-files.ts';
 import { areFlushesOff } from '../flushes.ts';
 import { freeBytesAt, isOutOfQuota, saysDiskFull } from '../full-disk.ts';
 import { open } from './library.ts';
-import { NewestCommit } from './newest-commit.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
 import { LmdbReadView, type LmdbTree, LmdbWriteView, PAGE_BYTES, RECORD_CODECS } from './views.ts';
@@ -149,15 +148,13 @@ export class LmdbReader implements EngineReader {
 	protected readonly trees: readonly LmdbTree[];
 	protected state: 'idle' | 'reading' | 'writing' | 'closed' = 'idle';
 	readonly #view: LmdbReadView;
-	readonly #newest: NewestCommit;
 	readonly #pins = new Set<PinnedView>();
 
 	constructor(options: LmdbReaderOptions, root: Root, trees: readonly LmdbTree[]) {
 		this.#options = options;
 		this.root = root;
 		this.trees = trees;
-		this.#newest = new NewestCommit(options.path, options.trees);
-		this.#view = new LmdbReadView(trees, null, () => this.#newest.view());
+		this.#view = new LmdbReadView(trees, null);
 	}
 
 	get path(): string {
@@ -225,7 +222,6 @@ export class LmdbReader implements EngineReader {
 			pin.release();
 		}
 		this.state = 'closed';
-		this.#newest.close();
 		void this.root.close();
 	}
 }

@@ -5,11 +5,14 @@
 import fs from 'node:fs';
 import { assert, must } from '../../base/assert.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import type { CommitView, Tree, Visit, VisitPlace } from '../../base/engine.ts';
+import type { ReadView, Tree, Visit } from '../../base/engine.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 import { type MetaPage, readNewerMetaPage, treeRecordsOf } from './meta-page.ts';
 import { PageDamage, PageFile, TreePage, type TreeRecord } from './page.ts';
 import { PAGE_BYTES } from './views.ts';
+
+/** Visits a record in place: its key begins in keys at keyAt, its value is values[lo, hi). Valid until the call returns. False stops the scan. */
+type VisitPlace = (keys: Uint8Array, keyAt: number, values: Uint8Array, lo: number, hi: number) => boolean;
 
 interface Range {
 	readonly lo: Uint8Array;
@@ -30,7 +33,7 @@ const RUNS = 16;
 /** A commit writes one of the two; that one does so between any two looks means that something else is wrong. */
 const LOOKS_MAX = 1_000;
 
-export class LmdbFileView implements CommitView {
+export class LmdbFileView implements ReadView {
 	readonly transactionId: number;
 	readonly #file: PageFile;
 	readonly #trees: readonly TreeRecord[];
@@ -67,6 +70,7 @@ export class LmdbFileView implements CommitView {
 		this.#walk(this.#record(tree), { lo, hi, isBack: true }, (page, i) => visit(page.key(i), this.#value(page, i)));
 	}
 
+	/** As scan, without an object for each record. */
 	each(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: VisitPlace): void {
 		this.#walk(this.#record(tree), { lo, hi, isBack: false }, (page, i) => {
 			const at = page.dataAt(i);

@@ -73,15 +73,6 @@ export function readNewerMetaPage(descriptor: number, where: string): MetaPage {
 	return second.transactionId > first.transactionId ? second : first;
 }
 
-const looked = Buffer.alloc(PAGE_BYTES + TRANSACTION_AT + 8);
-
-/** Whether this commit of an open data file is still its newest. */
-export function isNewestCommit(descriptor: number, transactionId: number): boolean {
-	const read = fs.readSync(descriptor, looked, 0, looked.length, 0);
-	const idAt = (at: number): number => Number(looked.readBigUInt64LE(at + TRANSACTION_AT));
-	return read === looked.length && Math.max(idAt(0), idAt(PAGE_BYTES)) === transactionId;
-}
-
 /**
  * Puts the page into both slots, each with its own page number. Not flushed: if a crash loses or tears it, the next opening does it again.
  */

@@ -7,7 +7,7 @@ import type { Database, Transaction } from 'lmdb';
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import { type CommitView, ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
+import { ENGINE_KEY_BYTES_MAX, type ReadView, type Tree, type Visit, type WriteView } from '../../base/engine.ts';
 
 export type LmdbTree = Database<Uint8Array, Uint8Array>;
 
@@ -134,13 +134,11 @@ function assertBound(bound: Uint8Array): void {
 export class LmdbReadView implements ReadView {
 	readonly #trees: readonly LmdbTree[];
 	readonly #options: { readonly transaction: Transaction } | null;
-	readonly #newest: (() => CommitView) | null;
 	/** Scans under way, by tree: a write to a tree under one's own cursor is refused, since what the cursor would then see is undefined. */
 	protected readonly scans: number[];
 
-	constructor(trees: readonly LmdbTree[], transaction: Transaction | null, newest: (() => CommitView) | null = null) {
+	constructor(trees: readonly LmdbTree[], transaction: Transaction | null) {
 		this.#trees = trees;
-		this.#newest = newest;
 		this.#options = transaction === null ? null : { transaction };
 		this.scans = trees.map(() => 0);
 	}
@@ -188,15 +186,6 @@ export class LmdbReadView implements ReadView {
 			query.exclusiveStart = true;
 		}
 		this.#run(tree, query, visit, null);
-	}
-
-	newestCommit(): CommitView | null {
-		if (this.#newest === null) {
-			return null;
-		}
-		// lmdb-js begins the read transaction with the first look-up, and that must hold the pages before anybody looks for the newest.
-		this.get(0, LEAST_KEY);
-		return this.#newest();
 	}
 
 	protected tree(tree: Tree): LmdbTree {

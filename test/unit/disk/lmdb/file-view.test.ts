@@ -53,21 +53,6 @@ function found(view: ReadView, way: 'scan' | 'scanBack', tree: number, [lo, hi]:
 	return records;
 }
 
-it('lmdb: newest commit: of a view has what was committed, anew with each commit, and nothing that was not', () => {
-	const engine = openEngine();
-	const newest = (): readonly string[] =>
-		engine.read((view) => {
-			const commit = view.newestCommit?.() ?? null;
-			return commit === null ? [] : found(commit, 'scan', 0, [keyOf(0), null]);
-		});
-	const counts: number[] = [];
-	for (let n = 1; n <= 3; n++) {
-		engine.write((view) => view.put(0, keyOf(n), Buffer.of(n)));
-		counts.push(newest().length);
-	}
-	assert.deepEqual(counts, [1, 2, 3]);
-});
-
 it('lmdb: file view: finds what LMDB finds, forwards, backwards, between any bounds and by its key', () => {
 	const engine = openEngine();
 	const random = new SeededRandom(5);
