@@ -84,7 +84,6 @@ function multiply(polynomial: number, a: number, b: number): number {
 
 const POLYNOMIAL = 0xedb88320;
 const TABLES = makeCrcTables(POLYNOMIAL);
-export const shiftCrc32 = makeCrcShift(POLYNOMIAL);
 /** From here on a call into zlib costs less than the loop. */
 export const NATIVE_CRC_BYTES_MIN = 256;
 

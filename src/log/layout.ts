@@ -65,8 +65,6 @@ export function encodeEntry(index: Index, entry: DecodedEntry, checksum: Checksu
 export interface Cursor {
 	readonly bytes: Uint8Array;
 	at: number;
-	/** A payload of this size is not copied: its place is left as it is. Default: none is. */
-	readonly gapBytesMin?: number;
 }
 
 /** Reused for every entry: a view of the record under way would be garbage each time. */
@@ -80,9 +78,7 @@ export function writeEntry(cursor: Cursor, index: Index, term: Term, kind: Entry
 	writeUint48(checked, 2, term);
 	writeUint32(bytes, at, checksum(payload, checksum(checked, index >>> 0)));
 	bytes.set(checked, at + 4);
-	if (cursor.gapBytesMin === undefined || payload.length < cursor.gapBytesMin) {
-		bytes.set(payload, at + ENTRY_HEADER_BYTES);
-	}
+	bytes.set(payload, at + ENTRY_HEADER_BYTES);
 	cursor.at = at + ENTRY_HEADER_BYTES + payload.length;
 }
 

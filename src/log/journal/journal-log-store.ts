@@ -240,12 +240,8 @@ export class JournalLogStore implements LogStore {
 		assert(!this.#lateFlush.isUnderWay, 'a record of the journal while the one before it is being flushed');
 		this.#makeRoom(RECORD_HEADER_BYTES + this.#writer.length);
 		const { id, generation, end: at } = this.#ring.active;
-		const { parts, crc } = this.#writer.seal({ generation, sequence: this.#sequence + 1, previous: this.#chain, kind });
-		let end = at;
-		for (const part of parts) {
-			files.write(id, end, part);
-			end += part.length;
-		}
+		const { record, crc } = this.#writer.seal({ generation, sequence: this.#sequence + 1, previous: this.#chain, kind });
+		files.write(id, at, record);
 		// A segment's first record is flushed at once: a fold of all before it would have the engine's mark count on that record (mark.ts).
 		if (late !== null && at > 0 && this.#rules.flushEachRecord) {
 			this.#lateFlush.begin(id, late);

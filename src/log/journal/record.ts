@@ -7,7 +7,6 @@
  * that a length is believed before its body is read; the second covers everything, the body included. Not here: the body (steps.ts).
  */
 import { assert } from '../../base/assert.ts';
-import { type SummedPiece, sumAround } from '../../base/summed-piece.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import type { Checksum } from '../layout.ts';
 
@@ -46,14 +45,8 @@ export function spanOf(length: number): number {
 	return Math.ceil((RECORD_HEADER_BYTES + length) / RECORD_ALIGNMENT) * RECORD_ALIGNMENT;
 }
 
-/** Completes the record whose body is at the end of these bytes, behind the room for its header; returns its CRC. summed: pieces of the body, in order. */
-export function sealRecord(
-	record: Uint8Array,
-	header: Omit<RecordHeader, 'length' | 'crc'>,
-	salt: number,
-	checksum: Checksum,
-	summed: readonly SummedPiece[] = [],
-): number {
+/** Completes the record whose body is at the end of these bytes, behind the room for its header; returns its CRC. */
+export function sealRecord(record: Uint8Array, header: Omit<RecordHeader, 'length' | 'crc'>, salt: number, checksum: Checksum): number {
 	assert(record.length >= RECORD_HEADER_BYTES, () => `a record of ${record.length} bytes`);
 	writeUint32(record, 0, record.length - RECORD_HEADER_BYTES);
 	writeUint48(record, 4, header.generation);
@@ -63,7 +56,7 @@ export function sealRecord(
 	record[FORMAT_AT] = RECORD_FORMAT;
 	record[KIND_AT] = header.kind;
 	writeUint32(record, HEADER_CRC_AT, checksum(record.subarray(0, HEADER_CRC_AT), salt));
-	const crc = crcOf(record, salt, checksum, summed);
+	const crc = crcOf(record, salt, checksum);
 	writeUint32(record, CRC_AT, crc);
 	return crc;
 }
@@ -100,6 +93,6 @@ export function bodyOf(bytes: Uint8Array, at: number, header: RecordHeader): Uin
 	return bytes.subarray(at + RECORD_HEADER_BYTES, at + RECORD_HEADER_BYTES + header.length);
 }
 
-function crcOf(record: Uint8Array, salt: number, checksum: Checksum, summed: readonly SummedPiece[] = []): number {
-	return sumAround(record, RECORD_HEADER_BYTES, checksum(record.subarray(0, CRC_AT), salt), checksum, summed);
+function crcOf(record: Uint8Array, salt: number, checksum: Checksum): number {
+	return checksum(record.subarray(RECORD_HEADER_BYTES), checksum(record.subarray(0, CRC_AT), salt));
 }

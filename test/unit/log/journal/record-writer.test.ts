@@ -22,7 +22,7 @@ test('journal: record writer: a record with large payloads has the sum of all it
 				const entries = { first: first as Index, terms: sizes.map(() => 3 as Term), kinds: sizes.map(() => 1 as const), payloads };
 				writer.addBatch({ ...batch({ first: 1, terms: [] }), entries });
 			}
-			const record = Buffer.concat(writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps }).parts);
+			const record = writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps }).record;
 			const header = readHeader(record, 0, SALT, crc32);
 			assert.ok(header !== null && isWhole(record, 0, header, SALT, crc32));
 			writer.clear();

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import type { Index, Term } from '../../../../src/base/brand.ts';
-import { concatBytes } from '../../../../src/base/bytes.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND } from '../../../../src/log/journal/record.ts';
 import { RecordWriter } from '../../../../src/log/journal/record-writer.ts';
 import { decodeSteps, type JournalStep } from '../../../../src/log/journal/steps.ts';
@@ -49,7 +48,7 @@ function written(work: readonly (LogBatch | number)[]): { readonly body: Uint8Ar
 		}
 		return { kind: 'batch', batch: each, entriesAt: writer.addBatch(each) };
 	});
-	const record = concatBytes(writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps }).parts);
+	const record = writer.seal({ generation: 1, sequence: 1, previous: 0, kind: RECORD_KIND.steps }).record;
 	return { body: record.slice(RECORD_HEADER_BYTES), steps };
 }
 
