@@ -116,8 +116,6 @@ export interface FrontEnd {
 	metrics(): readonly Metric[];
 	/** null: it serves all. */
 	overload(): OverloadState | null;
-	/** What has been answered leaves now. */
-	flush(): void;
 	/** No new connections and no new calls on old ones; what is begun goes on. */
 	stopAccepting(): void;
 	/** Ends what is left, waiting for it a bounded time. */
@@ -193,7 +191,6 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		served: listeners.flatMap(({ urls }, i) => servedAt(urls, faces[i]?.traffic ?? null)),
 		metrics: () => [...serviceMetrics(services), ...checks.metrics(), memberSlots(lane), ...certificateMetrics(options)],
 		overload: () => services.overload.state(),
-		flush: () => engine.flush(),
 		stopAccepting,
 		close,
 	};

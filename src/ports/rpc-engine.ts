@@ -20,7 +20,7 @@ export interface RpcPeer {
 export interface RpcCall extends RpcPeer {
 	/** rest: the bytes behind these, in parts of which none is empty: a large value need not be copied for its answer. */
 	succeed(response: Uint8Array, ...rest: readonly Uint8Array[]): void;
-	/** With a response whose bytes are these one after the other, none of them empty. It may be of any size: they are let go as they are sent. */
+	/** With a response whose bytes are these one after the other; none is empty, or ends inside the tag or length of a field. It may be of any size: they are let go as they are sent. */
 	succeedInPieces(pieces: readonly Uint8Array[]): void;
 	/** Before `succeed`: done is called when its bytes are read no more, if that is ever known. */
 	whenSent?(done: () => void): void;

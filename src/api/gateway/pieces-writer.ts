@@ -17,7 +17,7 @@ export class PiecesWriter {
 		this.#json = new PiecewiseJson(shape, encoding);
 	}
 
-	/** Each piece is whole fields, none empty. They are let go as they are written. */
+	/** The pieces are let go as they are written. */
 	write(pieces: readonly Uint8Array[]): void {
 		// The next piece is the last.
 		this.#writeNext([...pieces].reverse());
@@ -25,7 +25,8 @@ export class PiecesWriter {
 
 	#writeNext(left: Uint8Array[]): void {
 		for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
-			if (!this.#sink.part(this.#json.push(piece))) {
+			const text = this.#json.push(piece);
+			if (text !== '' && !this.#sink.part(text)) {
 				this.#response.once('drain', () => this.#writeNext(left));
 				return;
 			}

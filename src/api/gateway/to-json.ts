@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { assert } from '../../base/assert.ts';
+import { VarintReader } from '../../base/varint.ts';
 import type { BytesEncoding } from './from-json.ts';
 import type { FieldShape, MessageShape, ScalarType } from './message-shape.ts';
 
@@ -17,7 +18,7 @@ export function messageToJson(shape: MessageShape, bytes: Uint8Array, encoding: 
 	return new Printer(bytes, encoding).message(shape, bytes.length);
 }
 
-/** A message that comes in pieces, each of them whole fields: their texts one after the other are its JSON. */
+/** A message that comes in pieces, which may end inside the content of a field: their texts one after the other are its JSON. */
 export class PiecewiseJson {
 	readonly #shape: MessageShape;
 	readonly #encoding: BytesEncoding;
@@ -25,6 +26,9 @@ export class PiecewiseJson {
 	#open: FieldShape | null = null;
 	#text = '{';
 	#isFirst = true;
+	/** The pieces of a field that has begun, and how many bytes of it are still to come. */
+	readonly #begun: Uint8Array[] = [];
+	#missing = 0;
 
 	constructor(shape: MessageShape, encoding: BytesEncoding) {
 		this.#shape = shape;
@@ -32,7 +36,8 @@ export class PiecewiseJson {
 	}
 
 	push(piece: Uint8Array): string {
-		new Printer(piece, this.#encoding).fields(this.#shape, piece.length, (field, text) => {
+		const whole = this.#wholeFields(piece);
+		new Printer(whole, this.#encoding).fields(this.#shape, whole.length, (field, text) => {
 			if (field === this.#open) {
 				this.#text += `,${text}`;
 				return;
@@ -48,8 +53,28 @@ export class PiecewiseJson {
 	}
 
 	end(): string {
+		assert(this.#missing === 0, () => `the last field lacks ${this.#missing} bytes`);
 		this.#close();
 		return `${this.#text}}`;
+	}
+
+	/** The fields that end in this piece. */
+	#wholeFields(piece: Uint8Array): Uint8Array {
+		const reader = new VarintReader(piece, this.#missing);
+		let wholeEnd = 0;
+		while (reader.at < piece.length) {
+			wholeEnd = reader.at;
+			const isDelimited = (reader.next() & 7) === DELIMITED;
+			const number = reader.next();
+			reader.at += isDelimited ? number : 0;
+		}
+		this.#missing = reader.at - piece.length;
+		if (this.#missing === 0) {
+			wholeEnd = piece.length;
+		}
+		const whole = wholeEnd === 0 ? [] : [...this.#begun.splice(0), piece.subarray(0, wholeEnd)];
+		this.#begun.push(piece.subarray(wholeEnd));
+		return Buffer.concat(whole);
 	}
 
 	#close(): void {

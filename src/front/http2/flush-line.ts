@@ -65,14 +65,6 @@ export class FlushLine {
 		}
 	}
 
-	/** What is due at the end of this turn: now. */
-	flush(): void {
-		this.#flushUrgent();
-		if (this.#line.length > 0 && !this.#isTurnAwaited) {
-			this.#flushLine();
-		}
-	}
-
 	#flushUrgent(): void {
 		const urgent = this.#urgent;
 		this.#urgent = [];
@@ -110,7 +102,10 @@ export class FlushLine {
 
 	readonly #atEnd = (): void => {
 		this.#isEndAwaited = false;
-		this.flush();
+		this.#flushUrgent();
+		if (this.#line.length > 0 && !this.#isTurnAwaited) {
+			this.#flushLine();
+		}
 	};
 
 	#awaitEnd(): void {

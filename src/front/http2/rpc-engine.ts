@@ -115,11 +115,6 @@ export class H2RpcEngine {
 		this.#options.callers?.opened(connection);
 	}
 
-	/** Not at the end of the turn, as it does by itself: now. */
-	flush(): void {
-		this.#flushes.flush();
-	}
-
 	/** Connections take no new calls (GOAWAY) and end when theirs are answered. */
 	stopAccepting(): void {
 		for (const connection of this.#connections) {

@@ -102,6 +102,21 @@ describe('api: gateway codec', () => {
 		assert.equal(printed, messageToJson(shape, Buffer.concat(pieces), 'base64'));
 	});
 
+	test('api: gateway codec: pieces of an answer may end anywhere in the content of a field', () => {
+		const shape = shapeOf('etcdserverpb.RangeResponse');
+		// Two fields of 2 + 8 bytes, and a number.
+		const whole = bytesOf('{"kvs":[{"key":"YWFhYWFh"},{"key":"YmJiYmJi"}],"count":"2"}', 'base64', shape);
+		const cuts = Array.from({ length: 20 }, (_, i) => i + 1).filter((at) => at % 10 !== 1);
+		fc.assert(
+			fc.property(fc.subarray(cuts), (chosen) => {
+				const edges = [0, ...chosen, whole.length];
+				const printer = new PiecewiseJson(shape, 'base64');
+				const printed = edges.slice(1).map((hi, i) => printer.push(whole.subarray(edges[i], hi)));
+				assert.equal(printed.join('') + printer.end(), messageToJson(shape, whole, 'base64'));
+			}),
+		);
+	});
+
 	test('api: gateway codec: objects of a stream are cut alike wherever the pieces end', () => {
 		const whole = Buffer.from('{"a":"}\\"{"}\n {"b":{"c":"é"}}{}');
 		fc.assert(
