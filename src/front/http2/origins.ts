@@ -19,27 +19,25 @@ const NAME = /^[A-Za-z0-9._-]+(:\d+)?$/;
 /** Is told of each call that is refused. */
 export type Refused = (path: string, text: string) => void;
 
-/** Of one connection. Heads are kept while a caller repeats itself (request-heads.ts), so that the last good one need not be looked at again. */
+/** Of one connection. Its requests repeat their authority, so the verdict on the last one is kept. */
 export function makeOriginCheck(rules: OriginRules, way: Way, refused: Refused): OriginCheck {
-	let good: RequestHead | null = null;
+	let lastAuthority: string | null = null;
+	let isForeign = false;
 	const forbid = ({ path }: RequestHead, message: string): ResponseEnd => {
 		refused(path, message);
 		return { httpStatus: 403, status: GRPC.permissionDenied, message };
 	};
 	return (head) => {
-		if (head === good) {
-			return null;
-		}
 		const { authority } = head;
-		if (authority !== null && NAME.test(authority) && rules.isForeignHere(authority, way) && mayBeBrowser((name) => fieldOf(head, name))) {
+		if (authority !== lastAuthority) {
+			lastAuthority = authority;
+			isForeign = authority !== null && NAME.test(authority) && rules.isForeignHere(authority, way);
+		}
+		if (isForeign && mayBeBrowser((name) => fieldOf(head, name))) {
 			return forbid(head, `the authority ${JSON.stringify(authority)} is not known to be this member's: --host-whitelist lists the names that are`);
 		}
 		const refusal = rules.originRefusal(claimsOf(head));
-		if (refusal !== null) {
-			return forbid(head, refusal.text);
-		}
-		good = head;
-		return null;
+		return refusal === null ? null : forbid(head, refusal.text);
 	};
 }
 

@@ -44,10 +44,12 @@ async function generate() {
 	await run(pbjs, [...options, '-o', script, ...protos]);
 	const types = join(target, 'messages.d.ts');
 	await run(pbts, ['-o', types, script]);
-	writeFileSync(
-		script,
-		readFileSync(script, 'utf8').replace(/import \* as (\$protobuf) from "protobufjs\/minimal";/, 'import $1 from "protobufjs/minimal.js";'),
-	);
+	const source = readFileSync(script, 'utf8')
+		.replace(/import \* as (\$protobuf) from "protobufjs\/minimal";/, 'import $1 from "protobufjs/minimal.js";')
+		// The setter of a oneof deletes its other fields, each by a call into V8's runtime. The first field of a new message has none to delete.
+		.replaceAll('message = _target || new ', 'let isNew = !_target; message = _target || new ')
+		.replaceAll(/^( +)(message\.\w+ = "\w+";)$/gm, '$1if (isNew) isNew = false; else $2');
+	writeFileSync(script, source);
 	writeFileSync(types, readFileSync(types, 'utf8').replace(/from "protobufjs"/, 'from "protobufjs"'));
 	await import('./generate-schema.mjs');
 }

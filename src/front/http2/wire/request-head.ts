@@ -22,12 +22,13 @@ export interface RequestHead {
 }
 
 const PSEUDO_KIND_MAX = FIELD_KIND.authority;
+const NO_VALUES: readonly (string | null)[] = Array.from({ length: FIELD_KIND.malformed }, () => null);
 const CONTENT_LENGTH = /^[0-9]{1,15}$/;
 
 /** Null: the request is malformed. */
 export function readRequestHead(fields: readonly HeaderField[]): RequestHead | null {
 	// By kind, each the last; only pseudo fields must not be there twice.
-	const values = new Array<string | null>(FIELD_KIND.malformed).fill(null);
+	const values = NO_VALUES.slice();
 	let isPastPseudo = false;
 	let badBinary: HeaderField | null = null;
 	let bytes = 0;
