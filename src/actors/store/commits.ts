@@ -95,7 +95,7 @@ export class StoreCommits {
 		this.#subscribers.delete(lane);
 	}
 
-	await(request: AwaitStore): void {
+	request(request: AwaitStore): void {
 		if (this.#waiting.length < WAITING_MAX) {
 			this.#waiting.push(request);
 		}

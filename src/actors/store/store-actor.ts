@@ -172,7 +172,7 @@ export class StoreActor implements Actor<'store'> {
 				this.#sweep.hold(message.lane, message.oldest);
 				break;
 			case 'await_store':
-				this.#commits.await(message);
+				this.#commits.request(message);
 				break;
 			case 'subscribe':
 				this.#commits.subscribe(message.lane);
