@@ -1,7 +1,8 @@
 /**
  * `npm run bench`: closed-loop load on quorate (or any endpoint), and beside it on etcd, row by row and run by run in turns.
- * Its other words are rows of their own: watch (bench/watch.ts), million-keys (bench/million-keys.ts), auth (bench/auth.ts), leader-latency and
- * compare (bench/latency), sweep (bench/sweep), targets (bench/targets), jobs (bench/jobs), and figures (bench/figures). How to read them: bench/README.md.
+ * Its other words are benchmarks of their own: suite and load (bench/suite), watch (bench/watch.ts), million-keys (bench/million-keys.ts), auth (bench/auth.ts),
+ * leader-latency and compare (bench/latency), sweep (bench/sweep), targets (bench/targets), jobs (bench/jobs), and figures (bench/figures).
+ * How to read them: bench/README.md.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { benchAuth } from './auth.ts';
@@ -15,11 +16,13 @@ import { setUp } from './load/set-up.ts';
 import type { System } from './load/systems.ts';
 import { benchMillionKeys } from './million-keys.ts';
 import { benchLoad } from './suite/load-command.ts';
+import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 import { benchTargets } from './targets/targets.ts';
 import { benchWatches } from './watch.ts';
 
 const OTHERS: ReadonlyMap<string, (args: readonly string[]) => Promise<void> | void> = new Map([
+	['suite', benchSuite],
 	['load', benchLoad],
 	['watch', benchWatches],
 	['million-keys', benchMillionKeys],

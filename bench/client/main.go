@@ -49,7 +49,7 @@ func main() {
 	var err error
 	if o.mode == "watch" {
 		err = runWatch(o, w)
-	} else if o.mode == "preload" || o.mode == "fetch" || o.mode == "grant" || o.mode == "renew" {
+	} else if o.mode == "preload" || o.mode == "grant" || o.mode == "renew" {
 		err = once(o)
 	} else if o.rate > 0 {
 		err = runOpen(o)
@@ -64,7 +64,7 @@ func main() {
 
 func parseOptions() (options, watchOptions) {
 	endpoints := flag.String("endpoints", "127.0.0.1:2379", "host:port of each member, separated by commas; connections are spread over them")
-	mode := flag.String("mode", "put", "put, get (linearizable), get-serializable, mixed (half put, half get), list (all keys), preload or fetch (every key once), grant or renew (every lease once), or watch")
+	mode := flag.String("mode", "put", "put, get (linearizable), get-serializable, mixed (half put, half get), list (all keys), preload (every key once), grant or renew (every lease once), or watch")
 	clients := flag.Int("clients", 1, "requests that are outstanding at any time")
 	conns := flag.Int("conns", 0, "connections that the clients share as streams; 0: one a client, at most 100")
 	keys := flag.Int("keys", 10_000, "size of the key space")
@@ -100,7 +100,7 @@ func parseOptions() (options, watchOptions) {
 	if o.conns == 0 {
 		o.conns = min(o.clients, 100)
 	}
-	if (o.conns > o.clients && o.mode != "watch") || o.keys < 1 || o.keys > 100_000_000 || o.valueSize < 1 || (o.valueSize > valuePoolBytes && o.mode != "fetch") {
+	if (o.conns > o.clients && o.mode != "watch") || o.keys < 1 || o.keys > 100_000_000 || o.valueSize < 1 || o.valueSize > valuePoolBytes {
 		fmt.Fprintln(os.Stderr, "bench client: needs 1 <= conns <= clients, 1 to 100,000,000 keys, and values of 1 byte to 64 KiB")
 		os.Exit(2)
 	}

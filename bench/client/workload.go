@@ -55,9 +55,6 @@ func newWorkload(o options, connection int) (*workload, error) {
 	case "list":
 		w.lists, w.answerKeys = true, o.keys
 		return w, nil
-	case "fetch":
-		w.answerKeys = 1
-		return w, nil
 	case "get-serializable":
 		w.serializable = true
 	case "mixed":

@@ -1,21 +1,10 @@
 /**
- * `npm run bench -- figures`: writes the tables of docs/performance.md anew from bench/results, between the two marks, so that none is there that nobody
- * measured. A test (tidy/figures.test.ts) holds the page to it.
+ * `npm run bench -- figures`: writes the tables of docs/performance.md and the headline of README between their marks, from one run of the suite.
+ * A test (tidy/figures.test.ts) holds both to that run.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { LatencyResults } from '../latency/results.ts';
-import {
-	type AccessFile,
-	accessTable,
-	type FindingsFile,
-	jobTable,
-	type LoadFile,
-	loadTable,
-	placementTable,
-	type WatchFile,
-	watchTable,
-} from './loads.ts';
-import { FAIL_OVER_HEAD, failOverRows, headlineRows, kneeTable, latencyTable, sourceLine, summaryTable } from './tables.ts';
+import { RESULTS, type Results } from '../suite/results.ts';
+import { boundsTable, caseSections, headlineRows, projectionTable, sourceLines } from './tables.ts';
 
 export const PAGE = 'docs/performance.md';
 const README = 'README.md';
@@ -23,34 +12,22 @@ const BEGINNING = '<!-- figures, written by npm run bench -- figures -->';
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->';
 const END = '<!-- end of figures -->';
 
-const LATENCY = 'bench/results/leader-latency.json';
-const FAIL_OVER = 'bench/results/fail-over-auto-against-etcd.json';
-const TARGETS = 'bench/results/targets.json';
-const JOBS = 'bench/results/jobs.json';
-const ONE_THREAD = 'bench/results/against-etcd-3.4-one-member.json';
-const WATCHERS = 'bench/results/watch-against-etcd-3.4.json';
-const ACCESS = 'bench/results/auth-on-against-off.json';
-const THREAD_A_ROLE = 'bench/results/against-etcd-3.4-thread-a-role.json';
-
-/** The whole page with the figures of now. Throws an Error where a mark is missing. */
+/** The whole page with the recorded figures. Throws an Error where a mark is missing. */
 export function withFigures(page: string, read: (path: string) => string): string {
 	const from = page.indexOf(BEGINNING);
 	const to = page.indexOf(END);
 	if (from < 0 || to < from) {
 		throw new Error(`${PAGE}: the marks ${BEGINNING} and ${END} are not there, in this order`);
 	}
-	return `${page.slice(0, from)}${BEGINNING}\n\n${section(read)}\n\n${page.slice(to)}`;
+	return `${page.slice(0, from)}${BEGINNING}\n\n${section(JSON.parse(read(RESULTS)) as Results)}\n\n${page.slice(to)}`;
 }
 
-/** README with the figures in short, where it has the mark for them. */
+/** README with the headline, if it has the marks and the run has all figures for it. */
 export function withHeadline(readme: string, read: (path: string) => string): string {
 	const from = readme.indexOf(HEADLINE);
 	const to = readme.indexOf(END, from);
-	if (from < 0 || to < 0) {
-		return readme;
-	}
-	const latency = JSON.parse(read(LATENCY)) as LatencyResults;
-	return `${readme.slice(0, from)}${HEADLINE}\n${headlineRows(latency).join('\n')}\n${readme.slice(to)}`;
+	const rows = headlineRows(JSON.parse(read(RESULTS)) as Results);
+	return from < 0 || to < 0 || rows === null ? readme : `${readme.slice(0, from)}${HEADLINE}\n${rows.join('\n')}\n${readme.slice(to)}`;
 }
 
 export function writeFigures(): void {
@@ -59,43 +36,21 @@ export function writeFigures(): void {
 	writeFileSync(README, withHeadline(read(README), read));
 }
 
-function section(read: (path: string) => string): string {
-	const latency = JSON.parse(read(LATENCY)) as LatencyResults;
-	const failOver = JSON.parse(read(FAIL_OVER)) as LatencyResults;
-	const targets = JSON.parse(read(TARGETS)) as FindingsFile;
-	const jobs = JSON.parse(read(JOBS)) as FindingsFile;
-	const [single, own] = [ONE_THREAD, THREAD_A_ROLE].map((path) => JSON.parse(read(path)) as LoadFile) as [LoadFile, LoadFile];
-	const watchers = JSON.parse(read(WATCHERS)) as WatchFile;
-	const access = JSON.parse(read(ACCESS)) as AccessFile;
+function section(results: Results): string {
+	const projection = projectionTable(results);
+	const aboutProjection = [
+		'One member at full load, with eight API workers. Puts and gets use 64 connections, the mix three. The warm-up is 10 to 13 s.',
+		'With a core for each thread, the busiest thread limits the throughput. The last column is a second divided by its CPU time for a request.',
+		'**It is a projection, not a measurement.** It ignores the disk, and that batches get smaller when threads do not wait for a core.',
+	];
+	const aboutBounds = [
+		'The goals that quorate is held to, with every run. A bound applies to the median, and is missed if a request failed.',
+		'[bench/README.md](../bench/README.md#the-suite) lists the cases and steps.',
+	];
 	return [
-		...['## In short', '', 'Latency at constant rates in multiples of that of etcd, from the best to the worst row:', ''],
-		...summaryTable(latency),
-		...['', '## Clients that wait for each answer', '', 'quorate / etcd, medians. `npm run bench -- targets` measures them.', ''],
-		...loadTable(targets),
-		...['', sourceLine(TARGETS, targets), ''],
-		...['## Latency at constant rates', '', 'Medians over the runs. `npm run bench -- leader-latency --against etcd` measures them.', ''],
-		...latencyTable(latency),
-		'',
-		...(latency.knees.length === 0
-			? []
-			: ['The highest rates at which 99 % of all requests are answered within a limit:', '', ...kneeTable(latency), '']),
-		sourceLine(LATENCY, latency),
-		...['', '## Lists, large values, leases', '', 'Times with 100,000 keys. `npm run bench -- jobs` measures them.', ''],
-		...jobTable(jobs),
-		...['', sourceLine(JOBS, jobs), ''],
-		...['## Watchers', '', 'quorate / etcd 3.4, medians. `npm run bench -- watch --against etcd` compares with the newest etcd.', ''],
-		...watchTable(watchers),
-		...['', sourceLine(WATCHERS, watchers), ''],
-		...['## Access control', '', 'Requests a second, medians. `npm run bench -- auth` measures them.', ''],
-		...accessTable(access),
-		...['', sourceLine(ACCESS, access), ''],
-		...['## Fail-over', '', 'From SIGKILL of the leader to the first write that is answered: minimum / **median** / maximum.', ''],
-		...FAIL_OVER_HEAD,
-		...failOverRows(latency, 'those of etcd'),
-		...failOverRows(failOver, '`--tuning=auto`'),
-		...['', sourceLine(FAIL_OVER, failOver), ''],
-		...['## Placements', '', 'Median latency of the puts of one client on two cores, in multiples of that of etcd 3.4:', ''],
-		...placementTable({ single, own }),
-		...['', sourceLine(ONE_THREAD, single), '', sourceLine(THREAD_A_ROLE, own)],
+		...['## The run', '', ...sourceLines(results)],
+		...caseSections(results),
+		...(projection.length === 0 ? [] : ['', '## More cores: a projection', '', ...aboutProjection, '', ...projection]),
+		...['', '## Bounds', '', ...aboutBounds, '', ...boundsTable(results)],
 	].join('\n');
 }

@@ -1,120 +1,127 @@
-/** Tables of docs/performance.md from results of the leader-latency bench, as lines of Markdown. Pure. */
-import { type FailOver, grouped, type Knee, type LatencyResults, type RateRun } from '../latency/results.ts';
-import { scenariosOf } from '../latency/scenarios.ts';
-import { ratios, spread } from '../load/report.ts';
+/** The tables of docs/performance.md and the headline of README from the suite's results, as lines of Markdown. Pure. */
+import { spread } from '../load/report.ts';
+import { cellsOf, judge } from '../suite/bounds.ts';
+import { CASES, type Case, type Step } from '../suite/cases.ts';
+import { errorCount, RESULTS, type Results, ratiosOf, type Series, samplesOf, valuesOf } from '../suite/results.ts';
+import { FIGURES, type Figure, showNumber } from '../suite/sample.ts';
 
-type Results = Pick<LatencyResults, 'machine' | 'runs' | 'knees' | 'failOvers'>;
+const PLACEMENTS = ['own', 'single'] as const;
+const COMPARED = ['etcd', ...PLACEMENTS] as const;
 
-const OURS = 'quorate';
-const THEIRS = 'etcd';
-const ABOUT: ReadonlyMap<string, string> = new Map([1, 3, 5].flatMap(scenariosOf).map(({ name, about }) => [name, about]));
-
-/** Latency in milliseconds at each rate that was run, a line a scenario, mode and rate. */
-export function latencyTable({ runs }: Results): readonly string[] {
-	const rows = grouped(
-		runs.filter(({ run }) => run >= 0),
-		({ scenario, mode, rate }) => `${aboutOf(scenario)} | ${mode} | ${rate}/s`,
-	);
+export function sourceLines({ machine, versions, seed, scale, samples, failures }: Results): readonly string[] {
+	const { cores, cpu, memoryGiB, kernel, filesystem, node, commit, isDirty } = machine;
+	const others = [
+		`etcd ${versions.etcd}`,
+		...(versions.kubeApiserver === null ? [] : [`kube-apiserver ${versions.kubeApiserver}`]),
+		...(versions.baseline === null ? [] : [`the baseline is quorate ${versions.baseline} with \`single\``]),
+	];
 	return [
-		'| Cluster | Request | Rate | quorate p50, p99 | etcd p50, p99 | ratio of p50, of p99 |',
-		'|---|---|---|---|---|---|',
-		...[...rows].map(([title, group]) => {
-			const ours = group.filter(({ system }) => system === OURS);
-			const theirs = group.filter(({ system }) => system === THEIRS);
-			return `| ${title} | ${millisecondsOf(ours)} | ${millisecondsOf(theirs)} | ${ratiosOf(ours, theirs)} |`;
-		}),
+		`* Commit ${commit}${isDirty ? ' with changes' : ''}; ${others.join('; ')}.`,
+		`* ${cores} cores of ${cpu}, ${memoryGiB} GiB, Linux ${kernel}, ${filesystem}, Node ${node}.`,
+		`* Runs: ${new Set(samples.map(({ run }) => run)).size}, seed ${seed}. All are in [${RESULTS}](../${RESULTS}).`,
+		...(scale === 1 ? [] : [`* **A trial: all times were multiplied by ${scale}, so the figures mean nothing.**`]),
+		...failures.map((failure) => `* **Failed:** ${failure}`),
 	];
 }
 
-/** The ends of the ratios in latencyTable, so that no sentence has to sum them up: a line for each size of cluster and request. */
-export function summaryTable({ runs }: Results): readonly string[] {
-	const rows = grouped(
-		runs.filter(({ run }) => run >= 0),
-		({ scenario, mode }) => `${aboutOf(scenario).split(',', 1)[0]} | ${mode}`,
-	);
-	return [
-		'| Cluster | Request | p50 | p99 |',
-		'|---|---|---|---|',
-		...[...rows].map(([title, group]) => `| ${title} | ${spanOf(group, (run) => run.p50)} | ${spanOf(group, (run) => run.p99)} |`),
-	];
-}
-
-/** The same as a list for README. */
-export function headlineRows(results: Results): readonly string[] {
-	const [, , ...rows] = summaryTable(results);
-	return rows.map((row) => {
-		const [cluster = '', request = '', p50 = '', p99 = ''] = row.slice(2, -2).split(' | ');
-		return `* ${cluster}, ${request}: ${p50} times the latency of etcd at the median, ${p99} times at p99`;
+/** A section for each case that was measured beside etcd. */
+export function caseSections(results: Results): readonly string[] {
+	return CASES.filter(({ systems }) => systems.includes('etcd')).flatMap((each) => {
+		const rows = each.steps.flatMap((step) => stepRows(results, each, step));
+		const head = ['Load (warm-up + measured time)', 'Figure', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
+		return rows.length === 0 ? [] : ['', `## ${each.title}`, '', warmUpOf(each), '', ...table(head, rows)];
 	});
 }
 
-/** The highest rates within a limit of p99. */
-export function kneeTable({ knees }: Results): readonly string[] {
-	const rows = grouped(knees, ({ scenario, mode, limitMs }) => `${aboutOf(scenario)} | ${mode} | ${limitMs} ms`);
-	return [
-		'| Cluster | Request | p99 under | quorate, up to | etcd, up to |',
-		'|---|---|---|---|---|',
-		...[...rows].map(([title, group]) => `| ${title} | ${rateOf(group, OURS)} | ${rateOf(group, THEIRS)} |`),
-	];
-}
-
-/** From the kill of the leader to the first write that is answered, a line a scenario. */
-export function failOverRows({ failOvers }: Results, times: string): readonly string[] {
-	return [...grouped(failOvers, ({ scenario }) => scenario)].map(([scenario, group]) => {
-		const kills = group.filter(({ system }) => system === OURS).length;
-		return `| ${aboutOf(scenario)} | ${times} | ${kills} | ${firstWriteOf(group, OURS)} | ${firstWriteOf(group, THEIRS)} |`;
-	});
-}
-
-export const FAIL_OVER_HEAD: readonly string[] = ['| Cluster | Election times | Kills | quorate | etcd, its defaults |', '|---|---|---|---|---|'];
-
-/** Where figures come from. */
-export function sourceLine(path: string, { machine }: Pick<Results, 'machine'>): string {
-	const { cores, cpu, memoryGiB, kernel, filesystem, commit, isDirty } = machine;
-	const from = `[${path}](../${path}), commit ${commit}${isDirty ? ' with changes' : ''}`;
-	return `From ${from}: ${cores} cores of ${cpu}, ${memoryGiB} GiB, Linux ${kernel}, ${filesystem}.`;
-}
-
-function aboutOf(scenario: string): string {
-	return ABOUT.get(scenario) ?? scenario;
-}
-
-function millisecondsOf(runs: readonly RateRun[]): string {
-	const median = (of: (run: RateRun) => number): string => (spread(runs.map(of)).median / 1_000).toFixed(1);
-	return runs.length === 0 ? '' : `${median((run) => run.p50)}, ${median((run) => run.p99)} ms${errorsOf(runs)}`;
-}
-
-/** What was not answered is never left out. */
-function errorsOf(runs: readonly RateRun[]): string {
-	const errors = runs.reduce((sum, run) => sum + run.errors, 0);
-	return errors === 0 ? '' : ` (${errors} errors)`;
-}
-
-function ratiosOf(ours: readonly RateRun[], theirs: readonly RateRun[]): string {
-	const ratio = (of: (run: RateRun) => number): string => ratios(ours, theirs, of).median.toFixed(2);
-	return theirs.length === 0 ? '' : `${ratio((run) => run.p50)}, ${ratio((run) => run.p99)}`;
-}
-
-function spanOf(runs: readonly RateRun[], of: (run: RateRun) => number): string {
-	const rows = [...grouped(runs, ({ scenario, rate }) => `${scenario} ${rate}`).values()];
-	const medians = rows.map((row) => {
-		const [ours, theirs] = [OURS, THEIRS].map((wanted) => row.filter(({ system }) => system === wanted));
-		return ratios(ours ?? [], theirs ?? [], of).median;
-	});
-	return `${Math.min(...medians).toFixed(2)} to ${Math.max(...medians).toFixed(2)}`;
-}
-
-function rateOf(knees: readonly Knee[], wanted: string): string {
-	const rates = knees.filter(({ system }) => system === wanted).map(({ rate }) => rate);
-	return rates.length === 0 ? '' : `${spread(rates).median.toFixed(0)}/s`;
-}
-
-function firstWriteOf(failOvers: readonly FailOver[], wanted: string): string {
-	const group = failOvers.filter(({ system }) => system === wanted);
-	if (group.length === 0) {
-		return '';
+function warmUpOf({ warmUp, steps }: Case): string {
+	if (warmUp === null || steps[0]?.before === 'restart') {
+		return 'Every run has new processes.';
 	}
-	const { min, median, max } = spread(group.flatMap(({ firstWriteMs }) => (firstWriteMs === null ? [] : [firstWriteMs])));
-	const late = group.filter(({ firstWriteMs }) => firstWriteMs === null).length;
-	return `${min.toFixed(0)} / **${median.toFixed(0)}** / ${max.toFixed(0)} ms${late === 0 ? '' : ` (${late} without)`}`;
+	const loads = Object.entries(warmUp).map(([load, seconds]) => `${seconds} s of \`${load}\``);
+	return `Warm-up before the first run: ${loads.join(', then ')}.`;
+}
+
+function figuresOf({ load, during }: Step): readonly Figure[] {
+	if (during !== undefined) {
+		return [during === 'kill-leader' ? 'longestGap' : 'ready'];
+	}
+	if (load.startsWith('mix')) {
+		const pace: Figure = load.endsWith('/s') ? 'writeP50' : 'throughput';
+		return [pace, 'writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
+	}
+	return ['throughput', 'writeP99', 'getP99', 'cpu', 'written'];
+}
+
+function stepRows(results: Results, each: Case, step: Step): readonly (readonly string[])[] {
+	const name = `${each.name}/${step.name}`;
+	const rows = figuresOf(step).flatMap((figure) => {
+		const of = (system: Series['system']): Series => ({ step: name, system, figure });
+		const values = COMPARED.map((system) => valuesOf(results, of(system)));
+		const medians = values.map((runs) => (runs.length === 0 ? '' : showNumber(spread(runs).median)));
+		const ratios = PLACEMENTS.map((system) => withSpread(ratiosOf(results, of(system), of('etcd'))));
+		return values.flat().length === 0 ? [] : [[FIGURES[figure].join(', '), ...medians, ...ratios]];
+	});
+	const samples = COMPARED.map((system) => samplesOf(results, { step: name, system }));
+	const counts = {
+		'failed requests, all runs': samples.map(errorCount),
+		'lists not finished, all runs': samples.map((runs) => runs.flatMap(({ lists }) => lists).filter(({ outcome }) => outcome !== 'complete').length),
+	};
+	for (const [label, each] of Object.entries(counts)) {
+		if (each.some((count) => count > 0)) {
+			rows.push([label, ...each.map(String), '', '']);
+		}
+	}
+	const rate = showNumber(spread(valuesOf(results, { step: name, system: 'etcd', figure: 'throughput' })).median);
+	const times = step.during === 'start-kube-apiserver' ? '' : ` (${step.warmup} + ${step.seconds} s)`;
+	const title = `${step.title}${step.load.includes('THIRD') ? `: ${rate} a second` : ''}${times}`;
+	return rows.map((row, at) => [at === 0 ? title : '', ...row]);
+}
+
+/** What the busiest thread allows where every thread has a core. */
+export function projectionTable(results: Results): readonly string[] {
+	const rows = judge(results)
+		.filter(({ of }) => of.figure === 'busiestThread')
+		.map(({ of, to, values }) => {
+			const busiest = spread(valuesOf(results, of)).median;
+			const samples = samplesOf(results, of);
+			const names = new Set(samples.map(({ threads }) => threads[0]?.name));
+			const single = to === null ? [] : valuesOf(results, to);
+			const cells = [showNumber(busiest), showNumber(spread(single).median), withSpread(values), (1e6 / busiest).toFixed(0)];
+			return [`\`${samples[0]?.load}\``, [...names].join(' or '), ...cells];
+		});
+	const head = ['Load', 'Busiest thread of `own`', 'Its CPU, us', 'All of `single`, us', 'Ratio', 'Projected upper limit, /s'];
+	return rows.length === 0 ? [] : table(head, rows);
+}
+
+export function boundsTable(results: Results): readonly string[] {
+	return table(['Case/step', 'Figure', 'Of', 'Each run', 'Median', 'Bound', 'Outcome'], judge(results).map(cellsOf));
+}
+
+/** `own` against etcd; null unless all of it was measured. */
+export function headlineRows(results: Results): readonly string[] | null {
+	const ratio = (step: string, figure: Figure): string =>
+		showNumber(spread(ratiosOf(results, { step, system: 'own', figure }, { step, system: 'etcd', figure })).median);
+	const mix = (name: string): string => {
+		const third = `write p50 ${ratio(`${name}/third`, 'writeP50')}, p99 ${ratio(`${name}/third`, 'writeP99')}`;
+		return `throughput ${ratio(`${name}/full`, 'throughput')}; at a third of etcd's highest rate, ${third}, list time ${ratio(`${name}/third`, 'list')}`;
+	};
+	const puts = (name: string): string =>
+		`throughput ${ratio(`${name}/put-1`, 'throughput')} with one writer, ${ratio(`${name}/put-100`, 'throughput')} with 100`;
+	const rows = [
+		`* Kubernetes mix, one member: ${mix('mix-one')}`,
+		`* Kubernetes mix, three members with TLS: ${mix('mix-three')}`,
+		`* Puts, one member: ${puts('one')}`,
+		`* Puts, three members: ${puts('three')}`,
+	];
+	return rows.some((row) => row.includes('NaN')) ? null : rows;
+}
+
+function withSpread(values: readonly number[]): string {
+	const { min, median, max } = spread(values);
+	return values.length === 0 ? '' : `**${showNumber(median)}** (${showNumber(min)} to ${showNumber(max)})`;
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+	const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+	return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)];
 }

@@ -32,7 +32,7 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 	const machine = setUp({ isBuilt: values['no-build'] === true, dataRoot: DATA_ROOT });
 	process.env['QUORATE_DIST'] = '1';
 	const places: Place[] = [];
-	const findings: Finding[] = [];
+	const findings: (Finding & { readonly times: readonly (readonly number[])[] })[] = [];
 	try {
 		places.push(await stocked(await startMember({ flags: { ...BY_DEFAULT, ...FLAGS } }), keys));
 		places.push(await stocked(await startNewEtcd(await etcdProgram('etcd'), { flags: FLAGS }), keys));
@@ -40,7 +40,7 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 			const taken = await measure(job, places, runs);
 			const [ours = Number.NaN, theirs = Number.NaN] = taken.map(({ milliseconds }) => milliseconds);
 			const finding = { what: job.name, ours, theirs, unit: 'ms', bound: { most: job.most } };
-			findings.push(finding);
+			findings.push({ ...finding, times: taken.map(({ times }) => times) });
 			console.log(`${describeFinding(finding)}; CPU ${taken.map(({ cpuMilliseconds }) => cpuMilliseconds.toFixed(0)).join(' to ')} ms`);
 		}
 		mkdirSync('bench/results', { recursive: true });

@@ -14,11 +14,6 @@ const PREFIX_BYTES = 5;
 const WINDOW_BYTES = 16 * 2 ** 20;
 const HEAD = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers', 'grpc-timeout': `${DEADLINE_MILLISECONDS}m` };
 
-/** As it goes over the wire, so that it can be made before the clock runs. */
-export function encodePut(key: string, value: Uint8Array): Uint8Array {
-	return frame(pb.PutRequest.encode({ key: Buffer.from(key), value }).finish());
-}
-
 export type RangeWords = Parameters<typeof pb.RangeRequest.encode>[0];
 
 export class Caller {
@@ -40,11 +35,6 @@ export class Caller {
 
 	range(words: RangeWords): Promise<void> {
 		return this.#call('KV/Range', frame(pb.RangeRequest.encode(words).finish()));
-	}
-
-	/** request: of encodePut. */
-	put(request: Uint8Array): Promise<void> {
-		return this.#call('KV/Put', request);
 	}
 
 	deleteRange(from: string, end: string): Promise<void> {

@@ -2,7 +2,7 @@
 import { etcdserverpb as pb } from '../../src/rpc/generated/messages.js';
 import { fillManyKeys, MANY_KEYS_RANGE, manyKey } from '../../test/support/many-keys.ts';
 import { runFaultless } from '../load/client.ts';
-import { type Caller, encodePut, type RangeWords } from './caller.ts';
+import type { Caller, RangeWords } from './caller.ts';
 
 export interface Stock {
 	readonly keys: number;
@@ -24,9 +24,6 @@ export const VALUE_BYTES = 100;
 const PAGE_KEYS = 500;
 const PAGES = 20;
 const LONG_PAGE_KEYS = 1_000;
-const LARGE_BYTES = 1_000_000;
-const LARGE_VALUES = 16;
-const LARGE_AT_ONCE = 4;
 const LEASES = 5_000;
 const LEASES_AT_ONCE = 50;
 const TXN_KEYS = 20_000;
@@ -44,39 +41,26 @@ async function eachOf(count: number, atOnce: number, work: (at: number) => Promi
 	await Promise.all(Array.from({ length: atOnce }, line));
 }
 
-async function pages(caller: Caller, words: RangeWords): Promise<void> {
+/** Successive pages, as a client that lists reads them. */
+async function pages(caller: Caller, { keys }: Stock, words: RangeWords): Promise<void> {
 	for (let page = 0; page < PAGES; page++) {
-		await caller.range({ ...ALL, ...words, limit: PAGE_KEYS } as never);
+		await caller.range({ ...ALL, ...words, key: Buffer.from(manyKey((page * PAGE_KEYS) % keys)), limit: PAGE_KEYS } as never);
 	}
 }
 
 const leaseId = (at: number): bigint => BigInt(at + 1);
 const revokeAll = (caller: Caller): Promise<void> => eachOf(LEASES, LEASES_AT_ONCE, (at) => caller.leases.revoke(leaseId(at)));
 
-const LARGE_PREFIX = 'large/';
-const ALL_LEASES = { count: LEASES, clients: LEASES_AT_ONCE, valueBytes: VALUE_BYTES };
-const ASKED = { grant: ALL_LEASES, renew: ALL_LEASES, fetch: { count: LARGE_VALUES, clients: LARGE_AT_ONCE, valueBytes: LARGE_BYTES } };
-
 /** By the load generator, which takes a tenth of what Node takes for such a call: else the client's time would be most of it. */
-async function askAll(caller: Caller, mode: keyof typeof ASKED): Promise<number> {
-	const { count, clients, valueBytes } = ASKED[mode];
-	const options = { connections: 1, keys: count, valueBytes, seed: 1, warmupSeconds: 0, seconds: 0 };
-	const result = await runFaultless({ endpoints: [new URL(caller.clientUrl).host], mode, prefix: LARGE_PREFIX, clients, options });
-	if (result.ops !== count) {
-		throw new Error(`${mode}: ${result.ops} of ${count} answers`);
+async function askAll(caller: Caller, mode: 'grant' | 'renew'): Promise<number> {
+	const options = { connections: 1, keys: LEASES, valueBytes: VALUE_BYTES, seed: 1, warmupSeconds: 0, seconds: 0 };
+	const result = await runFaultless({ endpoints: [new URL(caller.clientUrl).host], mode, clients: LEASES_AT_ONCE, options });
+	if (result.ops !== LEASES) {
+		throw new Error(`${mode}: ${result.ops} of ${LEASES} answers`);
 	}
 	return 1_000 * result.seconds;
 }
 
-/** As the load generator spells it. */
-const largeKey = (at: number): string => `${LARGE_PREFIX}${String(at).padStart(10, '0')}`;
-const largePuts: Uint8Array[] = [];
-/** The requests are made once, in the run that does not count. */
-const putLarge = (caller: Caller): Promise<void> =>
-	eachOf(LARGE_VALUES, LARGE_AT_ONCE, (at) => {
-		largePuts[at] ??= encodePut(largeKey(at), Buffer.alloc(LARGE_BYTES, at));
-		return caller.put(largePuts[at]);
-	});
 const fill = (caller: Caller, keys: number): Promise<void> => fillManyKeys(caller.clientUrl, { keys, versions: 1, valueBytes: VALUE_BYTES });
 
 /** In an order in which none takes from the next what it needs. */
@@ -87,8 +71,8 @@ export const JOBS: readonly Job[] = [
 		most: 0.5,
 		work: async (caller, { revision }) => void (await caller.range({ ...ALL, count_only: true, revision } as never)),
 	},
-	{ name: 'pages', most: 0.5, work: (caller) => pages(caller, {}) },
-	{ name: 'pages-old', most: 0.5, work: (caller, { revision }) => pages(caller, { revision } as never) },
+	{ name: 'pages', most: 0.5, work: (caller, stock) => pages(caller, stock, {}) },
+	{ name: 'pages-old', most: 0.5, work: (caller, stock) => pages(caller, stock, { revision: stock.revision } as never) },
 	{ name: 'list', most: 0.8, work: async (caller) => void (await caller.range(ALL)) },
 	{
 		name: 'list-by-pages',
@@ -104,8 +88,6 @@ export const JOBS: readonly Job[] = [
 		most: 0.8,
 		work: async (caller) => void (await caller.download('KV/RangeStream', pb.RangeRequest.encode(ALL).finish())),
 	},
-	{ name: 'put-large', most: 0.8, work: putLarge },
-	{ name: 'get-large', most: 0.8, prepare: putLarge, work: (caller) => askAll(caller, 'fetch') },
 	{ name: 'snapshot', most: 0.8, work: async (caller) => void (await caller.download('Maintenance/Snapshot', new Uint8Array(0))) },
 	{
 		name: 'history',

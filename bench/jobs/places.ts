@@ -13,7 +13,9 @@ export interface Place {
 }
 
 export interface Taken {
-	/** The median. */
+	/** Of each run. */
+	readonly times: readonly number[];
+	/** Their median. */
 	readonly milliseconds: number;
 	/** The mean, of the member: it says what a job costs even where something else runs on the machine. */
 	readonly cpuMilliseconds: number;
@@ -40,6 +42,8 @@ export async function measure(job: Job, places: readonly Place[], runs: number):
 	for (let run = 0; run <= runs; run++) {
 		for (const each of all) {
 			const { member, caller, stock } = each;
+			// No run may be answered from what a server remembers of the same request at the same revision.
+			await member.client.put(manyKey(0), String(run));
 			await job.prepare?.(caller, stock);
 			const cpuBefore = cpuOf(member);
 			const began = performance.now();
@@ -50,7 +54,7 @@ export async function measure(job: Job, places: readonly Place[], runs: number):
 			}
 		}
 	}
-	return all.map(({ times, cpu }) => ({ milliseconds: spread(times).median, cpuMilliseconds: cpu / runs }));
+	return all.map(({ times, cpu }) => ({ times, milliseconds: spread(times).median, cpuMilliseconds: cpu / runs }));
 }
 
 function cpuOf(member: Member): number {

@@ -37,8 +37,8 @@ export function buildClient(): void {
 
 export interface Load {
 	readonly endpoints: readonly string[];
-	/** preload, fetch, grant, renew: each key or lease once. list: all keys, again and again. */
-	readonly mode: Mode | 'preload' | 'fetch' | 'grant' | 'renew' | 'list';
+	/** preload, grant, renew: each key or lease once. list: all keys, again and again. */
+	readonly mode: Mode | 'preload' | 'grant' | 'renew' | 'list';
 	/** What all keys begin with, in six bytes. Default: the generator's own. */
 	readonly prefix?: string;
 	readonly clients: number;

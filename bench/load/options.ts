@@ -32,7 +32,8 @@ export interface BenchOptions {
 	readonly dataRoot: string;
 }
 
-export const HELP = `npm run bench -- load --help      the stock Go client: the Kubernetes mix, puts and gets
+export const HELP = `npm run bench -- suite --help     every figure of docs/performance.md
+npm run bench -- load --help      the stock Go client: the Kubernetes mix, puts and gets
 npm run bench -- watch --help     watchers, instead of what follows
 npm run bench -- million-keys --help   a store of a million keys
 npm run bench -- auth --help    what access control costs
@@ -103,7 +104,7 @@ export function rowName({ mode, clients, isWatched }: Row): string {
 	return `${mode}@${clients}${isWatched ? WATCHED : ''}`;
 }
 
-export function parseRows(list: string): readonly Row[] {
+function parseRows(list: string): readonly Row[] {
 	return list.split(',').map((name) => {
 		const isWatched = name.endsWith(WATCHED);
 		const [modeName, count] = (isWatched ? name.slice(0, -WATCHED.length) : name).split('@');

@@ -1,7 +1,7 @@
 /** What is measured: quorate or etcd, started on ports and a data directory of their own, or servers that run already. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { createServer } from 'node:net';
@@ -12,7 +12,7 @@ import { type EtcdName, etcdProgram } from './etcd.ts';
 
 const READY_SECONDS = 60;
 const STOP_SECONDS = 10;
-const LAUNCHER = 'dist/src/cli/launcher.js';
+export const LAUNCHER = 'dist/src/cli/launcher.js';
 const THREAD_NAMES = join(import.meta.dirname, 'thread-names.cjs');
 /** The only setting that is not a default: a long benchmark must not end in NOSPACE. */
 const QUOTA = ['--quota-backend-bytes', String(8 * 2 ** 30)];
@@ -29,6 +29,8 @@ export interface System {
 export interface StartedSystem extends System {
 	/** Stops all members, and starts them on their data and ports. */
 	restart(): Promise<void>;
+	/** Sends SIGKILL to the member with this endpoint. */
+	kill(endpoint: string): void;
 }
 
 /** Paths. The one certificate serves clients, members and peers. */
@@ -69,9 +71,8 @@ export async function startEtcd(options: StartOptions, name: EtcdName = 'etcd'):
 }
 
 async function start(program: Program, { members, dataRoot, flags = [], tls = null }: StartOptions): Promise<StartedSystem> {
-	const directory = resolve(dataRoot, `${program.name}-${process.pid}`);
-	rmSync(directory, { recursive: true, force: true });
-	mkdirSync(directory, { recursive: true });
+	mkdirSync(dataRoot, { recursive: true });
+	const directory = mkdtempSync(resolve(dataRoot, `${program.name}-`));
 	const ports = await freePorts(2 * members);
 	const url = (at: number): string => `${tls === null ? 'http' : 'https'}://127.0.0.1:${ports[at]}`;
 	const cluster = Array.from({ length: members }, (_, i) => `m${i}=${url(members + i)}`).join(',');
@@ -88,25 +89,30 @@ async function start(program: Program, { members, dataRoot, flags = [], tls = nu
 	};
 	let children: readonly ChildProcess[] = [];
 	const restart = async (): Promise<void> => {
-		await Promise.all(children.map(end));
+		// One after the other: a leader of etcd waits seconds for a successor that is stopping too.
+		for (const child of children) {
+			await end(child, 'SIGTERM');
+		}
 		children = Array.from({ length: members }, (_, i) => spawnMember(i));
 		try {
 			await Promise.all(children.map((child, i) => untilReady(child, { url: `${url(i)}/health`, tls, log: logOf(i) })));
 		} catch (error) {
-			await Promise.all(children.map(end));
+			await Promise.all(children.map((child) => end(child, 'SIGKILL')));
 			throw error;
 		}
 	};
 	await restart();
+	const endpoints = ports.slice(0, members).map((port) => `127.0.0.1:${port}`);
 	return {
 		name: program.name,
-		endpoints: ports.slice(0, members).map((port) => `127.0.0.1:${port}`),
+		endpoints,
 		get pids() {
 			return children.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
 		},
 		restart,
+		kill: (endpoint) => void children[endpoints.indexOf(endpoint)]?.kill('SIGKILL'),
 		stop: async () => {
-			await Promise.all(children.map(end));
+			await Promise.all(children.map((child) => end(child, 'SIGKILL')));
 			rmSync(directory, { recursive: true, force: true });
 		},
 	};
@@ -145,12 +151,12 @@ export async function untilReady(child: ChildProcess, { url, tls, log }: Readine
 	throw new Error(`the server was not ready within ${READY_SECONDS} s: see ${log}`);
 }
 
-async function end(child: ChildProcess): Promise<void> {
+export async function end(child: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) {
 		return;
 	}
 	const timer = setTimeout(() => child.kill('SIGKILL'), STOP_SECONDS * 1_000);
-	child.kill('SIGTERM');
+	child.kill(signal);
 	await once(child, 'exit');
 	clearTimeout(timer);
 }

@@ -75,9 +75,9 @@ func (d *driver) runKeys(c command) result {
 		return outcome{isWrite: true, prefix: c.Prefix, revision: response.Header.Revision}
 	}
 	var watching []*clientv3.Client
-	if c.IsWatched {
-		// A lone writer uses the first connection.
-		watching = d.clients[1:2]
+	for i := range c.Watchers {
+		// A lone writer uses the first connection, and a lone watcher the second.
+		watching = append(watching, d.clients[(i+1)%len(d.clients)])
 	}
 	ws := watch(watching, []string{c.Prefix}, false)
 	l := newLoad(c)

@@ -98,7 +98,7 @@ func (d *driver) openLoop(l *load, send request, group *sync.WaitGroup) {
 		}
 		slots <- struct{}{}
 		group.Go(func() {
-			l.measure(send, d.clients[i%connectionCount], rand.New(rand.NewPCG(d.seed, i)), due)
+			l.measure(send, d.clients[i%uint64(len(d.clients))], rand.New(rand.NewPCG(d.seed, i)), due)
 			<-slots
 		})
 	}

@@ -21,14 +21,12 @@ import (
 	"go.uber.org/zap"
 )
 
-// As many as a highly available Kubernetes cluster has API servers.
-const connectionCount = 3
-
 type command struct {
-	// connect, fill-mix, mix, pod-updates, fill, put or get.
+	// connect, compact, fill-mix, mix, pod-updates, fill, put or get.
 	Mode string `json:"mode"`
 	// For connect: the connections are spread over these, beginning with the leader.
-	Endpoints []string `json:"endpoints"`
+	Endpoints   []string `json:"endpoints"`
+	Connections int      `json:"connections"`
 	// Requests a second, in an open loop. If 0, Clients send in a closed loop.
 	Rate    float64 `json:"rate"`
 	Clients int     `json:"clients"`
@@ -40,7 +38,7 @@ type command struct {
 	Prefix     string `json:"prefix"`
 	Keys       int    `json:"keys"`
 	ValueBytes int    `json:"valueBytes"`
-	IsWatched  bool   `json:"isWatched"`
+	Watchers   int    `json:"watchers"`
 	// For the mix: objects in a page of a list, or 0 for no lists.
 	PageSize int64 `json:"pageSize"`
 }
@@ -85,6 +83,10 @@ func (d *driver) readCommands(commands chan<- command) {
 		}
 		c := command{Timeout: 20}
 		check(json.Unmarshal(lines.Bytes(), &c))
+		select {
+		case <-d.stop: // It came after the end of its load.
+		default:
+		}
 		commands <- c
 	}
 	// The harness has gone: a load in progress must not outlive it.
@@ -95,7 +97,9 @@ func (d *driver) execute(c command) result {
 	d.seed++
 	switch c.Mode {
 	case "connect":
-		return result{Leader: d.connect(c.Endpoints)}
+		return result{Leader: d.connect(c.Endpoints, c.Connections)}
+	case "compact":
+		check(d.compact(currentRevision(d.clients[0]), c, clientv3.WithCompactPhysical()))
 	case "fill":
 		d.fillKeys(c)
 	case "fill-mix":
@@ -112,12 +116,12 @@ func (d *driver) execute(c command) result {
 
 // connect returns the endpoint of the leader, if it is among them. A lone client asks the first connection, which must
 // not be at the leader in one run and at a follower in the next.
-func (d *driver) connect(endpoints []string) (leader string) {
+func (d *driver) connect(endpoints []string, count int) (leader string) {
 	for _, client := range d.clients {
 		client.Close()
 	}
 	d.clients = nil
-	for i := range connectionCount {
+	for i := range count {
 		endpoint := endpoints[i%len(endpoints)]
 		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: d.tls, Logger: zap.NewNop()})
 		check(err)

@@ -19,12 +19,13 @@ const (
 	// As in kube-apiserver, events live for an hour and share their leases.
 	eventSeconds   = 3600
 	eventsPerLease = 1000
-	// The offsets count from the beginning of the measured time, so every 10 s of it hold two lists and one compaction.
+	// The offsets count from the beginning of the measured time, so that every run holds the same lists and compactions.
 	listInterval       = 5 * time.Second
 	listOffset         = 500 * time.Millisecond
 	compactionInterval = 10 * time.Second
 	compactionOffset   = 7500 * time.Millisecond
-	historyKept        = 5 * time.Second
+	// A compaction spares the list that began 2 s before it, but not an earlier one that still runs.
+	historyKept = 2100 * time.Millisecond
 )
 
 type objects struct {
@@ -179,7 +180,7 @@ func (d *driver) listRegularly(l *load) (lists []list) {
 			break
 		}
 		if i >= 0 {
-			lists = append(lists, listPods(l.ctx, d.clients[i%connectionCount], l.PageSize))
+			lists = append(lists, listPods(l.ctx, d.clients[i%len(d.clients)], l.PageSize))
 			continue
 		}
 		ctx, cancel := context.WithDeadline(l.ctx, l.begin)
@@ -221,18 +222,30 @@ func listPods(ctx context.Context, client *clientv3.Client, pageSize int64) list
 	}
 }
 
+// compactRegularly compacts once in a measured time of 5 to 10 s, and not at all in a shorter one.
 func (d *driver) compactRegularly(l *load) error {
-	for due := l.begin.Add(compactionOffset); l.sleepUntil(due.Add(-historyKept)); due = due.Add(compactionInterval) {
+	offset := compactionOffset
+	if seconds(l.Seconds) < compactionInterval {
+		offset -= listInterval
+	}
+	if seconds(l.Seconds) < listInterval {
+		return nil
+	}
+	for due := l.begin.Add(offset); l.sleepUntil(due.Add(-historyKept)); due = due.Add(compactionInterval) {
 		revision := l.newest.Load()
 		if !l.sleepUntil(due) {
 			break
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), seconds(l.Timeout))
-		_, err := d.clients[0].Compact(ctx, revision)
-		cancel()
-		if err != nil {
+		if err := d.compact(revision, l.command); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (d *driver) compact(revision int64, c command, options ...clientv3.CompactOption) error {
+	ctx, cancel := context.WithTimeout(context.Background(), seconds(c.Timeout))
+	defer cancel()
+	_, err := d.clients[0].Compact(ctx, revision, options...)
+	return err
 }

@@ -28,8 +28,8 @@ type watchers struct {
 	cancel context.CancelFunc
 }
 
-// watch opens one stream on each client, with a watcher for each prefix. With likeKubernetes they ask for the previous
-// value of each event, and for progress.
+// watch opens a watcher for each client and prefix; those of a client share a stream. With likeKubernetes they
+// ask for the previous value of each event, and for progress.
 func watch(clients []*clientv3.Client, prefixes []string, likeKubernetes bool) *watchers {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(context.Background()))
 	ws := &watchers{cancel: cancel}

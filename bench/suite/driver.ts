@@ -12,8 +12,9 @@ const SOURCE = join(import.meta.dirname, '../stock-client');
 
 /** The fields are explained in bench/stock-client/main.go. */
 export interface Command {
-	readonly mode: 'connect' | 'fill' | 'fill-mix' | 'put' | 'get' | 'mix' | 'pod-updates';
+	readonly mode: 'connect' | 'compact' | 'fill' | 'fill-mix' | 'put' | 'get' | 'mix' | 'pod-updates';
 	readonly endpoints?: readonly string[];
+	readonly connections?: number;
 	readonly rate?: number;
 	readonly clients?: number;
 	readonly warmup?: number;
@@ -22,7 +23,7 @@ export interface Command {
 	readonly prefix?: string;
 	readonly keys?: number;
 	readonly valueBytes?: number;
-	readonly isWatched?: boolean;
+	readonly watchers?: number;
 	readonly pageSize?: number;
 }
 

@@ -4,7 +4,7 @@ import { positive } from '../load/options.ts';
 import { spread } from '../load/report.ts';
 import { LOAD_KINDS, parseLoad } from './loads.ts';
 import { describeSample, FIGURES, type Figure, type Sample } from './sample.ts';
-import { withSession } from './session.ts';
+import { CONNECTIONS, withSession } from './session.ts';
 
 const HELP = `npm run bench -- load LOAD... [options]     runs dist/ as it is; the loads run in order on one cluster
   LOAD               KIND@CLIENTS or KIND@full (closed loop), KIND@RATE/s (open loop); put@1+watch adds a watcher
@@ -12,9 +12,10 @@ const HELP = `npm run bench -- load LOAD... [options]     runs dist/ as it is; t
   --system SYSTEM    etcd, or PLACEMENT[@CHECKOUT], then flags: 'own --api-lanes 4', single@../old (own)
                      Repeat it to compare: ratios are to the first.
   --members N        (1)
+  --connections N    that the clients share (3)
   --tls              mutual TLS for clients and peers
   --restart          restart the cluster after it was filled
-  --seconds S        measured time of each load (3), after --warmup S (2); the mix needs 10 to include a compaction
+  --seconds S        measured time of each load (3), after --warmup S (2); the mix needs 5 to include a compaction
   --runs N           alternating runs (1)
   --seed N           (1)
   --data-root DIR    where data directories go (.prove/bench): the disk that is measured`;
@@ -22,6 +23,7 @@ const HELP = `npm run bench -- load LOAD... [options]     runs dist/ as it is; t
 const OPTIONS = {
 	system: { type: 'string', multiple: true },
 	members: { type: 'string', default: '1' },
+	connections: { type: 'string', default: String(CONNECTIONS) },
 	tls: { type: 'boolean', default: false },
 	restart: { type: 'boolean', default: false },
 	seconds: { type: 'string', default: '3' },
@@ -42,7 +44,8 @@ export async function benchLoad(args: readonly string[]): Promise<void> {
 	const systems = values.system ?? ['own'];
 	const timing = { warmup: positive('--warmup', values.warmup, 0), seconds: positive('--seconds', values.seconds, 0.1) };
 	const members = positive('--members', values.members, 1);
-	const options = { members, hasTls: values.tls, dataRoot: values['data-root'], seed: positive('--seed', values.seed, 0) };
+	const connections = positive('--connections', values.connections, 1);
+	const options = { members, connections, hasTls: values.tls, dataRoot: values['data-root'], seed: positive('--seed', values.seed, 0) };
 	/** By load, system and run. */
 	const samples = loads.map(() => systems.map((): Sample[] => []));
 	for (let run = positive('--runs', values.runs, 1); run > 0; run--) {

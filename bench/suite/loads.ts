@@ -9,7 +9,7 @@ export interface Load {
 	readonly warmUp: Command | null;
 }
 
-/** 64 requests in flight on each connection. */
+/** 64 requests in flight on each of three connections. */
 const FULL_LOAD_CLIENTS = 192;
 /** The default of client-go's pager and of kubectl. */
 const PAGE_SIZE = 500;
@@ -21,6 +21,7 @@ const FILL_MIX: Command = { mode: 'fill-mix' };
 
 const KINDS: Readonly<Record<string, Load>> = {
 	put: { fill: { mode: 'fill', ...SMALL }, command: { mode: 'put', ...SMALL }, warmUp: null },
+	'fan-out': { fill: null, command: { mode: 'put', ...SMALL, watchers: 300 }, warmUp: null },
 	get: { fill: { mode: 'fill', ...HOT }, command: { mode: 'get', ...HOT }, warmUp: null },
 	'cold-get': { fill: { mode: 'fill', ...COLD }, command: { mode: 'get', ...COLD }, warmUp: { mode: 'get', ...COLD, keys: 1_000 } },
 	'large-put': { fill: null, command: { mode: 'put', ...LARGE }, warmUp: null },
@@ -40,5 +41,5 @@ export function parseLoad(name: string): Load {
 	}
 	const number = count === 'full' ? FULL_LOAD_CLIENTS : Number(count);
 	const pace = perSecond === undefined ? { clients: number } : { rate: number };
-	return { ...load, command: { ...load.command, ...pace, isWatched: watch !== undefined } };
+	return { ...load, command: { ...load.command, ...pace, ...(watch !== undefined && { watchers: 1 }) } };
 }

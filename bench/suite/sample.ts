@@ -72,6 +72,13 @@ export function showNumber(value: number): string {
 	return value.toFixed(value >= 99.95 ? 0 : value >= 9.995 ? 1 : 2);
 }
 
+/** Rows of cells as columns for a terminal. */
+export function aligned(rows: readonly (readonly string[])[]): string {
+	const width = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+	const lines = rows.map((row) => row.map((cell, column) => cell.padEnd(width(column))).join('  '));
+	return lines.map((line) => line.trimEnd()).join('\n');
+}
+
 export function describeSample({ figures, lists, errors, threads }: Sample): string {
 	const shown = (Object.keys(FIGURES) as Figure[]).flatMap((figure) => {
 		const value = figures[figure];

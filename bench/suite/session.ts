@@ -1,5 +1,5 @@
 /** One cluster of one system with its load generator: runs loads, and measures what they cost the servers. */
-import { mkdirSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { TestPki } from '../../test/support/test-pki.ts';
 import { writtenBytes } from '../load/disk-writes.ts';
 import { usageOf } from '../load/processes.ts';
@@ -9,11 +9,22 @@ import { parseLoad } from './loads.ts';
 import { type Sample, toSample } from './sample.ts';
 import { perRequest, readThreads, type Threads } from './threads.ts';
 
+/** As many connections as a highly available Kubernetes cluster has API servers. */
+export const CONNECTIONS = 3;
+/** Enough for each API worker to get some. */
+export const MANY_CONNECTIONS = 64;
+
+const SETTLE_POLL_MS = 100;
+const SETTLE_POLLS_MAX = 20;
+/** Of one core. */
+const IDLE_SHARE = 0.15;
+
 export interface SessionOptions {
 	/** etcd, or PLACEMENT[@CHECKOUT]; then flags of the server, separated by spaces. */
 	readonly system: string;
 	readonly members: number;
 	readonly hasTls: boolean;
+	readonly connections: number;
 	readonly dataRoot: string;
 	readonly seed: number;
 }
@@ -25,8 +36,7 @@ export interface Timing {
 	readonly timeout?: number;
 }
 
-export async function withSession<T>(options: SessionOptions, use: (session: Session) => Promise<T>): Promise<T> {
-	mkdirSync(options.dataRoot, { recursive: true });
+export async function openSession(options: SessionOptions): Promise<Session> {
 	const tls = options.hasTls ? await certificates() : null;
 	const driver = new Driver(options.seed, tls);
 	let servers: StartedSystem | null = null;
@@ -38,11 +48,17 @@ export async function withSession<T>(options: SessionOptions, use: (session: Ses
 			: startQuorate({ ...options, tls, checkout, flags: ['--placement', placement, ...flags] }));
 		const session = new Session(options, servers, driver);
 		await session.connect(servers.endpoints);
-		return await use(session);
-	} finally {
+		return session;
+	} catch (error) {
 		driver.close();
 		await servers?.stop();
+		throw error;
 	}
+}
+
+export async function withSession(options: SessionOptions, use: (session: Session) => Promise<void>): Promise<void> {
+	const session = await openSession(options);
+	await use(session).finally(() => session.close());
 }
 
 let issued: Promise<TlsFiles> | null = null;
@@ -67,8 +83,8 @@ export class Session {
 	}
 
 	/** Returns the endpoint of the leader, if it is among them. */
-	async connect(endpoints: readonly string[]): Promise<string> {
-		const { leader } = await this.driver.run({ mode: 'connect', endpoints });
+	async connect(endpoints: readonly string[], connections = this.options.connections): Promise<string> {
+		const { leader } = await this.driver.run({ mode: 'connect', endpoints, connections });
 		const at = this.servers.endpoints.indexOf(leader);
 		const { pids } = this.servers;
 		this.#pids = [...pids.filter((_, i) => i === at), ...pids.filter((_, i) => i !== at)];
@@ -78,6 +94,23 @@ export class Session {
 	async restart(): Promise<void> {
 		await this.servers.restart();
 		await this.connect(this.servers.endpoints);
+	}
+
+	/** Waits a while for background work to end, which would otherwise take CPU time from the next system. */
+	async settle(): Promise<void> {
+		for (let poll = 0; poll < SETTLE_POLLS_MAX; poll++) {
+			const before = readThreads(this.#pids);
+			await pause(SETTLE_POLL_MS);
+			const used = perRequest(before, readThreads(this.#pids), 1).reduce((sum, thread) => sum + thread.cpuMicroseconds, 0);
+			if (used < IDLE_SHARE * SETTLE_POLL_MS * 1_000) {
+				return;
+			}
+		}
+	}
+
+	async close(): Promise<void> {
+		this.driver.close();
+		await this.servers.stop();
 	}
 
 	async fill(load: string): Promise<void> {

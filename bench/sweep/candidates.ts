@@ -1,5 +1,6 @@
-/** The placements and lanes that `npm run bench -- sweep` tries, and which of them is best by what was measured. Pure. */
+/** The settings that `npm run bench -- sweep` tries, the loads that stress one bottleneck each, and which setting helps which. Pure. */
 import { spread } from '../load/report.ts';
+import { FIGURES, type Figure, type Sample, showNumber } from '../suite/sample.ts';
 
 export interface Candidate {
 	/** As --placement takes it. */
@@ -8,68 +9,85 @@ export interface Candidate {
 	readonly watchLanes: number;
 }
 
-/** One run of one row with one candidate. */
-export interface SweepRun {
+/** One run of one load with one candidate. */
+export interface SweepRun extends Pick<Sample, 'load' | 'figures' | 'errors' | 'threads'> {
 	readonly candidate: string;
-	readonly row: string;
-	/** Microseconds. */
-	readonly p50: number;
-	readonly p99: number;
-	readonly opsPerSecond: number;
-	readonly errors: number;
-	readonly actors: Readonly<Record<string, number>>;
 }
 
 export interface Verdict {
 	readonly candidate: string;
-	/** Geometric mean over the rows of how far it is behind the best one of each; 1: the best in all. */
+	/** Geometric mean over the loads of how far it is behind the best one of each; 1: the best in all. */
 	readonly score: number;
 }
 
-const LANE_COUNTS = [1, 2, 4] as const;
-/** From one thread for all to one for each; the roles that a write passes in a row are beside one another as long as can be. */
-const GROUPS = [
-	'raft+log+store+peer+watch+api',
-	'raft+store+peer+watch+api,log',
-	'raft+log+peer+store,watch+api',
-	'raft+log+peer,store,watch+api',
-] as const;
-const WITH_API_ALONE = ['raft+log+peer+store+watch,api', 'raft,log,store,peer,watch,api'] as const;
+export const BOTTLENECKS: Readonly<Record<string, string>> = {
+	'put@100': 'writes: the store, Raft and the WAL',
+	'put@1': 'a lone request: wake-ups between threads',
+	'get@100': 'reads: decoding, reading and encoding on the API workers',
+	'fan-out@100/s': 'events to 300 watchers: the watch workers',
+};
 
 /** Lanes beyond the cores are not tried: they would share them. */
 export function candidatesFor(cores: number): readonly Candidate[] {
-	const lanes = LANE_COUNTS.filter((count) => count === 1 || count <= cores);
+	const lanes = [2, 4, 8].filter((count) => count <= cores);
 	return [
-		...GROUPS.map((placement) => ({ placement, apiLanes: 1, watchLanes: 1 })),
-		...WITH_API_ALONE.flatMap((placement) => lanes.map((apiLanes) => ({ placement, apiLanes, watchLanes: 1 }))),
+		...['single', 'raft+log+peer+store,watch+api', 'raft+log+peer,store,watch+api', 'own'].map((placement) => ({
+			placement,
+			apiLanes: 1,
+			watchLanes: 1,
+		})),
+		...lanes.flatMap((apiLanes) => [1, apiLanes].map((watchLanes) => ({ placement: 'own', apiLanes, watchLanes }))),
 	];
 }
 
-export function nameOf({ placement, apiLanes }: Candidate): string {
-	return apiLanes === 1 ? placement : `${placement} (${apiLanes} api lanes)`;
+/** The system as `npm run bench -- load` takes it. */
+export function nameOf({ placement, apiLanes, watchLanes }: Candidate): string {
+	return `${placement} --api-lanes ${apiLanes} --watch-lanes ${watchLanes}`;
 }
 
-export function flagsOf({ placement, apiLanes, watchLanes }: Candidate): readonly string[] {
-	return ['--placement', placement, '--api-lanes', `${apiLanes}`, '--watch-lanes', `${watchLanes}`];
+/** A lone client and a constant rate count by latency, of the events if there are any; many clients by throughput. */
+function figureOf({ load, figures }: SweepRun): Figure {
+	const isByLatency = /@1(\+|$)|\/s/.test(load);
+	return (isByLatency ? (['eventP50', 'writeP50', 'getP50'] as const).find((figure) => figure in figures) : undefined) ?? 'throughput';
 }
 
-/** One client waits for each answer, so its row is judged by the median latency; rows of many by throughput. */
-function costOf({ row, p50, opsPerSecond }: SweepRun): number {
-	return row.endsWith('@1') ? p50 : 1 / opsPerSecond;
+function measuredBy(run: SweepRun): number {
+	return run.figures[figureOf(run)] ?? Number.NaN;
+}
+
+function costOf(run: SweepRun): number {
+	return figureOf(run) === 'throughput' ? 1 / measuredBy(run) : measuredBy(run);
 }
 
 /** The best first. A candidate that failed requests is out. */
 export function judge(runs: readonly SweepRun[]): readonly Verdict[] {
-	const failed = new Set(runs.filter(({ errors }) => errors > 0).map(({ candidate }) => candidate));
+	const failed = new Set(runs.filter(({ errors }) => Object.keys(errors).length > 0).map(({ candidate }) => candidate));
 	const good = runs.filter(({ candidate }) => !failed.has(candidate));
-	const rows = [...new Set(good.map(({ row }) => row))];
+	const loads = [...new Set(good.map(({ load }) => load))];
 	const names = [...new Set(good.map(({ candidate }) => candidate))];
-	const medians = rows.map((row) => names.map((name) => spread(good.filter((run) => run.row === row && run.candidate === name).map(costOf)).median));
+	const medians = loads.map((load) =>
+		names.map((name) => spread(good.filter((run) => run.load === load && run.candidate === name).map(costOf)).median),
+	);
 	const verdicts = names.map((candidate, at) => {
-		const logs = medians.map((costs) => Math.log((costs[at] ?? Number.NaN) / costs.reduce((a, b) => Math.min(a, b))));
+		const logs = medians.map((costs) => Math.log((costs[at] ?? Number.NaN) / Math.min(...costs)));
 		return { candidate, score: Math.exp(logs.reduce((a, b) => a + b, 0) / logs.length) };
 	});
 	return verdicts.sort((a, b) => a.score - b.score);
+}
+
+/** The candidates for one load, the best first: score, name, figure, and the thread that would limit it with a core for each. */
+export function rankingOf(runs: readonly SweepRun[]): readonly (readonly string[])[] {
+	const ranked = judge(runs).map(({ candidate, score }) => {
+		const own = runs.filter((run) => run.candidate === candidate);
+		const { min, median, max } = spread(own.map(measuredBy));
+		const [label, unit] = FIGURES[own[0] === undefined ? 'throughput' : figureOf(own[0])];
+		const busiest = spread(own.map(({ figures }) => figures.busiestThread ?? Number.NaN)).median;
+		const names = [...new Set(own.map(({ threads }) => threads[0]?.name))].join(' or ');
+		const figure = `${label} ${[min, median, max].map(showNumber).join(' / ')} ${unit}`;
+		return [score.toFixed(2), candidate, figure, `busiest thread: ${names}, ${showNumber(busiest)} us a request`];
+	});
+	const out = new Set(runs.map(({ candidate }) => candidate).filter((candidate) => !ranked.some((row) => row[1] === candidate)));
+	return [...ranked, ...[...out].map((candidate) => ['OUT', candidate, 'requests failed'])];
 }
 
 /** What a person puts into the file that --config-file names. */

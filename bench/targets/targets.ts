@@ -11,7 +11,6 @@ import { judgeDashboards } from './dashboards.ts';
 import { judgeEvents } from './events.ts';
 import { describeFinding, type Finding, isKept } from './finding.ts';
 import { judgeListers } from './listers.ts';
-import { judgeLoads } from './loads.ts';
 import { judgeSizes } from './sizes.ts';
 import { judgeStarts } from './starts.ts';
 import { judgeWriters } from './writers.ts';
@@ -25,8 +24,6 @@ interface TargetOptions {
 }
 
 const CASES: Readonly<Record<string, (options: TargetOptions) => Promise<readonly Finding[]>>> = {
-	one: (options) => judgeLoads(1, { ...options, dataRoot: DATA_ROOT }),
-	three: (options) => judgeLoads(3, { ...options, dataRoot: DATA_ROOT }),
 	starts: ({ runs }) => judgeStarts(2 * runs),
 	writers: judgeWriters,
 	dashboards: (options) => judgeDashboards({ ...options, dataRoot: DATA_ROOT }),

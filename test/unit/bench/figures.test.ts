@@ -1,49 +1,43 @@
-import { deepEqual, equal, throws } from 'node:assert/strict';
+import { deepEqual, equal, match, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { withFigures, withHeadline } from '../../../bench/figures/page.ts';
-import { failOverRows, kneeTable, latencyTable, sourceLine } from '../../../bench/figures/tables.ts';
-import { distributionOf } from '../../../bench/latency/results.ts';
-import { failOver, rateRun, results } from './latency-fixture.ts';
+import { caseSections, projectionTable, sourceLines } from '../../../bench/figures/tables.ts';
+import { runsOf, suiteResults } from './suite-fixture.ts';
 
-test('bench: figures: a rate has the medians of both, and the ratio run by run', () => {
-	const slow = distributionOf([4_000, 900, 9_000, 100]);
-	const runs = [rateRun({}), rateRun({ system: 'etcd', ...slow }), rateRun({ run: -1, rate: 7 })];
-	const [, , ...rows] = latencyTable(results({ runs }));
-	deepEqual(rows, ['| 3 members, the leader is asked | put | 1000/s | 2.0, 9.0 ms | 4.0, 9.0 ms | 0.50, 1.00 |']);
+const PUTS = [...runsOf('one/put-100', 'etcd', 'throughput', [100, 200, 100]), ...runsOf('one/put-100', 'own', 'throughput', [160, 200, 150])];
+const HEADLINE = '<!-- headline, written by npm run bench -- figures -->\nold\n<!-- end of figures -->';
+
+test('bench: figures: a row has the warm-up, the medians, and the ratio with its spread', () => {
+	equal(caseSections(suiteResults(PUTS)).at(-1), '| 100 writers (0.2 + 1.5 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
 });
 
-test('bench: figures: what was not answered is told beside the latency of what was', () => {
-	const [, , row] = latencyTable(results({ runs: [rateRun({ errors: 7 })] }));
-	equal(row, '| 3 members, the leader is asked | put | 1000/s | 2.0, 9.0 ms (7 errors) |  |  |');
-});
-
-test('bench: figures: a knee is the median of what was found', () => {
-	const knees = [1_000, 3_000, 2_000].map((rate, run) => ({ scenario: '1', mode: 'get', system: 'quorate', limitMs: 25, run, rate }));
-	const [, , ...rows] = kneeTable(results({ knees }));
-	deepEqual(rows, ['| one member | get | 25 ms | 2000/s |  |']);
-});
-
-test('bench: figures: kills without a write are told', () => {
-	const failOvers = [failOver({}), failOver({ kill: 1, firstWriteMs: null }), failOver({ system: 'etcd', firstWriteMs: 3_000 })];
-	deepEqual(failOverRows(results({ failOvers }), 'x'), [
-		'| 3 members, the leader is asked | x | 2 | 1200 / **1200** / 1200 ms (1 without) | 3000 / **3000** / 3000 ms |',
+test('bench: figures: failed requests and unfinished lists are shown', () => {
+	const more = { errors: { timeout: 7 }, lists: [{ seconds: 4, share: 0.5, outcome: 'compacted' }] };
+	deepEqual(caseSections(suiteResults(runsOf('mix-one/full', 'own', 'list', [8], more))).slice(-2), [
+		'|  | failed requests, all runs | 0 | 7 | 0 |  |  |',
+		'|  | lists not finished, all runs | 0 | 1 | 0 |  |  |',
 	]);
 });
 
-test('bench: figures: machine and commit are told, and whether it was changed', () => {
-	const { machine } = results({});
-	equal(
-		sourceLine('a.json', results({ machine: { ...machine, isDirty: true } })),
-		'From [a.json](../a.json), commit abc with changes: 2 cores of a <processor>, 4 GiB, Linux 6, ext4.',
-	);
+test('bench: figures: the projection is what the busiest thread allows', () => {
+	const threads = [{ member: 0, name: 'store', cpuMicroseconds: 10, wakeUps: 0, preemptions: 0 }];
+	const own = runsOf('workers/put', 'own', 'busiestThread', [10], { load: 'put@1000', threads });
+	const row = projectionTable(suiteResults([...own, ...runsOf('workers/put', 'single', 'cpu', [25])])).at(-1);
+	equal(row, '| `put@1000` | store | 10.0 | 25.0 | **0.40** (0.40 to 0.40) | 100000 |');
 });
 
-test('bench: figures: only what is between the marks is written anew', () => {
-	const read = (): string => JSON.stringify({ ...results({}), findings: [], measurements: [], results: [], options: { rows: [] } });
-	const once = withFigures('before\n<!-- figures, written by npm run bench -- figures -->\nold\n<!-- end of figures -->\nafter\n', read);
+test('bench: figures: a changed tree, a trial and a failed run are stated', () => {
+	const machine = { ...suiteResults([]).machine, isDirty: true };
+	const text = sourceLines(suiteResults([], { machine, scale: 0.1, failures: ['run 2'] })).join('\n');
+	match(text, /Commit abc with changes.*A trial.*Failed:\*\* run 2/s);
+});
+
+test('bench: figures: only the text between the marks is replaced', () => {
+	const read = (): string => JSON.stringify(suiteResults(PUTS));
+	const once = withFigures('before\n<!-- figures, written by npm run bench -- figures -->\nstale\n<!-- end of figures -->\nafter\n', read);
 	equal(once.startsWith('before\n'), true);
 	equal(once.endsWith('<!-- end of figures -->\nafter\n'), true);
-	equal(once.includes('old'), false);
+	equal(once.includes('stale'), false);
 	equal(withFigures(once, read), once);
 });
 
@@ -51,11 +45,22 @@ test('bench: figures: a text without the marks is refused', () => {
 	throws(() => withFigures('text', () => '{}'), /performance\.md: the marks/);
 });
 
-test('bench: figures: README gets them in short, where it has a place for them', () => {
-	const slow = distributionOf([4_000, 900, 9_000, 100]);
-	const read = (): string => JSON.stringify(results({ runs: [rateRun({}), rateRun({ system: 'etcd', ...slow })] }));
-	const place = '<!-- headline, written by npm run bench -- figures -->\n';
-	const row = '* 3 members, put: 0.50 to 0.50 times the latency of etcd at the median, 1.00 to 1.00 times at p99\n';
-	equal(withHeadline(`a\n${place}<!-- end of figures -->\nb`, read), `a\n${place}${row}<!-- end of figures -->\nb`);
-	equal(withHeadline('none', read), 'none');
+test('bench: figures: the headline of README compares own with etcd', () => {
+	const steps = ['mix-one/full', 'mix-one/third', 'mix-three/full', 'mix-three/third', 'one/put-1', 'one/put-100', 'three/put-1', 'three/put-100'];
+	const samples = steps.flatMap((step) =>
+		(['etcd', 'own', 'single'] as const).flatMap((system, at) =>
+			runsOf(step, system, '', [0], { figures: { throughput: at + 1, writeP50: 1, writeP99: 1, list: 1 } }),
+		),
+	);
+	match(
+		withHeadline(HEADLINE, () => JSON.stringify(suiteResults(samples))),
+		/^\* Puts, three members: throughput 2\.00 with one writer, 2\.00 with 100$/m,
+	);
+});
+
+test('bench: figures: a run of some cases leaves the headline alone', () => {
+	equal(
+		withHeadline(HEADLINE, () => JSON.stringify(suiteResults(PUTS))),
+		HEADLINE,
+	);
 });

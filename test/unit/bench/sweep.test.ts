@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeSaturation, parseBusy, saturation } from '../../../bench/load/actor-figures.ts';
-import { candidatesFor, configOf, judge, nameOf, type SweepRun } from '../../../bench/sweep/candidates.ts';
-import { parseSweepOptions } from '../../../bench/sweep/options.ts';
+import { candidatesFor, configOf, judge, nameOf, rankingOf, type SweepRun } from '../../../bench/sweep/candidates.ts';
 import { makePlacement } from '../../../src/config/placement.ts';
 
-function run(candidate: string, row: string, p50: number, opsPerSecond: number, errors = 0): SweepRun {
-	return { candidate, row, p50, p99: p50 * 3, opsPerSecond, errors, actors: {} };
+function run(candidate: string, load: string, p50: number, opsPerSecond: number, errors = 0): SweepRun {
+	const threads = [{ member: 0, name: 'store', cpuMicroseconds: 20, wakeUps: 1, preemptions: 0 }];
+	const figures = { writeP50: p50, throughput: opsPerSecond, busiestThread: 20 };
+	return { candidate, load, figures, errors: errors === 0 ? {} : { timeout: errors }, threads };
 }
 
 test('bench: sweep: every candidate is a placement that the daemon takes', () => {
@@ -53,14 +54,23 @@ test('bench: sweep: a candidate whose requests failed is out', () => {
 
 test('bench: sweep: the best becomes lines of a config file', () => {
 	const [candidate] = candidatesFor(1);
-	assert.equal(configOf(candidate ?? assert.fail(), 'why'), '# why\nplacement: "raft+log+store+peer+watch+api"\napi-lanes: 1\nwatch-lanes: 1\n');
-	assert.equal(nameOf({ placement: 'own', apiLanes: 2, watchLanes: 1 }), 'own (2 api lanes)');
+	assert.equal(configOf(candidate ?? assert.fail(), 'why'), '# why\nplacement: "single"\napi-lanes: 1\nwatch-lanes: 1\n');
+	assert.equal(nameOf({ placement: 'own', apiLanes: 2, watchLanes: 1 }), 'own --api-lanes 2 --watch-lanes 1');
 });
 
-test('bench: sweep: its own options and those of the bench go together', () => {
-	const options = parseSweepOptions(['--out', 'here', '--runs', '2', '--members', '3']);
-	assert.ok(options !== 'help');
-	assert.deepEqual([options.out, options.runs, options.members, options.rows.length], ['here', 2, 3, 4]);
+test('bench: sweep: a load with watchers at a constant rate counts by the latency of its events', () => {
+	const watched = (candidate: string, writeP50: number, eventP50: number) => ({
+		...run(candidate, 'fan-out@100/s', 0, 0),
+		figures: { throughput: 100, writeP50, eventP50 },
+	});
+	assert.equal(judge([watched('a', 1, 9), watched('b', 2, 3)])[0]?.candidate, 'b');
+});
+
+test('bench: sweep: the ranking of a load names the busiest thread, and the candidates that are out', () => {
+	assert.deepEqual(rankingOf([run('a', 'put@100', 1, 500, 1), run('b', 'put@100', 1, 400)]), [
+		['1.00', 'b', 'throughput 400 / 400 / 400 /s', 'busiest thread: store, 20.0 us a request'],
+		['OUT', 'a', 'requests failed'],
+	]);
 });
 
 test('bench: actor figures: shares of a thread between two looks, the busiest first; none of them below zero', () => {

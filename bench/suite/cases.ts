@@ -1,0 +1,111 @@
+/** What the suite runs. A case is a cluster for each system, and the loads that it gets in each run, in order. */
+import { CONNECTIONS, MANY_CONNECTIONS } from './session.ts';
+
+/** `baseline` is an older checkout with `--placement single`. */
+export const SYSTEMS = ['etcd', 'own', 'single', 'baseline'] as const;
+export type SystemName = (typeof SYSTEMS)[number];
+
+export interface Step {
+	readonly name: string;
+	readonly title: string;
+	/** As `npm run bench -- load` takes it. THIRD is a third of the rate that etcd reached in the step `full` of the same run. */
+	readonly load: string;
+	/** Both in seconds. */
+	readonly warmup: number;
+	readonly seconds: number;
+	/** Default: those of the case. */
+	readonly systems?: readonly SystemName[];
+	/** Untimed. `compact` drops the history of earlier loads, of which a faster system has more. */
+	readonly before?: 'restart' | 'compact';
+	readonly during?: 'kill-leader' | 'start-kube-apiserver';
+}
+
+export interface Case {
+	readonly name: string;
+	readonly title: string;
+	readonly members: number;
+	readonly hasTls: boolean;
+	readonly systems: readonly SystemName[];
+	readonly connections: number;
+	/** Seconds of each load, once before the first run. Null: every run has a new cluster instead. */
+	readonly warmUp: Readonly<Record<string, number>> | null;
+	/** More flags for `own`. */
+	readonly ownFlags: string;
+	readonly steps: readonly Step[];
+}
+
+const CURRENT = ['etcd', 'own', 'single'] as const;
+const PLAIN = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '' };
+const SECURED = { ...PLAIN, members: 3, hasTls: true };
+const WORKERS = { ...PLAIN, ownFlags: '--api-lanes 8' };
+const FULL = { name: 'full', title: 'full load', load: 'mix@full', warmup: 0.3, seconds: 5 };
+const THIRD: Step = { name: 'third', title: "a third of etcd's highest rate", load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
+const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 1.5 };
+const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 2 };
+const KUBE: Step = {
+	name: 'kube',
+	title: "kube-apiserver's start, 500 pod updates a second",
+	load: 'pod-updates@500/s',
+	warmup: 0,
+	seconds: 60,
+	systems: CURRENT,
+	during: 'start-kube-apiserver',
+};
+
+export const CASES: readonly Case[] = [
+	{ ...PLAIN, name: 'mix-one', title: 'The Kubernetes mix, one member', warmUp: { 'mix@full': 10 }, steps: [FULL, THIRD, KUBE] },
+	{ ...SECURED, name: 'mix-three', title: 'The Kubernetes mix, three members with mutual TLS', warmUp: { 'mix@full': 15 }, steps: [FULL, THIRD] },
+	{
+		...SECURED,
+		name: 'start',
+		title: 'The mix at 300 requests a second after a restart, three members with mutual TLS',
+		warmUp: {},
+		steps: [
+			{ name: 'first', title: 'the first ten seconds', load: 'mix@300/s', warmup: 0, seconds: 10, before: 'restart' },
+			{ name: 'later', title: 'from the tenth second', load: 'mix@300/s', warmup: 0, seconds: 5 },
+		],
+	},
+	{
+		...PLAIN,
+		name: 'one',
+		title: 'Puts, one member',
+		warmUp: { 'put@100': 5, 'put@1+watch': 4 },
+		steps: [PUT_100, PUT_1, { ...PUT_1, name: 'put-1-watch', title: '1 writer and a watcher', load: 'put@1+watch' }],
+	},
+	{ ...PLAIN, name: 'three', title: 'Puts, three members', members: 3, warmUp: { 'put@100': 10, 'put@1': 4 }, steps: [PUT_100, PUT_1] },
+	{
+		...WORKERS,
+		name: 'workers',
+		title: 'Puts and gets with eight API workers',
+		systems: ['own', 'single'],
+		connections: MANY_CONNECTIONS,
+		warmUp: { 'put@1000': 8, 'get@1000': 5 },
+		steps: [
+			{ name: 'put', title: '1,000 writers', load: 'put@1000', warmup: 0.2, seconds: 1 },
+			{ name: 'get', title: '1,000 readers', load: 'get@1000', warmup: 0.2, seconds: 1 },
+		],
+	},
+	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 10 }, steps: [FULL] },
+	{
+		...PLAIN,
+		name: 'values',
+		title: 'Cached reads, cold reads and large values, one member',
+		systems: CURRENT,
+		warmUp: null,
+		steps: [
+			{ name: 'get', title: '100 readers of 1,000 keys, cached', load: 'get@100', warmup: 1.5, seconds: 1 },
+			{ name: 'cold-get', title: '100 readers of each key once, cold', load: 'cold-get@100', warmup: 0.1, seconds: 1 },
+			{ name: 'large-put', title: '4 writers of 256 KiB', load: 'large-put@4', warmup: 0.5, seconds: 2 },
+			{ name: 'large-get', title: '4 readers of 256 KiB, 100 MiB in turn', load: 'large-get@4', warmup: 0.2, seconds: 1 },
+		],
+	},
+	{
+		...PLAIN,
+		name: 'fail-over',
+		title: 'Fail-over with default election times, three members',
+		members: 3,
+		systems: CURRENT,
+		warmUp: null,
+		steps: [{ name: 'kill', title: 'SIGKILL of the leader', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
+	},
+];

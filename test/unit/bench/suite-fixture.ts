@@ -1,0 +1,29 @@
+/** Results of the benchmark suite, made of a few samples. */
+import type { Recorded, Results } from '../../../bench/suite/results.ts';
+import { results } from './latency-fixture.ts';
+
+/** A sample for each value of the figure, numbered as runs from 1. */
+export function runsOf(
+	step: string,
+	system: Recorded['system'],
+	figure: string,
+	values: readonly number[],
+	more: Partial<Recorded> = {},
+): Recorded[] {
+	return values.map((value, at) => ({
+		step,
+		system,
+		run: at + 1,
+		load: '',
+		figures: { [figure]: value },
+		lists: [],
+		errors: {},
+		threads: [],
+		...more,
+	}));
+}
+
+export function suiteResults(samples: readonly Recorded[], more: Partial<Results> = {}): Results {
+	const versions = { etcd: '3.7.4', baseline: null, kubeApiserver: null };
+	return { machine: results({}).machine, seed: 1, scale: 1, versions, failures: [], samples, ...more };
+}
