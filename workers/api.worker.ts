@@ -89,7 +89,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	if (lane === 0 && config.initialCorruptCheck) {
 		await checkStore(readers.openGeneration(facts.generation), self, { tls, logger });
 	}
-	const workers = new WorkerGroup({ memory: facts.shared, name: config.dataDir, worker: lane, workers: config.apiLanes });
+	const workers = new WorkerGroup({ name: config.dataDir, worker: lane, workers: config.apiLanes });
 	let dashboard: Dashboard | null = null;
 	let keeper: BackupKeeper | null = null;
 	let frontEnd: FrontEnd | null = null;
@@ -108,7 +108,7 @@ export const open: OpenActor<'api'> = async ({ config, self, lane, facts, outbox
 	keeper = await openBackups(config, self, { lane, actor, readers, addresseeOf, logger });
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new LaneSnapshotExports({ directory: join(config.dataDir, 'spool'), lane }, { store: readers, offload, logger });
-	const account = await openLaneAccess(config.auth, { lane: actor, offload, logger, workers, clock: processClock });
+	const account = await openLaneAccess(config.auth, { lane: actor, offload, logger, workers, clock: processClock, key: facts.passwordKey });
 	const shared = { loads: new LargeAnswers(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
 	const loadOf = (socket: Socket) => shared.loads.of(socket);
 	const v2 = openV2(config, { lane: actor, changes, account, later: fairQueue.later, workers, loadOf }, readers);

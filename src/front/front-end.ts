@@ -372,7 +372,7 @@ function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { 
 	// Below the bound in all, so that one address cannot have everything where files are few either.
 	const share = affordable < connectionsMax ? Math.ceil((affordable * addressConnectionsMax) / connectionsMax) : addressConnectionsMax;
 	return new ConnectionGate(
-		{ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share, counts: workers?.table('connections') },
+		{ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share, counts: workers?.counts('connections') },
 		logger,
 	);
 }

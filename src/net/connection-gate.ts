@@ -7,7 +7,7 @@ import { BlockList, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
 import { FadingCount } from '../base/fading-count.ts';
 import type { Logger } from '../ports/logger.ts';
-import { SharedTable } from '../shared/table.ts';
+import { Counts } from '../shared/replicas.ts';
 
 export interface GateOptions {
 	/** For the log. */
@@ -15,7 +15,7 @@ export interface GateOptions {
 	readonly connectionsMax: number;
 	readonly addressConnectionsMax: number;
 	/** The connections of all API workers, by address. Default: of this gate alone. */
-	readonly counts?: SharedTable | undefined;
+	readonly counts?: Counts | undefined;
 }
 
 /** One line in so long says what was dropped. */
@@ -36,7 +36,7 @@ export class ConnectionGate {
 	readonly #options: GateOptions;
 	readonly #logger: Logger;
 	readonly #now: () => number;
-	readonly #counts: SharedTable;
+	readonly #counts: Counts;
 	readonly #silent = new Map<string, number>();
 	readonly #blamed = new Map<string, FadingCount>();
 	#dropped = 0;
@@ -46,13 +46,13 @@ export class ConnectionGate {
 
 	constructor(options: GateOptions, logger: Logger, now: () => number = () => performance.now()) {
 		this.#options = options;
-		this.#counts = options.counts ?? new SharedTable();
+		this.#counts = options.counts ?? new Counts();
 		this.#logger = logger;
 		this.#now = now;
 	}
 
 	get connections(): number {
-		return this.#counts.get(ALL) ?? 0;
+		return this.#counts.get(ALL);
 	}
 
 	/** For a server that listens: whom it need not take in. To make a socket only to close it costs as much as a request, and some ask for ten thousand a second. */
@@ -104,7 +104,7 @@ export class ConnectionGate {
 			this.#sayRefused(address, 'all');
 		} else if (address === null) {
 			return false;
-		} else if ((this.#counts.get(address) ?? 0) >= addressConnectionsMax) {
+		} else if (this.#counts.get(address) >= addressConnectionsMax) {
 			this.#sayRefused(address, 'its address');
 		} else if (this.#blameOf(address) > BLAME_MAX) {
 			this.#sayRefused(address, 'its misbehaviour');

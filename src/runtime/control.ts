@@ -31,8 +31,8 @@ export interface Facts {
 	readonly isLogEmpty: boolean;
 	/** From the store: which of its directories is current. */
 	readonly generation: number;
-	/** Memory that all API workers share (shared/worker-group.ts). */
-	readonly shared: SharedArrayBuffer;
+	/** From main: a random key, with which all API workers hash the passwords that they have verified. */
+	readonly passwordKey: string;
 }
 
 /** What a thread is started with: plain JSON, and ports. */

@@ -3,6 +3,7 @@
  * It never restarts one: an actor that dies takes the process with it.
  */
 
+import { randomBytes } from 'node:crypto';
 import { must } from '../base/assert.ts';
 import { EXIT_CODES, type FatalReason } from '../base/exit-codes.ts';
 import type { Metric } from '../base/metric.ts';
@@ -12,7 +13,6 @@ import { featuresOf } from '../config/feature-gates.ts';
 import type { Logger } from '../ports/logger.ts';
 import type { OffloadJob } from '../protocol/offload-jobs.ts';
 import type { Role } from '../protocol/routes.ts';
-import { groupMemory } from '../shared/worker-group.ts';
 import { openActorPools } from './actor-pools.ts';
 import type { ControlRequest, Facts, Failure, Self } from './control.ts';
 import { type Address, addressKey } from './host.ts';
@@ -53,6 +53,7 @@ const ANSWER_MILLISECONDS = 1_500;
 const STEP_MILLISECONDS_MAX = 8_000;
 /** A thread that cannot end, since it hangs in the kernel, is killed after this long, with the whole process. */
 const KILL_AFTER_MILLISECONDS = 1_000;
+const KEY_BYTES = 32;
 
 export class Supervisor {
 	readonly #options: SupervisorOptions;
@@ -86,7 +87,7 @@ export class Supervisor {
 			const task = { config, self, actors, ports: ports[i] ?? [] };
 			this.#handles.push({ handle: new ThreadHandle({ task, pool: must(pools[i], 'a pool for each thread') }, events), actors });
 		}
-		let facts: Facts = { isLogEmpty: false, generation: 0, shared: groupMemory() };
+		let facts: Facts = { isLogEmpty: false, generation: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };
 		for (const role of OPEN_ORDER) {
 			// Lane 0 goes first: no other API worker may listen before it has checked the store and claimed the ports.
 			for (const isDue of [(lane: number) => lane === 0, (lane: number) => lane > 0]) {

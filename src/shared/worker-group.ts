@@ -1,19 +1,13 @@
 /**
- * What makes the API workers of a member look like one server, whichever of them accepts a connection: tables of limits in shared memory, and queries
- * that all of them answer. Only front ends use it; actors exchange messages.
+ * What makes the API workers of a member look like one server, whichever of them accepts a connection: replicated maps for limits, and queries that all
+ * of them answer. Both work by messages on one broadcast channel.
  */
-import { randomFillSync } from 'node:crypto';
-import { BroadcastChannel } from 'node:worker_threads';
-import { SharedTable, TABLE_BYTES } from './table.ts';
+import { BroadcastChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import { Counts, type ReplicaLink, Times } from './replicas.ts';
 
-/** One for each purpose, so that no client can evict the entries of another purpose. Pages that are never used cost no memory. */
-const TABLES = ['connections', 'nameFailures', 'networkFailures', 'passwords', 'tokens', 'tenantCounts', 'tenantRates', 'v2'] as const;
-const SECRET_BYTES = 32;
 const QUERY_MILLISECONDS = 1_000;
 
 export interface WorkerGroupOptions {
-	/** From groupMemory, the same for all workers. A group of one needs none. */
-	readonly memory: SharedArrayBuffer | null;
 	/** Unique in the process. */
 	readonly name: string;
 	readonly worker: number;
@@ -21,45 +15,41 @@ export interface WorkerGroupOptions {
 }
 
 type Message =
+	| { readonly kind: 'change'; readonly name: string; readonly change: unknown }
 	| { readonly kind: 'query'; readonly id: string; readonly name: string; readonly argument: unknown }
 	/** No results from a worker that is still starting. */
 	| { readonly kind: 'reply'; readonly id: string; readonly results: readonly unknown[] };
 
-export function groupMemory(): SharedArrayBuffer {
-	const memory = new SharedArrayBuffer(SECRET_BYTES + TABLES.length * TABLE_BYTES);
-	randomFillSync(new Uint8Array(memory, 0, SECRET_BYTES));
-	return memory;
-}
-
 export class WorkerGroup {
 	readonly #options: WorkerGroupOptions;
 	readonly #channel: BroadcastChannel | null;
-	readonly #tables = new Map<string, SharedTable>();
+	readonly #replicas = new Map<string, { apply(change: never): void }>();
 	readonly #handlers = new Map<string, (argument: never) => unknown>();
 	readonly #pending = new Map<string, (results: readonly unknown[]) => void>();
 	#queries = 0;
 	#isClosed = false;
 
 	/** Default: a group of one. */
-	constructor(options: WorkerGroupOptions = { memory: null, name: '', worker: 0, workers: 1 }) {
+	constructor(options: WorkerGroupOptions = { name: '', worker: 0, workers: 1 }) {
 		this.#options = options;
 		this.#channel = options.workers > 1 ? new BroadcastChannel(`quorate api workers ${options.name}`).unref() : null;
 		if (this.#channel !== null) {
-			this.#channel.onmessage = ({ data }) => void this.#receive(data as Message);
+			this.#channel.onmessage = ({ data }) => this.#receive(data as Message);
 		}
 	}
 
-	/** Random, and the same for all workers. */
-	copySecret(): Uint8Array {
-		return new Uint8Array(this.#options.memory ?? groupMemory(), 0, SECRET_BYTES).slice();
+	/** Each name is opened once on each worker. Changes from before that are missed. */
+	counts(name: string): Counts {
+		const counts = new Counts(this.#options.worker, this.#link(name));
+		this.#replicas.set(name, counts);
+		return counts;
 	}
 
-	table(name: (typeof TABLES)[number]): SharedTable {
-		const { memory } = this.#options;
-		const table =
-			this.#tables.get(name) ?? (memory === null ? new SharedTable() : new SharedTable(memory, SECRET_BYTES + TABLES.indexOf(name) * TABLE_BYTES));
-		this.#tables.set(name, table);
-		return table;
+	/** Likewise. */
+	times(name: string, keysMax: number): Times {
+		const times = new Times(keysMax, this.#link(name));
+		this.#replicas.set(name, times);
+		return times;
 	}
 
 	/**
@@ -83,6 +73,22 @@ export class WorkerGroup {
 		this.#channel?.close();
 	}
 
+	#link(name: string): ReplicaLink<unknown> {
+		return { send: (change) => this.#send({ kind: 'change', name, change }), receive: () => this.#drain() };
+	}
+
+	/** The event loop may read a socket first, although a change has arrived before the request. */
+	#drain(): void {
+		while (this.#channel !== null && !this.#isClosed) {
+			// Node takes a BroadcastChannel here, but its types do not say so.
+			const received = receiveMessageOnPort(this.#channel as unknown as MessagePort);
+			if (received === undefined) {
+				return;
+			}
+			this.#receive(received.message as Message);
+		}
+	}
+
 	#queryOthers(name: string, argument: unknown, milliseconds: number): Promise<readonly unknown[]> {
 		if (this.#channel === null) {
 			return Promise.resolve([]);
@@ -101,13 +107,18 @@ export class WorkerGroup {
 		});
 	}
 
-	async #receive(message: Message): Promise<void> {
-		if (message.kind === 'reply') {
+	#receive(message: Message): void {
+		if (message.kind === 'change') {
+			this.#replicas.get(message.name)?.apply(message.change as never);
+		} else if (message.kind === 'reply') {
 			this.#pending.get(message.id)?.(message.results);
-			return;
+		} else {
+			// Not inside the request that has drained the channel.
+			queueMicrotask(async () => {
+				const handler = this.#isClosed ? undefined : this.#handlers.get(message.name);
+				this.#send({ kind: 'reply', id: message.id, results: handler === undefined ? [] : [await handler(message.argument as never)] });
+			});
 		}
-		const handler = this.#handlers.get(message.name);
-		this.#send({ kind: 'reply', id: message.id, results: handler === undefined ? [] : [await handler(message.argument as never)] });
 	}
 
 	#send(message: Message): void {

@@ -5,29 +5,33 @@
 
 const BURST_SECONDS = 0.1;
 
-/** Atomically replaces the time at which the next request would go, if all had come evenly; null: there has been none. */
-export type UpdateNext = (change: (next: number | null) => number | null) => void;
+/** When the next request would go, if all had come evenly. */
+export interface NextTime {
+	/** null: there has been no request. */
+	get(): number | null;
+	/** Raises it to atLeast, and then adds the amount. */
+	advance(atLeast: number, amount: number): void;
+}
 
 export class RequestRate {
 	readonly #interval: number;
 	readonly #burstSeconds: number;
-	readonly #update: UpdateNext;
+	readonly #next: NextTime;
 
-	constructor(perSecond: number, update: UpdateNext) {
+	constructor(perSecond: number, next: NextTime) {
 		this.#interval = 1 / perSecond;
 		// One may always go after a pause.
 		this.#burstSeconds = Math.max(0, BURST_SECONDS - this.#interval);
-		this.#update = update;
+		this.#next = next;
 	}
 
 	/** Seconds until this one may go, which takes its place; null: it would be longer than patience, and it takes none. */
 	take(now: number, patience: number): number | null {
-		let wait = 0;
-		this.#update((before) => {
-			const next = Math.max(before ?? Number.NEGATIVE_INFINITY, now - this.#burstSeconds);
-			wait = Math.max(0, next - now);
-			return wait > patience ? before : next + this.#interval;
-		});
-		return wait > patience ? null : wait;
+		const wait = Math.max(0, (this.#next.get() ?? now) - now);
+		if (wait > patience) {
+			return null;
+		}
+		this.#next.advance(now - this.#burstSeconds, this.#interval);
+		return wait;
 	}
 }

@@ -44,11 +44,7 @@ export interface Access {
 export function openAccess(settings: AuthSettings, ports: AccessPorts): Access {
 	const { lane, tables, audit, logger } = ports;
 	const look: LookAtAuth = (work) => lane.reader.read((view) => work({ view, table: tables.of(view) }));
-	const simple = new SimpleTokens(settings.token.kind === 'simple' ? settings.token.ttlSeconds : 1, {
-		...ports,
-		look,
-		deadlines: ports.workers.table('tokens'),
-	});
+	const simple = new SimpleTokens(settings.token.kind === 'simple' ? settings.token.ttlSeconds : 1, { ...ports, look });
 	const tokens = settings.token.kind === 'jwt' ? new JwtTokens(settings.token.ttlMs / MILLISECONDS_A_SECOND, jwtPorts(ports)) : simple;
 	return {
 		callers: new Callers(tokens, look, lane),

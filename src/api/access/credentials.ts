@@ -6,7 +6,7 @@
 import { networkOf } from '../../base/address-network.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { type OffloadResult, type PasswordJob, SAME } from '../../protocol/offload-jobs.ts';
-import type { SharedTable } from '../../shared/table.ts';
+import type { Times } from '../../shared/replicas.ts';
 import type { WorkerGroup } from '../../shared/worker-group.ts';
 import { ADDRESS_LIMIT, FailureLimits, NAME_LIMIT } from './failure-limits.ts';
 
@@ -27,6 +27,8 @@ export interface Attempt {
 	readonly remoteAddress: string;
 }
 
+/** Of each map: failed names, failed networks and verified passwords. */
+const KEYS_MAX = 4_096;
 /** bcrypt sees no further; what is longer is refused and not cut, as newer builds of etcd do. */
 const PASSWORD_BYTES_MAX = 72;
 /** Well formed, and the hash of nothing that anybody knows: what a name without a password is compared with. */
@@ -37,15 +39,15 @@ export class Credentials {
 	readonly #cost: number;
 	readonly #byName: FailureLimits;
 	readonly #byNetwork: FailureLimits;
-	/** When each keyed hash was verified. */
-	readonly #verified: SharedTable;
+	/** When each keyed hash was verified, by any worker: the next login of its owner may arrive at another one. */
+	readonly #verified: Times;
 
 	constructor(bcryptCost: number, ports: CredentialPorts) {
 		this.#cost = bcryptCost;
 		this.#ports = ports;
-		this.#byName = new FailureLimits(NAME_LIMIT, ports.workers.table('nameFailures'));
-		this.#byNetwork = new FailureLimits(ADDRESS_LIMIT, ports.workers.table('networkFailures'));
-		this.#verified = ports.workers.table('passwords');
+		this.#byName = new FailureLimits(NAME_LIMIT, ports.workers.times('nameFailures', KEYS_MAX));
+		this.#byNetwork = new FailureLimits(ADDRESS_LIMIT, ports.workers.times('networkFailures', KEYS_MAX));
+		this.#verified = ports.workers.times('passwords', KEYS_MAX);
 	}
 
 	/** done: ok, auth_failed, or too_many_requests. */
@@ -74,7 +76,7 @@ export class Credentials {
 				done(CODES.auth_failed.code);
 			} else {
 				this.#forgive(attempt);
-				this.#verified.set(known, now);
+				this.#verified.advance(known, now);
 				done(CODES.ok.code);
 			}
 		});

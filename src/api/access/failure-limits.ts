@@ -3,7 +3,7 @@
  * verified before is never throttled (credentials.ts), so that guessing at a name does not lock out its owner's programs.
  */
 import { assert } from '../../base/assert.ts';
-import type { SharedTable } from '../../shared/table.ts';
+import type { Times } from '../../shared/replicas.ts';
 
 export interface LimitRule {
 	/** Failures at once. */
@@ -20,13 +20,13 @@ export class FailureLimits {
 	readonly #burst: number;
 	readonly #interval: number;
 	/** When all failures of a key will have expired, one in each interval. */
-	readonly #clearAt: SharedTable;
+	readonly #clearAt: Times;
 
-	constructor({ burst, perSecond }: LimitRule, table: SharedTable) {
+	constructor({ burst, perSecond }: LimitRule, clearAt: Times) {
 		assert(burst >= 1 && perSecond > 0, 'nobody could ever err');
 		this.#burst = burst;
 		this.#interval = 1 / perSecond;
-		this.#clearAt = table;
+		this.#clearAt = clearAt;
 	}
 
 	/** now: seconds, never backwards. */
@@ -36,10 +36,10 @@ export class FailureLimits {
 
 	/** Counted when an attempt begins, so that many at once do not all pass: forgive takes it back. */
 	attempt(key: string, now: number): void {
-		this.#clearAt.update(key, (at) => Math.max(at ?? now, now) + this.#interval);
+		this.#clearAt.advance(key, now, this.#interval);
 	}
 
 	forgive(key: string): void {
-		this.#clearAt.update(key, (at) => (at === null ? null : at - this.#interval));
+		this.#clearAt.advance(key, Number.NEGATIVE_INFINITY, -this.#interval);
 	}
 }

@@ -12,7 +12,8 @@ import { CODES } from '../../base/error-codes.ts';
 import type { Lane } from '../../ports/lane.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { decodeTokenAssigned, encodeTokenAssignment } from '../../rpc/auth-codec.ts';
-import type { SharedTable } from '../../shared/table.ts';
+import type { Times } from '../../shared/replicas.ts';
+import type { WorkerGroup } from '../../shared/worker-group.ts';
 import type { AuthSight, Tokens } from './tokens.ts';
 
 export interface SimpleTokenPorts {
@@ -25,8 +26,7 @@ export interface SimpleTokenPorts {
 	/** Seconds, never backwards. */
 	readonly now: () => number;
 	readonly later: (milliseconds: number, work: () => void) => void;
-	/** Of the tokens that any API worker has seen, by the index of their entries. */
-	readonly deadlines: SharedTable;
+	readonly workers: WorkerGroup;
 }
 
 const LETTERS = 16;
@@ -55,11 +55,14 @@ export class SimpleTokens implements Tokens {
 	readonly #known = new Map<string, Known>();
 	/** What had been applied at the steps before, oldest first: up to the first, tokens were assigned a whole time ago. */
 	readonly #steps: number[] = [];
+	/** Of the tokens that any API worker has seen, by the index of their entries. */
+	readonly #deadlines: Times;
 	#awaited = 0;
 
 	constructor(ttlSeconds: number, ports: SimpleTokenPorts) {
 		this.#ttlSeconds = ttlSeconds;
 		this.#ports = ports;
+		this.#deadlines = ports.workers.times('tokens', KNOWN_MAX);
 	}
 
 	/** Once the lane has begun. */
@@ -121,7 +124,7 @@ export class SimpleTokens implements Tokens {
 
 	#findUnknown(token: string, sight: AuthSight, now: number): Identity | number | null {
 		const index = indexOf(token);
-		const deadline = this.#ports.deadlines.get(String(index));
+		const deadline = this.#deadlines.get(String(index));
 		if (index === null || (deadline === null ? index <= (this.#steps[0] ?? 0) : deadline <= now)) {
 			return CODES.invalid_auth_token.code;
 		}
@@ -140,11 +143,11 @@ export class SimpleTokens implements Tokens {
 		return who;
 	}
 
-	/** By one step more than the TTL, so that most uses need not write to the shared table. */
+	/** By one step more than the TTL, so that most uses send no message to the other workers. */
 	#renew(known: Known, now: number): void {
 		if (known.deadline < now + this.#ttlSeconds) {
 			known.deadline = now + this.#ttlSeconds * (1 + 1 / STEPS);
-			this.#ports.deadlines.set(String(known.index), known.deadline);
+			this.#deadlines.advance(String(known.index), known.deadline);
 		}
 	}
 

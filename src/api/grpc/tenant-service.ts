@@ -6,7 +6,7 @@ import { quoratepb } from '../../rpc/generated/messages.js';
 import { longFromNumber } from '../../rpc/long-id.ts';
 import { encodeTenant, encodeTenantName, type Tenant, tenantMistake } from '../../tenants/tenant.ts';
 import type { Served } from '../access/gate.ts';
-import type { TenantState } from '../tenants/tenant-gate.ts';
+import type { TenantRequests, TenantState } from '../tenants/tenant-gate.ts';
 import { answering, decodeFor, failWithCode, type LimitedContext } from './service-context.ts';
 
 const { TenantSetRequest, TenantRemoveRequest, TenantListResponse } = quoratepb;
@@ -43,7 +43,10 @@ export function tenantMethods(context: LimitedContext): Served<'quoratepb.Tenant
 			handle: (_request, call) =>
 				lane.awaitLinearizable((code) => {
 					if (code === CODES.ok.code) {
-						call.succeed(TenantListResponse.encode({ tenants: tenants.states().map(toMessage) }).finish());
+						const states = tenants.states();
+						void tenants.askRequests().then((workers) => {
+							call.succeed(TenantListResponse.encode({ tenants: states.map((state) => toMessage(state, workers)) }).finish());
+						});
 					} else {
 						failWithCode(call, code);
 					}
@@ -70,9 +73,13 @@ function fromMessage(message: quoratepb.Tenant.$Properties): Tenant {
 	};
 }
 
-function toMessage({ use: { tenant }, keys, bytes, leases, watches, requests, refused }: TenantState): quoratepb.TenantState.$Properties {
+function toMessage(
+	{ use: { tenant }, keys, bytes, leases, watches }: TenantState,
+	workers: readonly TenantRequests[],
+): quoratepb.TenantState.$Properties {
 	const { name, prefix, user, role, limits } = tenant;
 	const long = (value: number | null) => longFromNumber(value ?? 0);
+	const total = (what: 'requests' | 'refused') => long(workers.reduce((sum, worker) => sum + (worker.get(name)?.[what] ?? 0), 0));
 	return {
 		tenant: {
 			name,
@@ -89,7 +96,7 @@ function toMessage({ use: { tenant }, keys, bytes, leases, watches, requests, re
 		keys: long(keys),
 		leases: long(leases),
 		watches: long(watches),
-		requests: long(requests),
-		refused: long(refused),
+		requests: total('requests'),
+		refused: total('refused'),
 	};
 }

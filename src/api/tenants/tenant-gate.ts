@@ -13,9 +13,10 @@ import { LEASES } from '../../mvcc/lease-tree.ts';
 import type { PutOperation, TxnOperation } from '../../mvcc/operations.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Lane } from '../../ports/lane.ts';
+import type { Counts, Times } from '../../shared/replicas.ts';
 import type { WorkerGroup } from '../../shared/worker-group.ts';
 import { readWatched } from '../../space/watched-prefixes.ts';
-import { RequestRate } from '../../tenants/request-rate.ts';
+import { type NextTime, RequestRate } from '../../tenants/request-rate.ts';
 import { type KnownTenant, LIMIT_NAMES, type LimitName } from '../../tenants/tenant.ts';
 import { listTenants } from '../../tenants/tenant-tree.ts';
 import { RATE_PATIENCE_SECONDS, secondsToRefusal, type TenantRefusal } from './refusals.ts';
@@ -47,13 +48,12 @@ export interface TenantState {
 	readonly keys: number;
 	readonly bytes: number;
 	readonly leases: number;
-	/** These three are of the whole member. */
+	/** On all workers. */
 	readonly watches: number;
-	readonly requests: number;
-	readonly refused: number;
 }
 
-type Counted = 'watches' | 'requests' | 'refused';
+/** What one worker has let through and refused, by the names of tenants. */
+export type TenantRequests = ReadonlyMap<string, Readonly<Record<'requests' | 'refused', number>>>;
 
 /** What a put adds, to whom. */
 interface Growth {
@@ -67,18 +67,27 @@ export type Admission = { readonly kind: 'refused'; readonly refusal: TenantRefu
 const NOTHING = (): void => {};
 export const ADMITTED: Admission = { kind: 'admitted', release: NOTHING };
 const MILLISECONDS_A_SECOND = 1_000;
+/** More than there can be tenants. */
+const RATES_MAX = 65_536;
 /** Ids of leases that a tenant is granted: its number, and so many bits of chance. */
 const LEASE_BITS = 48n;
 const LEASE_CHANCE = 2n ** LEASE_BITS - 1n;
 
 export class TenantGate {
+	/** Of each worker. */
+	readonly askRequests: () => Promise<readonly TenantRequests[]>;
 	readonly #ports: TenantGatePorts;
+	readonly #watches: Counts;
+	readonly #rates: Times;
 	#changes = 0;
 	#all: readonly TenantUse[] = [];
 	#index = new TenantIndex<TenantUse>([]);
 
 	constructor(ports: TenantGatePorts) {
 		this.#ports = ports;
+		this.#watches = ports.workers.counts('tenant watches');
+		this.#rates = ports.workers.times('tenant rates', RATES_MAX);
+		this.askRequests = ports.workers.query('tenant requests', () => new Map(this.#all.map((use) => [use.tenant.name, requestsOf(use)])));
 	}
 
 	/** Whether there are any. */
@@ -106,7 +115,6 @@ export class TenantGate {
 				return;
 			}
 			use.requests += 1;
-			this.#count(use, 'requests', 1);
 			wait = Math.max(wait, more);
 		}
 		if (wait === 0) {
@@ -152,18 +160,17 @@ export class TenantGate {
 	/** Gives back what is to be called once the watch is over. */
 	admitWatch(who: Identity, key: Uint8Array): (() => void) | TenantRefusal {
 		const uses = this.#askers(who, key);
-		// Counted first, or two workers could both take the last one.
-		const [full] = uses.filter((use) => this.#count(use, 'watches', 1) > (use.tenant.limits.watches ?? Number.POSITIVE_INFINITY));
-		const release = (): void => {
-			for (const use of uses) {
-				this.#count(use, 'watches', -1);
+		const full = uses.find(({ tenant }) => this.#watches.get(tenant.name) >= (tenant.limits.watches ?? Number.POSITIVE_INFINITY));
+		if (full !== undefined) {
+			return this.#refuse(full, 'watches');
+		}
+		const count = (amount: number): void => {
+			for (const { tenant } of uses) {
+				this.#watches.add(tenant.name, amount);
 			}
 		};
-		if (full === undefined) {
-			return release;
-		}
-		release();
-		return this.#refuse(full, 'watches');
+		count(1);
+		return () => count(-1);
 	}
 
 	/** All tenants, with what they have now. */
@@ -205,14 +212,15 @@ export class TenantGate {
 	// ---- details
 
 	#read(): void {
-		const { lane, workers } = this.#ports;
+		const { lane } = this.#ports;
 		this.#changes = lane.tenantChanges;
 		const before = new Map(this.#all.map((use) => [use.tenant.name, use]));
 		this.#all = lane.reader.read(listTenants).map((tenant) => {
 			const known = before.get(tenant.name);
 			const { requests } = tenant.limits;
 			const key = `${tenant.number} ${requests}`;
-			const rate = requests === null ? null : new RequestRate(requests, (change) => workers.table('tenantRates').update(key, change));
+			const next: NextTime = { get: () => this.#rates.get(key), advance: (atLeast, amount) => this.#rates.advance(key, atLeast, amount) };
+			const rate = requests === null ? null : new RequestRate(requests, next);
 			// The same object where there was one: who holds something gives it back there.
 			return known === undefined ? newUse(tenant, rate) : Object.assign(known, { tenant, rate });
 		});
@@ -284,18 +292,11 @@ export class TenantGate {
 		const { prefix, number, limits } = use.tenant;
 		const counted = readWatched(view, prefix) ?? { keys: 0, bytes: 0 };
 		const leases = limits.leases === null ? 0 : countLeases(view, number, limits.leases);
-		const total = (what: Counted): number => this.#count(use, what, 0);
-		return { use, ...counted, leases, watches: total('watches'), requests: total('requests'), refused: total('refused') };
-	}
-
-	/** Returns the total of all workers. */
-	#count({ tenant }: TenantUse, what: Counted, amount: number): number {
-		return this.#ports.workers.table('tenantCounts').add(`${what} ${tenant.number} ${tenant.name}`, amount);
+		return { use, ...counted, leases, watches: this.#watches.get(use.tenant.name) };
 	}
 
 	#refuse(use: TenantUse, limit: LimitName): TenantRefusal {
 		use.refused[limit] += 1;
-		this.#count(use, 'refused', 1);
 		return { tenant: use.tenant, limit };
 	}
 }
@@ -303,6 +304,10 @@ export class TenantGate {
 function newUse(tenant: KnownTenant, rate: RequestRate | null): TenantUse {
 	const refused = { bytes: 0, keys: 0, leases: 0, watches: 0, requests: 0 };
 	return { tenant, rate, requests: 0, pendingKeys: 0, pendingBytes: 0, refused };
+}
+
+function requestsOf({ requests, refused }: TenantUse) {
+	return { requests, refused: Object.values(refused).reduce((sum, count) => sum + count, 0) };
 }
 
 function hold(growths: ReadonlyMap<TenantUse, Growth>): () => void {

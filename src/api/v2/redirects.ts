@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NOBODY } from '../../base/brand.ts';
 import type { Lane } from '../../ports/lane.ts';
-import { SharedTable } from '../../shared/table.ts';
+import { Times } from '../../shared/replicas.ts';
 import type { HttpRoute } from '../http/router.ts';
 
 /** A leader that is gone answers nobody, and reads go on without one. */
@@ -18,18 +18,18 @@ export class Redirects {
 	readonly #lane: Lane;
 	readonly #milliseconds: number;
 	/** Has the time of the last redirect, in Unix milliseconds. */
-	readonly #table: SharedTable;
+	readonly #times: Times;
 
-	/** milliseconds: so long a write takes at most. table: of all lanes, since a client's next connection may be another one's. */
-	constructor(lane: Lane, milliseconds: number, table = new SharedTable()) {
+	/** milliseconds: so long a write takes at most. times: of all lanes, since a client's next connection may be another one's. */
+	constructor(lane: Lane, milliseconds: number, times = new Times(1)) {
 		this.#lane = lane;
 		this.#milliseconds = milliseconds;
-		this.#table = table;
+		this.#times = times;
 	}
 
 	handle(request: IncomingMessage, response: ServerResponse, next: HttpRoute['handle']): void {
 		if (request.method !== 'GET' && request.method !== 'HEAD') {
-			response.once('finish', () => response.statusCode === REDIRECTED && this.#table.set(LAST_REDIRECT, Date.now()));
+			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, Date.now()));
 			next(request, response);
 		} else if (this.#mustWait) {
 			this.#whenCurrent(() => response.destroyed || next(request, response));
@@ -41,7 +41,7 @@ export class Redirects {
 	get #mustWait(): boolean {
 		const { leader } = this.#lane.leaderView;
 		const isFollower = leader !== NOBODY && leader !== this.#lane.selfSlot;
-		return isFollower && Date.now() - (this.#table.get(LAST_REDIRECT) ?? 0) <= this.#milliseconds;
+		return isFollower && Date.now() - (this.#times.get(LAST_REDIRECT) ?? 0) <= this.#milliseconds;
 	}
 
 	#whenCurrent(go: () => void): void {

@@ -97,7 +97,7 @@ export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readon
 		{ lane, changes, door, passwords },
 		{ ...options, reads, listings: new LongReads(later, LARGE_LISTINGS_MAX), ...(loadOf === undefined ? {} : { loadOf }) },
 	);
-	const sent = new Redirects(lane, options.requestMilliseconds, workers.table('v2'));
+	const sent = new Redirects(lane, options.requestMilliseconds, workers.times('v2 redirects', 1));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => sent.handle(request, response, handle) });
 	const routes = [stats, v2LeaderRoute(lane), current(keys), discovery, current(modulesRoute(lane, door, options.writeRouting))];
 	return auditedRoutes(audit, gatedRoutes(lane, door, routes));

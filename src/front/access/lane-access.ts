@@ -19,7 +19,8 @@ export interface LaneAccessPorts {
 	readonly offload: (job: PasswordJob) => Promise<OffloadResult>;
 	readonly logger: Logger;
 	readonly workers: WorkerGroup;
-	/** The same for all workers. */
+	/** Random, for the hashes of verified passwords. It and the clock are the same for all workers. */
+	readonly key: string;
 	readonly clock: Clock;
 }
 
@@ -34,8 +35,7 @@ const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const MILLISECONDS_A_SECOND = 1_000;
 
 /** Throws FatalError where the configuration names files that cannot be used. */
-export async function openLaneAccess(settings: AuthSettings, { lane, offload, logger, workers, clock }: LaneAccessPorts): Promise<LaneAccess> {
-	const key = workers.copySecret();
+export async function openLaneAccess(settings: AuthSettings, { lane, offload, logger, workers, clock, key }: LaneAccessPorts): Promise<LaneAccess> {
 	const tables = new AuthTables();
 	const audit = settings.auditLog === '' ? null : await AuditLog.open(settings.auditLog, logger);
 	const access = openAccess(settings, {

@@ -47,6 +47,7 @@ and 512 MiB of memory, at most eight. The limits of a container count. \`--api-l
   one worker. A second member refuses a port that is in use, but another program of the same user can share it, if it
   sets that socket option.
 * Tokens, login throttles, tenants' limits, connection limits, metrics and the dashboard cover all workers together.
+  Requests that arrive at several workers at the same moment can pass a limit together.
 * \`--lane-requests-max\` and \`--lane-bytes-max\` apply to each worker.
 
 ### Which setting helps which bottleneck

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Times } from '../../../src/shared/replicas.ts';
 import { RequestRate } from '../../../src/tenants/request-rate.ts';
 
 function rateOf(perSecond: number): RequestRate {
-	let next: number | null = null;
-	return new RequestRate(perSecond, (change) => {
-		next = change(next);
-	});
+	const times = new Times(1);
+	return new RequestRate(perSecond, { get: () => times.get(''), advance: (atLeast, amount) => times.advance('', atLeast, amount) });
 }
 
 test('tenants: rate: after a pause a tenth of a second goes at once, and then they go evenly', () => {

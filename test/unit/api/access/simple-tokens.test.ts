@@ -6,8 +6,8 @@ import { type SimpleTokenPorts, SimpleTokens } from '../../../../src/api/access/
 import { AuthTables } from '../../../../src/auth/auth-table.ts';
 import { putToken } from '../../../../src/auth/token-tree.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
-import { SharedTable } from '../../../../src/shared/table.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { openWorkerPair } from '../../../support/worker-pair.ts';
 
 const TTL_SECONDS = 16;
 const LETTERS = 'abcdefghijklmnop';
@@ -19,16 +19,15 @@ function open() {
 	const lane = { applied: 0 };
 	const timers: (() => void)[] = [];
 	let seconds = 0;
-	const ports: SimpleTokenPorts = {
+	const ports: Omit<SimpleTokenPorts, 'workers'> = {
 		lane: lane as SimpleTokenPorts['lane'],
 		look: (work) => engine.read((view) => work({ view, table: tables.of(view) })),
 		randomLetters: () => LETTERS,
 		sha256: (text) => createHash('sha256').update(text).digest(),
 		now: () => seconds,
 		later: (_milliseconds, work) => void timers.push(work),
-		deadlines: new SharedTable(),
 	};
-	const workers = [new SimpleTokens(TTL_SECONDS, ports), new SimpleTokens(TTL_SECONDS, ports)];
+	const workers = openWorkerPair().map((group) => new SimpleTokens(TTL_SECONDS, { ...ports, workers: group }));
 	for (const worker of workers) {
 		worker.start();
 	}

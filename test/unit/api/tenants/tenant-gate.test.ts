@@ -8,10 +8,10 @@ import { ANONYMOUS, type Identity } from '../../../../src/auth/identity.ts';
 import type { Index } from '../../../../src/base/brand.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { LEASES } from '../../../../src/mvcc/lease-tree.ts';
-import { WorkerGroup } from '../../../../src/shared/worker-group.ts';
 import { encodeTenant, type TenantLimits } from '../../../../src/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/tenants/tenant-tree.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { openWorkerPair } from '../../../support/worker-pair.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const NO_LIMITS = { bytes: null, keys: null, leases: null, watches: null, requests: null };
@@ -42,8 +42,9 @@ function open() {
 		);
 		lane.tenantChanges += 1;
 	};
-	const ports = { lane, workers: new WorkerGroup(), tables: new AuthTables(), clock: () => clock.seconds, later };
-	return { engine, clock, waiting, set, gate: new TenantGate(ports), ofOtherWorker: new TenantGate(ports) };
+	const [workers, other] = openWorkerPair();
+	const ports = { lane, workers, tables: new AuthTables(), clock: () => clock.seconds, later };
+	return { engine, clock, waiting, set, gate: new TenantGate(ports), ofOtherWorker: new TenantGate({ ...ports, workers: other }) };
 }
 
 /** How a request fares: now, later, or the text of its refusal. */

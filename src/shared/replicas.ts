@@ -1,0 +1,87 @@
+/**
+ * Maps of which each API worker has its own copy. A worker sends its changes to the others at once, and applies theirs before it reads. So a limit is
+ * exact for requests that follow each other; requests on several workers at the same moment can pass it together.
+ */
+
+export interface ReplicaLink<Change> {
+	send(change: Change): void;
+	/** Delivers the changes that have arrived. */
+	receive(): void;
+}
+
+const ALONE: ReplicaLink<unknown> = { send: () => {}, receive: () => {} };
+
+export type CountChange = readonly [worker: number, key: string, count: number];
+
+/** Counts of things that are open, summed over the workers. A key takes memory only while its count is above zero. */
+export class Counts {
+	readonly #worker: number;
+	readonly #link: ReplicaLink<CountChange>;
+	readonly #byWorker = new Map<number, Map<string, number>>();
+
+	constructor(worker = 0, link: ReplicaLink<CountChange> = ALONE) {
+		this.#worker = worker;
+		this.#link = link;
+	}
+
+	get(key: string): number {
+		this.#link.receive();
+		let total = 0;
+		for (const counts of this.#byWorker.values()) {
+			total += counts.get(key) ?? 0;
+		}
+		return total;
+	}
+
+	add(key: string, amount: number): void {
+		const change = [this.#worker, key, (this.#byWorker.get(this.#worker)?.get(key) ?? 0) + amount] as const;
+		this.apply(change);
+		this.#link.send(change);
+	}
+
+	apply([worker, key, count]: CountChange): void {
+		const counts = this.#byWorker.get(worker) ?? new Map<string, number>();
+		this.#byWorker.set(worker, counts);
+		if (count === 0) {
+			counts.delete(key);
+		} else {
+			counts.set(key, count);
+		}
+	}
+}
+
+export type TimeChange = readonly [key: string, atLeast: number, amount: number];
+
+/** Times that move forward: deadlines, and the state of rate limiters. When the map is full, the key that has not changed for longest is evicted. */
+export class Times {
+	readonly #keysMax: number;
+	readonly #link: ReplicaLink<TimeChange>;
+	readonly #times = new Map<string, number>();
+
+	constructor(keysMax: number, link: ReplicaLink<TimeChange> = ALONE) {
+		this.#keysMax = keysMax;
+		this.#link = link;
+	}
+
+	get(key: string): number | null {
+		this.#link.receive();
+		return this.#times.get(key) ?? null;
+	}
+
+	/** Raises the time to atLeast, and then adds the amount. */
+	advance(key: string, atLeast: number, amount = 0): void {
+		const change = [key, atLeast, amount] as const;
+		this.apply(change);
+		this.#link.send(change);
+	}
+
+	apply([key, atLeast, amount]: TimeChange): void {
+		const time = Math.max(this.#times.get(key) ?? atLeast, atLeast) + amount;
+		this.#times.delete(key);
+		this.#times.set(key, time);
+		if (this.#times.size > this.#keysMax) {
+			const [oldest = key] = this.#times.keys();
+			this.#times.delete(oldest);
+		}
+	}
+}

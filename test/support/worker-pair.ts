@@ -1,0 +1,8 @@
+/** The groups of two API workers of one member, on the test's own thread. They do not keep the process alive. */
+import { randomUUID } from 'node:crypto';
+import { WorkerGroup } from '../../src/shared/worker-group.ts';
+
+export function openWorkerPair(): readonly [WorkerGroup, WorkerGroup] {
+	const options = { name: randomUUID(), workers: 2 };
+	return [new WorkerGroup({ ...options, worker: 0 }), new WorkerGroup({ ...options, worker: 1 })];
+}
