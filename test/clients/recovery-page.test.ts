@@ -40,16 +40,30 @@ const REBUILD = [
 	recovery.block('endpoint hashkv'),
 ];
 
-const CORRUPT = [
-	'stop 3',
-	`'${process.execPath}' --input-type=module -e "(await import('${ALTER_STORE}')).alterValue('m3/quorate', '/app/first/1', 'altered')"`,
-	'usual 3',
+const rebuildSteps = on(3, recovery.block('--initial-cluster-state existing')).split(/(?<!\\)\n/);
+
+const corrupt = (machine: number): string[] => [
+	`stop ${machine}`,
+	`'${process.execPath}' --input-type=module -e "(await import('${ALTER_STORE}')).alterValue('m${machine}/quorate', '/app/first/1', 'altered')"`,
+	`usual ${machine}`,
 	'is_corrupt() { etcdctl alarm list | grep CORRUPT; }',
 	'eventually is_corrupt',
-	'stop 3; mv m3/quorate m3/quorate.damaged',
-	...REBUILD,
-	'no_alarm; same_data 1 2 3; write rebuilt; doctor_finds',
 ];
+
+/** With the commands of etcd, which leave the alarm to the operator. */
+const CORRUPT_REMOVED = [
+	...corrupt(3),
+	'stop 3; ready 1',
+	`eventually ${recovery.block('member remove ID_OF_M3').split('\n')[1]}`.replace(
+		'ID_OF_M3',
+		`"$(etcdctl member list | grep ', m3,' | cut -d, -f1)"`,
+	),
+	...rebuildSteps.map((step) => (step.startsWith('quorate ') ? `start 3 ${step}` : `eventually ${step}`)),
+	recovery.inline('etcdctl alarm disarm'),
+	'no_alarm; ready 3; same_data 1 2 3; rm -r m3/quorate.damaged',
+];
+
+const CORRUPT = [...corrupt(3), 'stop 3; mv m3/quorate m3/quorate.damaged', ...REBUILD, 'no_alarm; same_data 1 2 3; write rebuilt; doctor_finds'];
 
 /** Of four members two are left, and m2 is behind. The steps that `recover` prints are run as they are printed. */
 const LOST_MAJORITY = [
@@ -74,7 +88,8 @@ const LOST_MAJORITY = [
 /** Now m3, which joined by a token, is the one that is behind. */
 const LOST_AGAIN = [
 	'stop 3; ready 1; write again; stop 1 2 4',
-	'quorate recover m1/quorate m3/quorate --yes | tee recover.txt',
+	`quorate recover m1/quorate m3/quorate ${recovery.inline('--into DIR').replace('DIR', 'recovered')} --yes | tee recover.txt`,
+	'for n in 1 3; do mv m$n/quorate m$n/quorate.old; mv recovered/m$n m$n/quorate; done',
 	"if grep 'member promote' recover.txt; then false; fi",
 	'usual 1 3; ready 1; eventually has_voters 2; same_data 1 3',
 ];
@@ -82,7 +97,16 @@ const LOST_AGAIN = [
 const FORCED = ['stop 1 3', `eval "start 1 \${last[1]} ${recovery.inline('--force-new-cluster')}"`, 'ready 1; has_voters 1; same_data 1'];
 
 test('clients: the page on recovery: no leader, NOSPACE, CORRUPT and a lost majority are repaired by its commands, with equal data', async () => {
-	const { stdout, told } = await runOnMachines([...FOUND, ...NO_LEADER, ...NOSPACE, ...CORRUPT, ...LOST_MAJORITY, ...LOST_AGAIN, ...FORCED]);
+	const { stdout, told } = await runOnMachines([
+		...FOUND,
+		...NO_LEADER,
+		...NOSPACE,
+		...CORRUPT_REMOVED,
+		...CORRUPT,
+		...LOST_MAJORITY,
+		...LOST_AGAIN,
+		...FORCED,
+	]);
 	assert.match(stdout, /^\/app\/first\/1\nfirst 1$/m, told);
 	assert.match(stdout, /no member was changed: the alarm NOSPACE/, told);
 	assert.match(stdout, /^Its alarm CORRUPT is disarmed$/m, told);
