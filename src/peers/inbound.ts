@@ -5,7 +5,6 @@
 import type { Duplex } from 'node:stream';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { crc32 } from '../base/crc32.ts';
-import { readDirectly } from '../net/direct-io.ts';
 import { encodePeerFrame, PeerFrameReader } from '../protocol/peer-frame.ts';
 
 const PROBE_ANSWER = encodePeerFrame(EMPTY_BYTES, crc32);
@@ -32,7 +31,7 @@ export class PeerInbound {
 		if (head.length > 0) {
 			socket.unshift(head);
 		}
-		readDirectly(socket, (chunk) => this.#read(chunk));
+		socket.on('data', (chunk: Uint8Array) => this.#read(chunk));
 		socket.on('end', () => this.#close(null));
 		socket.on('close', () => this.#close(null));
 	}

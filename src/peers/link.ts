@@ -12,7 +12,6 @@ import { copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import { crc32 } from '../base/crc32.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../base/limits.ts';
 import type { Random } from '../base/random.ts';
-import { DirectWriter } from '../net/direct-io.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../protocol/peer-frame.ts';
 import { dialUpgrade, type PeerRequest, type UpgradeResult } from './http-client.ts';
 import { PeerQueue } from './queue.ts';
@@ -53,7 +52,6 @@ type LinkState =
 	| {
 			readonly kind: 'up';
 			readonly socket: Duplex;
-			readonly direct: DirectWriter;
 			isWriting: boolean;
 			stuckChecks: number;
 			silentChecks: number;
@@ -193,7 +191,6 @@ export class PeerLink {
 		const state = {
 			kind: 'up' as const,
 			socket,
-			direct: new DirectWriter(socket),
 			isWriting: false,
 			stuckChecks: 0,
 			silentChecks: 0,
@@ -239,11 +236,6 @@ export class PeerLink {
 	#write(state: LinkState & { kind: 'up' }, parts: readonly Uint8Array[]): void {
 		assert(!state.isWriting && parts.length > 0, 'one write at a time, and of something');
 		const { socket } = state;
-		const first = parts[0] as Uint8Array;
-		const taken = parts.length === 1 && this.#queue.length === 0 ? state.direct.tryWrite(first) : 0;
-		if (taken === first.length) {
-			return;
-		}
 		state.isWriting = true;
 		const written = (error: Error | null | undefined): void => {
 			state.isWriting = false;
@@ -256,7 +248,7 @@ export class PeerLink {
 		};
 		socket.cork();
 		for (const [at, part] of parts.entries()) {
-			socket.write(part.subarray(taken), at === parts.length - 1 ? written : undefined);
+			socket.write(part, at === parts.length - 1 ? written : undefined);
 		}
 		socket.uncork();
 	}

@@ -87,10 +87,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return this.#isReading;
 	}
 
-	get isAmidMessage(): boolean {
-		return this.#reader !== null && this.#reader.buffered > 0;
-	}
-
 	get isHeavy(): boolean {
 		return this.#pieces !== null;
 	}
@@ -193,7 +189,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
-	/** Data at [lo, hi) of bytes, which stay as they are unless it is amid a message. False: they are not what content-length has said. */
+	/** Data at [lo, hi) of bytes, which stay as they are. False: they are not what content-length has said. */
 	receive(bytes: Uint8Array, lo: number, hi: number, isEnd: boolean): boolean {
 		if (this.#isRead) {
 			return true;

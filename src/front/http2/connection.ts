@@ -12,9 +12,7 @@
 
 import type { Socket } from 'node:net';
 import { secureSocketOf } from '../../api/http/connection-caller.ts';
-import { largeBytes } from '../../base/large-bytes.ts';
 import { H2_CONNECTION_WINDOW_BYTES, H2_HEADER_LIST_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../base/limits.ts';
-import { readDirectly } from '../../net/direct-io.ts';
 import type { RpcServices } from '../../ports/rpc-engine.ts';
 import type { ConnectionReads, SocketTurns, TurnReader } from '../../scheduling/socket-turns.ts';
 import type { ConnectionLoad } from '../limits/large-answers.ts';
@@ -92,8 +90,6 @@ export class H2Connection implements Reader, TurnReader, OutboxListener {
 	readonly #behind: CallsBehind;
 	/** What has come and is not read yet, but for a part of the first. */
 	readonly #chunks: Uint8Array[] = [];
-	/** The only one of them, while it is received. */
-	#isLent = false;
 	/** When the others are to be read. */
 	#until = Number.POSITIVE_INFINITY;
 	/** When the caller was asked whether it is there; null: it was heard since. */
@@ -151,11 +147,7 @@ export class H2Connection implements Reader, TurnReader, OutboxListener {
 		if (ports.isReady()) {
 			this.#greet();
 		}
-		readDirectly(
-			socket,
-			(chunk) => this.#receive(chunk),
-			(lent) => this.#borrow(lent),
-		);
+		socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
 	}
 
 	/** Lets our settings go, and what stands behind them. */
@@ -173,10 +165,6 @@ export class H2Connection implements Reader, TurnReader, OutboxListener {
 	/** Bytes of answers that the caller has not taken. */
 	get unsent(): number {
 		return this.#outbox.unsent;
-	}
-
-	get writtenDirectly(): number {
-		return this.#outbox.writtenDirectly;
 	}
 
 	get remoteAddress(): string {
@@ -250,22 +238,6 @@ export class H2Connection implements Reader, TurnReader, OutboxListener {
 		}
 	}
 
-	/** The pieces of a large message are copied in any case: from where the kernel has put them, they are so only once. */
-	#borrow(lent: Uint8Array): boolean {
-		if (!this.#frames.isAmidMessage || this.#isWaiting) {
-			return false;
-		}
-		this.#isLent = true;
-		this.#receive(lent);
-		this.#isLent = false;
-		const [rest] = this.#chunks;
-		if (rest !== undefined) {
-			this.#chunks[0] = largeBytes(rest.length);
-			this.#chunks[0].set(rest);
-		}
-		return true;
-	}
-
 	get #isWaiting(): boolean {
 		return this.#chunks.length > 0 || !this.#behind.isEmpty;
 	}
@@ -298,7 +270,7 @@ export class H2Connection implements Reader, TurnReader, OutboxListener {
 	#readChunks(): void {
 		this.#behind.catchUp();
 		for (let chunk = this.#chunks[0]; chunk !== undefined && this.#behind.isEmpty; chunk = this.#chunks[0]) {
-			const at = this.#reader.read(chunk, this.#frames, this.#isLent);
+			const at = this.#reader.read(chunk, this.#frames);
 			if (at < chunk.length) {
 				this.#chunks[0] = chunk.subarray(at);
 				break;

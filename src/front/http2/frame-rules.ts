@@ -32,8 +32,6 @@ export class H2Frames implements FrameSink {
 	/** Frames since the last look at the clock. */
 	#unlooked = 0;
 	#isAcknowledged = false;
-	/** Of the newest DATA. */
-	#dataStreamId = 0;
 
 	constructor(ports: FramesPorts) {
 		this.#ports = ports;
@@ -42,15 +40,6 @@ export class H2Frames implements FrameSink {
 	/** The caller has sent its settings and acknowledged ours. */
 	get isAcknowledged(): boolean {
 		return this.#isAcknowledged;
-	}
-
-	/** What comes next is likely more of a message that has begun. */
-	get isAmidMessage(): boolean {
-		return this.#ports.requests.isAmidMessage(this.#dataStreamId);
-	}
-
-	copies({ type, streamId }: FrameHead): boolean {
-		return type === FRAME.data && this.#ports.requests.isAmidMessage(streamId);
 	}
 
 	/** The time is up. The clock is not looked at for each small frame. */
@@ -120,7 +109,6 @@ export class H2Frames implements FrameSink {
 
 	#onData({ streamId, flags }: FrameHead, bytes: Uint8Array, lo: number, hi: number): void {
 		expectStream(streamId, 'DATA');
-		this.#dataStreamId = streamId;
 		if (!this.#window.take(hi - lo)) {
 			throw new H2ConnectionError(H2_ERROR.flowControl, 'more data than the connection may carry');
 		}

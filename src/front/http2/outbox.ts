@@ -6,7 +6,6 @@
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
-import { SoleWriter } from '../../net/direct-io.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
@@ -38,7 +37,6 @@ export class H2Outbox implements Flushed {
 	readonly #flushes: OutboxPorts['flushes'];
 	readonly #listener: OutboxListener;
 	readonly #link: ResponseLink;
-	readonly #direct: SoleWriter;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#controls: ((writer: FrameWriter) => void)[] = [];
 	/** Calls with something to say, each once, in turns. */
@@ -58,7 +56,6 @@ export class H2Outbox implements Flushed {
 		this.#socket = ports.socket;
 		this.#flushes = ports.flushes;
 		this.#listener = ports.listener;
-		this.#direct = new SoleWriter(ports.socket);
 		this.#link = {
 			writer: ports.writer,
 			encoder: new ResponseEncoder(),
@@ -74,11 +71,7 @@ export class H2Outbox implements Flushed {
 
 	/** Bytes that the caller has not taken. */
 	get unsent(): number {
-		return this.#unsent + this.#direct.queued;
-	}
-
-	get writtenDirectly(): number {
-		return this.#direct.bytesWritten;
+		return this.#unsent + this.#socket.writableLength;
 	}
 
 	/** The caller asks for more than it takes: new calls are to be refused. */
@@ -102,7 +95,7 @@ export class H2Outbox implements Flushed {
 
 	/** Nothing more goes out. */
 	end(): void {
-		this.#direct.end();
+		this.#socket.end();
 	}
 
 	/** Goes out before any answer that is not yet framed. */
@@ -202,22 +195,24 @@ export class H2Outbox implements Flushed {
 			return;
 		}
 		const { writer } = this.#link;
-		if (!this.#direct.isWritable) {
+		if (this.#socket.destroyed || !this.#socket.writable) {
 			this.#controls = [];
 			return;
 		}
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer, H2_SOCKET_BYTES_MAX - this.#direct.queued, isHeavyTurn);
+		this.#writeTurns(writer, H2_SOCKET_BYTES_MAX - this.#socket.writableLength, isHeavyTurn);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
-			if (this.#direct.write(bytes)) {
+			this.#socket.write(bytes);
+			// The kernel has taken all of it.
+			if (this.#socket.writableLength === 0) {
 				writer.giveBack(bytes);
 			}
 		}
-		if (this.#direct.queued > H2_SOCKET_BYTES_DEAF) {
+		if (this.#socket.writableLength > H2_SOCKET_BYTES_DEAF) {
 			// A caller that takes nothing must not make us queue more; its bytes wait in the kernel.
 			this.#socket.pause();
 		}
@@ -225,7 +220,7 @@ export class H2Outbox implements Flushed {
 	}
 
 	#askForMore(): void {
-		const { needsDrain } = this.#direct;
+		const needsDrain = this.#socket.writableNeedDrain;
 		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !needsDrain) {
 			this.#isHeavyAwaited = true;
 			this.#flushes.addHeavy(this);

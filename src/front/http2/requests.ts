@@ -108,10 +108,6 @@ export class H2Requests {
 		}
 	}
 
-	isAmidMessage(streamId: number): boolean {
-		return this.#calls.get(streamId)?.isAmidMessage === true;
-	}
-
 	/** Data at [lo, hi) of bytes, padding taken off, of a frame whose whole payload counts for the windows. */
 	data(streamId: number, flags: number, bytes: Uint8Array, lo: number, hi: number, payloadBytes: number): void {
 		const isEnd = (flags & FLAG.endStream) !== 0;

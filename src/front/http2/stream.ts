@@ -26,9 +26,7 @@ export interface H2Stream extends TimedCall {
 	readonly isHeavy: boolean;
 	/** What came to a whole, and was worth its work: a reset before is one of a flood's (CVE-2023-44487). */
 	readonly messages: number;
-	/** Its next data are copied, behind those before. Default: no. */
-	readonly isAmidMessage?: boolean;
-	/** Data at [lo, hi) of bytes, which stay as they are unless it is amid a message. False: they are not what content-length has said. */
+	/** Data at [lo, hi) of bytes, which stay as they are. False: they are not what content-length has said. */
 	receive(bytes: Uint8Array, lo: number, hi: number, isEnd: boolean): boolean;
 	/** Some of what waited has gone out. */
 	written(): void;

@@ -19,8 +19,6 @@ import {
 
 export interface Reader {
 	readonly socket: Socket;
-	/** Bytes that went past the socket's stream. Default: none. */
-	readonly writtenDirectly?: number;
 	/** Bytes of answers that it has not taken. */
 	readonly unsent: number;
 	/** Others of its address are not served until it has taken what it asked for. */
@@ -89,9 +87,9 @@ export class SlowReaders {
 		return true;
 	}
 
-	#look({ socket, unsent, writtenDirectly = 0 }: Reader, now: number): Mark {
+	#look({ socket, unsent }: Reader, now: number): Mark {
 		// What the kernel has taken: all that was written less what waits here.
-		const taken = writtenDirectly + socket.bytesWritten - socket.writableLength;
+		const taken = socket.bytesWritten - socket.writableLength;
 		const mark = this.#marks.get(socket);
 		if (mark === undefined) {
 			const fresh = { at: now, taken, crawlsSince: now, isSlow: false };

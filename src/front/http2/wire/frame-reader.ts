@@ -2,14 +2,12 @@
  * Cuts what arrives on one connection into frames, in place: a frame that lies whole in a chunk is handed on without a copy, one that is
  * split is put together in a buffer of its own size. It knows lengths, no meaning.
  */
-import { copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES, H2_ERROR, H2ConnectionError, PREFACE, readUint31 } from './frames.ts';
 
 export interface FrameSink {
-	/** One frame, its payload at [lo, hi) of bytes, which are never written again unless it copies that frame. */
+	/** One frame, its payload at [lo, hi) of bytes, which are never written again. */
 	frame(head: FrameHead, bytes: Uint8Array, lo: number, hi: number): void;
-	/** It would keep no view of this frame. Default: it might of any. */
-	copies?(head: FrameHead): boolean;
 	/** After a frame of so many bytes: the next one has to wait. Default: never. */
 	isTired?(bytes: number): boolean;
 }
@@ -21,9 +19,6 @@ export interface FrameHead {
 	readonly streamId: number;
 }
 
-/** Of a split frame that its sink has copied: each chunk of a large message ends within one. */
-let spare: Uint8Array = EMPTY_BYTES;
-
 export class FrameReader {
 	/** Of the preface, which comes before the first frame. */
 	#prefaceAt = 0;
@@ -34,10 +29,9 @@ export class FrameReader {
 
 	/**
 	 * Gives what it has read of the chunk: all, or up to a frame after which the sink was tired; the rest is to come again before anything else. Throws
-	 * H2ConnectionError for what is no frame of ours, and whatever the sink throws; then the reader is not to be used again. isLent: the chunk is written over
-	 * afterwards.
+	 * H2ConnectionError for what is no frame of ours, and whatever the sink throws; then the reader is not to be used again.
 	 */
-	read(chunk: Uint8Array, sink: FrameSink, isLent = false): number {
+	read(chunk: Uint8Array, sink: FrameSink): number {
 		let at = this.#prefaceAt < PREFACE.length ? this.#skipPreface(chunk) : 0;
 		if (this.#have > 0) {
 			at = this.#finishPartial(chunk, sink);
@@ -51,12 +45,7 @@ export class FrameReader {
 			if (end > chunk.length) {
 				break;
 			}
-			const head = this.#headAt(chunk, at);
-			if (isLent && sink.copies?.(head) !== true) {
-				sink.frame(head, copyBytes(chunk.subarray(at, end)), FRAME_HEAD_BYTES, end - at);
-			} else {
-				sink.frame(head, chunk, at + FRAME_HEAD_BYTES, end);
-			}
+			sink.frame(this.#headAt(chunk, at), chunk, at + FRAME_HEAD_BYTES, end);
 			at = end;
 			if (at < chunk.length && sink.isTired?.(end - start) === true) {
 				return at;
@@ -89,7 +78,7 @@ export class FrameReader {
 		}
 		const size = FRAME_HEAD_BYTES + lengthOf(this.#partial, 0);
 		if (this.#partial.length < size) {
-			const grown = roomFor(size);
+			const grown = new Uint8Array(size);
 			grown.set(this.#partial);
 			this.#partial = grown;
 		}
@@ -100,10 +89,7 @@ export class FrameReader {
 		const whole = this.#partial;
 		this.#partial = EMPTY_BYTES;
 		this.#have = 0;
-		const head = this.#headAt(whole, 0);
-		const isCopied = sink.copies?.(head) === true;
-		sink.frame(head, whole, FRAME_HEAD_BYTES, size);
-		spare = isCopied ? whole : spare;
+		sink.frame(this.#headAt(whole, 0), whole, FRAME_HEAD_BYTES, size);
 		return at;
 	}
 
@@ -117,7 +103,7 @@ export class FrameReader {
 
 	#keep(chunk: Uint8Array, at: number): void {
 		const rest = chunk.length - at;
-		this.#partial = roomFor(rest < FRAME_HEAD_BYTES ? FRAME_HEAD_BYTES : FRAME_HEAD_BYTES + lengthOf(chunk, at));
+		this.#partial = new Uint8Array(rest < FRAME_HEAD_BYTES ? FRAME_HEAD_BYTES : FRAME_HEAD_BYTES + lengthOf(chunk, at));
 		this.#partial.set(chunk.subarray(at));
 		this.#have = rest;
 	}
@@ -129,16 +115,6 @@ export class FrameReader {
 		head.streamId = readUint31(bytes, at + 5);
 		return head;
 	}
-}
-
-/** Bytes of any content. */
-function roomFor(size: number): Uint8Array {
-	if (spare.length !== size) {
-		return new Uint8Array(size);
-	}
-	const room = spare;
-	spare = EMPTY_BYTES;
-	return room;
 }
 
 /** Of the frame whose head is here; refused by its head alone if it is larger than what we said that we take. */

@@ -1,4 +1,4 @@
-/** Large messages are read out of memory that the next read writes over, and put together in memory that is used again. */
+/** Large messages of several streams are reassembled from interleaved frames. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
