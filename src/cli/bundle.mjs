@@ -8,7 +8,6 @@ import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { inline } from './slim/inline.mjs';
 import { slimPackages } from './slim/packages.mjs';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -74,9 +73,6 @@ const LATE = {
 
 /** The names stay, and a stack trace still leads to the place. */
 const LINE_CHARACTERS = 200;
-
-/** Node has getters for these, which would be called at each use. */
-const GLOBALS = "'use strict'; const { Buffer, performance } = globalThis;";
 
 /** Some packages are a function with their names as its properties. */
 const NAMES_OF_FUNCTIONS = ['length', 'name', 'prototype', 'arguments', 'caller'];
@@ -172,11 +168,6 @@ await Promise.all([
 writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
 writeFileSync(join(outdir, 'NOTICES.txt'), noticesOf(inputs));
 
-for (const name of [ACTORS, DAEMON_WITH_ACTORS]) {
-	const file = join(outdir, `${name}.js`);
-	const options = { target: 'node20', minifyWhitespace: true, lineLimit: LINE_CHARACTERS, banner: GLOBALS };
-	writeFileSync(file, await inline(readFileSync(file, 'utf8'), options));
-}
 for (const name of READ_AT_START) {
 	const text = readFileSync(join(outdir, name), 'utf8');
 	const other = text.search(/[^\0-\x7f]/);
