@@ -39,7 +39,7 @@ export function writeFigures(): void {
 function section(results: Results): string {
 	const projection = projectionTable(results);
 	const aboutProjection = [
-		'One member at full load, with eight API workers. Puts and gets use 64 connections, the mix three. The warm-up is 10 to 13 s.',
+		'One member at full load, with eight API workers. Puts and gets use 64 connections, the mix three. The warm-up is 8 to 13 s.',
 		'With a core for each thread, the busiest thread limits the throughput. The last column is a second divided by its CPU time for a request.',
 		'**It is a projection, not a measurement.** It ignores the disk, and that batches get smaller when threads do not wait for a core.',
 	];

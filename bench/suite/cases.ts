@@ -40,8 +40,8 @@ const SECURED = { ...PLAIN, members: 3, hasTls: true };
 const WORKERS = { ...PLAIN, ownFlags: '--api-lanes 8' };
 const FULL = { name: 'full', title: 'full load', load: 'mix@full', warmup: 0.3, seconds: 5 };
 const THIRD: Step = { name: 'third', title: "a third of etcd's highest rate", load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
-const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 1.5 };
-const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 2 };
+const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 1.2 };
+const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 1.5 };
 const KUBE: Step = {
 	name: 'kube',
 	title: "kube-apiserver's start, 500 pod updates a second",
@@ -53,7 +53,7 @@ const KUBE: Step = {
 };
 
 export const CASES: readonly Case[] = [
-	{ ...PLAIN, name: 'mix-one', title: 'The Kubernetes mix, one member', warmUp: { 'mix@full': 10 }, steps: [FULL, THIRD, KUBE] },
+	{ ...PLAIN, name: 'mix-one', title: 'The Kubernetes mix, one member', warmUp: { 'mix@full': 8 }, steps: [FULL, THIRD, KUBE] },
 	{ ...SECURED, name: 'mix-three', title: 'The Kubernetes mix, three members with mutual TLS', warmUp: { 'mix@full': 15 }, steps: [FULL, THIRD] },
 	{
 		...SECURED,
@@ -69,10 +69,10 @@ export const CASES: readonly Case[] = [
 		...PLAIN,
 		name: 'one',
 		title: 'Puts, one member',
-		warmUp: { 'put@100': 5, 'put@1+watch': 4 },
+		warmUp: { 'put@100': 4, 'put@1+watch': 3 },
 		steps: [PUT_100, PUT_1, { ...PUT_1, name: 'put-1-watch', title: '1 writer and a watcher', load: 'put@1+watch' }],
 	},
-	{ ...PLAIN, name: 'three', title: 'Puts, three members', members: 3, warmUp: { 'put@100': 10, 'put@1': 4 }, steps: [PUT_100, PUT_1] },
+	{ ...PLAIN, name: 'three', title: 'Puts, three members', members: 3, warmUp: { 'put@100': 10, 'put@1': 3 }, steps: [PUT_100, PUT_1] },
 	{
 		...WORKERS,
 		name: 'workers',
@@ -85,7 +85,7 @@ export const CASES: readonly Case[] = [
 			{ name: 'get', title: '1,000 readers', load: 'get@1000', warmup: 0.2, seconds: 1 },
 		],
 	},
-	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 10 }, steps: [FULL] },
+	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 8 }, steps: [FULL] },
 	{
 		...PLAIN,
 		name: 'values',

@@ -15,7 +15,7 @@ export const CONNECTIONS = 3;
 export const MANY_CONNECTIONS = 64;
 
 const SETTLE_POLL_MS = 100;
-const SETTLE_POLLS_MAX = 20;
+const SETTLE_POLLS_MAX = 8;
 /** Of one core. */
 const IDLE_SHARE = 0.15;
 

@@ -8,7 +8,7 @@ const PUTS = [...runsOf('one/put-100', 'etcd', 'throughput', [100, 200, 100]), .
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->\nold\n<!-- end of figures -->';
 
 test('bench: figures: a row has the warm-up, the medians, and the ratio with its spread', () => {
-	equal(caseSections(suiteResults(PUTS)).at(-1), '| 100 writers (0.2 + 1.5 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
+	equal(caseSections(suiteResults(PUTS)).at(-1), '| 100 writers (0.2 + 1.2 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
 });
 
 test('bench: figures: failed requests and unfinished lists are shown', () => {
