@@ -8,7 +8,6 @@ import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { slimPackages } from './slim/packages.mjs';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const outdir = join(root, 'dist');
@@ -189,7 +188,7 @@ function isElsewhere(name) {
 }
 
 function bundleOfDaemon(folder, entryPoints, inside) {
-	const plugins = [slimPackages, otherEntries(folder, inside), latePackages(folder), nativeParts];
+	const plugins = [otherEntries(folder, inside), latePackages(folder), nativeParts];
 	return bundle(folder, { entryPoints, plugins, external: OUTSIDE.flatMap((name) => [name, `${name}/*`]) });
 }
 
