@@ -21,6 +21,8 @@ export interface RingOptions {
 const FILL_BYTES_MIN = 256 * 2 ** 10;
 /** And so many times what was appended since, to be ready before the first, small segment is full; within the bound of a slice. */
 const FILL_PER_APPENDED = 12;
+/** With a spare at hand there is no hurry, and the zeros should not compete with the records for the disk. */
+const FILL_PER_APPENDED_WITH_SPARE = 2;
 const FILL_BYTES_MAX = 2 * 2 ** 20;
 const SPARES_MIN = 2;
 /** The active one, and one more than are left alone; or a full one that is being folded, and the spares. */
@@ -36,6 +38,7 @@ export class SegmentRing {
 	readonly #spares: Segment[];
 	#active: UsedSegment;
 	#isPreparing = false;
+	#fillBytesDue = 0;
 
 	/** The files have at least one segment. */
 	constructor(options: RingOptions, files: SegmentFiles, found: RecoveredJournal) {
@@ -114,8 +117,13 @@ export class SegmentRing {
 
 	/** One slice of it. */
 	prepareSlice(appendedBytes: number): void {
-		this.#begin(0);
-		this.#fill(Math.min(Math.max(FILL_BYTES_MIN, FILL_PER_APPENDED * appendedBytes), FILL_BYTES_MAX), false);
+		const hasSpare = this.#largeSpares > 0;
+		this.#fillBytesDue += (hasSpare ? FILL_PER_APPENDED_WITH_SPARE : FILL_PER_APPENDED) * appendedBytes;
+		if (!hasSpare || appendedBytes === 0 || this.#fillBytesDue >= FILL_BYTES_MIN) {
+			this.#begin(0);
+			this.#fill(Math.min(Math.max(FILL_BYTES_MIN, this.#fillBytesDue), FILL_BYTES_MAX), false);
+			this.#fillBytesDue = 0;
+		}
 	}
 
 	/** All of it: the next record waits for a segment with so much room. */
