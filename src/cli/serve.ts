@@ -21,6 +21,7 @@ import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../ports/logger.ts';
 import type { Self } from '../runtime/control.ts';
 import { type Founding, foundCluster } from '../runtime/founding.ts';
+import { trimMallocRegularly } from '../runtime/malloc-trim.ts';
 import { Supervisor } from '../runtime/supervisor.ts';
 import { answerProfiles } from '../runtime/thread-profiler.ts';
 import { DataGuard } from './data-guard.ts';
@@ -119,6 +120,7 @@ export async function serve(
 	stop.ready();
 	void renewal?.look();
 	guard.scanBeside();
+	trimMallocRegularly(groups.length);
 	logArchive?.start();
 	if (logger.isEnabled('debug')) {
 		setInterval(() => void supervisor.logLoad(), LOAD_LOG_MILLISECONDS).unref();

@@ -12,13 +12,12 @@ import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 export function openActorPools(threads: readonly (readonly Address[])[], entry: URL = workerUrl('thread')): readonly ThreadPool[] {
 	const memory = memoryBytes();
 	const heaps = heapShares(threads, memory);
-	const youngMegabytes = youngShare(threads.length, memory);
 	return threads.map((actors, i) =>
 		openThreadPool({
 			entry,
 			threads: 1,
 			queueMax: 1,
-			youngMegabytes,
+			youngMegabytes: youngShare(actors, threads.length, memory),
 			oldMegabytes: must(heaps[i], 'a share of the heap'),
 			data: { roles: [...new Set(actors.map(({ role }) => role))] },
 		}),

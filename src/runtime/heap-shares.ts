@@ -16,9 +16,11 @@ const MEBIBYTES_MAX = 4_096;
 const MEBIBYTE = 2 ** 20;
 /** Of the process's memory, for the young generations of all threads together. They are used to the full before anything is collected. */
 const YOUNG_SHARE = 1 / 8;
-const YOUNG_MEBIBYTES_MIN = 8;
+const YOUNG_MEBIBYTES_MIN = 6;
 /** Requests die young, and a collection less often costs less. */
 const YOUNG_MEBIBYTES_MAX = 32;
+/** By what an actor allocates. A thread's maximum is the sum over its actors. V8 makes two semispaces of a third each, rounded up to a power of two. */
+const YOUNG_MEBIBYTES: Readonly<Record<Role, number>> = { raft: 6, log: 6, peer: 6, store: 12, api: 24, watch: 6 };
 
 /** The old generation of each thread in MiB, in the order of the threads. */
 export function heapShares(threads: readonly (readonly Pick<Address, 'role'>[])[], memoryBytes: number): readonly number[] {
@@ -28,8 +30,9 @@ export function heapShares(threads: readonly (readonly Pick<Address, 'role'>[])[
 	return weights.map((weight) => Math.min(MEBIBYTES_MAX, Math.max(MEBIBYTES_MIN, Math.floor((mebibytes * weight) / total))));
 }
 
-/** The young generation of each of so many threads, in MiB. */
-export function youngShare(threads: number, memoryBytes: number): number {
+/** The young generation of a thread with these actors, one of so many, in MiB. */
+export function youngShare(actors: readonly Pick<Address, 'role'>[], threads: number, memoryBytes: number): number {
 	const share = Math.floor(((memoryBytes / MEBIBYTE) * YOUNG_SHARE) / threads);
-	return Math.min(YOUNG_MEBIBYTES_MAX, Math.max(YOUNG_MEBIBYTES_MIN, share));
+	const wanted = actors.reduce((total, { role }) => total + YOUNG_MEBIBYTES[role], 0);
+	return Math.min(YOUNG_MEBIBYTES_MAX, wanted, Math.max(YOUNG_MEBIBYTES_MIN, share));
 }
