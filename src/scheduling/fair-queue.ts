@@ -37,16 +37,29 @@ export class FairQueue {
 		}
 	};
 
-	/** For two iterations of the event loop: what the first one reads schedules its work behind our callback, and would wait for a second slice. */
+	/**
+	 * What an iteration of the event loop reads schedules its work behind our callback, and would wait for another slice. So there is a second iteration,
+	 * unless the first was so long that jobs would lose their share by it.
+	 */
 	#yield(): void {
 		this.#waitsSince = this.#clock.now();
-		this.#clock.soon(() => this.#clock.soon(() => this.#runRound()));
+		this.#clock.soon(() => {
+			if (2 * this.#earned(this.#clock.now()) >= CREDIT_MILLISECONDS_MAX) {
+				this.#runRound();
+			} else {
+				this.#clock.soon(() => this.#runRound());
+			}
+		});
+	}
+
+	#earned(now: number): number {
+		return Math.min(this.#credit + now - this.#waitsSince, CREDIT_MILLISECONDS_MAX);
 	}
 
 	/** One slice in any case, and more while there is credit. */
 	#runRound(): void {
 		const began = this.#clock.now();
-		const credit = Math.min(this.#credit + began - this.#waitsSince, CREDIT_MILLISECONDS_MAX);
+		const credit = this.#earned(began);
 		do {
 			// It stays in the queue while it runs, so that adding its successor schedules no second round.
 			this.#slices[0]?.();

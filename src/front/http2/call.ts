@@ -40,6 +40,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	readonly deadline: number;
 	readonly readDeadline: number;
 	arrival = NOT_ARRIVED;
+	isHeavy = false;
 	readonly response: H2Response;
 	readonly receiveWindow = new ReceiveWindow(H2_STREAM_WINDOW_BYTES);
 	readonly #options: CallOptions;
@@ -85,10 +86,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	get isReading(): boolean {
 		return this.#isReading;
-	}
-
-	get isHeavy(): boolean {
-		return this.#pieces !== null;
 	}
 
 	/** Complete ones, of the request. */
@@ -142,6 +139,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (!this.isOver) {
 			const wholeBytes = pieces.reduce((sum, each) => sum + each.length, 0);
 			this.#isAnswered = true;
+			this.isHeavy = true;
 			this.#pieces = { left: pieces.toReversed(), wholeBytes };
 			this.#method?.meter?.sent(wholeBytes);
 			this.#count(GRPC.ok, wholeBytes);

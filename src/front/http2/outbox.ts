@@ -108,6 +108,7 @@ export class H2Outbox implements Flushed {
 	enqueue(call: H2Stream): void {
 		this.#queue(call);
 		this.#request();
+		this.#maybeAwaitHeavy();
 	}
 
 	/** The same of a message that nobody has just asked for: it may wait while many connections have such. */
@@ -122,7 +123,7 @@ export class H2Outbox implements Flushed {
 	#queue(call: H2Stream): void {
 		if (!call.response.isQueued) {
 			call.response.isQueued = true;
-			this.#turns.push(call);
+			(call.isHeavy && !this.#isFlushing ? this.#heavy : this.#turns).push(call);
 		}
 	}
 
@@ -219,12 +220,17 @@ export class H2Outbox implements Flushed {
 		this.#askForMore();
 	}
 
-	#askForMore(): void {
-		const needsDrain = this.#socket.writableNeedDrain;
-		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !needsDrain) {
+	/** At once, and not by way of a flush: a list that leaves the fair queue between two writes loses its share of the thread. */
+	#maybeAwaitHeavy(): void {
+		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !this.#socket.writableNeedDrain) {
 			this.#isHeavyAwaited = true;
 			this.#flushes.addHeavy(this);
 		}
+	}
+
+	#askForMore(): void {
+		const needsDrain = this.#socket.writableNeedDrain;
+		this.#maybeAwaitHeavy();
 		const isMoreToSay = this.#turns.length > 0 || (this.#starved.size > 0 && this.#link.window > 0);
 		if (this.#controls.length > 0) {
 			this.#request();
@@ -263,10 +269,11 @@ export class H2Outbox implements Flushed {
 				this.#writeTurn(call);
 			}
 		}
-		if (done === this.#turns.length) {
-			this.#turns = [];
-		} else {
-			this.#turns = this.#turns.slice(done);
+		const turns = this.#turns;
+		this.#turns = [];
+		for (; done < turns.length; done++) {
+			const call = turns[done] as H2Stream;
+			(call.isHeavy ? this.#heavy : this.#turns).push(call);
 		}
 	}
 

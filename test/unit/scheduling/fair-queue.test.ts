@@ -52,7 +52,7 @@ test('fair queue: a job gets all of an idle thread, with two iterations of the e
 	assert.deepEqual([loop.share, loop.done.length], [1, 50]);
 });
 
-for (const milliseconds of [0.2, 1, 5, 10]) {
+for (const milliseconds of [0.2, 1, 5, 10, 20]) {
 	test(`fair queue: jobs get between a third and a half of a thread whose iterations take ${milliseconds} ms`, () => {
 		const loop = new Loop();
 		loop.job('a');
@@ -73,14 +73,14 @@ test('fair queue: a job that has had more than its share runs one slice after a 
 test('fair queue: a stall earns no more than 10 ms', () => {
 	const loop = new Loop();
 	loop.job('a');
-	loop.run(2, 1_000);
+	loop.run(1, 1_000);
 	assert.equal(loop.done.length * SLICE_MILLISECONDS, 10);
 });
 
 test('fair queue: a job does not inherit the credit of one that has ended', () => {
 	const loop = new Loop();
 	loop.job('a', 1);
-	loop.run(2, 5);
+	loop.run(2, 4);
 	loop.job('b');
 	loop.run(2);
 	assert.equal(loop.done.join(''), 'ab');

@@ -59,6 +59,16 @@ test('h2 outbox: a list goes out in heavy turns alone, whatever else its connect
 	assert.deepEqual([asked.heavy, writes.map((bytes) => bytes < 100)], [1, [true]]);
 });
 
+test('h2 outbox: a list asks for its next heavy turn inside the last one, until it is sent', () => {
+	const { outbox, writes, asked, callOf } = makeOutbox();
+	outbox.grow(2 ** 30);
+	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX, true));
+	while (writes.length < asked.heavy) {
+		outbox.flushHeavy();
+	}
+	assert.deepEqual([outbox.unsent, asked.later, writes.length > 1], [0, 0, true]);
+});
+
 test('h2 outbox: messages that come while it stands in line leave in one write', () => {
 	const { outbox, writes, asked, callOf } = makeOutbox();
 	outbox.enqueueInLine(callOf(1, 10));
