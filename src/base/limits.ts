@@ -135,6 +135,8 @@ export const LISTEN_BACKLOG = 65_535;
 /** Bytes in a socket's own queue: beyond the first, answers wait in their calls; beyond the second, the connection is not read. */
 export const H2_SOCKET_BYTES_MAX = 256 * 2 ** 10;
 export const H2_SOCKET_BYTES_DEAF = 2 * 2 ** 20;
+/** The first of these for lists. A TLS socket completes one write in an iteration of the event loop, however long that takes. */
+export const H2_SOCKET_BYTES_LIST = 2 ** 20;
 /** Connections that are sent messages of streams in one turn at least: half a millisecond of writes. */
 export const H2_STREAM_WRITES_A_TURN = 48;
 /** Messages of one stream that wait: beyond, its service is told to. */
@@ -260,4 +262,4 @@ assert(H2_STREAM_WINDOW_BYTES <= H2_CONNECTION_WINDOW_BYTES, 'a stream must not 
 assert(2 * WATCH_TAKEN_BYTES <= WATCH_STREAM_UNTAKEN_BYTES_MIN, 'a stream must not stop for want of a word that is not said yet');
 assert(H2_CANCELS_BURST > H2_STREAMS_MAX, 'a caller may cancel all that it has open');
 assert(READ_OWED_MILLISECONDS_MAX > READ_TURN_MILLISECONDS, 'who owes much must be told from who owes nothing');
-assert(H2_SOCKET_BYTES_MAX < H2_SOCKET_BYTES_DEAF, 'answers must wait before reading does');
+assert(Math.max(H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_LIST) < H2_SOCKET_BYTES_DEAF, 'answers must wait before reading does');

@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
-import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
+import { H2_SOCKET_BYTES_DEAF, H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX, H2_UNSENT_BYTES_MAX } from '../../base/limits.ts';
 import type { Flushed, FlushLine } from './flush-line.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
@@ -203,7 +203,8 @@ export class H2Outbox implements Flushed {
 		assert(writer.length === 0, 'the writer is free');
 		this.#isFlushing = true;
 		this.#writeControls(writer);
-		this.#writeTurns(writer, H2_SOCKET_BYTES_MAX - this.#socket.writableLength, isHeavyTurn);
+		const room = (isHeavyTurn ? H2_SOCKET_BYTES_LIST : H2_SOCKET_BYTES_MAX) - this.#socket.writableLength;
+		this.#writeTurns(writer, Math.min(room, H2_SOCKET_BYTES_MAX), isHeavyTurn);
 		this.#isFlushing = false;
 		if (writer.length > 0) {
 			const bytes = writer.take();
@@ -222,7 +223,7 @@ export class H2Outbox implements Flushed {
 
 	/** At once, and not by way of a flush: a list that leaves the fair queue between two writes loses its share of the thread. */
 	#maybeAwaitHeavy(): void {
-		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && !this.#socket.writableNeedDrain) {
+		if (this.#heavy.length > 0 && !this.#isHeavyAwaited && this.#socket.writableLength < H2_SOCKET_BYTES_LIST) {
 			this.#isHeavyAwaited = true;
 			this.#flushes.addHeavy(this);
 		}

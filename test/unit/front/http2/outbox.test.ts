@@ -1,7 +1,7 @@
 /** What one connection is sent in one go: http2/outbox.ts with a socket that takes everything at once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { H2_SOCKET_BYTES_MAX } from '../../../../src/base/limits.ts';
+import { H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX } from '../../../../src/base/limits.ts';
 import { H2Outbox } from '../../../../src/front/http2/outbox.ts';
 import { H2Response } from '../../../../src/front/http2/response.ts';
 import { FrameWriter } from '../../../../src/front/http2/wire/frame-writer.ts';
@@ -32,7 +32,7 @@ function makeOutbox() {
 		outbox.unsentChanged(response.bytes);
 		return { response, written: () => {}, isRequestRead: true, isHeavy } as never;
 	};
-	return { outbox, writes, asked, callOf };
+	return { outbox, socket, writes, asked, callOf };
 }
 
 test('h2 outbox: of a large answer, others are read between what fits a socket at a time, even if its socket takes more', () => {
@@ -67,6 +67,24 @@ test('h2 outbox: a list asks for its next heavy turn inside the last one, until 
 		outbox.flushHeavy();
 	}
 	assert.deepEqual([outbox.unsent, asked.later, writes.length > 1], [0, 0, true]);
+});
+
+test('h2 outbox: a list fills the queue of a socket that takes nothing up to a bound, and goes on when that has drained', () => {
+	const { outbox, socket, writes, asked, callOf } = makeOutbox();
+	socket.write = (bytes) => {
+		socket.writableLength += bytes.length;
+		socket.writableNeedDrain = true;
+		return writes.push(bytes.length);
+	};
+	outbox.grow(2 ** 30);
+	outbox.enqueue(callOf(1, 2 * H2_SOCKET_BYTES_LIST, true));
+	while (writes.length < asked.heavy) {
+		outbox.flushHeavy();
+	}
+	assert.equal(Math.floor(socket.writableLength / H2_SOCKET_BYTES_MAX), H2_SOCKET_BYTES_LIST / H2_SOCKET_BYTES_MAX);
+	Object.assign(socket, { writableLength: 0, writableNeedDrain: false });
+	outbox.flush();
+	assert.equal(asked.heavy, writes.length + 1);
 });
 
 test('h2 outbox: messages that come while it stands in line leave in one write', () => {
