@@ -386,8 +386,8 @@ audit-log: ""
 # renewals of leases, or root. One of off, memory, all.
 overload-guard: "memory"
 
-# Maximum number of client connections of one api lane. Further connections are closed. The limit is lower if the
-# process may not open so many files. From 16 to 1000000 connections.
+# Maximum number of client connections of the member; multiplied by --api-lanes if that is set. Further connections are
+# closed. The limit is lower if the process may not open so many files. From 16 to 1000000 connections.
 lane-connections-max: 16384
 
 # Maximum number of these connections from one address (IPv6: from one /64 network). From 1 to 1000000 connections.
@@ -417,9 +417,10 @@ tuning: "off"
 # single. Or groups, such as raft+log+peer,store,watch+api.
 placement: "auto"
 
-# Number of actors that serve clients. Each has its own thread, unless --placement groups api with another role. From 1
-# to 64 lanes.
-api-lanes: 1
+# Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another role.
+# 0: if they have their own threads, one for every two cores and 512 MiB of memory, at most 8; otherwise one. Only on
+# Linux, and only for TCP, do several share the connections. From 0 to 64 lanes.
+api-lanes: 0
 
 # Number of actors that hold watchers. Each serves some of the api lanes. Each has its own thread, unless --placement
 # groups watch with another role. From 1 to 64 lanes.
