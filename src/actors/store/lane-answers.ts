@@ -14,7 +14,7 @@ interface Columns {
 export class LaneAnswers {
 	readonly #columns: Columns[];
 	readonly #own: Columns = { requestIds: [], codes: [], responses: [] };
-	/** The receiver of some response will read the store as the request left it. */
+	/** Lanes will read the store as the batch left it, without asking for a commit. */
 	needsCommit = false;
 
 	constructor(lanes: number) {

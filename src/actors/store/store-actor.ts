@@ -336,6 +336,8 @@ export class StoreActor implements Actor<'store'> {
 		if (batch.changes.includes('tenants')) {
 			this.#words.tenants();
 		}
+		// Lanes check tenants' limits against committed counts, whichever member the writes came through.
+		answers.needsCommit ||= this.#words.hasTenants;
 		this.#commits.applied(this.#applied.index, this.#keyspace, answers, batch.needsCommit);
 		answers.forStore((requestId, code, response) => this.#commands.settled(requestId, code, response));
 		const membership = batch.changes.includes('members') ? environment.engine.read(membershipOf) : null;

@@ -19,8 +19,8 @@ export interface StoreWordsPorts {
 export class StoreWords {
 	readonly #options: StoreWordsOptions;
 	readonly #ports: StoreWordsPorts;
-	/** Lanes were told of some. */
-	#hasTenants = false;
+	/** As of the last call of tenants(). */
+	hasTenants = false;
 
 	constructor(options: StoreWordsOptions, ports: StoreWordsPorts) {
 		this.#options = options;
@@ -37,8 +37,9 @@ export class StoreWords {
 
 	/** Of a store that has just been opened: nothing if there are none. A lane that knew some hears of it all the same. */
 	tenants(): void {
-		if (this.#hasTenants || this.#ports.environment.engine.read(listTenants).length > 0) {
-			this.#hasTenants = true;
+		const hadTenants = this.hasTenants;
+		this.hasTenants = this.#ports.environment.engine.read(listTenants).length > 0;
+		if (hadTenants || this.hasTenants) {
 			for (let lane = 0; lane < this.#options.lanes; lane++) {
 				this.#ports.outbox.post('api', { kind: 'tenants_changed' }, lane);
 			}

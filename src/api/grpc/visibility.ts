@@ -4,17 +4,17 @@ import { CODES } from '../../base/error-codes.ts';
 import type { RpcCall } from '../../ports/rpc-engine.ts';
 import type { CommandKind } from '../../protocol/command.ts';
 import type { QuotaGate } from './quota-gate.ts';
-import { failWithCode, type LimitedContext, type ServiceContext } from './service-context.ts';
+import { failWithCode, type ServiceContext } from './service-context.ts';
 
-/** Tenants' limits and a nearly full quota are checked against committed counts, so the next request must find this one in them. */
+/** The quota is checked against the committed size. Close to the limit, the next request must find this one in it. */
 export function proposeWrite(
-	{ lane, tenants, quota }: LimitedContext & { readonly quota: QuotaGate },
+	{ lane, quota }: ServiceContext & { readonly quota: QuotaGate },
 	kind: CommandKind,
 	body: Uint8Array,
 	done: (code: number, response: Uint8Array) => void,
 	who: Identity,
 ): void {
-	if (tenants.isOn || quota.isTight) {
+	if (quota.isTight) {
 		lane.propose(kind, body, done, who);
 	} else {
 		lane.proposePlain(kind, body, done, who);

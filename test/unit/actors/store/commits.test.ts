@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { toPlainRequestId } from '../../../../src/base/brand.ts';
 import { readBody } from '../../../../src/mvcc/history.ts';
 import { decodeKeyValue } from '../../../../src/mvcc/stored-key-value.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { wakesReceiver } from '../../../../src/protocol/wake-ups.ts';
+import { encodeTenant } from '../../../../src/tenants/tenant.ts';
 import { DeferringEngine } from '../../../support/deferring-engine.ts';
 import { bytes, text } from '../lane/lane-harness.ts';
 import { putBody, putCommand, requestId, StoreHarness } from './store-harness.ts';
@@ -51,6 +53,17 @@ test('store: commits: a command about more than keys and leases is committed at 
 	harness.applyCompaction(2);
 	const last = harness.settledOf(1).at(-1);
 	assert.deepEqual([last.visible, wakesReceiver(last)], [3, true]);
+});
+
+test('store: commits: every batch is committed while there is a tenant', () => {
+	const { harness, engine, put } = open();
+	const limits = { keys: 10, bytes: null, requests: null, watches: null, leases: null };
+	const uncommitted = [encodeTenant({ name: 't', prefix: bytes('/'), user: '', role: '', limits }), bytes('{"removed":"t"}')].map((body) => {
+		harness.applyCommand(COMMAND_KIND.tenant, body);
+		put('a');
+		return engine.hasUncommitted;
+	});
+	assert.deepEqual(uncommitted, [false, true]);
 });
 
 test('store: commits: the first tick without a batch commits', () => {
