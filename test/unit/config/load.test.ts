@@ -148,7 +148,7 @@ test('config: rules: each broken rule names option, value and rule', () => {
 	const broken: readonly (readonly [string[], RegExp])[] = [
 		[['--heartbeat-interval', '201'], /--election-timeout: "1000" must be at least 5 times --heartbeat-interval \(201\)/],
 		[['--election-timeout', '50001'], /--election-timeout: "50001" .* 5 to 50000 \(ms\)/],
-		[['--api-lanes', '1e1'], /--api-lanes: "1e1" .* 1 to 64/],
+		[['--api-lanes', '1e1'], /--api-lanes: "1e1" .* 0 to 64/],
 		[['--api-lanes', '65'], /--api-lanes: "65"/],
 		[['--watch-progress-notify-interval', '99'], /--watch-progress-notify-interval: "99" must be a time such as 1m30s, from 100ms to 24h/],
 		[['--snapshot-count', ''], /--snapshot-count: "" must be a whole number/],
