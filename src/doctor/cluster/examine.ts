@@ -110,7 +110,9 @@ export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<W
 	for await (const event of events()) {
 		heard = withEvent(heard, event, performance.now());
 		count += 1;
-		const isWhole = event.members.every(({ state, isStale }) => state !== null || isStale);
+		// A busy member's first report can be late. It is worth waiting for as long as some member has a connection to it.
+		const connected = (heard.state?.members ?? []).flatMap(({ state }) => state?.links.filter(({ isUp }) => isUp).map(({ id }) => id) ?? []);
+		const isWhole = event.members.every(({ id, state, isStale }) => state !== null || (isStale && !connected.includes(id)));
 		if (count >= EVENTS_MAX || (isWhole && count >= EVENTS_MIN)) {
 			break;
 		}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { examineCluster } from '../../../src/doctor/cluster/examine.ts';
+import { examineCluster, watch } from '../../../src/doctor/cluster/examine.ts';
 import type { ClusterEvent } from '../../../src/ports/dashboard-state.ts';
 
 /** What is said of a member that answers gRPC, and HTTP with this error. */
@@ -31,4 +31,21 @@ async function unseenBecause(problem: string): Promise<readonly string[]> {
 test('doctor: cluster: a member that is slow is not taken for one that serves gRPC alone', async () => {
 	assert.match((await unseenBecause('socket hang up')).join(), /^http:\/\/m1\.test:2379 serves gRPC alone: add/);
 	assert.deepEqual(await unseenBecause('nothing heard for 10 s'), ['http://m1.test:2379: nothing heard for 10 s']);
+});
+
+test('doctor: cluster: the late first report of a member is waited for only while there is a connection to it', async () => {
+	const eventsRead = async (isUp: boolean): Promise<number> => {
+		let count = 0;
+		const reporting = { id: '1', isStale: false, ageMs: 0, state: { metrics: [], links: [{ id: '2', isUp }] } };
+		await watch({
+			events: async function* () {
+				for (count = 1; ; count++) {
+					const late = count < 5 ? { id: '2', isStale: true, state: null } : { ...reporting, id: '2' };
+					yield { members: [reporting, late], alerts: [], causes: [] } as unknown as ClusterEvent;
+				}
+			},
+		});
+		return count;
+	};
+	assert.deepEqual([await eventsRead(true), await eventsRead(false)], [5, 3]);
 });
