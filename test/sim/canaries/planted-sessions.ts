@@ -9,7 +9,7 @@ export const PLANTED_SESSIONS: readonly Planted[] = [
 		find: 'if (watcher.next > liveRevision) {',
 		replace: 'if (watcher.next + 1 > liveRevision) {',
 		seedsMax: 300,
-		caughtBy: 6,
+		caughtBy: 3,
 		focus: null,
 	},
 	{
@@ -99,7 +99,7 @@ export const PLANTED_SESSIONS: readonly Planted[] = [
 		find: 'const isThere = found !== undefined && decodeKeyValue(found).createRevision === revision;',
 		replace: 'const isThere = found !== undefined || revision > 0;',
 		seedsMax: 600,
-		caughtBy: 306,
+		caughtBy: 28,
 		focus: 'leases',
 	},
 ];

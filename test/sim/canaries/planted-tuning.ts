@@ -9,7 +9,7 @@ export const PLANTED_TUNING: readonly Planted[] = [
 		find: 'need = Math.max(need, late, vote, isFixed ? this.#default : 0);',
 		replace: 'need = Math.max(need, isFixed ? this.#default : 0);',
 		seedsMax: 600,
-		caughtBy: 5,
+		caughtBy: 1,
 		focus: 'tuning',
 	},
 	{
@@ -18,9 +18,9 @@ export const PLANTED_TUNING: readonly Planted[] = [
 		file: 'src/actors/store/store-actor.ts',
 		find: 'tell: () => this.#tellAll(),',
 		replace:
-			'tell: () => {\n\t\t\t\tthis.#words.settled(this.#words.noAnswers(), this.#applied.index, this.#keyspace);\n\t\t\t\tthis.#words.members();\n\t\t\t},',
+			'tell: () => {\n\t\t\t\tthis.#commits.applied(this.#applied.index, this.#keyspace, this.#commits.noAnswers(), true);\n\t\t\t\tthis.#words.members();\n\t\t\t},',
 		seedsMax: 600,
-		caughtBy: 1,
+		caughtBy: 4,
 		focus: 'tuningSnapshots',
 	},
 ];

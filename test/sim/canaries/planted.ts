@@ -25,7 +25,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'slot === replica.self ? log.persisted :',
 		replace: 'slot === replica.self ? log.last :',
 		seedsMax: 100,
-		caughtBy: 2,
+		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -85,7 +85,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.last);',
 		replace: 'return lastTerm >= 0 || lastIndex >= 0;',
 		seedsMax: 300,
-		caughtBy: 4,
+		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -95,7 +95,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'return replica.vote === candidate || (replica.vote === NOBODY && replica.leader === NOBODY);',
 		replace: 'return replica.vote === candidate || replica.leader === NOBODY;',
 		seedsMax: 500,
-		caughtBy: 5,
+		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -125,7 +125,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'if (!log.matches(request.previousIndex, request.previousTerm)) {',
 		replace: 'if (request.previousIndex > log.last) {',
 		seedsMax: 500,
-		caughtBy: 5,
+		caughtBy: 15,
 		focus: 'reigns',
 	},
 	{
@@ -135,7 +135,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'const commit = Math.min(progress.match, replica.log.commit) as Index;',
 		replace: 'const commit = replica.log.commit;',
 		seedsMax: 600,
-		caughtBy: 69,
+		caughtBy: 44,
 		focus: 'reigns',
 	},
 	{
@@ -145,7 +145,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'round.context <= context;',
 		replace: 'round.context <= context + 1;',
 		seedsMax: 600,
-		caughtBy: 5,
+		caughtBy: 2,
 		focus: 'reads',
 	},
 	{
@@ -165,7 +165,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '!state.reads.hasWaiting || replica.log.commit < state.termStart',
 		replace: '!state.reads.hasWaiting',
 		seedsMax: 300,
-		caughtBy: 12,
+		caughtBy: 5,
 		focus: 'reads',
 	},
 	{
@@ -206,7 +206,7 @@ export const PLANTED: readonly Planted[] = [
 		replace:
 			'\t\tthis.#sent.forEach((sent) => { for (const id of sent.requestIds) { if (id !== null) { this.#draft.refuse(id, refused); } } });\n\t\tthis.#sent.clear();\n\t\tthis.#sentCount = 0;\n\t\tfor (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {',
 		seedsMax: 100,
-		caughtBy: 36,
+		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -227,7 +227,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'const isVoid = command.term !== 0 && command.term !== term;',
 		replace: 'const isVoid = this.slot === 1 && index % 40 === 39;',
 		seedsMax: 100,
-		caughtBy: 1,
+		caughtBy: 2,
 		focus: null,
 	},
 	{
@@ -237,7 +237,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'if (superseded > 0) {\n\t\tremoveHistory(view, record.previousMain, record.previousSub);\n\t}',
 		replace: 'removeHistory(view, record.main, record.sub);',
 		seedsMax: 200,
-		caughtBy: 6,
+		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -257,7 +257,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\tledger.mark({ index: input.index, term: input.term });\n}',
 		replace: '\treplica.install.isRestoring = true;\n\tdraft.restore = { index: input.index, term: input.term, path: input.path };\n}',
 		seedsMax: 600,
-		caughtBy: 5,
+		caughtBy: 4,
 		focus: 'snapshots',
 	},
 	{
@@ -267,7 +267,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\t\tthis.#inFlight.forEach((record) => {\n\t\t\trecord.safeUpTo = Math.min(record.safeUpTo, index - 1) as Index;\n\t\t});',
 		replace: '',
 		seedsMax: 600,
-		caughtBy: 181,
+		caughtBy: 18,
 		focus: null,
 	},
 	{
@@ -297,7 +297,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\t\tprogress.poked = true;\n\t\tif (progress.state.mode',
 		replace: '\t\tif (progress.state.mode',
 		seedsMax: 300,
-		caughtBy: 116,
+		caughtBy: 24,
 		focus: null,
 	},
 	{
@@ -307,7 +307,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'const incoming = majorityReached(membership.voters, reached);',
 		replace: 'const incoming = majorityReached([...membership.voters, ...membership.learners], reached);',
 		seedsMax: 300,
-		caughtBy: 25,
+		caughtBy: 3,
 		focus: 'changes',
 	},
 	{
@@ -317,7 +317,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'return replica.membershipUpTo <= replica.log.applied && isJoint === (data.length === 0);',
 		replace: 'return isJoint === (data.length === 0);',
 		seedsMax: 600,
-		caughtBy: 29,
+		caughtBy: 4,
 		focus: 'changes',
 	},
 	{
@@ -327,7 +327,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'if (isRemoved(view, id)) {\n\t\treturn CODES.member_removed.code;\n\t}\n\tconst members',
 		replace: 'const members',
 		seedsMax: 300,
-		caughtBy: 183,
+		caughtBy: 39,
 		focus: 'changes',
 	},
 	{
@@ -347,7 +347,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'const isCurrent = Math.min(this.log.commit, this.membershipUpTo) <= this.log.applied;',
 		replace: 'const isCurrent = true;',
 		seedsMax: 1000,
-		caughtBy: 108,
+		caughtBy: 174,
 		focus: 'changes',
 	},
 	{
@@ -357,7 +357,7 @@ export const PLANTED: readonly Planted[] = [
 		find: 'return membership.votersOutgoing.length === 0 ? incoming : Math.min(incoming, majorityReached(membership.votersOutgoing, reached));',
 		replace: 'return incoming;',
 		seedsMax: 600,
-		caughtBy: 47,
+		caughtBy: 1,
 		focus: 'changes',
 	},
 	{
@@ -367,7 +367,7 @@ export const PLANTED: readonly Planted[] = [
 		find: '\tadoptMembership(replica, input.membership);\n\tif (replica.leader',
 		replace: '\tif (replica.leader',
 		seedsMax: 600,
-		caughtBy: 167,
+		caughtBy: 592,
 		focus: 'snapshots',
 	},
 	{
