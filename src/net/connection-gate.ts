@@ -1,5 +1,5 @@
 /**
- * How many connections a member has at a time, in all and from one address: whoever opens all he can leaves room for others. Over
+ * How many connections a member has at a time, in all and from one address, so that one client cannot take them all. Over
  * all listeners of a front end, from the moment that the kernel hands a connection over, handshakes of TLS included.
  */
 

@@ -23,7 +23,7 @@ export class FailureLimits {
 	readonly #clearAt: Times;
 
 	constructor({ burst, perSecond }: LimitRule, clearAt: Times) {
-		assert(burst >= 1 && perSecond > 0, 'nobody could ever err');
+		assert(burst >= 1 && perSecond > 0, 'a failure limit needs a burst of at least 1 and a positive rate');
 		this.#burst = burst;
 		this.#interval = 1 / perSecond;
 		this.#clearAt = clearAt;

@@ -1,6 +1,6 @@
 /**
  * Holds one lane's requests to the limits of their tenants. Keys and bytes are those that the store counts, the same on every member; watches and requests are
- * this member's, over all its API workers. Whoever is root is not limited, nor is anything that gives something back: deletes, revokes, renewals. Without tenants it costs a comparison.
+ * this member's, over all its API workers. Root is not limited, nor are these requests: deletes, revokes, renewals. Without tenants it costs a comparison.
  */
 
 import type { AuthTables } from '../../auth/auth-table.ts';

@@ -1,7 +1,7 @@
 /**
  * The journal's segments as files of one directory: `segment-<id>-<bytes>`, the size in the name so that a file that was cut short is noticed.
  * A new one is filled under a temporary name, flushed, renamed, and its directory flushed: one that has its name is complete.
- * Synchronous, on the log's thread, but for flushOff and zeros that nobody waits for. After the first error nothing is tried again, here or by the caller.
+ * Synchronous, on the log's thread, except for flushOff and background zero-filling. After the first error nothing is tried again, here or by the caller.
  */
 import fs from 'node:fs';
 import path from 'node:path';
