@@ -1,6 +1,8 @@
 /**
  * Schedules the integrity checks that run in child processes (data-check.ts). After an unclean shutdown, the log and the store are checked before
  * they are opened. A store that is too large to scan at startup is scanned in the background, right after startup and then daily.
+ *
+ * A corrupt page can crash the member before the background scan reports it. In a crash loop, startup therefore checks the whole store.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +11,7 @@ import { MILLISECONDS_PER_DAY } from '../base/duration.ts';
 import { FatalError, type FatalReason } from '../base/exit-codes.ts';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../base/limits.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
-import { beginRun, clearScanNeeded, markCleanStop, markScanNeeded, type PreviousRun } from '../storage/fs/run-marks.ts';
+import { beginRun, clearScanNeeded, markCleanStop, markScanNeeded } from '../storage/fs/run-marks.ts';
 
 export interface DataGuardOptions {
 	/** The data directory, locked by this process. */
@@ -18,6 +20,10 @@ export interface DataGuardOptions {
 	/** Called when corruption is found while the member runs. The member must then exit. */
 	readonly damaged: (reason: FatalReason, message: string) => void;
 }
+
+/** A crash loop is this many restarts after a crash, each of which crashed again within STABLE_MILLISECONDS. */
+const CRASH_LOOP_STARTS = 3;
+const STABLE_MILLISECONDS = 60_000;
 
 export class DataGuard {
 	readonly #options: DataGuardOptions;
@@ -33,22 +39,34 @@ export class DataGuard {
 	async beforeStart(isNew: boolean): Promise<void> {
 		const { directory, logger } = this.#options;
 		const previous = beginRun(directory);
+		const isWhole = previous.partialChecks >= CRASH_LOOP_STARTS;
+		if (previous.endedClean || isWhole) {
+			// Cleared before the check. Otherwise, a startup probe that kills the member during a long check would do so at every start.
+			clearScanNeeded(directory);
+		}
 		if (isNew || previous.endedClean) {
 			return;
 		}
-		logger.log('info', 'the last shutdown was unclean; checking the log and the store first', { whole: previous.needsScan });
-		if (!(await probeData(directory, previous.needsScan))) {
+		logger.log('info', 'the last shutdown was unclean; checking the log and the store first', { whole: isWhole });
+		if (!(await probeData(directory, isWhole))) {
 			logger.log('warn', 'could not check the log and the store in a child process', { 'data-dir': directory });
 		}
-		this.#recordPendingScan(previous);
+		if (!isWhole && storeBytes(directory) > STORE_WHOLE_CHECK_BYTES_MAX) {
+			markScanNeeded(directory);
+		}
 	}
 
 	/** Starts the daily scans. Must be called after the member has started. */
 	scanInBackground(): void {
+		setTimeout(() => this.#hasStopped || clearScanNeeded(this.#options.directory), STABLE_MILLISECONDS).unref();
+		this.#scanDaily();
+	}
+
+	#scanDaily(): void {
 		if (this.#hasStopped) {
 			return;
 		}
-		this.#timer = setTimeout(() => this.scanInBackground(), MILLISECONDS_PER_DAY);
+		this.#timer = setTimeout(() => this.#scanDaily(), MILLISECONDS_PER_DAY);
 		this.#timer.unref();
 		if (this.#scan === null && storeBytes(this.#options.directory) > STORE_WHOLE_CHECK_BYTES_MAX) {
 			void this.#runScan();
@@ -69,20 +87,10 @@ export class DataGuard {
 		markCleanStop(this.#options.directory);
 	}
 
-	/** Records that a large store still needs a full scan. If the member crashes before that scan ends, the next startup checks the whole store. */
-	#recordPendingScan(previous: PreviousRun): void {
-		const { directory } = this.#options;
-		if (previous.needsScan) {
-			clearScanNeeded(directory);
-		} else if (storeBytes(directory) > STORE_WHOLE_CHECK_BYTES_MAX) {
-			markScanNeeded(directory);
-		}
-	}
-
 	async #runScan(): Promise<void> {
 		const { directory, logger, damaged } = this.#options;
 		const startedAt = performance.now();
-		this.#scan = scanData(directory);
+		this.#scan = scanData(directory, (records) => logger.log('info', 'the background scan of the store is running', { records }));
 		try {
 			const records = await this.#scan.done;
 			if (records !== null) {

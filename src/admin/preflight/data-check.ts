@@ -35,12 +35,12 @@ export async function probeData(directory: string, isWhole: boolean, copy = join
 	}
 }
 
-/** Runs in the background while the member serves. */
-export function scanData(directory: string): DataCheck {
-	return start(['scan', directory]);
+/** Runs in the background while the member serves. `progress` receives the number of records verified so far, once a minute. */
+export function scanData(directory: string, progress: (records: number) => void = () => {}): DataCheck {
+	return start(['scan', directory], progress);
 }
 
-function start(args: readonly string[]): DataCheck {
+function start(args: readonly string[], progress: (records: number) => void = () => {}): DataCheck {
 	// The build puts this code in directories that are siblings of cli/, so one relative path works for all of them.
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../../cli/check-data.ts' : '../cli/check-data.js', import.meta.url));
 	// The child exits when its stdin closes, so it cannot outlive this process.
@@ -49,6 +49,11 @@ function start(args: readonly string[]): DataCheck {
 	const output: ChildOutput = { stdout: '', isOutOfMemory: false };
 	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
 		output.stdout += text;
+		for (const { scanned } of text.split('\n').map(parseLine)) {
+			if (scanned !== undefined) {
+				progress(scanned);
+			}
+		}
 	});
 	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
 		output.isOutOfMemory ||= OUT_OF_MEMORY.test(text);
@@ -89,6 +94,7 @@ interface StatusLine {
 	readonly ended?: boolean;
 	readonly at?: string;
 	readonly records?: number;
+	readonly scanned?: number;
 	readonly reason?: FatalReason;
 	readonly message?: string;
 }

@@ -1,8 +1,8 @@
 /**
- * Empty marker files in the data directory, which one run of a member leaves for the next:
+ * Marker files in the data directory, which one run of a member leaves for the next:
  *
  *   clean-stop   the last run closed the log and the store cleanly; removed at startup
- *   sweep-owed   a large store was only partly checked after an unclean shutdown, and no full integrity scan has completed since
+ *   sweep-owed   one byte for each consecutive start at which a large store was only partly checked after an unclean shutdown
  *
  * Losing a marker in a power failure is harmless, because the member checks its data at startup whenever clean-stop is missing.
  */
@@ -12,7 +12,8 @@ import { asDiskFault, fsyncDirectory } from './durable-files.ts';
 
 export interface PreviousRun {
 	readonly endedClean: boolean;
-	readonly needsScan: boolean;
+	/** The number of calls to markScanNeeded since the last clearScanNeeded. */
+	readonly partialChecks: number;
 }
 
 const CLEAN_STOP = 'clean-stop';
@@ -22,7 +23,8 @@ const SCAN_NEEDED = 'sweep-owed';
 /** Removes the clean-stop marker, so that a later crash is detected. Must be called before anything in the directory is opened. */
 export function beginRun(directory: string): PreviousRun {
 	return withMarks(directory, () => {
-		const previous = { endedClean: has(directory, CLEAN_STOP), needsScan: has(directory, SCAN_NEEDED) };
+		const partialChecks = fs.statSync(path.join(directory, SCAN_NEEDED), { throwIfNoEntry: false })?.size ?? 0;
+		const previous = { endedClean: has(directory, CLEAN_STOP), partialChecks };
 		if (previous.endedClean) {
 			fs.rmSync(path.join(directory, CLEAN_STOP));
 			fsyncDirectory(directory);
@@ -40,8 +42,14 @@ export function hasCleanStop(directory: string): boolean {
 	return has(directory, CLEAN_STOP);
 }
 
+/** Counts in the file's length, which needs no disk block, so that a member with a full disk can still start. */
 export function markScanNeeded(directory: string): void {
-	mark(directory, SCAN_NEEDED);
+	withMarks(directory, () => {
+		const file = path.join(directory, SCAN_NEEDED);
+		fs.closeSync(fs.openSync(file, 'a', 0o600));
+		fs.truncateSync(file, fs.statSync(file).size + 1);
+		fsyncDirectory(directory);
+	});
 }
 
 export function clearScanNeeded(directory: string): void {

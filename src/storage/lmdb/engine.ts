@@ -29,6 +29,8 @@ export interface LmdbReaderOptions {
 	readonly mapBytes: number;
 	/** The fatal reason to report for a corrupt file. Defaults to store_damaged. */
 	readonly damage?: FatalReason;
+	/** Makes a page fault read one page only. It takes effect if the process does not have the environment open yet. */
+	readonly noReadAhead?: boolean;
 }
 
 export interface LmdbEngineOptions extends LmdbReaderOptions {
@@ -71,6 +73,7 @@ function openRoot(options: LmdbReaderOptions, flags: { readonly noSync?: boolean
 			...ENCODING,
 			...flags,
 			...FREE_LIST,
+			...(options.noReadAhead === true ? { noReadAhead: true } : {}),
 			path: options.path,
 			noSubdir: false,
 			mapSize: options.mapBytes,

@@ -7,18 +7,23 @@ import { type LmdbReader, openLmdbReader } from '../lmdb/engine.ts';
 import { requireLockTable } from '../lmdb/lock-table.ts';
 import { StoreCurrent } from './current.ts';
 
+export interface LiveStoreOptions {
+	readonly isOtherProcess: boolean;
+	readonly noReadAhead?: boolean;
+}
+
 const ATTEMPTS_MAX = 5;
 
 /**
  * Opens the generation in `directory`, or its successor if it has been deleted. A successor has all the writes of its predecessor. The caller must
  * close the reader and the descriptor of the data file. Both stay usable if the generation is deleted later.
  */
-export function openLiveStore(directory: string, { isOtherProcess }: { readonly isOtherProcess: boolean }): LiveReader {
+export function openLiveStore(directory: string, options: LiveStoreOptions): LiveReader {
 	const current = new StoreCurrent(path.dirname(directory));
 	let generation = Number(path.basename(directory));
 	for (let attempt = 1; ; attempt++) {
 		try {
-			return open(attempt === 1 ? directory : current.pathOf(generation), isOtherProcess);
+			return open(attempt === 1 ? directory : current.pathOf(generation), options);
 		} catch (error) {
 			const named = current.read() ?? 0;
 			if (!(named > generation) || attempt >= ATTEMPTS_MAX) {
@@ -34,13 +39,13 @@ export interface LiveReader {
 	readonly descriptor: number;
 }
 
-function open(directory: string, isOtherProcess: boolean): LiveReader {
+function open(directory: string, { isOtherProcess, noReadAhead = false }: LiveStoreOptions): LiveReader {
 	const descriptor = fs.openSync(path.join(directory, 'data.mdb'), 'r');
 	try {
 		if (isOtherProcess) {
 			requireLockTable(directory);
 		}
-		return { descriptor, reader: openLmdbReader({ path: directory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES }) };
+		return { descriptor, reader: openLmdbReader({ path: directory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES, noReadAhead }) };
 	} catch (error) {
 		fs.closeSync(descriptor);
 		throw error;

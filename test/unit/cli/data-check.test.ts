@@ -9,6 +9,7 @@ import { executePut } from '../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../src/state/mvcc/latest-tree.ts';
 import { appliedPoint, readStoreState, writeStoreState } from '../../../src/state/mvcc/store-state.ts';
 import { openDaemonStore } from '../../../src/storage/store/daemon-store.ts';
+import { scanStore } from '../../../src/storage/store/integrity-scan.ts';
 import { openWal } from '../../../src/storage/wal/files/open-wal.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../support/cleanup.ts';
 import { batch } from '../../support/log-fixtures.ts';
@@ -94,6 +95,21 @@ it('cli: data probe: a corrupt log fails with log_damaged', async () => {
 it('cli: scan: an intact store passes, and every record is read', async () => {
 	const records = await scanData(intact).done;
 	assert.ok(records !== null && records > 6_000, String(records));
+});
+
+it('cli: scan: progress is reported, and readahead is off for one tree only', async () => {
+	const isRandom: boolean[] = [];
+	await scanStore(
+		intact,
+		(line) => {
+			if ('scanned' in line) {
+				const mapping = readFileSync('/proc/self/smaps', 'utf8').split(path.join(intact, 'store/1/data.mdb'))[1] ?? '';
+				isRandom.push(/^VmFlags:.*$/m.exec(mapping)?.[0].includes(' rr') === true);
+			}
+		},
+		0,
+	);
+	assert.deepEqual(isRandom.toSorted(), [false, false, false, true, true, true]);
 });
 
 it('cli: scan: an LMDB crash or a corrupt record fails with store_damaged', async () => {

@@ -15,10 +15,11 @@ it('run marks: only the first run after a clean stop sees the marker', () => {
 	assert.deepEqual([first.endedClean, beginRun(directory).endedClean], [true, false]);
 });
 
-it('run marks: the scan marker persists until it is cleared, even across clean stops', () => {
+it('run marks: the scan marker counts until it is cleared', () => {
+	markScanNeeded(directory);
 	markScanNeeded(directory);
 	markCleanStop(directory);
 	const previous = beginRun(directory);
 	clearScanNeeded(directory);
-	assert.deepEqual([previous.needsScan, beginRun(directory).needsScan], [true, false]);
+	assert.deepEqual([previous.partialChecks, beginRun(directory).partialChecks], [2, 0]);
 });
