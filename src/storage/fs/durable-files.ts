@@ -149,3 +149,21 @@ export function removeInBackground(file: string, logger: Logger): void {
 		}
 	});
 }
+
+/** Freeing the blocks of a file takes up to a second per GiB. Smaller files than this are freed synchronously. */
+const FREED_NOW_BYTES_MAX = 64 * 2 ** 20;
+
+/**
+ * Removes a file or a directory immediately, but frees the blocks of large files in the background. The kernel frees them when the last descriptor is
+ * closed. The promise resolves after that, and never rejects.
+ */
+export function removeNowFreeLater(target: string): Promise<unknown> {
+	const isDirectory = fs.lstatSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
+	const files = isDirectory ? fs.readdirSync(target, { recursive: true, encoding: 'utf8' }).map((name) => path.join(target, name)) : [target];
+	const large = files.filter((file) => (fs.lstatSync(file, { throwIfNoEntry: false })?.size ?? 0) > FREED_NOW_BYTES_MAX);
+	const descriptors = large.map((file) => fs.openSync(file, 'r'));
+	fs.rmSync(target, { recursive: true, force: true });
+	// One at a time, because fsyncs use the same thread pool.
+	const close = (descriptor: number): Promise<unknown> => new Promise((closed) => fs.close(descriptor, closed));
+	return descriptors.reduce((before: Promise<unknown>, descriptor) => before.then(() => close(descriptor)), Promise.resolve());
+}

@@ -4,7 +4,16 @@ import path from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { REBUILD } from '../../base/rebuild.ts';
-import { fsyncDirectory, fsyncDirectoryAsync, isMissing, isTemporary, renameOver, replaceFile, writeTemporaryAsync } from '../fs/durable-files.ts';
+import {
+	fsyncDirectory,
+	fsyncDirectoryAsync,
+	isMissing,
+	isTemporary,
+	removeNowFreeLater,
+	renameOver,
+	replaceFile,
+	writeTemporaryAsync,
+} from '../fs/durable-files.ts';
 import { removeLockTable } from '../lmdb/lock-table.ts';
 
 const GENERATION = /^[1-9][0-9]{0,14}$/;
@@ -69,7 +78,7 @@ export class StoreCurrent {
 
 	remove(generation: number): void {
 		removeLockTable(this.pathOf(generation));
-		fs.rmSync(this.pathOf(generation), { recursive: true, force: true });
+		void removeNowFreeLater(this.pathOf(generation));
 	}
 
 	removeTemporaryFiles(): void {

@@ -22,7 +22,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
-import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground } from '../fs/durable-files.ts';
+import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
@@ -403,10 +403,10 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		}
 		this.#currentFile.removeTemporaryFiles();
 		for (const name of fs.readdirSync(this.#spoolPath).filter((each) => each.endsWith(SPOOL_SUFFIX))) {
-			fs.rmSync(path.join(this.#spoolPath, name));
+			void removeNowFreeLater(path.join(this.#spoolPath, name));
 		}
 		for (const folder of [BACKUP_FOLDER, VERIFY_FOLDER]) {
-			fs.rmSync(path.join(this.#spoolPath, folder), { recursive: true, force: true });
+			void removeNowFreeLater(path.join(this.#spoolPath, folder));
 		}
 	}
 }
