@@ -53,13 +53,14 @@ const FREE = 2;
 
 /** Lists the trees of a commit with their record counts, using only the metadata. */
 export function listTrees(descriptor: number, meta: MetaPage): readonly TreeCount[] {
-	const walk = new PageWalk({ descriptor, meta, wholeBytesMax: 0, visit: () => {} });
+	// No pages are tracked, because this runs at every checkpoint, and tracking takes a byte for each page of the file.
+	const walk = new PageWalk({ descriptor, meta, wholeBytesMax: 0, visit: () => {} }, 0);
 	return walk.list().map(({ name, entries }) => ({ name, entries }));
 }
 
 /** Throws PageDamage, or whatever `visit` throws. */
 export function walkPages(options: WalkOptions): WalkResult {
-	return new PageWalk(options).run();
+	return new PageWalk(options, Number.POSITIVE_INFINITY).run();
 }
 
 /** Logs anomalies, which can indicate a failing disk but are no reason to reject the data. */
@@ -81,7 +82,7 @@ class PageWalk {
 	/** One reusable page buffer per tree level. */
 	readonly #levels: TreePage[] = [];
 
-	constructor(options: WalkOptions) {
+	constructor(options: WalkOptions, trackedPagesMax: number) {
 		const { free, main, lastPage } = treeRecordsOf(options.meta);
 		this.#options = options;
 		this.file = new PageFile(options.descriptor, options.meta.transactionId, (anomaly) => this.#note(anomaly));
@@ -89,7 +90,7 @@ class PageWalk {
 		this.#main = main;
 		this.#lastPage = lastPage;
 		const filePages = Math.ceil(fs.fstatSync(options.descriptor).size / PAGE_BYTES);
-		this.#pages = new Uint8Array(Math.min(lastPage + 1, filePages + BEYOND_END_MAX));
+		this.#pages = new Uint8Array(Math.min(lastPage + 1, filePages + BEYOND_END_MAX, trackedPagesMax));
 		this.#pages.fill(USED, 0, META_PAGES);
 	}
 
