@@ -13,7 +13,8 @@ export function machineFacts(disk: DiskFacts | null): MachineFacts {
 	return {
 		descriptors: limit === undefined ? null : { open: orNull(() => readdirSync('/proc/self/fd').length) ?? 0, limit: Number(limit) },
 		memory: {
-			residentBytes: process.memoryUsage.rss(),
+			// Excludes the store's memory-mapped pages. They fill the memory if the store is large, but the kernel reclaims them.
+			residentBytes: kilobytes('RssAnon') * KIBIBYTE || process.memoryUsage.rss(),
 			swappedBytes: kilobytes('VmSwap') * KIBIBYTE,
 			limitBytes: memoryBytes(),
 		},
