@@ -54,6 +54,8 @@ const CHUNK_MILLISECONDS = 10 * 60_000;
 const TAKEN_BYTES_MAX = 8 * 2 ** 20;
 /** Backoff after a failed base snapshot, because each attempt first copies the whole store to the local disk. */
 const BASE_PAUSE_MILLISECONDS = 60_000;
+/** A restore replays fewer bytes of entries than this quickly enough. */
+const BYTES_PER_BASE_MIN = 2 ** 30;
 
 export class ChainWriter {
 	readonly name: string;
@@ -215,4 +217,9 @@ function joined(a: LogColumns, b: LogColumns): LogColumns {
 		kinds: [...a.kinds, ...b.kinds],
 		payloads: [...a.payloads, ...b.payloads],
 	};
+}
+
+/** True if the entries since the base snapshot justify a new one. They must outweigh the store, or a large store would be uploaded continuously. */
+export function isReplayTooLong(bytesSinceBase: number, storeBytes: () => number): boolean {
+	return bytesSinceBase >= BYTES_PER_BASE_MIN && bytesSinceBase >= storeBytes();
 }

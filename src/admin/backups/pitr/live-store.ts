@@ -38,6 +38,10 @@ export class LiveStore {
 		return this.read(readStoreState);
 	}
 
+	usedBytes(): number {
+		return this.#open().sizes().usedBytes;
+	}
+
 	/** Copies the store as of its latest LMDB commit, while writes continue. A file left behind by a crash is removed at the next startup. */
 	copy(): StoreCopy {
 		// Use a separate reader: the shared one is closed when a snapshot replaces the store.

@@ -12,7 +12,7 @@ import { TargetError } from '../targets/error.ts';
 import { ArchiverMonitor } from './archiver-monitor.ts';
 import { type ArchivedChain, type ArchiverRecord, proofIn, readArchiverRecord, writeArchiverRecord } from './archiver-record.ts';
 import { chainsOf, lastRestorableIndex, obsoleteOf } from './catalog.ts';
-import { type AdvanceResult, ChainWriter } from './chain-writer.ts';
+import { type AdvanceResult, ChainWriter, isReplayTooLong } from './chain-writer.ts';
 import { CommittedEntries } from './committed-entries.ts';
 import { LiveStore } from './live-store.ts';
 import { LiveWal, type WalCursor } from './live-wal.ts';
@@ -56,8 +56,6 @@ export interface ArchiveStatus {
 const BEATS_MISSED_MAX = 3;
 /** The number of heartbeat intervals that a new archiver waits for its own log to catch up with the archive. After that, it starts a new chain. */
 const BEATS_BEHIND_MAX = 5;
-/** A new base snapshot is taken after this many bytes of entries, which limits how much of the log a restore has to replay. */
-const BYTES_PER_BASE_MAX = 2 ** 30;
 const PRUNE_MILLISECONDS = 3_600_000;
 const PROOF_BYTES_MAX = 1;
 const NEWEST = Number.POSITIVE_INFINITY as Index;
@@ -259,7 +257,11 @@ export class LogArchive {
 			isMore = advanced === 'more';
 		}
 		const { base } = chain;
-		if (base === null || time - base.baseAt >= this.#options.baseMilliseconds || base.bytesSinceBase >= BYTES_PER_BASE_MAX) {
+		if (
+			base === null ||
+			time - base.baseAt >= this.#options.baseMilliseconds ||
+			isReplayTooLong(base.bytesSinceBase, () => this.#store.usedBytes())
+		) {
 			chain.makeBase(() => this.#store.copy());
 		}
 	}

@@ -47,7 +47,7 @@ export interface MadeBackup {
 	readonly milliseconds: number;
 }
 
-/** Free space needed, as a multiple of the store's size. A test restore needs space for a second store as well as the backup file. */
+/** Free space needed, as a multiple of the backup's size. A test restore needs space for a second store as well as the backup file. */
 const SPACE_FACTOR = { opened: 1.1, restored: 3 } as const;
 
 export async function makeBackup(job: MakeJob, now: () => number = Date.now): Promise<MadeBackup> {
@@ -66,7 +66,7 @@ export async function makeBackup(job: MakeJob, now: () => number = Date.now): Pr
 		// Prune first, which may free space on a full target.
 		await prune(job, opened, restores, now());
 		const file = join(folder, 'snapshot.db');
-		const { digest, expected } = exportTo(file, job.store, pause);
+		const { digest, expected } = exportTo(file, job, pause);
 		const name = writeName({ clusterId: job.clusterId, at, ...expected });
 		const { size } = await stat(file);
 		await opened.target.put(name, withPauses(withDigest(file, digest), pause));
@@ -91,12 +91,22 @@ export function checkFreeSpace(directory: string, bytes: number, restores: boole
 	}
 }
 
-function exportTo(file: string, store: string, pause: Pause): { readonly digest: Buffer; readonly expected: Expected } {
+function exportTo(file: string, { store, dataDirectory, restores }: MakeJob, pause: Pause): { readonly digest: Buffer; readonly expected: Expected } {
 	const seen: { expected: Expected | null } = { expected: null };
 	const inspect = (view: ReadView): void => {
 		seen.expected = hashOf(view, pause);
 	};
-	const digest = exportStore({ store, file, progress: new ExportProgress().memory }, { inspect, pause, isOtherProcess: true });
+	// The file can be many times as large as a compressed store. Its size is known after the first write.
+	const progress = new ExportProgress();
+	let isSpaceChecked = false;
+	const checkAndPause = (): void => {
+		if (!isSpaceChecked && progress.size > 0) {
+			isSpaceChecked = true;
+			checkFreeSpace(dataDirectory, progress.size, restores);
+		}
+		pause();
+	};
+	const digest = exportStore({ store, file, progress: progress.memory }, { inspect, pause: checkAndPause, isOtherProcess: true });
 	if (digest === null || seen.expected === null) {
 		throw new TypeError('the export ended without a result although it was not canceled');
 	}

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ChainWriter } from '../../../../../src/admin/backups/pitr/chain-writer.ts';
+import { ChainWriter, isReplayTooLong } from '../../../../../src/admin/backups/pitr/chain-writer.ts';
 import { CommittedEntries } from '../../../../../src/admin/backups/pitr/committed-entries.ts';
 import type { StoreCopy } from '../../../../../src/admin/backups/pitr/live-store.ts';
 import { TimeMarks } from '../../../../../src/admin/backups/pitr/time-marks.ts';
@@ -78,3 +78,8 @@ function openFiles(): readonly string[] {
 		}
 	});
 }
+
+test('log archive: base snapshot: a new one is due after 1 GiB of entries, or the size of a larger store', () => {
+	const isDue = (written: number, store: number): boolean => isReplayTooLong(written * 2 ** 30, () => store * 2 ** 30);
+	assert.deepEqual([isDue(0.5, 0.1), isDue(1, 0.1), isDue(29, 30), isDue(30, 30)], [false, true, false, true]);
+});
