@@ -21,7 +21,7 @@ import { quoteShort, readValues, type Values } from './values.ts';
 
 const HEARTBEATS_PER_ELECTION_MIN = 5;
 const REQUEST_BYTES_WARNED = 10 * 2 ** 20;
-const QUOTA_BYTES_WARNED = 8 * 2 ** 30;
+const QUOTA_BYTES_WARNED = 32 * 2 ** 30;
 /** etcd's default. */
 const QUOTA_BYTES_DEFAULT = 2 * 2 ** 30;
 

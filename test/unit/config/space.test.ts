@@ -59,12 +59,12 @@ test("config: retention: a member that joins by token inherits the cluster's ret
 	}
 });
 
-test('config: quota: 0 means 2 GiB, and a negative value or more than 8 GiB causes a warning', () => {
+test('config: quota: 0 means 2 GiB, and a negative value or more than 32 GiB causes a warning', () => {
 	const gibibyte = 2 ** 30;
 	assert.deepEqual(quotaOf('0'), { quota: 2 * gibibyte, warnings: 0 });
 	assert.deepEqual(quotaOf('-1'), { quota: -1, warnings: 1 });
-	assert.deepEqual(quotaOf(String(8 * gibibyte)), { quota: 8 * gibibyte, warnings: 0 });
-	assert.deepEqual(quotaOf(String(8 * gibibyte + 1)), { quota: 8 * gibibyte + 1, warnings: 1 });
+	assert.deepEqual(quotaOf(String(32 * gibibyte)), { quota: 32 * gibibyte, warnings: 0 });
+	assert.deepEqual(quotaOf(String(32 * gibibyte + 1)), { quota: 32 * gibibyte + 1, warnings: 1 });
 });
 
 test('config: retention: the error for an invalid retention names the option', () => {
