@@ -172,14 +172,16 @@ auto-compaction-mode: "periodic"
 # disables automatic compaction.
 auto-compaction-retention: "0"
 
-# Interval at which the leader compares the hashes of the members' stores. 0 disables the check. From 0s to 24h.
+# Interval at which the leader compares the hashes of the members' stores. The interval is at least ten times as long as
+# the last hash took. 0 disables the check. From 0s to 24h.
 corrupt-check-time: "5m0s"
 
 # Interval at which the leader checks for a new compaction and compares the members' keyspace hashes at the compaction
 # revision. 0 disables the check. From 0s to 24h.
 compact-hash-check-time: "1m0s"
 
-# Compare the store's hash with the other members before serving clients, and exit if it differs.
+# Compare the store's hash with the other members before serving clients, and exit if it differs. If the comparison
+# takes longer than the request timeout, it continues while the member serves.
 experimental-initial-corrupt-check: false
 
 # ---- Security (client port, then peer port) ----

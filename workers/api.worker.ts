@@ -10,6 +10,7 @@ import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
 import type { Reconciler } from '../src/admin/statefulset/reconciler.ts';
 import type { MemberIds } from '../src/admin/statefulset/startup-plan.ts';
 import { NO_MEMBER, toSlot } from '../src/base/brand.ts';
+import { hashTimeoutMilliseconds } from '../src/base/limits.ts';
 import type { Metric } from '../src/base/metric.ts';
 import { ticksOf } from '../src/base/ticks.ts';
 import { PROTOCOL_VERSION, QUORATE_VERSION } from '../src/base/version.ts';
@@ -21,10 +22,11 @@ import { electionTicks } from '../src/config/ticks.ts';
 import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../src/net/bind-url.ts';
 import { fetchVersion } from '../src/net/peers/fetch-version.ts';
 import { ConnectionPool } from '../src/net/peers/http-client.ts';
-import { checkBeforeServing } from '../src/net/peers/initial-corrupt-check.ts';
+import { checkBeforeServing, type InitialCheck } from '../src/net/peers/initial-corrupt-check.ts';
 import { BACKUPS, callPeer, DISK, identityHeaders, LEASES, PROGRESS, type RpcTarget, RTT_HISTORY, STATE, TRANSFER } from '../src/net/peers/rpcs.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
+import type { Executor } from '../src/protocol/interfaces/executor.ts';
 import type { Logger } from '../src/protocol/interfaces/logger.ts';
 import { openJsonLogger, setLogLevel } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
@@ -90,9 +92,8 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	const tls = await TlsMaterial.openIfSecured(config.peerTls, logger);
 	const connections = new ConnectionPool();
 	const addresseeOf = addressBook(self, tls, connections);
-	if (workerId === 0 && config.initialCorruptCheck) {
-		await checkStore(readers.openGeneration(facts.generation), self, { tls, logger });
-	}
+	const isChecked = workerId === 0 && config.initialCorruptCheck;
+	const cancelCheck = isChecked ? await checkStore(config, self, { reader: readers.openGeneration(facts.generation), tls, logger, executor }) : null;
 	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiLanes });
 	let dashboard: Dashboard | null = null;
 	let backupManager: BackupManager | null = null;
@@ -141,6 +142,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		frontEnd = logServing(await openApiFrontEnd(options, ports), workerId, logger);
 	};
 	const close = async (): Promise<void> => {
+		cancelCheck?.();
 		workers.close();
 		periodicTasks.close();
 		backupManager?.close();
@@ -167,14 +169,31 @@ function stopAccepting(dashboard: Dashboard, frontEnd: FrontEnd | null): void {
 	frontEnd?.stopAccepting();
 }
 
-/** Runs the initial corruption check before the api actor exists, so that a member with a corrupt store never reports that it is ready. */
+/**
+ * Runs the initial corruption check before the api actor exists, so that a member with a corrupt store does not report that it is ready. Returns a
+ * function that cancels a check that continues in the background.
+ */
 async function checkStore(
-	reader: ReturnType<LmdbReaders['openGeneration']>,
+	config: Config,
 	{ clusterId, memberId: selfId }: Self,
-	{ tls, logger }: { readonly tls: TlsMaterial | null; readonly logger: Logger },
-): Promise<void> {
-	await checkBeforeServing({ reader, clusterId, selfId, tls, logger });
-	reader.close();
+	{
+		reader,
+		tls,
+		logger,
+		executor,
+	}: Pick<InitialCheck, 'tls' | 'logger'> & { readonly reader: ReturnType<LmdbReaders['openGeneration']>; readonly executor: Executor },
+): Promise<() => void> {
+	const timeouts = { waitMilliseconds: requestMillisecondsOf(config), peerMilliseconds: hashTimeoutMilliseconds(config.quotaBackendBytes) };
+	const { done, cancel } = await checkBeforeServing({ reader, clusterId, selfId, tls, logger, ...timeouts });
+	const fail = (error: unknown): void =>
+		executor.run(() => {
+			throw error;
+		});
+	done.then(() => reader.close(), fail);
+	return () => {
+		cancel();
+		reader.close();
+	};
 }
 
 /** Logs etcd's "serving client traffic" message, which scripts wait for. Only worker 0 logs it. */

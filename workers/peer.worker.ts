@@ -41,6 +41,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		incomingDirectory: join(config.dataDir, 'incoming'),
 		versionText: ETCD_API_VERSION,
 		servesV2: config.enableV2,
+		quotaBytes: config.quotaBackendBytes,
 		timing: peerTiming(config.heartbeatInterval),
 		tls: await TlsMaterial.openIfSecured(config.peerTls, logger),
 		random: new SeededRandom(self.seed),

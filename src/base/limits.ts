@@ -231,6 +231,12 @@ const STORE_MAP_BYTES_MAX = 16 * 2 ** 40;
 export function storeMapBytes(quotaBytes: number): number {
 	return Math.min(Math.max(4 * quotaBytes, STORE_MAP_BYTES), STORE_MAP_BYTES_MAX);
 }
+
+/** Returns the timeout for another member's store hash: five minutes for each 2 GiB of the quota, up to 64 GiB. A negative quota is unlimited. */
+export function hashTimeoutMilliseconds(quotaBytes: number): number {
+	return 300_000 * Math.min(32, quotaBytes < 0 ? 32 : Math.max(1, Math.ceil(quotaBytes / 2 ** 31)));
+}
+
 /** A store up to this size is fully verified at startup. For a larger store, startup checks only the B-tree roots, and a background scan follows. */
 export const STORE_WHOLE_CHECK_BYTES_MAX = 64 * 2 ** 20;
 /** Compacted log entries that are deleted per idle iteration. */

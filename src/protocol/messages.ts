@@ -465,12 +465,16 @@ export interface QueryResults {
 	readonly versions: string;
 	/** From the store: its hash at revision `about`, or at the current revision if that is 0. */
 	readonly hash: PeerHash;
+	/** From the store: the hash that it stored when it compacted at revision `about`. */
+	readonly compaction_hash: PeerHash;
 	/** From the store: space usage and write rates by prefix. */
 	readonly space: SpaceStats;
 	/** From the store, once it has been defragmented. `failure` is null on success. */
 	readonly defragment: { readonly failure: DefragmentFailure | null };
 	/** From the peer actor: each other member's hash at revision `about`. Members that did not respond are left out. */
 	readonly hashes: readonly MemberHash[];
+	/** Like `hashes`, for each member's `compaction_hash`. */
+	readonly compaction_hashes: readonly MemberHash[];
 }
 export type Topic = keyof QueryResults;
 

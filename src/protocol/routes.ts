@@ -34,7 +34,12 @@ export interface Routes {
 			| StoreMoved
 			| m.LeaseResponseMessage
 			| m.QueryResult<'space' | 'defragment'>;
-		readonly peer: m.MembersChanged | m.SnapshotSpooled | m.LeaseResponseMessage | m.Query<'store', 'hashes'> | m.QueryResult<'hash'>;
+		readonly peer:
+			| m.MembersChanged
+			| m.SnapshotSpooled
+			| m.LeaseResponseMessage
+			| m.Query<'store', 'hashes' | 'compaction_hashes'>
+			| m.QueryResult<'hash'>;
 		readonly watch: m.Changed | m.Subscribed | StoreMoved;
 	};
 	readonly peer: {
@@ -47,7 +52,7 @@ export interface Routes {
 			| m.SnapshotReceived
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
-		readonly store: m.LeaseRequestMessage | m.Query<'peer', 'hash'> | m.QueryResult<'hashes'>;
+		readonly store: m.LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
 	readonly watch: { readonly api: m.WatchResponses; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };

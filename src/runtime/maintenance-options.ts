@@ -2,6 +2,7 @@
 import type { AutoCompactorOptions } from '../actors/store/auto-compactor.ts';
 import type { MaintenanceOptions } from '../actors/store/maintenance.ts';
 import { MILLISECONDS_PER_HOUR } from '../base/duration.ts';
+import { hashTimeoutMilliseconds, STORE_WHOLE_CHECK_BYTES_MAX } from '../base/limits.ts';
 import { ticksOf } from '../base/ticks.ts';
 import type { Config } from '../config/config.ts';
 
@@ -11,7 +12,6 @@ type Configured = Pick<Config, 'autoCompaction' | 'quotaBackendBytes' | 'corrupt
 const REVISION_INTERVAL_MILLISECONDS = 300_000;
 const QUOTA_CHECK_MILLISECONDS = 1_000;
 const FIRST_CORRUPTION_CHECK_MILLISECONDS = 10_000;
-const CORRUPTION_CHECK_TIMEOUT_MILLISECONDS = 600_000;
 /** etcd's interval between checks for expired v2 nodes. */
 const V2_EXPIRY_MILLISECONDS = 500;
 
@@ -25,7 +25,9 @@ export function maintenanceOptions(config: Configured, freeBytes: () => number |
 			periodTicks: ticks(config.corruptCheckTime),
 			compactionTicks: ticks(config.compactHashCheckTime),
 			firstTicks: ticks(FIRST_CORRUPTION_CHECK_MILLISECONDS),
-			timeoutTicks: ticks(CORRUPTION_CHECK_TIMEOUT_MILLISECONDS),
+			// The leader hashes first, and then the other members.
+			timeoutTicks: ticks(2 * hashTimeoutMilliseconds(config.quotaBackendBytes)),
+			rehashedBytesMax: STORE_WHOLE_CHECK_BYTES_MAX,
 		},
 		v2Expiry: { intervalTicks: ticks(V2_EXPIRY_MILLISECONDS), now: Date.now },
 	};

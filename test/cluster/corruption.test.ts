@@ -79,6 +79,26 @@ test('cluster: corruption: a member with an altered store is identified, and the
 	assert.ok(found?.includes(id), `the leader's log line must name ${id}: ${found}`);
 });
 
+test('cluster: corruption: if the peers respond after the request timeout, the initial check still stops an altered member', async () => {
+	await withCluster(3, { flags: { [INITIAL_CHECK]: 'true', 'corrupt-check-time': '0' } }, async (cluster) => {
+		await fill(cluster);
+		const altered = await cluster.follower();
+		await alter(altered);
+		const peers = cluster.members.filter((member) => member !== altered);
+		for (const peer of peers) {
+			peer.pause();
+		}
+		// The member may exit before it is ready.
+		const started = altered.start().catch(() => {});
+		await altered.waitForLog('the initial corruption check continues in the background');
+		for (const peer of peers) {
+			peer.resume();
+		}
+		await started;
+		assert.equal((await altered.ended).code, STORE_DAMAGED);
+	});
+});
+
 fullTest('cluster: corruption: the compaction hash check also detects an altered store on the leader', async () => {
 	await withCluster(3, { flags: { 'corrupt-check-time': '0', 'compact-hash-check-time': '1s' } }, async (cluster) => {
 		await fill(cluster);

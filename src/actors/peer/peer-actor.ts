@@ -138,9 +138,10 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#queries.send({ topic: 'leases', pendingMax: QUERIES_MAX }, post, (result: LeaseResponse | null) => done(result ?? NO_LEASES));
 	}
 
-	onHashRequest(revision: number, done: (hash: PeerHash) => void): void {
-		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'query', requestId, by: 'peer', topic: 'hash', about: revision });
-		this.#queries.send({ topic: 'hash', pendingMax: HASHES_MAX }, post, (hash: PeerHash | null) => done(hash ?? NO_HASH));
+	onHashRequest(revision: number, done: (hash: PeerHash) => void, isCompaction = false): void {
+		const topic = isCompaction ? 'compaction_hash' : 'hash';
+		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'query', requestId, by: 'peer', topic, about: revision });
+		this.#queries.send({ topic, pendingMax: HASHES_MAX }, post, (hash: PeerHash | null) => done(hash ?? NO_HASH));
 	}
 
 	onStateRequest(done: (json: string) => void): void {
@@ -187,7 +188,8 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		} else if (message.topic === 'rtt_history') {
 			this.#outbox.post('api', { kind: 'query_result', requestId, result: this.#links.rttHistory() }, workerIdOf(requestId));
 		} else {
-			this.#links.fetchHashes(message.about, (result) => this.#outbox.post('store', { kind: 'query_result', requestId, result }));
+			const isCompaction = message.topic === 'compaction_hashes';
+			this.#links.fetchHashes(message.about, (result) => this.#outbox.post('store', { kind: 'query_result', requestId, result }), isCompaction);
 		}
 	}
 

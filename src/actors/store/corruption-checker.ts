@@ -30,6 +30,8 @@ export interface CorruptionCheckerOptions {
 	readonly firstTicks: number;
 	/** A check that takes longer than this is abandoned. */
 	readonly timeoutTicks: number;
+	/** A larger store is not hashed again after a compaction. The hashes that the members' sweeps stored are compared instead. */
+	readonly rehashedBytesMax: number;
 }
 
 export interface CorruptionCheckerPorts {
@@ -37,7 +39,7 @@ export interface CorruptionCheckerPorts {
 	readonly environment: StoreEnvironment;
 	readonly hasher: StoreHasher;
 	readonly nextRequestId: () => RequestId;
-	readonly post: (message: Query<'store', 'hashes'>) => void;
+	readonly post: (message: Query<'store', 'hashes' | 'compaction_hashes'>) => void;
 	readonly logger: Logger;
 }
 
@@ -59,10 +61,14 @@ interface Check {
 	readonly begunAt: number;
 	/** The compact revision to check, or null for a periodic check. */
 	readonly compaction: number | null;
+	readonly topic: 'hashes' | 'compaction_hashes';
 	requestId: RequestId | null;
 	own: MemberHash | null;
 	others: readonly MemberHash[] | null;
 }
+
+/** The periodic check starts at most once in this many times the duration of its last hash, so that a large store is not hashed continuously. */
+const PERIOD_FACTOR = 10;
 
 export class CorruptionChecker {
 	readonly #options: CorruptionCheckerOptions;
@@ -71,6 +77,8 @@ export class CorruptionChecker {
 	#term: Term | null = null;
 	#check: Check | null = null;
 	#periodicAt = 0;
+	/** Unlike #periodicAt, an election does not reset this. */
+	#backoffUntil = 0;
 	#nextPollAt = 0;
 	/** The latest compact revision at which all members had the same hash. */
 	#agreed = -1;
@@ -101,7 +109,7 @@ export class CorruptionChecker {
 		}
 		if (this.#check !== null) {
 			this.#maybeCompare(this.#check, position);
-		} else if (this.#options.periodTicks > 0 && this.#now >= this.#periodicAt) {
+		} else if (this.#options.periodTicks > 0 && this.#now >= Math.max(this.#periodicAt, this.#backoffUntil)) {
 			this.#periodicAt = this.#now + this.#options.periodTicks;
 			this.#begin(this.#term, null);
 		} else if (this.#options.compactionTicks > 0 && this.#now >= this.#nextPollAt) {
@@ -133,9 +141,18 @@ export class CorruptionChecker {
 		if (environment.engine.read(list).length <= 1) {
 			return;
 		}
-		const check: Check = { term, begunAt: this.#now, compaction, requestId: null, own: null, others: null };
+		const isStored = compaction !== null && environment.usedBytes() > this.#options.rehashedBytesMax;
+		const topic = isStored ? 'compaction_hashes' : 'hashes';
+		const check: Check = { term, begunAt: this.#now, compaction, topic, requestId: null, own: null, others: null };
 		this.#check = check;
+		if (isStored) {
+			this.#hashed(check, hasher.ofCompaction(compaction), compaction);
+			return;
+		}
 		hasher.request(compaction ?? 0, (hash, hashRevision) => {
+			if (compaction === null) {
+				this.#backoffUntil = check.begunAt + PERIOD_FACTOR * (this.#now - check.begunAt);
+			}
 			if (this.#check === check) {
 				this.#hashed(check, hash, hashRevision);
 			}
@@ -150,7 +167,7 @@ export class CorruptionChecker {
 		}
 		check.own = { id: this.#options.selfId, response: result };
 		check.requestId = this.#ports.nextRequestId();
-		this.#ports.post({ kind: 'query', requestId: check.requestId, by: 'store', topic: 'hashes', about: hashRevision });
+		this.#ports.post({ kind: 'query', requestId: check.requestId, by: 'store', topic: check.topic, about: hashRevision });
 	}
 
 	#maybeCompare(check: Check, position: StorePosition): void {

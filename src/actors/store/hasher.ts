@@ -7,6 +7,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
+import { findCompactionHash } from '../../state/mvcc/compaction-hash.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 
@@ -50,6 +51,17 @@ export class StoreHasher {
 			this.#jobs.push({ revision, hash: new HashKv(revision), done: [done] });
 			this.#schedule();
 		}
+	}
+
+	/** Returns the hash that the sweep stored for the compaction at `revision`, or an error if it has not stored one (yet). */
+	ofCompaction(revision: number): PeerHash {
+		const { environment, mayRead } = this.#ports;
+		const stored = mayRead() ? environment.engine.read((view) => findCompactionHash(view, revision)) : null;
+		if (stored === null) {
+			return refused(CODES.compacted.code);
+		}
+		const state = environment.engine.read(readStoreState);
+		return { code: CODES.ok.code, applied: state.appliedIndex, revision: state.revision, compactRevision: stored.compactRevision, hash: stored.hash };
 	}
 
 	/** Resumes hashing after a snapshot was installed. */

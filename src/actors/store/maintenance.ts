@@ -22,7 +22,7 @@ export interface MaintenanceOptions {
 export const NO_MAINTENANCE: MaintenanceOptions = {
 	compaction: { mode: 'off' },
 	quota: { quotaBytes: -1, checkIntervalTicks: 10, freeBytes: () => null },
-	corruption: { periodTicks: 0, compactionTicks: 0, firstTicks: 0, timeoutTicks: 0 },
+	corruption: { periodTicks: 0, compactionTicks: 0, firstTicks: 0, timeoutTicks: 0, rehashedBytesMax: 0 },
 	v2Expiry: { intervalTicks: 5, now: () => 0 },
 };
 
@@ -91,5 +91,9 @@ export class StoreMaintenance {
 	/** Serves another member's corruption check. */
 	hashRequested(requestId: RequestId, revision: number): void {
 		this.#hasher.request(revision, (result) => this.#outbox.post('peer', { kind: 'query_result', requestId, result }));
+	}
+
+	compactionHashRequested(requestId: RequestId, revision: number): void {
+		this.#outbox.post('peer', { kind: 'query_result', requestId, result: this.#hasher.ofCompaction(revision) });
 	}
 }

@@ -286,6 +286,8 @@ export class StoreActor implements Actor<'store'> {
 	#handleQuery({ topic, requestId, about }: StoreQuery): void {
 		if (topic === 'hash') {
 			this.#maintenance.hashRequested(requestId, about);
+		} else if (topic === 'compaction_hash') {
+			this.#maintenance.compactionHashRequested(requestId, about);
 		} else if (topic === 'defragment') {
 			this.#defragmentation.request(requestId);
 		} else {

@@ -34,7 +34,7 @@ export const SPACE_OPTIONS = {
 		min: 0,
 		max: MILLISECONDS_PER_DAY,
 		default: '5m0s',
-		help: "Interval at which the leader compares the hashes of the members' stores. 0 disables the check.",
+		help: "Interval at which the leader compares the hashes of the members' stores. The interval is at least ten times as long as the last hash took. 0 disables the check.",
 	},
 	'compact-hash-check-time': {
 		group: 'space',
@@ -48,7 +48,7 @@ export const SPACE_OPTIONS = {
 		group: 'space',
 		type: 'boolean',
 		default: false,
-		help: "Compare the store's hash with the other members before serving clients, and exit if it differs.",
+		help: "Compare the store's hash with the other members before serving clients, and exit if it differs. If the comparison takes longer than the request timeout, it continues while the member serves.",
 	},
 	'metrics-prefixes': {
 		group: 'quorate',

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream';
 import { assert, must } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { hashTimeoutMilliseconds } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
@@ -22,7 +23,7 @@ import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
 import type { Renew } from './renewals.ts';
 import { PeerRoster, type RosterOptions } from './roster.ts';
-import { callPeer, HASH } from './rpcs.ts';
+import { COMPACTION_HASH, callPeer, HASH } from './rpcs.ts';
 import { recentRttMetrics } from './rtt-stats.ts';
 import { type PeerServerPorts, SNAPSHOT_PATH, servePeers } from './server.ts';
 import { SnapshotReceiver } from './snapshots/receiver.ts';
@@ -38,6 +39,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly renew?: Renew | null;
 	/** Defaults to true. */
 	readonly servesV2?: boolean;
+	/** The store's quota, which determines the timeout for hashes. */
+	readonly quotaBytes?: number;
 }
 
 export interface PeerNetwork {
@@ -87,8 +90,6 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 
 /** etcd's label value for a member whose ID is unknown. */
 const UNKNOWN_MEMBER = '0';
-/** Timeout for a hash request. Hashing a store with millions of records takes a minute or more. */
-const HASH_MILLISECONDS = 300_000;
 
 /** How long stats() keeps reporting a TLS rejection. Members redial at least once per second, so a persistent problem stays visible. */
 const REFUSAL_MILLISECONDS = 15_000;
@@ -198,10 +199,11 @@ class UndiciPeerLinks implements PeerLinks {
 		});
 	}
 
-	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void): void {
-		const { tls, executor } = this.#options;
+	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void, isCompaction = false): void {
+		const { tls, executor, quotaBytes = 0 } = this.#options;
 		const pending = [...this.#peers.values()].map(async ({ address }) => {
-			const hash = await callPeer(HASH, revision, { urls: address.urls, headers: this.roster.headersTo(address), tls }, HASH_MILLISECONDS);
+			const target = { urls: address.urls, headers: this.roster.headersTo(address), tls };
+			const hash = await callPeer(isCompaction ? COMPACTION_HASH : HASH, revision, target, hashTimeoutMilliseconds(quotaBytes));
 			return hash === null ? [] : [{ id: address.id, ...hash }];
 		});
 		void Promise.all(pending).then((hashes) => executor.run(() => this.#isClosed || done(hashes.flat())));

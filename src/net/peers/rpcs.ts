@@ -149,6 +149,13 @@ export const HASH: PeerRpc<number, PeerHash> = {
 	},
 };
 
+/** Returns the hash that the member stored when it compacted at a revision. Older releases do not serve this path. */
+export const COMPACTION_HASH: PeerRpc<number, PeerHash> = {
+	...HASH,
+	path: '/raft/compaction-hash',
+	handle: (events, revision, respond) => events.onHashRequest(revision, respond, true),
+};
+
 const LEASE_ID = /^-?\d{1,19}$/;
 const INT64_MAX = 2n ** 63n - 1n;
 

@@ -14,7 +14,7 @@ import { PEER_PROTOCOL, REPORTS_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
-import { BACKUPS, DISK, HASH, LEASES, type PeerRpc, PROGRESS, RTT_HISTORY, STATE, TRANSFER, VERSIONS } from './rpcs.ts';
+import { BACKUPS, COMPACTION_HASH, DISK, HASH, LEASES, type PeerRpc, PROGRESS, RTT_HISTORY, STATE, TRANSFER, VERSIONS } from './rpcs.ts';
 
 export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.control]: '/raft/stream/control',
@@ -98,6 +98,7 @@ const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 	[`POST ${RENEWAL_PATH}`, (ports, _from, request, response) => void serveRenewal(ports, request, response)],
 	rpcRoute(PROGRESS),
 	rpcRoute(HASH),
+	rpcRoute(COMPACTION_HASH),
 	rpcRoute(TRANSFER),
 	rpcRoute(LEASES),
 	rpcRoute(STATE),

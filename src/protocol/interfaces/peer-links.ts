@@ -40,8 +40,8 @@ export interface PeerEvents {
 	onTransferRequest(from: Slot): void;
 	/** A peer forwards a lease request to this member's lessor. */
 	onLeaseRequest(request: LeaseRequest, done: (response: LeaseResponse) => void): void;
-	/** The leader requests the hash of this member's store, which can take minutes for a large store. */
-	onHashRequest(revision: number, done: (hash: PeerHash) => void): void;
+	/** The leader requests the hash of this member's store, which can take minutes for a large store, or the stored hash of a compaction. */
+	onHashRequest(revision: number, done: (hash: PeerHash) => void, isCompaction?: boolean): void;
 	/** A peer requests this member's dashboard state. The result is JSON, or empty if it is unavailable. */
 	onStateRequest(done: (json: string) => void): void;
 	/** A peer queries the backup status or requests a backup. The result is JSON, or empty if backups are not configured. */
@@ -67,8 +67,8 @@ export interface PeerLinks {
 	flush(): void;
 	/** Streams the file, then deletes it even on failure. `ok` is true if the whole file arrived. Only one transfer per member may run at a time. */
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void;
-	/** Requests the store hashes of all other members. Members that do not respond are left out of the result. */
-	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void): void;
+	/** Requests the store hashes of all other members, or their stored hashes of a compaction. Members that do not respond are left out of the result. */
+	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void, isCompaction?: boolean): void;
 	/** Returns the current link statistics, and starts new RTT probes. */
 	stats(): PeerStats;
 	/** Returns the RTT history of the last hour and day. */

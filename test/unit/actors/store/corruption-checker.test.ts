@@ -19,14 +19,14 @@ const REVISION = 4;
 class Subject {
 	readonly store = StoreHarness.bootstrapped(1);
 	readonly proposer = new FakeProposer();
-	readonly queries: { readonly requestId: RequestId; readonly about: number }[] = [];
+	readonly queries: { readonly requestId: RequestId; readonly topic: string; readonly about: number }[] = [];
 	readonly lines: string[] = [];
 	readonly position = { applied: 4, revision: REVISION, compactRevision: -1 };
 	readonly checker: CorruptionChecker;
 	readonly #hasher: StoreHasher;
 	readonly #steps: (() => void)[] = [];
 
-	constructor(options: { readonly periodTicks?: number; readonly compactionTicks?: number } = {}) {
+	constructor(options: { readonly periodTicks?: number; readonly compactionTicks?: number; readonly rehashedBytesMax?: number } = {}) {
 		this.store.apply([putCommand('a'), putCommand('b'), putCommand('a')]);
 		this.store.actor.endIteration();
 		const { environment } = this.store;
@@ -37,7 +37,15 @@ class Subject {
 			mayRead: () => true,
 		});
 		this.checker = new CorruptionChecker(
-			{ selfId: SELF, periodTicks: PERIOD_TICKS, compactionTicks: 0, firstTicks: FIRST_TICKS, timeoutTicks: TIMEOUT_TICKS, ...options },
+			{
+				selfId: SELF,
+				periodTicks: PERIOD_TICKS,
+				compactionTicks: 0,
+				firstTicks: FIRST_TICKS,
+				timeoutTicks: TIMEOUT_TICKS,
+				rehashedBytesMax: Number.POSITIVE_INFINITY,
+				...options,
+			},
 			{
 				proposer: this.proposer,
 				environment,
@@ -210,4 +218,30 @@ test('corruption check: no queries are sent if it is disabled', () => {
 	const subject = new Subject({ periodTicks: 0 });
 	subject.run(500);
 	assert.deepEqual(subject.queries, []);
+});
+
+test('corruption check: a slow hash lengthens the period', () => {
+	const subject = new Subject();
+	// The hash starts at tick 6, and its steps do not run until tick 36.
+	for (let i = 0; i < FIRST_TICKS + 30; i++) {
+		subject.checker.tick(subject.position);
+	}
+	subject.run(305 - FIRST_TICKS - 30);
+	const before = subject.queries.length;
+	subject.run(1);
+	assert.deepEqual([before, subject.queries.length], [1, 2]);
+});
+
+test('corruption check: a large store compares the hashes that the compaction stored', () => {
+	const subject = new Subject({ periodTicks: 0, compactionTicks: 10, rehashedBytesMax: -1 });
+	const { store } = subject;
+	store.applyCompaction(3);
+	store.actor.endIteration();
+	Object.assign(subject.position, { applied: 5, compactRevision: 3 });
+	while (store.runStep()) {}
+	subject.run(12);
+	store.actor.receive({ kind: 'query', requestId: 1 as RequestId, by: 'peer', topic: 'compaction_hash', about: 3 });
+	const stored = store.all('query_result').at(-1)?.result as PeerHash;
+	subject.respond({ b2: stored, d4: other(stored) });
+	assert.deepEqual([subject.queries.map(({ topic }) => topic), subject.raised()], [['compaction_hashes'], ['d4']]);
 });

@@ -127,7 +127,8 @@ export class TestCluster {
 			onStateRequest: (done: (json: string) => void) => done('{}'),
 			onRttHistoryRequest: (done) => done(network.links.rttHistory()),
 			onTransferRequest: (from) => member.transfers.add(from),
-			onHashRequest: (revision, done) => done({ code: 0, applied: slot, revision, compactRevision: -1, hash: slot * 100 }),
+			onHashRequest: (revision, done, isCompaction) =>
+				done({ code: 0, applied: slot, revision, compactRevision: isCompaction ? 1 : -1, hash: slot * 100 }),
 			onProgressRequest: (done) => done([{ slot: slot as Slot, match: 5 as Index, isActive: true }]),
 			onLeaseRequest: (request, done) => {
 				member.leaseRequests.push(request);

@@ -124,6 +124,13 @@ test('peer RPCs: hashes: all other members are queried, and the result identifie
 	assert.deepEqual(hashes, [{ id: members[1].id, code: 0, applied: 2, revision: 70, compactRevision: -1, hash: 200 }]);
 });
 
+test('peer RPCs: hashes: the stored hash of a compaction can be requested', async () => {
+	const members = [await cluster.open(1), await cluster.open(2)] as const;
+	introduce(...members);
+	const hashes = await new Promise<readonly MemberHash[]>((resolve) => members[0].network.links.fetchHashes(70, resolve, true));
+	assert.equal(hashes[0]?.compactRevision, 1);
+});
+
 const VALID = { code: 0, applied: 1, revision: 2, compactRevision: -1, hash: 4_294_967_295 };
 for (const [what, body, expected] of [
 	['that is valid', JSON.stringify(VALID), VALID],
