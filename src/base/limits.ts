@@ -51,6 +51,10 @@ export const APPLY_BYTES_MAX = 4 * 2 ** 20;
 export const APPLY_INFLIGHT_BYTES_MAX = 32 * 2 ** 20;
 /** Extra log entries kept for a reachable follower that lags. A follower that falls further behind needs a snapshot. */
 export const SNAPSHOT_HOLD_ENTRIES_MAX = 500_000;
+/** The log is kept for a follower that catches up from a snapshot until this much was appended, unless the store's quota sets the limit. */
+export const SNAPSHOT_HOLD_BYTES = 2 * 2 ** 30;
+/** Such a follower may be unresponsive for this many election timeouts, so that its transfer can resume after an outage. */
+export const SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX = 120;
 /** Linearizable reads that wait for a ReadIndex round. */
 export const READS_PENDING_MAX = 65_536;
 

@@ -4,7 +4,7 @@
  * keeps between catchUpEntries and catchUpEntries + snapshotCount applied entries, or fewer if they are large (large-entries.ts).
  */
 import type { Index } from '../base/brand.ts';
-import { SNAPSHOT_HOLD_ENTRIES_MAX } from '../base/limits.ts';
+import { SNAPSHOT_HOLD_BYTES, SNAPSHOT_HOLD_ENTRIES_MAX, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX } from '../base/limits.ts';
 import type { Progress } from './progress.ts';
 import type { Replica } from './replica.ts';
 
@@ -23,10 +23,13 @@ export function onCheckpointed(replica: Replica, index: Index): void {
 	}
 	let upTo = log.large.indexBefore(Math.min(index, log.applied), config.catchUpEntries);
 	if (state.role === 'leader') {
-		const floor = upTo - SNAPSHOT_HOLD_ENTRIES_MAX;
+		const usual = upTo;
 		for (const progress of state.progress.values()) {
-			if (progress.isActive(state.now, replica.timing.electionTicks)) {
-				upTo = Math.min(upTo, Math.max(floor, neededAfter(progress)));
+			maybeEndCatchUp(replica, progress, { now: state.now, usual });
+			if (progress.catchUpBeganAt !== null) {
+				upTo = Math.min(upTo, neededAfter(progress));
+			} else if (progress.isActive(state.now, replica.timing.electionTicks)) {
+				upTo = Math.min(upTo, Math.max(usual - SNAPSHOT_HOLD_ENTRIES_MAX, neededAfter(progress)));
 			}
 		}
 	}
@@ -42,9 +45,23 @@ function compactTo({ log, draft }: Replica, index: Index): void {
 }
 
 /**
- * Returns the index after which an active follower still needs entries. Compaction retains up to SNAPSHOT_HOLD_ENTRIES_MAX extra entries for it.
- * Otherwise, under heavy writes, a follower could need a new snapshot each time it finished installing one.
+ * A follower that was sent a snapshot keeps all entries that it needs, however many. Otherwise, under heavy writes, it could need a new snapshot each
+ * time it finished installing one. This ends once it has reached `usual`, the index up to which the log is compacted without lagging followers. It
+ * also ends if the follower stays silent, or if the log has grown so much that another snapshot is cheaper.
  */
+function maybeEndCatchUp({ log, config, timing }: Replica, progress: Progress, at: { readonly now: number; readonly usual: number }): void {
+	if (progress.catchUpBeganAt === null) {
+		return;
+	}
+	const hasCaughtUp = progress.state.mode === 'replicate' && progress.match >= at.usual;
+	const isGone = !progress.isActive(at.now, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX * timing.electionTicks);
+	const isTooLarge = log.appendedBytes - progress.catchUpBeganAt > (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES);
+	if (hasCaughtUp || isGone || isTooLarge) {
+		progress.catchUpBeganAt = null;
+	}
+}
+
+/** Returns the index after which a follower still needs entries. */
 function neededAfter(progress: Progress): Index {
 	return progress.state.mode === 'snapshot' ? progress.state.keepFrom : progress.match;
 }

@@ -18,6 +18,8 @@ export interface RaftConfig {
 	readonly snapshotCount: number;
 	/** Number of entries retained before the store's checkpoint, for slow followers. */
 	readonly catchUpEntries: number;
+	/** Bytes of new entries up to which the log is kept for a follower that catches up from a snapshot. Defaults to SNAPSHOT_HOLD_BYTES. */
+	readonly snapshotHoldBytes?: number;
 	readonly appendBytesMax: number;
 	readonly inflightAppendsMax: number;
 	readonly inflightBytesMax: number;

@@ -49,6 +49,8 @@ export class Progress {
 	forceAppend = false;
 	/** True if `match` did not advance during the last heartbeat interval. The next heartbeat reply may then force an append. */
 	mayForceAppend = true;
+	/** While the member catches up from a snapshot: the log's `appendedBytes` when that snapshot was requested. Otherwise null. */
+	catchUpBeganAt: number | null = null;
 	#matchAtTick = 0 as Index;
 	/** The number of consecutive failed snapshots, and the earliest leader tick at which the next one may be sent. */
 	#snapshotsFailed = 0;
@@ -110,6 +112,7 @@ export class Progress {
 	 * exponentially, because the cause (such as a full disk) is likely to persist and each attempt copies the leader's whole store.
 	 */
 	snapshotEnded(ok: boolean, now: number, electionTicks: number): void {
+		this.catchUpBeganAt = ok ? this.catchUpBeganAt : null;
 		this.#snapshotsFailed = ok ? 0 : this.#snapshotsFailed + 1;
 		if (this.#snapshotsFailed > 1) {
 			this.#snapshotFrom = now + electionTicks * 2 ** Math.min(this.#snapshotsFailed - 1, SNAPSHOT_DOUBLINGS_MAX);

@@ -12,10 +12,15 @@ import type { Entry, EntryId, LogSummary } from './state.ts';
 import { Tail } from './tail.ts';
 import { TermMap } from './term-map.ts';
 
+/** The approximate disk space of an entry, apart from its data. */
+const ENTRY_OVERHEAD_BYTES = 64;
+
 export class RaftLog {
 	readonly #terms: TermMap;
 	readonly #tail: Tail;
 	readonly large = new LargeEntries();
+	/** The total size of the entries that this process has appended. It never decreases. */
+	appendedBytes = 0;
 	#commit: Index;
 	#persisted: Index;
 	#dispatched: Index;
@@ -85,6 +90,7 @@ export class RaftLog {
 	append(entry: Entry): void {
 		this.#terms.append(entry.term);
 		this.#tail.append(entry);
+		this.appendedBytes += ENTRY_OVERHEAD_BYTES + entry.data.length;
 		this.large.append(entry.index, entry.data.length);
 	}
 

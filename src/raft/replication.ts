@@ -148,6 +148,7 @@ function needSnapshot(replica: Replica, state: LeaderState, member: Slot, progre
 	}
 	// The store will take the snapshot at this index or a later one.
 	progress.becomeSnapshot(replica.log.applied);
+	progress.catchUpBeganAt = replica.log.appendedBytes;
 	replica.draft.snapshotTo(member);
 }
 

@@ -62,6 +62,8 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 		const receiver = await SnapshotReceiver.open({
 			directory: options.incomingDirectory,
 			stallMilliseconds: options.timing.snapshotStallMilliseconds,
+			// The sender may notice a broken connection a whole stall timeout later than the receiver.
+			keepMilliseconds: options.timing.snapshotStallMilliseconds + options.timing.snapshotResumeMilliseconds,
 			logger: options.logger,
 			arrived: (arrival) => options.executor.run(() => links.events.snapshotReceived(arrival)),
 		});
@@ -382,21 +384,11 @@ class UndiciPeerLinks implements PeerLinks {
 		return { url, path, headers, expected: this.roster.headersFrom(member), tls, timeoutMilliseconds: timing.dialMilliseconds };
 	}
 
-	/** Tries the member's URLs in order until one responds. */
-	async #streamSnapshot(file: OutgoingSnapshot, member: PeerAddress, signal: AbortSignal): Promise<boolean> {
-		const timeoutMilliseconds = this.#options.timing.snapshotStallMilliseconds;
-		for (let attempt = 0; attempt < member.urls.length && !signal.aborted; attempt++) {
-			const request = { ...this.#request(member, SNAPSHOT_PATH, attempt), timeoutMilliseconds };
-			const refusal = await sendSnapshotFile(file, request, signal);
-			if (refusal === null) {
-				return true;
-			}
-			this.#options.logger.log('warn', 'failed to send a snapshot', { to: member.id, url: request.url, reason: refusal.reason });
-			if (refusal.status !== null) {
-				return false;
-			}
-		}
-		return false;
+	#streamSnapshot(file: OutgoingSnapshot, member: PeerAddress, signal: AbortSignal): Promise<boolean> {
+		const { timing, logger } = this.#options;
+		// The member's URLs can be updated during the transfer.
+		const request = (urlNumber: number): PeerRequest => this.#request(this.#peers.get(file.to)?.address ?? member, SNAPSHOT_PATH, urlNumber);
+		return sendSnapshotFile(file, member.id, { request, timing, logger, signal });
 	}
 
 	#removePeer(slot: Slot, peer: OutgoingPeer): void {

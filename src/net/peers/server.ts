@@ -29,7 +29,7 @@ export interface PeerServerPorts {
 	/** The etcd API version that this member implements, such as 3.7.1. */
 	readonly versionText: string;
 	stream(from: Slot, channel: Channel, socket: Duplex, head: Uint8Array): void;
-	/** Handles an incoming snapshot, and is responsible for sending the response. */
+	/** Handles an incoming snapshot or a query for its offset, and is responsible for sending the response. */
 	snapshot(from: Slot, request: IncomingMessage, response: ServerResponse): void;
 	/** Renews the certificates of other members. Null if this member has no CA. */
 	readonly renew: Renew | null;
@@ -95,6 +95,7 @@ type Handler = (ports: PeerServerPorts, from: Slot, request: IncomingMessage, re
 /** The routes that only members may call. */
 const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 	[`POST ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
+	[`GET ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
 	[`POST ${RENEWAL_PATH}`, (ports, _from, request, response) => void serveRenewal(ports, request, response)],
 	rpcRoute(PROGRESS),
 	rpcRoute(HASH),

@@ -12,8 +12,10 @@ export interface PeerTiming {
 	readonly dialMilliseconds: number;
 	/** Timeout from accepting a connection to the end of the request headers. */
 	readonly headersMilliseconds: number;
-	/** A snapshot transfer is aborted after this long without progress. The receiver's fsync must also fit in this time. */
+	/** A snapshot's connection is closed after this long without progress. The receiver's fsync must also fit in this time. */
 	readonly snapshotStallMilliseconds: number;
+	/** How long the sender of a snapshot tries to reach the member again after a broken connection. */
+	readonly snapshotResumeMilliseconds: number;
 	/** How long a removed member waits before it exits, so that pending responses can still be sent. */
 	readonly exitDelayMilliseconds: number;
 	/** How long to wait for the local store to apply this member's removal if a peer reports it first. Lets the requesting client get a response. */
@@ -32,6 +34,7 @@ export function peerTiming(heartbeatMilliseconds: number): PeerTiming {
 		dialMilliseconds: 5_000,
 		headersMilliseconds: 10_000,
 		snapshotStallMilliseconds: 60_000,
+		snapshotResumeMilliseconds: 60_000,
 		exitDelayMilliseconds: 1_000,
 		lastCommitMilliseconds: 10_000,
 		closeMilliseconds: 500,

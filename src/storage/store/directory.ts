@@ -24,6 +24,7 @@ import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } fro
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
+import { PacedFsync } from '../fs/paced-fsync.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
@@ -31,6 +32,7 @@ import { type GenerationOptions, StoreGeneration } from './generation.ts';
 import { runJob, runOnExecutor } from './jobs.ts';
 import { CheckpointMetrics, engineMetrics } from './metrics.ts';
 import { loadSnapshot } from './snapshot-install.ts';
+import { logProgress } from './snapshot-progress.ts';
 import { SnapshotSpool } from './snapshot-spool.ts';
 import { BACKUP_FOLDER, VERIFY_FOLDER } from './work-folders.ts';
 
@@ -233,8 +235,11 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		const spool = new SnapshotSpool(file, this.#current.engine.pin(), header, this.#ports.executor, this.#options.checkRecord);
 		const spooling = { spool, point, waiting: [done] };
 		this.#spooling = spooling;
+		// The pages in use are an upper estimate of the file's size.
+		const totalBytes = this.usedBytes();
+		const report = logProgress(this.#ports.logger, 'still writing a snapshot', point.index, this.#ports.now);
 		runJob(this.#ports.executor, async () => {
-			const isComplete = await spool.run();
+			const isComplete = await spool.run((bytes) => report(bytes, totalBytes));
 			await runOnExecutor(this.#ports.executor, () => {
 				this.#spooling = null;
 				if (this.#isClosed) {
@@ -358,14 +363,24 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 
 	/** Returns null if the file is unusable or is not the expected snapshot. */
 	async #load(file: string, expected: AppliedPoint, next: StoreGeneration): Promise<AppliedPoint | null> {
+		const { executor, logger, now } = this.#ports;
+		const report = logProgress(logger, 'still installing a snapshot', expected.index, now);
+		const fsyncs = new PacedFsync(() => next.fsync());
+		let loadedBytes = 0;
+		const loaded = async (bytes: number, totalBytes: number): Promise<void> => {
+			await runOnExecutor(executor, () => next.engine.commit());
+			await fsyncs.wrote(bytes - loadedBytes);
+			loadedBytes = bytes;
+			report(bytes, totalBytes);
+		};
 		try {
-			const point = await loadSnapshot(file, next.engine, this.#options.trees, this.#ports.executor);
+			const point = await loadSnapshot(file, next.engine, this.#options.trees, executor, loaded).finally(() => fsyncs.settle());
 			return point?.index === expected.index && point.term === expected.term ? point : null;
 		} catch (error) {
 			if (isMissing(error)) {
 				return null;
 			}
-			throw asDiskFault(error, `reading the snapshot ${file}`);
+			throw asDiskFault(error, `loading the snapshot ${file}`);
 		}
 	}
 

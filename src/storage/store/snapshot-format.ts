@@ -8,11 +8,12 @@
  *
  * All integers are little endian. This file only encodes and decodes; snapshot-spool.ts writes snapshots and snapshot-install.ts reads them.
  */
-import { crc32 } from 'node:zlib';
+
 import { assert } from '../../base/assert.ts';
 import type { Index, Term } from '../../base/brand.ts';
 import type { Tree } from '../../base/engine.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
+import { crc32 } from '../fs/crc32.ts';
 
 export interface SnapshotHeader {
 	readonly point: AppliedPoint;

@@ -3,12 +3,15 @@
  * file that is corrupt, truncated or in another format is rejected.
  */
 import { type FileHandle, open } from 'node:fs/promises';
-import { crc32 } from 'node:zlib';
 import { ENGINE_KEY_BYTES_MAX, type Engine, type Tree, type WriteView } from '../../base/engine.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
+import { crc32 } from '../fs/crc32.ts';
 import { runOnExecutor } from './jobs.ts';
 import { CHUNK_BYTES_MAX, CHUNK_HEAD_BYTES, decodeHeader, HEADER_BYTES_MAX, isTrailer, readRecords, TRAILER_BYTES } from './snapshot-format.ts';
+
+/** Called after each chunk, with the bytes of the file that have been loaded. Loading waits for the result. */
+export type ChunkLoaded = (bytes: number, totalBytes: number) => Promise<void>;
 
 interface Progress {
 	at: number;
@@ -64,7 +67,13 @@ function putRecords(view: WriteView, payload: Buffer, toTree: readonly Tree[], p
 }
 
 /** Fills an empty engine from the file. Returns the snapshot's applied index and term, or null if the file is unusable. */
-export async function loadSnapshot(path: string, engine: Engine, trees: readonly string[], executor: Executor): Promise<AppliedPoint | null> {
+export async function loadSnapshot(
+	path: string,
+	engine: Engine,
+	trees: readonly string[],
+	executor: Executor,
+	loaded: ChunkLoaded = async () => {},
+): Promise<AppliedPoint | null> {
 	const file = await open(path, 'r');
 	try {
 		const { size } = await file.stat();
@@ -87,6 +96,7 @@ export async function loadSnapshot(path: string, engine: Engine, trees: readonly
 			if (!(await runOnExecutor(executor, () => engine.write((view) => putRecords(view, payload, toTree, progress))))) {
 				return null;
 			}
+			await loaded(progress.at, size);
 		}
 	} finally {
 		await file.close();

@@ -122,6 +122,60 @@ test('raft: compaction: failed snapshots are retried with exponential backoff un
 	equal(lost.snapshotTo.length, 1);
 });
 
+/** Advances time. Only member 2 responds. */
+function tickWithoutThird(member: LoneMember, ticks: number): void {
+	for (let i = 0; i < ticks; i++) {
+		member.receive(2, 2, { kind: 'heartbeat_reply', read: 0 });
+		member.tick();
+	}
+}
+
+/** A leader that requested a snapshot for member 3 at index 10, and has since applied the entries up to 20. Member 3 has become inactive. */
+function leaderWithSnapshot(config: Partial<RaftConfig> = {}): LoneMember {
+	const member = leaderOfTen(config);
+	tickWithoutThird(member, 10);
+	checkpoint(member, 10);
+	member.receive(3, 2, { kind: 'append_rejected', rejected: 1 as Index, hintIndex: 0 as Index, hintTerm: 0 as Term });
+	for (let i = 12; i <= 20; i++) {
+		member.propose();
+	}
+	member.fsyncAll();
+	member.receive(2, 2, accepted(20));
+	member.step({ kind: 'applied', upTo: 20 as Index, membership: null });
+	member.propose();
+	member.fsyncAll();
+	tickWithoutThird(member, 10);
+	return member;
+}
+
+test('raft: compaction: the entries after a snapshot are retained through an outage of 120 election timeouts', () => {
+	const member = leaderWithSnapshot();
+	tickWithoutThird(member, 1_189);
+	equal(checkpoint(member, 20), null);
+	tickWithoutThird(member, 1);
+	equal(checkpoint(member, 20), 20);
+});
+
+test('raft: compaction: the entries after a snapshot are not retained beyond the byte limit', () => {
+	equal(checkpoint(leaderWithSnapshot({ snapshotHoldBytes: 500 }), 20), 20);
+});
+
+test('raft: compaction: the entries after a failed snapshot are not retained', () => {
+	const member = leaderWithSnapshot();
+	member.step({ kind: 'snapshot_sent', to: 3 as Slot, index: 10 as Index, ok: false });
+	equal(checkpoint(member, 20), 20);
+});
+
+test('raft: compaction: the entries after an installed snapshot are retained until the follower has caught up', () => {
+	const member = leaderWithSnapshot();
+	member.receive(3, 2, accepted(12));
+	tickWithoutThird(member, 10);
+	equal(checkpoint(member, 15), 12);
+	member.receive(3, 2, accepted(16));
+	tickWithoutThird(member, 10);
+	deepEqual([checkpoint(member, 16), checkpoint(member, 20)], [16, 20]);
+});
+
 /** Proposes 1 MiB entries, each followed by a checkpoint. Returns how many entries the log retains at each compaction. */
 function keptOfMegabytes(member: LoneMember, confirm: (index: number) => void): number[] {
 	const megabyte = 'x'.repeat(2 ** 20);

@@ -1,11 +1,11 @@
 /**
  * Receives snapshots from other members. It streams the body to <directory>/<name>.part, verifies the length and CRC-32, fsyncs, and only then
- * renames the file. An interrupted transfer leaves no file behind. A new transfer from a member aborts that member's previous one.
+ * renames the file. There is one transfer at a time. If its connection breaks, the file is kept for a limited time, and only a request with the same
+ * transfer ID and metadata can continue it (sender.ts). The transfer of an older release has no ID, and its file is not kept.
  */
-import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { type Slot, toIndex, toTerm } from '../../../base/brand.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type Metric, refusedSnapshots } from '../../../base/metric.ts';
@@ -14,31 +14,46 @@ import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
 import { fsyncDirectoryAsync } from '../../../storage/fs/durable-files.ts';
 import { freeBytesOf, isDiskFull } from '../../../storage/fs/full-disk.ts';
+import { logProgress } from '../../../storage/store/snapshot-progress.ts';
 import { refuse } from '../server.ts';
+import { PartialFile } from './partial-file.ts';
 import { SNAPSHOT_CHECKSUM_BYTES, SNAPSHOT_HEADERS } from './sender.ts';
 
 const UNFINISHED = '.part';
 const FINISHED = '.snapshot';
 /** The disk must hold both the file and the store that is built from it. */
 const COPIES = 2;
-/** Fsync after this many bytes. A single large fsync at the end could exceed the sender's timeout and stall other writes to the disk. */
-const FSYNC_BYTES = 16 * 2 ** 20;
+const CONFLICT = 409;
 const INSUFFICIENT_STORAGE = 507;
 
 export interface SnapshotReceiverOptions {
 	readonly directory: string;
 	readonly stallMilliseconds: number;
+	/** How long an interrupted transfer can be resumed. */
+	readonly keepMilliseconds: number;
 	readonly logger: Logger;
 	readonly arrived: (arrival: IncomingSnapshot) => void;
 }
 
-/** The snapshot's metadata from the request headers. `size` excludes the checksum. */
-type Announced = Omit<IncomingSnapshot, 'path'> & { readonly size: number };
+/** The snapshot's metadata from the request headers. `size` is that of the whole file, without the checksum. */
+type Announced = Omit<IncomingSnapshot, 'path'> & { readonly size: number; readonly id: string | null; readonly offset: number };
 type Refusal = { readonly status: number; readonly reason: string };
+
+interface Transfer {
+	readonly announced: Announced;
+	readonly file: PartialFile;
+	/** A complete transfer is remembered, because the sender may not have received the response. */
+	isComplete: boolean;
+}
 
 export class SnapshotReceiver {
 	readonly #options: SnapshotReceiverOptions;
-	readonly #inProgress = new Map<Slot, IncomingMessage>();
+	#transfer: Transfer | null = null;
+	/** The newest upload, until it ends. */
+	#upload: { readonly request: IncomingMessage; readonly leaderTerm: number } | null = null;
+	/** Settles when all steps so far have ended. Steps run one at a time, so that two requests never write to the same file. */
+	#steps: Promise<void> = Promise.resolve();
+	#expiry: NodeJS.Timeout | undefined;
 	#count = 0;
 	#refusedForSpace = 0;
 
@@ -62,19 +77,64 @@ export class SnapshotReceiver {
 		return new SnapshotReceiver(options);
 	}
 
-	async receive(from: Slot, request: IncomingMessage, response: ServerResponse): Promise<void> {
-		this.#inProgress.get(from)?.destroy();
-		this.#inProgress.set(from, request);
+	/** Handles an upload (POST) or a query for the offset (GET). */
+	receive(from: Slot, request: IncomingMessage, response: ServerResponse): Promise<void> {
+		if (request.method === 'GET') {
+			return this.#reportOffset(from, request, response);
+		}
+		const announced = announcement(from, request);
+		if ('status' in announced || announced.leaderTerm < (this.#upload?.leaderTerm ?? this.#unfinished?.announced.leaderTerm ?? 0)) {
+			const superseded = { status: CONFLICT, reason: 'the leader of a later term is sending a snapshot' };
+			this.#reject(from, request, response, 'status' in announced ? announced : superseded);
+			return Promise.resolve();
+		}
+		this.#upload?.request.destroy();
+		this.#upload = { request, leaderTerm: announced.leaderTerm };
 		request.setTimeout(this.#options.stallMilliseconds, () => request.destroy());
+		return this.#enqueue(() => this.#serveUpload(announced, request, response));
+	}
+
+	metrics(): Metric {
+		return refusedSnapshots(this.#refusedForSpace);
+	}
+
+	/** A partial file is left for the next startup to delete. */
+	close(): void {
+		clearTimeout(this.#expiry);
+		this.#upload?.request.destroy();
+	}
+
+	get #unfinished(): Transfer | null {
+		return this.#transfer?.isComplete === false ? this.#transfer : null;
+	}
+
+	#enqueue(step: () => Promise<void> | void): Promise<void> {
+		this.#steps = this.#steps.then(step);
+		return this.#steps;
+	}
+
+	async #reportOffset(from: Slot, request: IncomingMessage, response: ServerResponse): Promise<void> {
+		const id = request.headers[SNAPSHOT_HEADERS.id.toLowerCase()];
+		const find = (): Transfer | null => (this.#transfer?.announced.from === from && this.#transfer.announced.id === id ? this.#transfer : null);
+		if (find() !== null) {
+			// The sender has given up its connection, which may still appear open here.
+			this.#upload?.request.destroy();
+			await this.#steps;
+		}
+		const transfer = find();
+		const offset = transfer === null ? 0 : transfer.file.written + (transfer.isComplete ? SNAPSHOT_CHECKSUM_BYTES : 0);
+		response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', Connection: 'close' }).end(String(offset));
+	}
+
+	async #serveUpload(announced: Announced, request: IncomingMessage, response: ServerResponse): Promise<void> {
+		const { from } = announced;
+		clearTimeout(this.#expiry);
 		try {
-			const announced = announcement(from, request);
-			const refusal = 'status' in announced ? announced : await this.#store(announced, request);
+			const refusal = await this.#store(announced, request);
 			if (refusal === null) {
 				response.writeHead(200, { Connection: 'close' }).end();
 			} else {
-				this.#refusedForSpace += refusal.status === INSUFFICIENT_STORAGE ? 1 : 0;
-				this.#options.logger.log('warn', 'rejected a snapshot', { from, reason: refusal.reason });
-				refuse(request, response, refusal.status, refusal.reason);
+				this.#reject(from, request, response, refusal);
 			}
 		} catch (error) {
 			const reason = reasonOf(error);
@@ -82,45 +142,82 @@ export class SnapshotReceiver {
 			this.#options.logger.log('warn', 'failed to receive a snapshot', { from, reason });
 			refuse(request, response, 500, reason);
 		} finally {
-			if (this.#inProgress.get(from) === request) {
-				this.#inProgress.delete(from);
+			if (this.#upload?.request === request) {
+				this.#upload = null;
+				this.#expiry = setTimeout(() => void this.#enqueue(() => this.#drop()), this.#options.keepMilliseconds).unref();
 			}
 		}
 	}
 
-	metrics(): Metric {
-		return refusedSnapshots(this.#refusedForSpace);
+	#reject(from: Slot, request: IncomingMessage, response: ServerResponse, { status, reason }: Refusal): void {
+		this.#refusedForSpace += status === INSUFFICIENT_STORAGE ? 1 : 0;
+		this.#options.logger.log('warn', 'rejected a snapshot', { from, reason });
+		refuse(request, response, status, reason);
 	}
 
-	close(): void {
-		for (const request of this.#inProgress.values()) {
-			request.destroy();
-		}
-	}
-
-	/** Returns null once the file is stored and Raft has been notified. */
+	/** Returns null once the file is stored and Raft has been notified. Throws after a network or disk error. */
 	async #store(announced: Announced, request: IncomingMessage): Promise<Refusal | null> {
-		const { directory } = this.#options;
-		const free = freeBytesOf(await statfs(directory));
-		if (COPIES * announced.size > free) {
-			const reason = `not enough disk space for a snapshot of ${announced.size} bytes and the store that is built from it: ${free} bytes are free in ${directory}`;
-			return { status: INSUFFICIENT_STORAGE, reason };
+		const transfer = announced.offset === 0 ? await this.#begin(announced) : this.#resume(announced);
+		if ('status' in transfer) {
+			return transfer;
 		}
-		this.#count += 1;
-		const name = join(directory, `${announced.index}-${announced.term}-from-${announced.from}-${this.#count}`);
+		let isResumable = false;
 		try {
-			const refusal = await writeChecked(`${name}${UNFINISHED}`, announced.size, request);
-			if (refusal !== null) {
-				return refusal;
+			const appended = await transfer.file.append(request);
+			if (appended.kind === 'interrupted') {
+				isResumable = announced.id !== null;
+				throw appended.error;
 			}
-			const path = `${name}${FINISHED}`;
-			await rename(`${name}${UNFINISHED}`, path);
-			await fsyncDirectoryAsync(directory);
+			if (appended.kind === 'mismatch') {
+				return { status: 422, reason: 'snapshot checksum mismatch' };
+			}
+			const path = `${transfer.file.path.slice(0, -UNFINISHED.length)}${FINISHED}`;
+			await rename(transfer.file.path, path);
+			await fsyncDirectoryAsync(this.#options.directory);
+			transfer.isComplete = true;
 			const { from, index, term, leaderTerm } = announced;
 			this.#options.arrived({ from, index, term, leaderTerm, path });
 			return null;
 		} finally {
-			await rm(`${name}${UNFINISHED}`, { force: true });
+			if (!isResumable && !transfer.isComplete) {
+				await this.#drop();
+			}
+		}
+	}
+
+	async #begin(announced: Announced): Promise<Transfer | Refusal> {
+		const { directory, logger } = this.#options;
+		const { index, term, from, size } = announced;
+		await this.#drop();
+		const free = freeBytesOf(await statfs(directory));
+		if (COPIES * size > free) {
+			const reason = `not enough disk space for a snapshot of ${size} bytes and the store that is built from it: ${free} bytes are free in ${directory}`;
+			return { status: INSUFFICIENT_STORAGE, reason };
+		}
+		this.#count += 1;
+		const path = join(directory, `${index}-${term}-from-${from}-${this.#count}${UNFINISHED}`);
+		const file = new PartialFile(path, size, logProgress(logger, 'still receiving a snapshot', index));
+		this.#transfer = { announced, file, isComplete: false };
+		return this.#transfer;
+	}
+
+	#resume(announced: Announced): Transfer | Refusal {
+		const transfer = this.#unfinished;
+		const fields = ['id', 'from', 'index', 'term', 'leaderTerm', 'size'] as const;
+		if (transfer?.file.written === announced.offset && fields.every((field) => transfer.announced[field] === announced[field])) {
+			return transfer;
+		}
+		return { status: CONFLICT, reason: `this transfer cannot be resumed at offset ${announced.offset}` };
+	}
+
+	/** Forgets the transfer, and deletes its file unless Raft has it. */
+	async #drop(): Promise<void> {
+		const path = this.#unfinished?.file.path;
+		this.#transfer = null;
+		if (path !== undefined) {
+			await rm(path, { force: true }).catch((error: unknown) =>
+				this.#options.logger.log('warn', 'could not delete a snapshot file', { path, error: reasonOf(error) }),
+			);
 		}
 	}
 }
@@ -138,40 +235,11 @@ function announcement(from: Slot, request: IncomingMessage): Announced | Refusal
 	if (!isValid || term > leaderTerm || length < SNAPSHOT_CHECKSUM_BYTES) {
 		return { status: 400, reason: 'missing or invalid snapshot index, term, leader term or length' };
 	}
-	return { from, index: toIndex(index), term: toTerm(term), leaderTerm: toTerm(leaderTerm), size: length - SNAPSHOT_CHECKSUM_BYTES };
-}
-
-/** Writes the body without its four-byte checksum to `path`, and fsyncs it. Throws if the stream is interrupted. */
-async function writeChecked(path: string, size: number, body: AsyncIterable<Uint8Array>): Promise<Refusal | null> {
-	const handle = await open(path, 'wx', 0o600);
-	try {
-		const trailer = new Uint8Array(SNAPSHOT_CHECKSUM_BYTES);
-		let checksum = 0;
-		let at = 0;
-		let unsynced = 0;
-		for await (const chunk of body) {
-			const part = chunk.subarray(0, Math.max(0, size - at));
-			trailer.set(chunk.subarray(part.length), Math.max(0, at - size));
-			checksum = crc32(part, checksum);
-			at += chunk.length;
-			if (part.length > 0) {
-				await handle.writeFile(part);
-				unsynced += part.length;
-			}
-			if (unsynced >= FSYNC_BYTES) {
-				await handle.datasync();
-				unsynced = 0;
-			}
-		}
-		if (at !== size + SNAPSHOT_CHECKSUM_BYTES) {
-			return { status: 400, reason: `the snapshot has ${at - SNAPSHOT_CHECKSUM_BYTES} bytes, expected ${size}` };
-		}
-		if (checksum !== new DataView(trailer.buffer).getUint32(0)) {
-			return { status: 422, reason: 'snapshot checksum mismatch' };
-		}
-		await handle.sync();
-		return null;
-	} finally {
-		await handle.close();
+	const id = request.headers[SNAPSHOT_HEADERS.id.toLowerCase()];
+	const offset = id === undefined ? 0 : number(SNAPSHOT_HEADERS.offset);
+	const size = offset + length - SNAPSHOT_CHECKSUM_BYTES;
+	if (!Number.isSafeInteger(size)) {
+		return { status: 400, reason: 'missing or invalid snapshot offset' };
 	}
+	return { from, index: toIndex(index), term: toTerm(term), leaderTerm: toTerm(leaderTerm), size, id: typeof id === 'string' ? id : null, offset };
 }

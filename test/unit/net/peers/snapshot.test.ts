@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, readdir, writeFile } from 'node:fs/promises';
-import { type ClientRequest, request } from 'node:http';
+import { type ClientRequest, createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { crc32 } from 'node:zlib';
@@ -12,7 +13,9 @@ import { SnapshotReceiver } from '../../../../src/net/peers/snapshots/receiver.t
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../../src/protocol/interfaces/peer-links.ts';
 import { freeBytesAt } from '../../../../src/storage/fs/full-disk.ts';
-import { CLUSTER_ID, introduce, TestCluster, type TestMember } from './peer-harness.ts';
+import { CuttingProxy } from '../../../support/cutting-proxy.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { addressOf, CLUSTER_ID, introduce, TestCluster, type TestMember } from './peer-harness.ts';
 
 const LIMIT = { timeout: 60_000 };
 const MEGABYTES = 50;
@@ -91,7 +94,7 @@ test(`peer snapshot: ${MEGABYTES} MB arrive intact, and the spool file is delete
 });
 
 test('peer snapshot: a transfer to an unreachable member fails and deletes the file', LIMIT, async () => {
-	const [a, b] = await openPair();
+	const [a, b] = await openPair({ snapshotResumeMilliseconds: 200 });
 	const path = await spool(a, 1);
 	await b.network.close();
 	assert.equal(await send(a, b, path), false);
@@ -108,7 +111,7 @@ test('peer snapshot: a second transfer to the same member is rejected while the 
 	assert.equal(b.snapshots.values.length, 1);
 });
 
-test('peer snapshot: an interrupted transfer leaves no file behind', LIMIT, async () => {
+test('peer snapshot: an interrupted transfer without an ID leaves no file behind', LIMIT, async () => {
 	const [, b] = await openPair();
 	const { sender, status } = sendByHand(b, { 'Content-Length': 10 * 2 ** 20 });
 	sender.write(Buffer.alloc(2 ** 20));
@@ -178,7 +181,7 @@ test('peer snapshot: a large snapshot is fsynced periodically, so that the last 
 	const fsyncs = t.mock.method(Object.getPrototypeOf(handle), 'datasync');
 	await handle.close();
 	assert.equal(await send(a, b, path), true);
-	assert.equal(fsyncs.mock.callCount(), 3);
+	assert.equal(fsyncs.mock.callCount(), 12);
 });
 
 test('peer snapshot: an invalid index is rejected', LIMIT, async () => {
@@ -202,6 +205,120 @@ test('peer snapshot: snapshots of a previous process are deleted at startup, and
 	for (const name of ['1-1-from-2-1.part', '9-2-from-2-3.snapshot', 'README']) {
 		await writeFile(join(directory, name), 'x');
 	}
-	await SnapshotReceiver.open({ directory, stallMilliseconds: 1_000, logger: SILENT, arrived: () => {} });
+	await SnapshotReceiver.open({ directory, stallMilliseconds: 1_000, keepMilliseconds: 1_000, logger: SILENT, arrived: () => {} });
 	assert.deepEqual(await readdir(directory), ['README']);
+});
+
+/** Makes `a` reach `b` through `url`. */
+function route(a: TestMember, b: TestMember, url: string): void {
+	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b, url)], []);
+}
+
+/** Uploads 1,000 bytes of a 2,000-byte snapshot with the ID `first`, and breaks the connection. Returns the rest, with the checksum. */
+async function leavePartial(to: TestMember): Promise<Buffer> {
+	const file = Buffer.alloc(2_000, 'snapshot');
+	const { sender } = sendByHand(to, { 'Content-Length': 2_004, 'X-Raft-Snapshot-Id': 'first', 'X-Raft-Snapshot-Offset': 0 });
+	sender.write(file.subarray(0, 1_000));
+	await eventually(async () => (await incoming(to)).length === 1, { what: 'the partial file' });
+	sender.destroy();
+	await to.lines.until((lines) => lines.includes('failed to receive a snapshot'));
+	const trailer = Buffer.alloc(4);
+	trailer.writeUInt32BE(crc32(file));
+	return Buffer.concat([file.subarray(1_000), trailer]);
+}
+
+function resumeByHand(to: TestMember, rest: Buffer, headers: Record<string, string | number> = {}): Promise<number | null> {
+	const resumed = { 'Content-Length': rest.length, 'X-Raft-Snapshot-Id': 'first', 'X-Raft-Snapshot-Offset': 1_000 };
+	const { sender, status } = sendByHand(to, { ...resumed, ...headers });
+	sender.end(rest);
+	return status;
+}
+
+test('peer snapshot: resume: a file arrives intact although no connection can carry more than a tenth of it', LIMIT, async (t) => {
+	const [a, b] = await openPair();
+	const proxy = await CuttingProxy.open(b.url, 2_000_000);
+	t.after(() => proxy.close());
+	route(a, b, proxy.url);
+	const path = await spool(a, 20);
+	const before = await hash(path);
+	assert.equal(await send(a, b, path), true);
+	await b.snapshots.untilCount(1);
+	assert.equal(await hash(b.snapshots.values[0]?.path ?? ''), before);
+});
+
+test('peer snapshot: resume: a transfer whose attempts gain nothing fails', LIMIT, async (t) => {
+	const [a, b] = await openPair();
+	const proxy = await CuttingProxy.open(b.url, 500);
+	t.after(() => proxy.close());
+	route(a, b, proxy.url);
+	assert.equal(await send(a, b, await spool(a, 1)), false);
+	assert.equal(proxy.cuts, 5);
+});
+
+test('peer snapshot: resume: another ID, index, term, offset or size cannot continue a partial file', LIMIT, async () => {
+	const [, b] = await openPair();
+	const rest = await leavePartial(b);
+	const statuses = [
+		await resumeByHand(b, rest, { 'X-Raft-Snapshot-Id': 'second' }),
+		await resumeByHand(b, rest, { 'X-Raft-Snapshot-Index': 701 }),
+		await resumeByHand(b, rest, { 'X-Raft-Leader-Term': 6 }),
+		await resumeByHand(b, rest.subarray(1), { 'X-Raft-Snapshot-Offset': 1_001 }),
+		await resumeByHand(b, rest.subarray(1)),
+		await resumeByHand(b, rest),
+	];
+	assert.deepEqual(statuses, [409, 409, 409, 409, 409, 200]);
+});
+
+test('peer snapshot: resume: the checksum covers the whole file', LIMIT, async () => {
+	const [, b] = await openPair();
+	const rest = await leavePartial(b);
+	rest.writeUInt32BE(crc32(rest.subarray(0, 1_000)), 1_000);
+	assert.equal(await resumeByHand(b, rest), 422);
+	assert.deepEqual(await incoming(b), []);
+});
+
+test('peer snapshot: resume: a partial file is deleted if the sender does not return', LIMIT, async () => {
+	const [, b] = await openPair({ snapshotStallMilliseconds: 500, snapshotResumeMilliseconds: 1 });
+	await leavePartial(b);
+	await eventually(async () => (await incoming(b)).length === 0, { what: 'the partial file to be deleted' });
+});
+
+test('peer snapshot: resume: a new transfer replaces the partial file', LIMIT, async () => {
+	const [a, b] = await openPair();
+	await leavePartial(b);
+	assert.equal(await send(a, b, await spool(a, 1)), true);
+	assert.deepEqual(await incoming(b), ['700-4-from-1-2.snapshot']);
+});
+
+test('peer snapshot: resume: the leader of an earlier term cannot replace the partial file', LIMIT, async () => {
+	const [, b] = await openPair();
+	const rest = await leavePartial(b);
+	const stale = await resumeByHand(b, rest, { 'X-Raft-Snapshot-Id': 'stale', 'X-Raft-Snapshot-Offset': 0, 'X-Raft-Leader-Term': 4 });
+	assert.deepEqual([stale, await resumeByHand(b, rest)], [409, 200]);
+});
+
+test('peer snapshot: resume: the offset of a complete transfer includes the checksum', LIMIT, async () => {
+	const [, b] = await openPair();
+	await resumeByHand(b, await leavePartial(b));
+	const headers = { 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': b.id, 'X-Raft-Snapshot-Id': 'first' };
+	assert.equal(await (await fetch(`${b.url}/raft/snapshot`, { headers })).text(), '2004');
+});
+
+test('peer snapshot: resume: a member of an older release is sent the whole file again', LIMIT, async (t) => {
+	const [a, b] = await openPair();
+	const lengths: number[] = [];
+	const old = createServer((upload, response) => {
+		if (upload.method !== 'POST') {
+			response.writeHead(404).end();
+		} else if (lengths.push(Number(upload.headers['content-length'])) === 1) {
+			upload.destroy();
+		} else {
+			upload.resume().on('end', () => response.end());
+		}
+	});
+	await new Promise<void>((resolve) => old.listen(0, '127.0.0.1', resolve));
+	t.after(() => old.close().closeAllConnections());
+	route(a, b, `http://127.0.0.1:${(old.address() as AddressInfo).port}`);
+	assert.equal(await send(a, b, await spool(a, 1)), true);
+	assert.deepEqual(lengths, [2 ** 20 + 14, 2 ** 20 + 14]);
 });

@@ -1,0 +1,54 @@
+/** A follower catches up from a snapshot through a proxy that closes every connection long before it has carried the whole snapshot. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { Cluster } from '../support/cluster.ts';
+import { CuttingProxy } from '../support/cutting-proxy.ts';
+import { untilLogCompacted } from '../support/log-start.ts';
+import { clusterSpec, formatInitialCluster, Member, makeAddresses } from '../support/member.ts';
+import { toHttps } from '../support/secure-members.ts';
+import { TestPki } from '../support/test-pki.ts';
+
+const VALUES = 120;
+const VALUE_BYTES = 100_000;
+const CONNECTION_BYTES = 3_000_000;
+const FLAGS = { 'snapshot-count': '10', 'snapshot-catchup-entries': '10' };
+
+async function peerTlsFlags(): Promise<Readonly<Record<string, string>>> {
+	const pki = await TestPki.make();
+	const { cert, key } = await pki.issue('peer');
+	return { 'peer-cert-file': cert, 'peer-key-file': key, 'peer-client-cert-auth': 'true', 'peer-trusted-ca-file': pki.ca };
+}
+
+function count(member: Member, message: string): number {
+	return member.lines.filter((line) => line.includes(`"${message}"`)).length;
+}
+
+for (const isSecure of [false, true]) {
+	test(`cluster: snapshot resume: one snapshot arrives in several ${isSecure ? 'TLS' : 'plaintext'} connections`, async (t) => {
+		const directory = makeTempDirectory('resume');
+		const scheme = (url: string): string => (isSecure ? toHttps(url) : url);
+		const direct = await makeAddresses(['m1', 'm2', 'm3'], directory);
+		const proxy = await CuttingProxy.open(direct[2]?.peerUrl ?? '', CONNECTION_BYTES);
+		t.after(() => proxy.close());
+		const advertised = direct.map((each) => ({ ...each, peerUrl: scheme(each.name === 'm3' ? proxy.url : each.peerUrl) }));
+		const shared = { ...FLAGS, ...(isSecure ? await peerTlsFlags() : {}) };
+		const members = advertised.map((each, i) => {
+			const flags = { ...shared, 'listen-peer-urls': scheme(direct[i]?.peerUrl ?? '') };
+			return new Member(clusterSpec(each, { flags }, formatInitialCluster(advertised)), each);
+		});
+		const cluster = new Cluster(members, {}, directory);
+		t.after(() => cluster.destroy());
+		await Promise.all(members.slice(0, 2).map((member) => member.start()));
+		const leader = await cluster.leader();
+		for (let i = 0; i < VALUES; i++) {
+			await leader.client.put(`key/${i}`, randomBytes(VALUE_BYTES).toString('base64'));
+		}
+		await untilLogCompacted(leader, VALUES, () => leader.client.put('more', ''));
+		await members[2]?.start();
+		await cluster.assertEqualStores();
+		assert.equal(count(leader, 'sending a snapshot'), 1);
+		assert.ok(count(leader, 'resuming a snapshot transfer') >= 3, leader.tail(20));
+	});
+}
