@@ -3,7 +3,6 @@
  * other member: control (for heartbeats) and bulk (for log entries). A member sends messages only on the connections that it dialed. Each connection
  * thus has one owner that reconnects it, and no tie-break is needed when two members dial each other at the same time.
  */
-import { unlink } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { assert, must } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
@@ -15,6 +14,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { OutgoingSnapshot, PeerAddress, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
 import type { MemberHash, PeerStats, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
+import { removeGradually } from '../../storage/fs/remove-gradually.ts';
 import type { Refused } from '../tls/refusal-log.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
@@ -184,7 +184,7 @@ class UndiciPeerLinks implements PeerLinks {
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void {
 		const member = this.#peers.get(file.to)?.address;
 		const finish = (ok: boolean): void => {
-			unlink(file.path)
+			removeGradually(file.path)
 				.catch(() => {})
 				.finally(() => this.#options.executor.run(() => done(ok)));
 		};
@@ -242,7 +242,9 @@ class UndiciPeerLinks implements PeerLinks {
 	}
 
 	discardSnapshot(path: string): void {
-		unlink(path).catch((error: Error) => this.#options.logger.log('warn', 'could not delete a snapshot file', { path, error: error.message }));
+		removeGradually(path).catch((error: Error) =>
+			this.#options.logger.log('warn', 'could not delete a snapshot file', { path, error: error.message }),
+		);
 	}
 
 	/** Takes over a verified incoming connection from a member. */

@@ -25,6 +25,7 @@ import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { PacedFsync } from '../fs/paced-fsync.ts';
+import { removeGradually } from '../fs/remove-gradually.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
@@ -295,7 +296,9 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 			return;
 		}
 		this.#spoolReferences.delete(file);
-		removeInBackground(file, this.#ports.logger);
+		removeGradually(file).catch((error: unknown) =>
+			this.#ports.logger.log('warn', 'failed to remove an obsolete store file', { path: file, error: String(error) }),
+		);
 	}
 
 	/** Does not checkpoint. Log entries after the last checkpoint are replayed at the next startup. */

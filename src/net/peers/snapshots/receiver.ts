@@ -14,6 +14,7 @@ import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
 import { fsyncDirectoryAsync } from '../../../storage/fs/durable-files.ts';
 import { freeBytesOf, isDiskFull } from '../../../storage/fs/full-disk.ts';
+import { removeGradually } from '../../../storage/fs/remove-gradually.ts';
 import { logProgress } from '../../../storage/store/snapshot-progress.ts';
 import { refuse } from '../server.ts';
 import { PartialFile } from './partial-file.ts';
@@ -215,7 +216,7 @@ export class SnapshotReceiver {
 		const path = this.#unfinished?.file.path;
 		this.#transfer = null;
 		if (path !== undefined) {
-			await rm(path, { force: true }).catch((error: unknown) =>
+			await removeGradually(path).catch((error: unknown) =>
 				this.#options.logger.log('warn', 'could not delete a snapshot file', { path, error: reasonOf(error) }),
 			);
 		}
