@@ -21,6 +21,7 @@ export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.bulk]: '/raft/stream/bulk',
 };
 export const SNAPSHOT_PATH = '/raft/snapshot';
+export const SNAPSHOT_OFFSET_PATH = '/raft/snapshot/offset';
 const REQUEST_BYTES_MAX = 64 * 2 ** 10;
 
 export interface PeerServerPorts {
@@ -95,7 +96,7 @@ type Handler = (ports: PeerServerPorts, from: Slot, request: IncomingMessage, re
 /** The routes that only members may call. */
 const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 	[`POST ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
-	[`GET ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
+	[`GET ${SNAPSHOT_OFFSET_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
 	[`POST ${RENEWAL_PATH}`, (ports, _from, request, response) => void serveRenewal(ports, request, response)],
 	rpcRoute(PROGRESS),
 	rpcRoute(HASH),

@@ -26,6 +26,7 @@ import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackgrou
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { PacedFsync } from '../fs/paced-fsync.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
+import { logProgress } from '../fs/snapshot-progress.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
@@ -33,7 +34,6 @@ import { type GenerationOptions, StoreGeneration } from './generation.ts';
 import { runJob, runOnExecutor } from './jobs.ts';
 import { CheckpointMetrics, engineMetrics } from './metrics.ts';
 import { loadSnapshot } from './snapshot-install.ts';
-import { logProgress } from './snapshot-progress.ts';
 import { SnapshotSpool } from './snapshot-spool.ts';
 import { BACKUP_FOLDER, VERIFY_FOLDER } from './work-folders.ts';
 

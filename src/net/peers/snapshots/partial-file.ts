@@ -2,7 +2,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from '../../../storage/fs/crc32.ts';
 import { PacedFsync } from '../../../storage/fs/paced-fsync.ts';
-import type { ReportProgress } from '../../../storage/store/snapshot-progress.ts';
+import type { ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { SNAPSHOT_CHECKSUM_BYTES } from './sender.ts';
 
 /** The socket's small chunks are collected into writes of this size, because each write is a round trip to the thread pool. */

@@ -15,7 +15,7 @@ import type { IncomingSnapshot } from '../../../protocol/interfaces/peer-links.t
 import { fsyncDirectoryAsync } from '../../../storage/fs/durable-files.ts';
 import { freeBytesOf, isDiskFull } from '../../../storage/fs/full-disk.ts';
 import { removeGradually } from '../../../storage/fs/remove-gradually.ts';
-import { logProgress } from '../../../storage/store/snapshot-progress.ts';
+import { logProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { refuse } from '../server.ts';
 import { PartialFile } from './partial-file.ts';
 import { SNAPSHOT_CHECKSUM_BYTES, SNAPSHOT_HEADERS } from './sender.ts';
@@ -197,7 +197,11 @@ export class SnapshotReceiver {
 		}
 		this.#count += 1;
 		const path = join(directory, `${index}-${term}-from-${from}-${this.#count}${UNFINISHED}`);
-		const file = new PartialFile(path, size, logProgress(logger, 'still receiving a snapshot', index));
+		const file = new PartialFile(
+			path,
+			size,
+			logProgress(logger, 'still receiving a snapshot', index, () => performance.now()),
+		);
 		this.#transfer = { announced, file, isComplete: false };
 		return this.#transfer;
 	}

@@ -2,7 +2,7 @@
  * Streams a snapshot file to a member with POST /raft/snapshot. The body is the file from an offset on, followed by the four-byte CRC-32 of the whole
  * file. At most a few chunks are in memory.
  *
- * Each transfer has a random ID. After a broken connection, GET /raft/snapshot with that ID returns the number of body bytes that the member has, and
+ * Each transfer has a random ID. After a broken connection, GET /raft/snapshot/offset with that ID returns the number of body bytes that the member has, and
  * the next POST starts there. A member that cannot resume responds with 404, and is sent the same file from its start.
  */
 import { randomUUID } from 'node:crypto';
@@ -12,8 +12,9 @@ import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
-import { logProgress, type ReportProgress } from '../../../storage/store/snapshot-progress.ts';
+import { logProgress, type ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { fetchText, type PeerRefusal, type PeerRequest, postStream } from '../http-client.ts';
+import { SNAPSHOT_OFFSET_PATH } from '../server.ts';
 import type { PeerTiming } from '../timing.ts';
 
 export const SNAPSHOT_HEADERS = {
@@ -70,7 +71,7 @@ class OutgoingTransfer {
 		this.#file = file;
 		this.#to = to;
 		this.#ports = ports;
-		this.#report = logProgress(ports.logger, 'still sending a snapshot', file.index);
+		this.#report = logProgress(ports.logger, 'still sending a snapshot', file.index, () => performance.now());
 	}
 
 	/** The loop is bounded: each attempt either advances the member's offset or counts as fruitless, and only a new highest offset resets the count. */
@@ -131,7 +132,7 @@ class OutgoingTransfer {
 		do {
 			await sleep(backOff, null, { signal });
 			backOff = Math.min(2 * backOff, timing.backOffLastMilliseconds);
-			const response = await fetchText(this.#request());
+			const response = await fetchText({ ...this.#request(), path: SNAPSHOT_OFFSET_PATH });
 			if (response.ok) {
 				return /^\d{1,16}$/.test(response.body) ? Number(response.body) : null;
 			}

@@ -301,7 +301,7 @@ test('peer snapshot: resume: the offset of a complete transfer includes the chec
 	const [, b] = await openPair();
 	await resumeByHand(b, await leavePartial(b));
 	const headers = { 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': b.id, 'X-Raft-Snapshot-Id': 'first' };
-	assert.equal(await (await fetch(`${b.url}/raft/snapshot`, { headers })).text(), '2004');
+	assert.equal(await (await fetch(`${b.url}/raft/snapshot/offset`, { headers })).text(), '2004');
 });
 
 test('peer snapshot: resume: a member of an older release is sent the whole file again', LIMIT, async (t) => {

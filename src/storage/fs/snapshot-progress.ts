@@ -5,7 +5,7 @@ export type ReportProgress = (bytes: number, totalBytes: number) => void;
 
 const INTERVAL_MILLISECONDS = 5_000;
 
-export function logProgress(logger: Logger, message: string, index: number, now = (): number => performance.now()): ReportProgress {
+export function logProgress(logger: Logger, message: string, index: number, now: () => number): ReportProgress {
 	let loggedAt = now();
 	return (bytes, totalBytes) => {
 		if (now() - loggedAt >= INTERVAL_MILLISECONDS) {
