@@ -2,7 +2,7 @@
  * The entry point of `npm run bench`. Without a subcommand it runs a closed-loop load on quorate or any endpoint, optionally alternating with etcd.
  * The subcommands are suite and load (bench/suite), watch (bench/watch.ts), million-keys (bench/million-keys.ts), auth (bench/auth.ts),
  * leader-latency and compare (bench/latency), sweep (bench/sweep), targets (bench/targets), jobs (bench/jobs), and figures (bench/figures).
- * bench/README.md explains their output.
+ * The subcommand scale is in bench/scale. bench/README.md explains their output.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { benchAuth } from './auth.ts';
@@ -15,6 +15,7 @@ import { measureRows, openSystems } from './load/rows.ts';
 import { setUp } from './load/set-up.ts';
 import type { System } from './load/systems.ts';
 import { benchMillionKeys } from './million-keys.ts';
+import { benchScale } from './scale/scale-command.ts';
 import { benchLoad } from './suite/load-command.ts';
 import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
@@ -24,6 +25,7 @@ import { benchWatches } from './watch.ts';
 const SUBCOMMANDS: ReadonlyMap<string, (args: readonly string[]) => Promise<void> | void> = new Map([
 	['suite', benchSuite],
 	['load', benchLoad],
+	['scale', benchScale],
 	['watch', benchWatches],
 	['million-keys', benchMillionKeys],
 	['auth', benchAuth],

@@ -34,6 +34,7 @@ export interface BenchOptions {
 
 export const HELP = `npm run bench -- suite --help     every figure of docs/reference/performance.md
 npm run bench -- load --help      the stock Go client: the Kubernetes mix, puts and gets
+npm run bench -- scale --help     stores of 8 and 30 GB of Kubernetes objects
 npm run bench -- watch --help     event delivery to many watchers
 npm run bench -- million-keys --help   a store of a million keys
 npm run bench -- auth --help    the cost of access control

@@ -13,7 +13,7 @@ import { type EtcdName, etcdProgram } from './etcd.ts';
 const READY_SECONDS = 60;
 const STOP_SECONDS = 10;
 export const LAUNCHER = 'dist/src/cli/launcher.js';
-const THREAD_NAMES = join(import.meta.dirname, 'thread-names.cjs');
+export const THREAD_NAMES = join(import.meta.dirname, 'thread-names.cjs');
 /** The only non-default setting, so that a long benchmark does not hit NOSPACE. */
 const QUOTA = ['--quota-backend-bytes', String(8 * 2 ** 30)];
 

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -21,7 +22,8 @@ import (
 )
 
 type command struct {
-	// connect, compact, fill-mix, mix, pod-updates, fill, put or get; or route, drain, watch or history (record.go).
+	// connect, compact, fill-mix, mix, pod-updates, fill, put or get; or route, drain, watch or history (record.go);
+	// or corpus or sample (corpus.go); or fill-corpus, fill-leases, recover, lease-updates or secret-puts (scale.go).
 	Mode string `json:"mode"`
 	// For connect: the connections are spread over these, beginning with the leader.
 	Endpoints   []string `json:"endpoints"`
@@ -40,6 +42,13 @@ type command struct {
 	Watchers   int    `json:"watchers"`
 	// For the mix: objects in a page of a list, or 0 for no lists.
 	PageSize int64 `json:"pageSize"`
+	// For the mix: true for no compactions.
+	KeepsHistory bool `json:"keepsHistory"`
+	// For fill-corpus: the bytes to write, and the share of the writes that update an existing object.
+	Bytes       int64   `json:"bytes"`
+	UpdateShare float64 `json:"updateShare"`
+	// For corpus and sample: the file.
+	Path string `json:"path"`
 	// For route.
 	Routes []route `json:"routes"`
 }
@@ -48,6 +57,7 @@ type driver struct {
 	tls      *tls.Config
 	clients  []*clientv3.Client
 	objects  *objects
+	families []*family
 	seed     uint64
 	stop     chan struct{}
 	recorder *recorder
@@ -112,6 +122,20 @@ func (d *driver) execute(c command) any {
 		return d.runKeys(c)
 	case "mix", "pod-updates":
 		return d.runMix(c)
+	case "corpus":
+		d.loadCorpus(c.Path)
+	case "sample":
+		d.writeSample(c)
+	case "fill-corpus":
+		d.fillCorpus(c)
+	case "fill-leases":
+		d.create(&d.objects.leases, leaseKind, c.Keys, rand.New(rand.NewPCG(d.seed, 1<<32)))
+	case "recover":
+		d.recoverObjects()
+	case "lease-updates":
+		return d.runLeaseUpdates(c)
+	case "secret-puts":
+		return d.runSecretPuts(c)
 	case "route":
 		d.recorder.route(c)
 	case "drain":

@@ -48,17 +48,19 @@ type list struct {
 func (d *driver) fillMix() {
 	d.objects = &objects{}
 	random := rand.New(rand.NewPCG(d.seed, 1<<32))
-	create := func(p *pool, k *kind, count int) {
-		for range count {
-			p.add(k.newObject(random))
-		}
-		d.fill(count, k.bytesMax, func(i int, random *rand.Rand) (string, string) {
-			return p.idle[i].key(), p.idle[i].newValue(random)
-		}, func(i int, revision int64) { p.idle[i].revision = revision })
-	}
-	create(&d.objects.leases, leaseKind, leaseCount)
-	create(&d.objects.pods, podKind, podCount)
+	d.create(&d.objects.leases, leaseKind, leaseCount, random)
+	d.create(&d.objects.pods, podKind, podCount, random)
 	check(d.objects.grantEventLease(context.Background(), d.clients[0]))
+}
+
+// create fills an empty pool.
+func (d *driver) create(p *pool, k *kind, count int, random *rand.Rand) {
+	for range count {
+		p.add(k.newObject(random))
+	}
+	d.fill(count, k.bytesMax, func(i int, random *rand.Rand) (string, string) {
+		return p.idle[i].key(), p.idle[i].newValue(random)
+	}, func(i int, revision int64) { p.idle[i].revision = revision })
 }
 
 func (d *driver) runMix(c command) result {
@@ -73,7 +75,9 @@ func (d *driver) runMix(c command) result {
 	var lists []list
 	var compactionError error
 	group.Go(func() { lists = d.listRegularly(l) })
-	group.Go(func() { compactionError = d.compactRegularly(l) })
+	if !c.KeepsHistory {
+		group.Go(func() { compactionError = d.compactRegularly(l) })
+	}
 	d.run(l, d.objects.send)
 	group.Wait()
 	r := l.summarize()
@@ -194,7 +198,7 @@ func (d *driver) listRegularly(l *load) (lists []list) {
 
 func listPods(ctx context.Context, client *clientv3.Client, pageSize int64) list {
 	began := time.Now()
-	from, end := podKind.prefix, clientv3.GetPrefixRangeEnd(podKind.prefix)
+	from, end := listedPrefix(), clientv3.GetPrefixRangeEnd(listedPrefix())
 	var revision, read, total int64
 	ended := func(outcome string) list {
 		return list{Seconds: time.Since(began).Seconds(), Share: float64(read) / float64(max(total, 1)), Outcome: outcome}

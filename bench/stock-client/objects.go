@@ -14,12 +14,14 @@ type kind struct {
 	prefix, apiVersion, name string
 	bytesMin, bytesMax       int
 	namespaces               int
+	// If set, objects are copies of the corpus, which decides their names and sizes.
+	family *family
 }
 
 var (
-	leaseKind = &kind{"/registry/leases/", "coordination.k8s.io/v1", "Lease", 500, 500, 1}
-	podKind   = &kind{"/registry/pods/", "v1", "Pod", 2000, 8000, 50}
-	eventKind = &kind{"/registry/events/", "v1", "Event", 500, 900, 50}
+	leaseKind = &kind{"/registry/leases/", "coordination.k8s.io/v1", "Lease", 500, 500, 1, nil}
+	podKind   = &kind{"/registry/pods/", "v1", "Pod", 2000, 8000, 50, nil}
+	eventKind = &kind{"/registry/events/", "v1", "Event", 500, 900, 50, nil}
 )
 
 type object struct {
@@ -28,20 +30,31 @@ type object struct {
 	bytes           int
 	// 0 before its creation.
 	revision int64
+	// If set, the object is a copy of this template, and name is its whole key.
+	template *template
 }
 
 func (k *kind) newObject(random *rand.Rand) *object {
+	if k.family != nil {
+		return k.family.newCopy(random)
+	}
 	namespace := fmt.Sprintf("namespace-%d", random.IntN(k.namespaces))
 	name := fmt.Sprintf("object-%016x", random.Uint64())
 	return &object{kind: k, namespace: namespace, name: name, bytes: k.bytesMin + random.IntN(k.bytesMax-k.bytesMin+1)}
 }
 
 func (o *object) key() string {
+	if o.template != nil {
+		return o.name
+	}
 	return o.kind.prefix + o.namespace + "/" + o.name
 }
 
 // newValue is a runtime.Unknown around an object with metadata only. An annotation of fresh random text gives it its size.
 func (o *object) newValue(random *rand.Rand) string {
+	if o.template != nil {
+		return o.template.render(o.name, random)
+	}
 	const framingBytes = 36
 	textBytes := o.bytes - framingBytes - len(o.name) - len(o.namespace) - len(o.kind.apiVersion) - len(o.kind.name)
 	annotation := field(field(nil, 1, []byte("payload")), 2, randomText(textBytes, random))
@@ -69,9 +82,13 @@ type pool struct {
 	idle  []*object
 }
 
+// take returns nil if the pool is empty.
 func (p *pool) take(random *rand.Rand) *object {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
+	if len(p.idle) == 0 {
+		return nil
+	}
 	at, last := random.IntN(len(p.idle)), len(p.idle)-1
 	o := p.idle[at]
 	p.idle[at] = p.idle[last]

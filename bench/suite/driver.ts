@@ -10,9 +10,24 @@ import type { TlsFiles } from '../load/systems.ts';
 
 const SOURCE = join(import.meta.dirname, '../stock-client');
 
+type CorpusMode = 'corpus' | 'sample' | 'fill-corpus' | 'fill-leases' | 'recover' | 'lease-updates' | 'secret-puts';
+
 /** The fields are explained in bench/stock-client/main.go. */
 export interface Command {
-	readonly mode: 'connect' | 'compact' | 'fill' | 'fill-mix' | 'put' | 'get' | 'mix' | 'pod-updates' | 'route' | 'drain' | 'watch' | 'history';
+	readonly mode:
+		| 'connect'
+		| 'compact'
+		| 'fill'
+		| 'fill-mix'
+		| 'put'
+		| 'get'
+		| 'mix'
+		| 'pod-updates'
+		| 'route'
+		| 'drain'
+		| 'watch'
+		| 'history'
+		| CorpusMode;
 	readonly endpoints?: readonly string[];
 	readonly connections?: number;
 	readonly rate?: number;
@@ -25,6 +40,10 @@ export interface Command {
 	readonly valueBytes?: number;
 	readonly watchers?: number;
 	readonly pageSize?: number;
+	readonly keepsHistory?: boolean;
+	readonly bytes?: number;
+	readonly updateShare?: number;
+	readonly path?: string;
 	readonly routes?: readonly Route[];
 }
 

@@ -10,9 +10,9 @@ export interface Load {
 }
 
 /** 64 requests in flight on each of three connections. */
-const FULL_LOAD_CLIENTS = 192;
+export const FULL_LOAD_CLIENTS = 192;
 /** The default of client-go's pager and of kubectl. */
-const PAGE_SIZE = 500;
+export const PAGE_SIZE = 500;
 const SMALL = { prefix: '/small/', keys: 10_000, valueBytes: 256 };
 const HOT = { prefix: '/hot/', keys: 1_000, valueBytes: 256 };
 const COLD = { prefix: '/cold/', keys: 100_000, valueBytes: 256 };

@@ -96,9 +96,9 @@ export class Session {
 		await this.connect(this.servers.endpoints);
 	}
 
-	/** Waits briefly for background work to finish, which would otherwise take CPU time from the next system. */
-	async settle(): Promise<void> {
-		for (let poll = 0; poll < SETTLE_POLLS_MAX; poll++) {
+	/** Waits for background work to finish, which would otherwise take CPU time from the next system. */
+	async settle(pollsMax = SETTLE_POLLS_MAX): Promise<void> {
+		for (let poll = 0; poll < pollsMax; poll++) {
 			const before = readThreads(this.#pids);
 			await pause(SETTLE_POLL_MS);
 			const used = perRequest(before, readThreads(this.#pids), 1).reduce((sum, thread) => sum + thread.cpuMicroseconds, 0);
@@ -127,9 +127,14 @@ export class Session {
 		if (warmUp !== null) {
 			await this.driver.run({ ...command, ...warmUp, seconds: timing.warmup });
 		}
+		return this.observe(load, { ...command, ...timing, ...(warmUp && { warmup: 0 }) }, onBegin);
+	}
+
+	/** Runs a command whose data exists already. `load` only labels the sample. */
+	async observe(load: string, command: Command, onBegin: () => void = () => {}): Promise<Sample> {
 		const threads: Record<Mark, Threads> = { begin: new Map(), end: new Map() };
 		const writtenBefore = writtenBytes(this.options.dataRoot) ?? Number.NaN;
-		const result = await this.driver.run({ ...command, ...timing, ...(warmUp && { warmup: 0 }) }, (mark) => {
+		const result = await this.driver.run(command, (mark) => {
 			threads[mark] = readThreads(this.#pids);
 			if (mark === 'begin') {
 				onBegin();

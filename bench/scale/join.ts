@@ -1,0 +1,147 @@
+/** The cases `join` and `hash`. They share a learner, because the initial corruption check needs a peer. */
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { freePorts } from '../load/systems.ts';
+import { Member } from './member.ts';
+import type { Run } from './run.ts';
+import type { Store } from './store.ts';
+
+interface Proxy {
+	/** The bytes in both directions so far. */
+	bytes: number;
+	isCut: boolean;
+	close(): void;
+}
+
+/** Requests per second. */
+const RATE = 500;
+
+export async function measureHash(run: Run): Promise<void> {
+	for (let round = 0; round < run.options.runs; round++) {
+		for (const system of run.compared) {
+			const { member } = await run.store(system);
+			// A new revision prevents a cached response.
+			await member.put();
+			const began = performance.now();
+			await member.call('maintenance/hashkv');
+			run.record(`${system} HashKV, s`, (performance.now() - began) / 1_000);
+		}
+	}
+	for (const system of run.quorates) {
+		run.compare({ of: `${system} HashKV, s`, to: 'etcd HashKV, s' }, { atMost: 2 });
+	}
+	if (!run.options.cases.includes('join')) {
+		await measureJoin(run);
+	}
+}
+
+export async function measureJoin(run: Run): Promise<void> {
+	for (const system of run.compared) {
+		await withLearner(run, await run.store(system));
+	}
+	for (const system of run.quorates) {
+		run.compare({ of: `${system} write p99 during join, ms`, to: `${system} write p99 before join, ms` }, { atMost: 2 });
+		for (const what of ['learner caught up, s', 'ready with InitialCorruptCheck, s']) {
+			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` }, { atMost: 1 });
+		}
+	}
+}
+
+async function withLearner(run: Run, store: Store): Promise<void> {
+	const { member } = store;
+	const { system, directory } = member.options;
+	const [clientPort = 0, peerPort = 0, proxyPort = 0] = await freePorts(3);
+	const urls = { peerUrl: `http://127.0.0.1:${proxyPort}`, joins: `${member.name}=${member.options.peerUrl}` };
+	const learner = new Member({ system, name: 'learner', directory: `${directory}-learner`, clientPort, peerPort, ...urls, cgroup: null });
+	const removeLearner = async (): Promise<void> => {
+		await learner.stop();
+		// Its log is kept, for the diagnosis of a slow join.
+		rmSync(join(learner.options.directory, 'data'), { recursive: true, force: true });
+		await resetMembership(member);
+	};
+	await removeLearner();
+	run.recordSample(`${system} write p99 before join, ms`, await store.mix(RATE, run.options.seconds), 'writeP99');
+	const before = await member.status();
+	// etcd sends its whole file, and quorate only the data in use.
+	const snapshotBytes = Math.min(member.diskSpace().storeFile, Number(system === 'etcd' ? before.dbSize : before.dbSizeInUse));
+	const proxy = await startProxy({ port: proxyPort, targetPort: peerPort, cutAtBytes: snapshotBytes / 2 });
+	try {
+		const during = await store.mixDuring('a join', RATE, () => addLearner(member, learner));
+		run.recordSample(`${system} write p99 during join, ms`, during.sample, 'writeP99');
+		run.record(`${system} learner caught up, s`, during.seconds);
+		run.record(`${system} bytes through the proxy, GB`, proxy.bytes / 1e9);
+		run.record(`${system} transfer cut at, GB`, proxy.isCut ? snapshotBytes / 2e9 : Number.NaN);
+		run.judge(`${system} cuts of the transfer`, Number(proxy.isCut), { atLeast: 1 });
+		run.judge(`${system} elections during join`, Number((await member.status()).raftTerm) - Number(before.raftTerm), { atMost: 0 });
+		if (run.options.cases.includes('hash')) {
+			await learner.until('caught up', () => hasCaughtUp(learner, member));
+			store.disconnect();
+			await member.stop();
+			run.record(`${system} ready with InitialCorruptCheck, s`, await member.start(['--feature-gates=InitialCorruptCheck=true']));
+		}
+	} finally {
+		proxy.close();
+		await removeLearner();
+	}
+	await store.settle();
+}
+
+async function addLearner(member: Member, learner: Member): Promise<void> {
+	await member.call('cluster/member/add', { peerURLs: [learner.options.peerUrl], isLearner: true });
+	await learner.launch();
+	await learner.until('caught up', () => hasCaughtUp(learner, member));
+}
+
+/** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
+async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
+	await learner.status();
+	const target = Number((await leader.status()).raftAppliedIndex);
+	await new Promise((resume) => setTimeout(resume, 100));
+	return Number((await learner.status()).raftAppliedIndex) >= target;
+}
+
+/** Removes all other members, and updates the peer URL, which differs in each invocation. */
+async function resetMembership(member: Member): Promise<void> {
+	const own = (await member.status()).header.member_id;
+	const { members } = await member.call<{ readonly members: readonly { readonly ID: string }[] }>('cluster/member/list');
+	for (const { ID } of members.filter((each) => each.ID !== own)) {
+		await member.call('cluster/member/remove', { ID });
+	}
+	await member.call('cluster/member/update', { ID: own, peerURLs: [member.options.peerUrl] });
+}
+
+/** Forwards TCP connections, and closes all of them once, when `cutAtBytes` have passed. */
+async function startProxy(options: { readonly port: number; readonly targetPort: number; readonly cutAtBytes: number }): Promise<Proxy> {
+	const sockets = new Set<Socket>();
+	const cut = (): void => {
+		for (const socket of sockets) {
+			socket.destroy();
+		}
+	};
+	const forward = (from: Socket, to: Socket): void => {
+		sockets.add(from);
+		from.pipe(to);
+		from.on('error', () => to.destroy()).on('close', () => sockets.delete(from));
+		from.on('data', ({ length }) => {
+			proxy.bytes += length;
+			if (!proxy.isCut && proxy.bytes >= options.cutAtBytes) {
+				proxy.isCut = true;
+				cut();
+			}
+		});
+	};
+	const server = createServer({ noDelay: true }, (incoming) => {
+		const outgoing = connect({ host: '127.0.0.1', port: options.targetPort, noDelay: true });
+		forward(incoming, outgoing);
+		forward(outgoing, incoming);
+	});
+	const close = (): void => {
+		server.close();
+		cut();
+	};
+	const proxy: Proxy = { bytes: 0, isCut: false, close };
+	await once(server.listen(options.port, '127.0.0.1'), 'listening');
+	return proxy;
+}

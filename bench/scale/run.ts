@@ -1,0 +1,104 @@
+/** The state that the cases of one invocation share: the options, the open stores, and the results so far. */
+import { writeFileSync } from 'node:fs';
+import { spread } from '../load/report.ts';
+import { type Sample, showNumber } from '../suite/sample.ts';
+import type { SystemName } from './member.ts';
+import { Store } from './store.ts';
+
+export interface RunOptions {
+	readonly cases: readonly string[];
+	readonly systems: readonly SystemName[];
+	readonly gigabytes: number;
+	readonly largeGigabytes: number;
+	readonly seconds: number;
+	readonly runs: number;
+	readonly dataRoot: string;
+	readonly corpus: string;
+	/** The path of the result file. */
+	readonly out: string;
+	readonly machine: object;
+}
+
+export type Limit = { readonly atMost: number } | { readonly atLeast: number };
+
+interface Verdict {
+	readonly name: string;
+	readonly value: number;
+	readonly limit: Limit;
+	readonly isMet: boolean;
+}
+
+export class Run {
+	readonly options: RunOptions;
+	/** The systems of all cases but `space`, with etcd first. */
+	readonly compared: readonly SystemName[];
+	readonly quorates: readonly SystemName[];
+	readonly verdicts: Verdict[] = [];
+	readonly failures: string[] = [];
+	/** One value per run. */
+	readonly #figures: Record<string, number[]> = {};
+	readonly #samples: (Sample & { readonly name: string })[] = [];
+	readonly #stores = new Map<SystemName, Store>();
+
+	constructor(options: RunOptions) {
+		this.options = options;
+		this.compared = options.systems.filter((system) => system !== 'off');
+		this.quorates = this.compared.filter((system) => system !== 'etcd');
+	}
+
+	/** Opens the system's filled store, which stays open until `closeStores`. */
+	async store(system: SystemName): Promise<Store> {
+		let store = this.#stores.get(system);
+		if (store === undefined) {
+			store = await Store.create({ ...this.options, system, cgroup: null });
+			this.#stores.set(system, store);
+			await store.open();
+		}
+		return store;
+	}
+
+	async closeStores(): Promise<void> {
+		await Promise.all([...this.#stores.values()].map((store) => store.close()));
+		this.#stores.clear();
+	}
+
+	record(name: string, value: number): void {
+		this.#figures[name] = [...(this.#figures[name] ?? []), value];
+		console.log(`FIGURE ${name}: ${showNumber(value)}`);
+		this.save();
+	}
+
+	/** Records one figure of a sample. Failed requests get a missed verdict of their own. */
+	recordSample(name: string, sample: Sample, figure: 'throughput' | 'writeP99'): void {
+		this.#samples.push({ name, ...sample });
+		this.record(name, sample.figures[figure] ?? Number.NaN);
+		if (errorsOf(sample) > 0) {
+			this.judge(`${name}: failed requests`, errorsOf(sample), { atMost: 0 });
+		}
+	}
+
+	/** Judges the median ratio over the runs, if both figures were measured. */
+	compare({ of, to }: { readonly of: string; readonly to: string }, limit: Limit): void {
+		const [above, below] = [this.#figures[of], this.#figures[to]];
+		if (above !== undefined && below !== undefined) {
+			this.judge(`${of} / ${to}`, spread(above.map((value, run) => value / (below[run] ?? Number.NaN))).median, limit);
+		}
+	}
+
+	judge(name: string, value: number, limit: Limit): void {
+		const isMet = 'atMost' in limit ? value <= limit.atMost : value >= limit.atLeast;
+		this.verdicts.push({ name, value, limit, isMet });
+		const bound = 'atMost' in limit ? `at most ${limit.atMost}` : `at least ${limit.atLeast}`;
+		console.log(`${isMet ? 'MET' : 'MISSED'} ${name}: ${value.toFixed(3)}, ${bound}`);
+		this.save();
+	}
+
+	save(): void {
+		const { options, verdicts, failures } = this;
+		writeFileSync(options.out, `${JSON.stringify({ options, verdicts, failures, figures: this.#figures, samples: this.#samples }, null, '\t')}\n`);
+	}
+}
+
+export function errorsOf({ errors }: Sample): number {
+	return Object.values(errors).reduce((sum, count) => sum + count, 0);
+}
