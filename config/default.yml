@@ -161,9 +161,13 @@ watch-progress-notify-interval: "10m0s"
 
 # ---- Space and integrity ----
 
-# Maximum size of the store in bytes, counting only pages in use. Above this size, puts fail with NOSPACE. 0 means 2
-# GiB, and a negative value disables the quota.
+# Maximum size of the store in bytes, counting only pages in use, after compression. Above this size, puts fail with
+# NOSPACE. 0 means 2 GiB, and a negative value disables the quota.
 quota-backend-bytes: 0
+
+# Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
+# zstd, off.
+value-compression: "zstd"
 
 # Unit of --auto-compaction-retention: time (periodic) or revisions (revision). One of periodic, revision.
 auto-compaction-mode: "periodic"

@@ -34,6 +34,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 			tickMilliseconds: config.heartbeatInterval,
 			electionTicks: electionTicks(config),
 			slowApplyMilliseconds: config.warningApplyDuration,
+			compressesValues: config.valueCompression === 'zstd',
 			prefixesMax: config.metricsPrefixes,
 			maintenance: maintenanceOptions(config, () => withWalHeadroom(environment.headroomBytes(), walDirectory)),
 		},

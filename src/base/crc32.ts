@@ -54,19 +54,29 @@ const BYTE = 0x00800000;
 
 /** `polynomial` is in reversed bit order. */
 export function makeCrcShift(polynomial: number): CrcShift {
-	/** The factors that shift by 1, 2, 4, ... bytes, computed on demand. Each is the square of the previous one. */
-	const powers = [BYTE];
+	/** The tables that shift by 1, 2, 4, ... bytes, computed on demand. The factor of each is the square of the previous one. */
+	const tables: Int32Array[] = [];
+	let factor = BYTE;
 	return (crc, bytes) => {
-		let shifted = crc;
+		let shifted = crc | 0;
 		for (let bit = 0, left = bytes; left > 0; bit++, left = Math.floor(left / 2)) {
-			const power = powers[bit] as number;
-			powers[bit + 1] ??= multiply(polynomial, power, power);
+			if (bit === tables.length) {
+				tables.push(productsOf(polynomial, factor));
+				factor = multiply(polynomial, factor, factor);
+			}
 			if (left % 2 === 1) {
-				shifted = multiply(polynomial, power, shifted);
+				const table = tables[bit] as Int32Array;
+				const low = (table[shifted & 0xff] as number) ^ (table[256 + ((shifted >>> 8) & 0xff)] as number);
+				shifted = low ^ (table[512 + ((shifted >>> 16) & 0xff)] as number) ^ (table[768 + (shifted >>> 24)] as number);
 			}
 		}
-		return shifted | 0;
+		return shifted;
 	};
+}
+
+/** Entry k * 256 + b is the product of `factor` and the CRC whose byte k is b, and whose other bytes are 0. */
+function productsOf(polynomial: number, factor: number): Int32Array {
+	return Int32Array.from({ length: 1_024 }, (_, i) => multiply(polynomial, factor, (i & 0xff) << (8 * (i >>> 8))));
 }
 
 /** Multiplies two polynomials over GF(2), modulo the CRC polynomial. */

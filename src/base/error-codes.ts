@@ -116,6 +116,8 @@ export const CODES = {
 	storage_stalled: row(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', true),
 	/** Not in etcd. While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
 	v2_share_exceeded: row(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
+	/** The writes of the request have taken effect. etcd's gRPC library reports the same status. */
+	response_too_large: row(120, GRPC.resourceExhausted, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
 } as const satisfies Record<string, CodeRow>;
 
 export type CodeName = keyof typeof CODES;

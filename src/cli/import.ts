@@ -96,11 +96,14 @@ function makeDirectory(
 	{ auth, records, revision, hash }: SnapshotStatus,
 ): Promise<number> {
 	const report = reporter('imported');
+	const compressesValues = config.valueCompression === 'zstd';
 	const stateOf = () => ({ source: `snapshot of revision ${revision} with hash ${hash.toString(16)}`, bumpRevision, withoutAuth });
 	return bootstrapDirectory<number>(config, stateOf, (dataDirectory, founding) =>
 		withPathInErrors(file, () =>
 			runToCompletion(
-				importSnapshot(reader, { dataDirectory, founding, auth, bumpRevision, withV2Access: !withoutAuth }, (done) => report(done, records)),
+				importSnapshot(reader, { dataDirectory, founding, auth, bumpRevision, withV2Access: !withoutAuth, compressesValues }, (done) =>
+					report(done, records),
+				),
 			),
 		),
 	);

@@ -85,7 +85,8 @@ export async function takeOver(config: TakeoverConfig, directory: DataDirectory,
 		removePartialData(directory.path);
 		const report = reporter(logger, 'converted');
 		const written = await withRollback(directory.path, async () => {
-			const made = await runInTimeSlices(writeTakeover(directory.path, { source, plan, auth: status.auth }, (done) => report(done, status.records)));
+			const takeover = { source, plan, auth: status.auth, compressesValues: config.valueCompression === 'zstd' };
+			const made = await runInTimeSlices(writeTakeover(directory.path, takeover, (done) => report(done, status.records)));
 			if (fingerprintOf(listMemberFolder(directory.path, config.walDir)) !== stamp) {
 				throw new FatalError('data_dir_busy', `${folder.path}: the data changed while it was being read: stop etcd on all members first`);
 			}

@@ -53,6 +53,7 @@ const WITH_FIELD = [
 	'max-concurrent-streams',
 	'watch-progress-notify-interval',
 	'quota-backend-bytes',
+	'value-compression',
 	'corrupt-check-time',
 	'metrics-prefixes',
 	'compact-hash-check-time',

@@ -1,5 +1,6 @@
 /** Tests quorate under the names etcd, etcdctl and etcdutl, as real processes. Expected hashes come from Debian's etcd and etcdctl. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -97,7 +98,7 @@ describe('etcd commands: a member called as etcd', () => {
 	});
 
 	test('after etcdutl defrag, it serves the same data from a smaller file', async () => {
-		await Promise.all(Array.from({ length: 20 }, (_, i) => member.client.put('key', String(i).padEnd(50_000))));
+		await Promise.all(Array.from({ length: 20 }, (_, i) => member.client.put('key', `${i} ${randomBytes(37_500).toString('base64')}`)));
 		await mustEtcdctl([member.clientUrl], ['compaction', '--physical', String(await member.client.put('key', 'last'))]);
 		await member.client.put('other', '1');
 		const hash = await member.client.hashKv();

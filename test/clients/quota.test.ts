@@ -3,6 +3,7 @@
  * free space differently (known-differences.md, `nospace-clears`), so the recovery is not compared: both only have to accept puts again.
  */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
@@ -31,7 +32,7 @@ function etcdctl(member: Member, args: readonly string[], input = ''): Command {
 async function fill(member: Member): Promise<void> {
 	for (let i = 0; i < PUTS_MAX; i++) {
 		try {
-			await member.client.put(`fill/${i}`, 'x'.repeat(VALUE_BYTES));
+			await member.client.put(`fill/${i}`, randomBytes(VALUE_BYTES).toString('base64').slice(0, VALUE_BYTES));
 		} catch (error) {
 			assert.ok(error instanceof RpcError && error.message.includes(NO_SPACE_ERROR), String(error));
 			return;

@@ -76,7 +76,7 @@ let ann: string;
 let root: string;
 
 before(async () => {
-	member = await startMember({ flags: { 'bcrypt-cost': '4', 'quota-backend-bytes': String(QUOTA_BYTES) } });
+	member = await startMember({ flags: { 'bcrypt-cost': '4', 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off' } });
 	client = new AuthClient(member.clientUrl);
 	root = await client.enable('root');
 	await client.addOwner('ann', 'ann', 'a/', root);

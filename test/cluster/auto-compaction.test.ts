@@ -22,7 +22,9 @@ async function isCompacted(member: Member, revision: number): Promise<boolean> {
 	}
 }
 
-const members = useCluster(3, { flags: { 'auto-compaction-retention': '1s', 'quota-backend-bytes': String(QUOTA_BYTES) } });
+const members = useCluster(3, {
+	flags: { 'auto-compaction-retention': '1s', 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off' },
+});
 
 test('cluster: auto compaction: all members compact after the retention period, also under the next leader', async () => {
 	const cluster = members();

@@ -24,7 +24,7 @@ let isWriting = true;
 let writer: Promise<void>;
 
 before(async () => {
-	cluster = await startFaultyMembers({ 'quota-backend-bytes': String(QUOTA_BYTES) });
+	cluster = await startFaultyMembers({ 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off' });
 	writer = write();
 });
 

@@ -26,7 +26,7 @@ let cluster: Cluster;
 let load: PutWorkload;
 
 before(async () => {
-	cluster = await startCluster(3, { flags: { 'quota-backend-bytes': String(2 ** 35), 'election-timeout': '2000' } });
+	cluster = await startCluster(3, { flags: { 'quota-backend-bytes': String(2 ** 35), 'election-timeout': '2000', 'value-compression': 'off' } });
 	const { clientUrl, client } = await cluster.leader();
 	await fillManyKeys(clientUrl, { keys: KEYS, versions: 1, valueBytes: 7_000 });
 	for (let at = 0; at < KEYS; at += 500) {
@@ -137,7 +137,7 @@ test('cluster: defragment: a member that is killed in the middle loses nothing',
 
 fullTest('cluster: defragment: snapshots, backups and the log archive stay whole while the store is replaced again and again', async () => {
 	const target = makeTempDirectory('backups');
-	const member = await startMember({ flags: { 'backup-target': target, 'backup-log-interval': '1s' } });
+	const member = await startMember({ flags: { 'backup-target': target, 'backup-log-interval': '1s', 'value-compression': 'off' } });
 	const writes = new PutWorkload({ endpoints: [member.clientUrl], writers: 2, valueBytes: 200, isPaced: true, deadlineMs: 60_000 });
 	await fillManyKeys(member.clientUrl, { keys: 2_000, versions: 1, valueBytes: 3_000 });
 	writes.start();

@@ -41,7 +41,7 @@ async function putUntilRefused(member: Member): Promise<number> {
 }
 
 test('storage: full disk: NOSPACE is raised before a write fails, and cleared once there is free space', async () => {
-	const member = await startMember({ dataDir: path.join(mounted, 'm1') });
+	const member = await startMember({ dataDir: path.join(mounted, 'm1'), flags: { 'value-compression': 'off' } });
 	const done = await putUntilRefused(member);
 	const { bavail, bsize } = statfsSync(mounted);
 	console.log(`figure: ${done} puts of 1 MiB on ${SIZE_MIB} MiB, rejected with ${Math.round((bavail * bsize) / MIB)} MiB free`);
@@ -66,7 +66,7 @@ test('storage: full disk: NOSPACE is raised before a write fails, and cleared on
 });
 
 test('storage: full disk: if the disk fills up anyway, the member exits with disk_full and restarts once there is free space', async () => {
-	const member = await startMember({ dataDir: path.join(mounted, 'm2') });
+	const member = await startMember({ dataDir: path.join(mounted, 'm2'), flags: { 'value-compression': 'off' } });
 	await member.client.put('before', 'kept');
 	// Another process suddenly takes all the free space.
 	const ballast = path.join(mounted, 'ballast');

@@ -81,7 +81,7 @@ async function rollForwardAndBack(roll: Roll, [m1, m2, m3]: readonly Member[]): 
 	await roll.sendSnapshot(m1, m3);
 	await roll.switchTo(m2, 'current');
 	await roll.switchTo(m3, 'current');
-	await roll.assertVersion(m3, 3);
+	await roll.assertVersion(m3, 4);
 	await roll.switchTo(m1, OLD);
 	await roll.assertVersion(m2, 2);
 	await roll.switchTo(m2, OLD);

@@ -70,6 +70,7 @@ function steps(ctl: string): readonly string[] {
 	// The checks may report problems of the test machine, such as a data directory on tmpfs.
 	const checks = blockWith(PAGE, 'upgrade --check').replaceAll(/^/gm, 'check ');
 	const versions = checks.split('\n')[0] ?? '';
+	const waiting = inline('compressed_values');
 	const roll = (fragment: string): readonly string[] => MACHINES.flatMap((machine) => [on(machine, blockWith(PAGE, fragment)), 'healthy']);
 	return [
 		...MACHINES.flatMap((machine) => [configuration(machine), on(machine, 'systemctl start quorate')]),
@@ -82,6 +83,8 @@ function steps(ctl: string): readonly string[] {
 		...roll('git pull'),
 		section('upgraded'),
 		'data | diff before -',
+		// The earlier release cannot start until this value has been decompressed.
+		`until etcdctl put large $(seq -s , -f 'item-%06g' 1000) && ${waiting} | grep -q ' [1-9]'; do sleep 0.3; done; data > before`,
 		versions,
 		downgrade(blockWith(PAGE, 'downgrade validate')),
 		section('enabled'),
@@ -90,6 +93,7 @@ function steps(ctl: string): readonly string[] {
 		section('canceled'),
 		versions,
 		downgrade(blockWith(PAGE, 'downgrade validate')),
+		...MACHINES.map((machine) => `until ${waiting.replace('0.1:', `0.${machine}:`)} | grep -q ' 0$'; do sleep 0.3; done`),
 		...roll('git checkout'),
 		section('downgraded'),
 		'data | diff before -',
@@ -118,9 +122,9 @@ test('compat: the upgrades page: its commands upgrade and downgrade a cluster wi
 	const { stdout, transcript } = await withFreshPorts(runPage);
 	const output = (name: string): string => stdout.split(`== ${name}\n`)[1]?.split('\n== ')[0]?.replaceAll(/\n +/g, ' ') ?? '';
 	assert.match(output('before'), /no member reports a cluster version[\s\S]*opens the data without converting it/, transcript);
-	assert.match(output('upgraded'), /the cluster version is 3[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, transcript);
+	assert.match(output('upgraded'), /the cluster version is 4[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, transcript);
 	assert.match(output('enabled'), /"DowngradeTargetVersion" : "0.1.0"\n"DowngradeEnabled" : true[\s\S]*Downgrade cancel success/, transcript);
-	assert.match(output('canceled'), /the cluster version is 3/, transcript);
+	assert.match(output('canceled'), /the cluster version is 4/, transcript);
 	assert.equal(output('downgraded').match(/m\d 0\.1\.0/g)?.length, MACHINES.length, transcript);
 	assert.match(output('again'), /the cluster version is 2/, transcript);
 	assert.doesNotMatch(output('again'), /a downgrade to/, transcript);

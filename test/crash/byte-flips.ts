@@ -43,7 +43,7 @@ const BLOCK = 64;
 
 /** Creates a member with data in every tree, in its WAL and in the log's LMDB file, and shuts it down cleanly. */
 export async function makePristine(directory: string): Promise<Pristine> {
-	const member = await startMember();
+	const member = await startMember({ flags: { 'value-compression': 'off' } });
 	const { client } = member;
 	for (let i = 0; i < PUTS; i += 10) {
 		const size = i % 3 === 0 ? VALUE_BYTES : 40;

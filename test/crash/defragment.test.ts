@@ -20,7 +20,7 @@ const STEPS = ['mkdirSync', 'fsyncSync', 'fdatasyncSync', 'writeFileSync', 'rena
 let original: string;
 
 before(async () => {
-	const member = await startMember();
+	const member = await startMember({ flags: { 'value-compression': 'off' } });
 	await Promise.all(Array.from({ length: 40 }, (_, i) => member.client.put(`key${i % 4}`, String(i).padEnd(50_000))));
 	await mustEtcdctl([member.clientUrl], ['compaction', '--physical', String(await member.client.put('last', '1'))]);
 	member.client.close();

@@ -23,7 +23,7 @@ export function alterValue(dataDirectory: string, key: string, value: string): v
 		const { main, sub } = must(LATEST.get(view, encoder.encode(key)), `${key} in the store`);
 		const record = must(getHistory(view, main, sub), `${key} in the history`);
 		const header = readHeader(main, sub, record);
-		putHistory(view, main, sub, header, { ...decodeKeyValue(readBody(main, sub, record)), value: encoder.encode(value) });
+		putHistory(view, main, sub, header, { ...decodeKeyValue(readBody(view, main, sub, record)), value: encoder.encode(value) });
 	});
 	store.checkpointNow(store.engine.read(appliedPoint));
 	store.close();

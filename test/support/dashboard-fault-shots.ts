@@ -18,7 +18,7 @@ const WRITE_EVERY_MS = 25;
 
 mkdirSync(directory, { recursive: true });
 buildDashboard();
-const { cluster, nodes, end } = await startFaultyMembers({ 'quota-backend-bytes': String(QUOTA_BYTES) });
+const { cluster, nodes, end } = await startFaultyMembers({ 'quota-backend-bytes': String(QUOTA_BYTES), 'value-compression': 'off' });
 const browser = await openBrowser();
 let isWriting = true;
 

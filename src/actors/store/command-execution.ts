@@ -70,6 +70,7 @@ import { replaceMember } from '../../state/members/replacement.ts';
 import { bootstrap, publish } from '../../state/members/table.ts';
 import { executeTune } from '../../state/members/tuning-record.ts';
 import { executeVersionCommand, recordOwnVersion } from '../../state/members/version-commands.ts';
+import type { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../state/mvcc/execute.ts';
 import type { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
@@ -98,6 +99,8 @@ export interface ExecutionContext {
 	readonly counts?: KeyspaceCounts;
 	/** Counts keys and bytes for tenant limits. If omitted, nothing is counted. */
 	readonly watched?: PrefixCounts;
+	/** If omitted, values are stored as they are. */
+	readonly compressor?: ValueCompressor | undefined;
 }
 
 /**
@@ -271,8 +274,8 @@ function checkRevoke({ auth, identity, view }: AuthContext, { id }: RevokeOperat
 	return checkLeaseWrite(auth, identity, view, id);
 }
 
-function leaseContext({ view, state, leaseChanges, counts }: ExecutionContext): LeaseContext {
-	return { view, state, latest: LATEST, changes: leaseChanges, counts };
+function leaseContext({ view, state, leaseChanges, counts, compressor }: ExecutionContext): LeaseContext {
+	return { view, state, latest: LATEST, changes: leaseChanges, counts, compressor };
 }
 
 /** Executes a command that the lessor proposed. Such commands have no response body. */

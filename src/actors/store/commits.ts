@@ -8,7 +8,7 @@ import { type Term, toIndex, workerIdOf } from '../../base/brand.ts';
 import type { ReadView } from '../../base/engine.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { AwaitStore } from '../../protocol/messages.ts';
-import { getHistory } from '../../state/mvcc/history.ts';
+import { getHistory, HEADER_BYTES, keyValueSizeAt, toUncompressed } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { type ReadPoint, readLatestKeyValue } from '../../state/mvcc/range.ts';
 import type { Outbox } from '../actor.ts';
@@ -196,18 +196,21 @@ function getAll(view: ReadView, keys: readonly Uint8Array[]): (Uint8Array | null
 	return kvs;
 }
 
-/** Returns null if the records are too large. The records of a revision are numbered consecutively from 0. */
+/**
+ * Returns null if the records are too large. The records of a revision are numbered consecutively from 0. They are decompressed here, because a
+ * dictionary may be uncommitted too, or be deleted before a watch worker reads the records.
+ */
 function readRecords(view: ReadView, from: number, upTo: number): Uint8Array[][] | null {
 	const revisions: Uint8Array[][] = [];
 	let bytes = 0;
 	for (let main = from; main <= upTo; main++) {
 		const records: Uint8Array[] = [];
 		for (let record = getHistory(view, main, 0); record !== null; record = getHistory(view, main, records.length)) {
-			bytes += record.length;
+			bytes += HEADER_BYTES + keyValueSizeAt(record, 0, record.length);
 			if (bytes > RECORDS_BYTES_MAX) {
 				return null;
 			}
-			records.push(record);
+			records.push(toUncompressed(view, main, records.length, record));
 		}
 		revisions.push(records);
 	}

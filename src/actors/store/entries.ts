@@ -15,6 +15,7 @@ import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { EntryColumns } from '../../protocol/messages.ts';
 import { RESPONSE_FOLLOWS } from '../../protocol/messages.ts';
+import { type FormatGoal, formatGoalOf } from '../../protocol/versions/data-format.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, activeAlarms, NO_ALARMS } from '../../state/alarms/check.ts';
 import { ALARM_NAMES, type Alarm, listAlarms } from '../../state/alarms/table.ts';
@@ -22,6 +23,7 @@ import { AuthTableCache, NO_AUTH } from '../../state/auth/auth-table.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';
 import { leaveJoint } from '../../state/members/replacement.ts';
 import { clusterId, list } from '../../state/members/table.ts';
+import type { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import type { BatchResponses } from './batch-responses.ts';
@@ -68,6 +70,9 @@ const DEFERRABLE: ReadonlySet<number> = new Set([
 	COMMAND_KIND.lease_expire,
 ]);
 
+/** The changes that can affect the cluster version. */
+const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'names', 'versions']);
+
 export class StoreEntries {
 	readonly #self: Self;
 	readonly #logger: Logger;
@@ -79,9 +84,13 @@ export class StoreEntries {
 	#alarms: readonly Alarm[] = [];
 	#activeAlarms: ActiveAlarms = NO_ALARMS;
 	#auth = NO_AUTH;
+	#formatGoal: FormatGoal = 'hold';
+	readonly #compressor: ValueCompressor | undefined;
 	readonly #authTables = new AuthTableCache();
 
-	constructor(self: Self, logger: Logger, meter: StoreMeter = new StoreMeter(STOPPED_CLOCK)) {
+	/** Without `compressor`, new values are never compressed. */
+	constructor(self: Self, logger: Logger, meter: StoreMeter = new StoreMeter(STOPPED_CLOCK), compressor?: ValueCompressor) {
+		this.#compressor = compressor;
 		this.#self = self;
 		this.#logger = logger;
 		this.#meter = meter;
@@ -93,6 +102,7 @@ export class StoreEntries {
 		this.#setAlarms(listAlarms(view));
 		this.#auth = this.#authTables.of(view);
 		this.#locate(view);
+		this.#formatGoal = formatGoalOf(view);
 		const { watched } = this.#meter.space;
 		watched.reopen(view);
 		// Resume counting the keys and bytes of each tenant whose count is incomplete.
@@ -106,6 +116,10 @@ export class StoreEntries {
 		const cluster = clusterId(view);
 		const member = list(view).find((each) => each.id === this.#self.id);
 		this.#member = cluster === null || member === undefined ? null : { slot: member.slot, ids: makeHeaderIds(hexToId(cluster), hexToId(member.id)) };
+	}
+
+	get formatGoal(): FormatGoal {
+		return this.#formatGoal;
 	}
 
 	get authRevision(): number {
@@ -145,6 +159,9 @@ export class StoreEntries {
 		}
 		this.#meter.space.watched.save(view, state.revision);
 		writeStoreState(view, state);
+		if (changes.some((changed) => VERSION_CHANGES.has(changed))) {
+			this.#formatGoal = formatGoalOf(view);
+		}
 		return { state, changes, deferred, leaseChanges, needsCommit };
 	}
 
@@ -217,6 +234,7 @@ export class StoreEntries {
 						leaseChanges: entry.leaseChanges,
 						counts: this.#meter.keyspace,
 						watched: this.#meter.space.watched,
+						compressor: this.#formatGoal === 'compress' ? this.#compressor : undefined,
 					},
 					command.kind,
 					command.body,

@@ -1,10 +1,14 @@
-/** Runs the store's periodic tasks: auto-compaction, clearing NOSPACE, the corruption check, counting keys per prefix, and v2 key expiry. */
+/**
+ * Runs the store's periodic tasks: auto-compaction, clearing NOSPACE, the corruption check, counting keys per prefix, v2 key expiry, and
+ * decompression for a downgrade.
+ */
 import type { RequestId } from '../../base/brand.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { StoreSpace } from '../../state/usage/store-space.ts';
 import type { Outbox } from '../actor.ts';
 import { AutoCompactor, type AutoCompactorOptions } from './auto-compactor.ts';
 import { CorruptionChecker, type CorruptionCheckerOptions, type StorePosition } from './corruption-checker.ts';
+import { StoreDecompressor } from './decompressor.ts';
 import { StoreHasher, type StoreHasherPorts } from './hasher.ts';
 import type { LeaderProposer } from './leader-commands.ts';
 import { PrefixCount } from './prefix-count.ts';
@@ -33,6 +37,8 @@ export interface StoreMaintenancePorts extends StoreHasherPorts {
 	readonly space: StoreSpace;
 	readonly ticksPerSecond: number;
 	readonly logger: Logger;
+	/** True if the store must return to data format 1. */
+	readonly isDowngrading: () => boolean;
 }
 
 export class StoreMaintenance {
@@ -43,6 +49,7 @@ export class StoreMaintenance {
 	readonly quota: QuotaMonitor;
 	readonly corruption: CorruptionChecker;
 	readonly #v2Expiry: V2Expiry;
+	readonly #decompressor: StoreDecompressor;
 	readonly #ports: StoreMaintenancePorts;
 	#ticks = 0;
 
@@ -58,6 +65,12 @@ export class StoreMaintenance {
 			{ ...ports, hasher: this.#hasher, post: (message) => ports.outbox.post('peer', message) },
 		);
 		this.#v2Expiry = new V2Expiry(options.v2Expiry, ports);
+		this.#decompressor = new StoreDecompressor({
+			...ports,
+			isWanted: ports.isDowngrading,
+			mayWrite: ports.mayRead,
+			freeBytes: options.quota.freeBytes,
+		});
 	}
 
 	/** Called when the store was opened, or replaced by a snapshot. */
@@ -73,6 +86,7 @@ export class StoreMaintenance {
 		this.quota.tick();
 		this.corruption.tick(position);
 		this.#v2Expiry.tick();
+		this.#decompressor.tick();
 		this.#mapSpace();
 	}
 

@@ -8,6 +8,7 @@ import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';
 import { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
+import type { CompressionTotals } from '../../state/mvcc/store-state.ts';
 import { StoreSpace } from '../../state/usage/store-space.ts';
 import type { V2Counter, V2Stats } from '../../state/v2/stats.ts';
 import type { LastComparison, StorePosition } from './corruption-checker.ts';
@@ -17,6 +18,7 @@ const SLOW_APPLY_SECONDS = 0.1;
 
 export interface StoreStats extends StorePosition {
 	readonly authRevision: number;
+	readonly compression: CompressionTotals;
 	readonly unixMilliseconds: number;
 	readonly isInstalling: boolean;
 	/** Snapshots that were received completely but could not be installed. */
@@ -91,6 +93,7 @@ export class StoreMeter {
 			this.#sweepMetrics(stats),
 			this.#leaseMetrics(stats),
 			comparisonMetrics(stats),
+			compressionMetrics(stats.compression),
 			this.#applyMetrics(stats),
 			v2Metrics(v2),
 		];
@@ -233,5 +236,12 @@ function v2Metrics(stats: V2Stats): readonly Metric[] {
 			rows((_, failed) => failed),
 		),
 		counter('etcd_debugging_store_expires_total', 'Expired v2 keys and directories.', stats.expireCount),
+	];
+}
+
+function compressionMetrics({ compressedRecords, savedBytes }: CompressionTotals): readonly Metric[] {
+	return [
+		gauge('quorate_store_compressed_values', 'Stored key versions that are compressed. The store has data format 1 if this is 0.', compressedRecords),
+		gauge('quorate_store_compression_saved_bytes', 'Bytes by which the stored values are smaller than the values that clients see.', savedBytes),
 	];
 }

@@ -23,6 +23,7 @@ import type { Inbox } from '../../protocol/routes.ts';
 import { FEATURES, refusalOf } from '../../protocol/versions/features.ts';
 import type { Membership } from '../../raft/state.ts';
 import { membershipOf, removedIds } from '../../state/members/table.ts';
+import { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { encodeTenant } from '../../state/tenants/tenant.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
@@ -56,6 +57,8 @@ export interface StoreOptions {
 	readonly slowApplyMilliseconds?: number;
 	/** --metrics-prefixes. Defaults to 0. */
 	readonly prefixesMax?: number;
+	/** --value-compression. Defaults to false. */
+	readonly compressesValues?: boolean;
 }
 
 export interface StorePorts {
@@ -109,7 +112,8 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits = new StoreCommits(options, ports);
 		this.#checkpoints = new StoreCheckpoints(ports);
 		this.#meter = new StoreMeter(ports.clock ?? STOPPED_CLOCK);
-		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter);
+		const compressor = options.compressesValues === true ? new ValueCompressor() : undefined;
+		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter, compressor);
 		this.#commands = new LeaderCommands({
 			boot: options.boot,
 			slot: () => this.#entries.slot,
@@ -139,6 +143,7 @@ export class StoreActor implements Actor<'store'> {
 			ticksPerSecond: ticksOf(options.tickMilliseconds)(MILLISECONDS_PER_SECOND),
 			nextRequestId: () => this.#commands.nextRequestId(),
 			mayRead: () => this.#mayRunBackgroundWork(),
+			isDowngrading: () => this.#entries.formatGoal === 'decompress',
 		});
 	}
 
@@ -244,6 +249,7 @@ export class StoreActor implements Actor<'store'> {
 		const stats = {
 			applied: this.#applied.index,
 			...this.#keyspace,
+			compression: this.#ports.environment.engine.read(readStoreState),
 			authRevision: this.#entries.authRevision,
 			unixMilliseconds: this.#options.maintenance.v2Expiry.now(),
 			isInstalling: this.#snapshots.isInstalling,

@@ -13,7 +13,14 @@ export const SPACE_OPTIONS = {
 		min: -BYTES_MAX,
 		max: BYTES_MAX,
 		default: 0,
-		help: 'Maximum size of the store in bytes, counting only pages in use. Above this size, puts fail with NOSPACE. 0 means 2 GiB, and a negative value disables the quota.',
+		help: 'Maximum size of the store in bytes, counting only pages in use, after compression. Above this size, puts fail with NOSPACE. 0 means 2 GiB, and a negative value disables the quota.',
+	},
+	'value-compression': {
+		group: 'space',
+		type: 'choice',
+		choices: ['zstd', 'off'],
+		default: 'zstd',
+		help: 'Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so.',
 	},
 	'auto-compaction-mode': {
 		group: 'space',

@@ -8,7 +8,7 @@ import type { ReadView } from '../../base/engine.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { checkStoreRecord } from './check-record.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
-import { getHistory, mustGetHistory, readBody, readHeader, readRevisionKey, revisionKey } from './history.ts';
+import { getHistory, isTombstoneAt, keyOf, mustGetHistory, readBody, readHeader, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { readStoreState } from './store-state.ts';
@@ -80,7 +80,8 @@ export class BackgroundCheck {
 
 	#checkKey(view: ReadView, key: Uint8Array, { main, sub, tombstone }: LatestRecord): void {
 		const version = mustGetHistory(view, main, sub, 'it is the newest version of a key');
-		const isRight = readHeader(main, sub, version).tombstone === tombstone && equalBytes(decodeKeyValue(readBody(main, sub, version)).key, key);
+		verifyRecord(main, sub, version, 0, version.length);
+		const isRight = isTombstoneAt(version, 0) === tombstone && equalBytes(keyOf(version), key);
 		if (!isRight) {
 			throw damagedRecord('latest', key);
 		}
@@ -89,7 +90,8 @@ export class BackgroundCheck {
 	#checkVersion(view: ReadView, revision: Uint8Array, bytes: Uint8Array, compacted: number): void {
 		const { main, sub } = readRevisionKey(revision);
 		const { previousMain, previousSub, previousIsTombstone } = readHeader(main, sub, bytes);
-		const { key } = decodeKeyValue(readBody(main, sub, bytes));
+		// Decompressing also verifies the dictionary and the checksum that hashes rely on.
+		const { key } = decodeKeyValue(readBody(view, main, sub, bytes));
 		const newest = this.#latest.get(view, key);
 		if (newest === null || newest.main < main || (newest.main === main && newest.sub < sub)) {
 			throw missingRecord('latest', key, `the key has a version at revision ${main}`);

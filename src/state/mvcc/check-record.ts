@@ -3,7 +3,7 @@ import { crc32 } from '../../base/crc32.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { readUint32 } from '../../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
-import { readBody, readRevisionKey } from './history.ts';
+import { readRevisionKey, verifyRecord } from './history.ts';
 
 const CRC_BYTES = 4;
 const REVISION_BYTES = 12;
@@ -15,7 +15,7 @@ export function checkStoreRecord(tree: string, key: Uint8Array, bytes: Uint8Arra
 			throw damagedRecord(tree, key);
 		}
 		const { main, sub } = readRevisionKey(key);
-		readBody(main, sub, bytes);
+		verifyRecord(main, sub, bytes, 0, bytes.length);
 		return;
 	}
 	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(key), CRC_BYTES)) {

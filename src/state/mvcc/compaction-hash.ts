@@ -14,8 +14,8 @@ import { type ReadView, skim, type WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
-import { BUCKET_HASH, type HashedRevision, hashedBytes, hashRecord } from './hash-record.ts';
-import { isTombstoneAt, readBody, readRevisionKey, revisionKey } from './history.ts';
+import { BUCKET_HASH, hashedBytes, hashRecord } from './hash-record.ts';
+import { isTombstoneAt, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import type { StoreState } from './store-state.ts';
 
 export interface CompactionHash {
@@ -75,18 +75,17 @@ export class SweepHash {
 		this.#run = isMissed ? null : known;
 	}
 
-	/** Hashes a record before the sweep drops it. Skips records that were already hashed, because a new compaction can rewind the sweep. */
-	addChange(record: HashedRevision, body: Uint8Array): void {
+	/** Hashes a verified record before the sweep drops it. Skips records that were already hashed, because a new compaction can rewind the sweep. */
+	addChange(main: number, sub: number, record: Uint8Array): void {
 		const run = this.#run;
-		const { main, sub, tombstone } = record;
 		if (run === null || main < run.nextMain || (main === run.nextMain && sub < run.nextSub)) {
 			return;
 		}
 		run.nextMain = main;
 		run.nextSub = sub + 1;
 		if (main > run.previous) {
-			run.changes = hashRecord(run.changes, record, body);
-			run.changesBytes += hashedBytes(tombstone, body);
+			run.changes = hashRecord(run.changes, main, sub, record);
+			run.changesBytes += hashedBytes(record);
 		}
 	}
 
@@ -102,10 +101,9 @@ export class SweepHash {
 		let { records, bytes } = page;
 		skim(view, TREE.history, revisionKey(run.baseMain, run.baseSub), revisionKey(run.previous + 1, 0), (key, record) => {
 			const { main, sub } = readRevisionKey(key);
-			const body = readBody(main, sub, record);
-			const tombstone = isTombstoneAt(record, 0);
-			assert(!tombstone, () => `tombstone at ${main}.${sub} survived the compaction at ${revision}`);
-			run.base = hashRecord(run.base, { main, sub, tombstone }, body);
+			verifyRecord(main, sub, record, 0, record.length);
+			assert(!isTombstoneAt(record, 0), () => `tombstone at ${main}.${sub} survived the compaction at ${revision}`);
+			run.base = hashRecord(run.base, main, sub, record);
 			run.baseMain = main;
 			run.baseSub = sub + 1;
 			records -= 1;

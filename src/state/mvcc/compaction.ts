@@ -14,10 +14,9 @@ import { copyBytes } from '../../base/bytes.ts';
 import { type ReadView, skim, type WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { SweepHash } from './compaction-hash.ts';
-import { headerOf, readBody, readRevisionKey, removeHistory, revisionKey } from './history.ts';
+import { headerOf, keyOf, readRevisionKey, removeHistory, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import type { StoreState } from './store-state.ts';
-import { decodeKeyValue } from './stored-key-value.ts';
 
 interface SweptRecord {
 	readonly main: number;
@@ -101,7 +100,7 @@ export function compactSlice(view: WriteView, state: StoreState, budget: SliceBu
 	while (!isDone && !isSpent) {
 		const page = nextPage(view, state, { end, records: pageRecords, hash });
 		for (const record of page.records) {
-			tally.dropped += dropSuperseded(view, record, latest);
+			tally.dropped += dropSuperseded(view, state, record, latest);
 		}
 		const last = page.records.at(-1);
 		if (last !== undefined) {
@@ -156,11 +155,11 @@ function nextPage(
 	const hi = revisionKey(end + 1, 0);
 	skim(view, TREE.history, lo, hi, (key, bytes) => {
 		const { main, sub } = readRevisionKey(key);
-		const body = readBody(main, sub, bytes);
+		verifyRecord(main, sub, bytes, 0, bytes.length);
 		const header = headerOf(bytes);
-		hash.addChange({ main, sub, tombstone: header.tombstone }, body);
+		hash.addChange(main, sub, bytes);
 		const dead = header.tombstone && main < state.compactRevision;
-		const deadKey = dead ? copyBytes(decodeKeyValue(body).key) : null;
+		const deadKey = dead ? copyBytes(keyOf(bytes)) : null;
 		records.push({ main, sub, previousMain: header.previousMain, previousSub: header.previousSub, deadKey });
 		read += bytes.length;
 		isLast = records.length < pageRecords && read < PAGE_BYTES;
@@ -170,15 +169,15 @@ function nextPage(
 }
 
 /** Returns the number of history records dropped. */
-function dropSuperseded(view: WriteView, record: SweptRecord, latest: LatestTree): number {
+function dropSuperseded(view: WriteView, state: StoreState, record: SweptRecord, latest: LatestTree): number {
 	const superseded = record.previousMain > 0 ? 1 : 0;
 	if (superseded > 0) {
-		removeHistory(view, record.previousMain, record.previousSub);
+		removeHistory(view, record.previousMain, record.previousSub, state);
 	}
 	if (record.deadKey === null) {
 		return superseded;
 	}
-	removeHistory(view, record.main, record.sub);
+	removeHistory(view, record.main, record.sub, state);
 	const newest = latest.get(view, record.deadKey);
 	if (newest !== null && newest.main === record.main && newest.sub === record.sub) {
 		latest.remove(view, record.deadKey);

@@ -1,6 +1,7 @@
 /**
  * Executes the commands of the v3 keyspace. Every decoded command yields the same result or error code on every member. A rejected command changes
- * nothing. Execution must never throw on bad input, because replaying the command would then crash every member on every restart.
+ * nothing, but one whose response is too large does (result-budget.ts). Execution must never throw on bad input, because replaying the command would
+ * then crash every member on every restart.
  */
 import { assert, must, unreachable } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
@@ -24,6 +25,7 @@ import {
 	type TxnResult,
 } from './operations.ts';
 import { checkRangeShape, checkRevision, type ReadPoint, rangeAt } from './range.ts';
+import { ResultBudget } from './result-budget.ts';
 import type { StoreState } from './store-state.ts';
 
 export function executePut(context: KeyspaceContext, operation: PutOperation): PutResult | Refusal {
@@ -48,7 +50,7 @@ export function executeDeleteRange(context: KeyspaceContext, operation: DeleteRa
 	const result = mutation.deleteRange(operation);
 	mutation.finish();
 	countOne(context, 'deletes');
-	return result;
+	return unlessTooLarge(result, mutation.results);
 }
 
 export function executeTxn(context: KeyspaceContext, operation: TxnOperation): TxnResult | Refusal {
@@ -64,7 +66,7 @@ export function executeTxn(context: KeyspaceContext, operation: TxnOperation): T
 	if (results.length > 1) {
 		countOne(context, 'txns');
 	}
-	return { kind: 'txn', revision: mutation.revision, succeeded: plan.succeeded, results };
+	return unlessTooLarge<TxnResult>({ kind: 'txn', revision: mutation.revision, succeeded: plan.succeeded, results }, mutation.results);
 }
 
 /** Executes a read-only txn on an API worker, without going through the Raft log. */
@@ -170,7 +172,7 @@ function runPlan(context: KeyspaceContext, plan: TxnPlan, mutation: Mutation): O
 				return mutation.deleteRange(step);
 			case 'range':
 				countOne(context, 'ranges');
-				return accepted(rangeAt(context.view, step, mutation.point, context.latest));
+				return accepted(rangeAt(context.view, step, mutation.point, context.latest, mutation.results));
 			case 'txn':
 				return { kind: 'txn', revision: mutation.revision, succeeded: step.succeeded, results: runPlan(context, step, mutation) };
 			case 'unset':
@@ -187,12 +189,17 @@ function countOne({ counts }: KeyspaceContext, what: 'deletes' | 'ranges' | 'txn
 	}
 }
 
-function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, latest: LatestTree): TxnResult {
+function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, latest: LatestTree): TxnResult | Refusal {
+	const budget = new ResultBudget();
 	const results = plan.steps.map((step) => {
 		assert(step.kind === 'range', 'read-only txn contains a step that is not a range');
-		return accepted(rangeAt(view, step, point, latest));
+		return accepted(rangeAt(view, step, point, latest, budget));
 	});
-	return { kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results };
+	return unlessTooLarge<TxnResult>({ kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results }, budget);
+}
+
+function unlessTooLarge<T>(result: T, budget: ResultBudget): T | Refusal {
+	return budget.isExceeded ? refuse(CODES.response_too_large.code) : result;
 }
 
 function accepted<T extends OperationResult>(result: T | Refusal): T {

@@ -5,15 +5,14 @@
  */
 import { assert } from '../../base/assert.ts';
 import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
-import type { ReadView } from '../../base/engine.ts';
+import { type ReadView, skim } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { BUCKET_HASH, hashRecord } from './hash-record.ts';
-import { readBody, readHeader, readRevisionKey, revisionKey } from './history.ts';
+import { isTombstoneAt, keyOf, readMainAt, readRevisionKey, readSubAt, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { checkRevision } from './range.ts';
 import { readStoreState } from './store-state.ts';
-import { decodeKeyValue } from './stored-key-value.ts';
 import { findVisible } from './visible.ts';
 
 export interface HashKvResult {
@@ -116,12 +115,12 @@ export class HashKv {
 	#stepHashing(view: ReadView, budget: number): HashKvOutcome {
 		let left = budget;
 		let last: Uint8Array | null = null;
-		view.scan(TREE.history, this.#next, revisionKey(this.#hashRevision + 1, 0), (key, bytes) => {
-			const { main, sub } = readRevisionKey(key);
-			const { tombstone } = readHeader(main, sub, bytes);
-			const body = readBody(main, sub, bytes);
-			if (main > this.#compactRevision || (!tombstone && this.#survives(view, main, sub, body))) {
-				this.#crc = hashRecord(this.#crc, { main, sub, tombstone }, body);
+		skim(view, TREE.history, this.#next, revisionKey(this.#hashRevision + 1, 0), (key, bytes) => {
+			const main = readMainAt(key, 0);
+			const sub = readSubAt(key, 0);
+			verifyRecord(main, sub, bytes, 0, bytes.length);
+			if (main > this.#compactRevision || (!isTombstoneAt(bytes, 0) && this.#survives(view, main, sub, keyOf(bytes)))) {
+				this.#crc = hashRecord(this.#crc, main, sub, bytes);
 			}
 			left -= 1 + Math.floor(bytes.length / LARGE_BYTES);
 			last = left <= 0 ? copyBytes(key) : null;
@@ -145,8 +144,8 @@ export class HashKv {
 	 * Decides whether to hash a record at or below the compaction revision. Normally etcd hashes it only if it is visible at the hashed revision. If no
 	 * key exists at the hashed revision, etcd instead hashes the version of each key that is visible at the compaction revision.
 	 */
-	#survives(view: ReadView, main: number, sub: number, body: Uint8Array): boolean {
-		const newest = this.#latest.get(view, decodeKeyValue(body).key);
+	#survives(view: ReadView, main: number, sub: number, key: Uint8Array): boolean {
+		const newest = this.#latest.get(view, key);
 		const visible = newest === null ? null : findVisible(view, newest, this.#hasLiveKey ? this.#hashRevision : this.#compactRevision);
 		return visible !== null && visible.main === main && visible.sub === sub;
 	}

@@ -1,12 +1,8 @@
 /** Adds one history record to a keyspace hash. As in etcd, the input is the record's key in the `key` bucket, followed by the marshaled key-value. */
-import { crc32c } from '../../base/crc32c.ts';
+import { crc32c, joinCrc32c } from '../../base/crc32c.ts';
 import { writeUint32, writeUint48 } from '../../base/uint48.ts';
-
-export interface HashedRevision {
-	readonly main: number;
-	readonly sub: number;
-	readonly tombstone: boolean;
-}
+import { originalCrc, originalSize } from './compression/compressed-body.ts';
+import { HEADER_BYTES, isCompressedAt, isTombstoneAt, keyValueSizeAt } from './history.ts';
 
 /** Every hash begins with the bucket's name. */
 export const BUCKET_HASH = crc32c(new Uint8Array([0x6b, 0x65, 0x79]));
@@ -19,18 +15,20 @@ const scratch = new Uint8Array(KEY_BYTES + 1);
 scratch[8] = UNDERSCORE;
 scratch[KEY_BYTES] = TOMBSTONE_MARK;
 
-/** `seed` is the hash of the preceding records. */
-export function hashRecord(seed: number, { main, sub, tombstone }: HashedRevision, body: Uint8Array): number {
+/** `seed` is the hash of the preceding records. The record must have been verified. */
+export function hashRecord(seed: number, main: number, sub: number, record: Uint8Array): number {
 	writeUint48(scratch, 2, main);
 	writeUint32(scratch, 13, sub);
-	return crc32c(body, crc32c(scratch, seed, 0, keyBytes(tombstone)));
+	const withKey = crc32c(scratch, seed, 0, keyBytes(record));
+	const end = record.length;
+	return isCompressedAt(record, 0) ? joinCrc32c(withKey, originalCrc(record, end), originalSize(record, end)) : crc32c(record, withKey, HEADER_BYTES);
 }
 
 /** The number of bytes that hashRecord hashes for this record. */
-export function hashedBytes(tombstone: boolean, body: Uint8Array): number {
-	return keyBytes(tombstone) + body.length;
+export function hashedBytes(record: Uint8Array): number {
+	return keyBytes(record) + keyValueSizeAt(record, 0, record.length);
 }
 
-function keyBytes(tombstone: boolean): number {
-	return tombstone ? KEY_BYTES + 1 : KEY_BYTES;
+function keyBytes(record: Uint8Array): number {
+	return isTombstoneAt(record, 0) ? KEY_BYTES + 1 : KEY_BYTES;
 }

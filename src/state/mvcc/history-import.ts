@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { beginCompaction } from './compaction.ts';
+import type { ValueCompressor } from './compression/value-compressor.ts';
 import { LATEST } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
 import { appendRecord, moveToLease, type NewRecord } from './record-append.ts';
@@ -24,6 +25,8 @@ export function stateBeforeImport({ finished, scheduled }: ImportedCompaction): 
 		sweptRevision: finished,
 		sweepMain: Math.max(0, finished),
 		sweepSub: 0,
+		compressedRecords: 0,
+		savedBytes: 0,
 	};
 	if (scheduled > finished) {
 		beginCompaction(state, scheduled);
@@ -32,11 +35,12 @@ export function stateBeforeImport({ finished, scheduled }: ImportedCompaction): 
 }
 
 /** Records must be imported in revision order. */
-export function importRecord(view: WriteView, state: StoreState, record: NewRecord): void {
+export function importRecord(view: WriteView, state: StoreState, record: NewRecord, compressor: ValueCompressor | null = null): void {
 	const { main, tombstone, kv } = record;
 	assert(main > 0 && (tombstone || kv.modRevision === main), () => `record at revision ${main} has mod revision ${kv.modRevision}`);
 	const before = LATEST.get(view, kv.key);
-	appendRecord({ view, latest: LATEST, compactRevision: state.compactRevision }, before, record);
+	const compression = compressor === null ? null : { compressor, totals: state };
+	appendRecord({ view, latest: LATEST, compactRevision: state.compactRevision, compression }, before, record);
 	// As in etcd, a key may refer to a lease that no longer exists. The key keeps the lease ID but is not attached to any lease.
 	const attached = (lease: bigint): bigint => (lease !== 0n && LEASES.has(view, lease) ? lease : 0n);
 	moveToLease(view, copyBytes(kv.key), attached(before?.lease ?? 0n), attached(kv.lease));

@@ -4,16 +4,21 @@
  *   crc u32 | flags u8 | previous main u48, sub u32 | jump main u48, sub u32 | body crc u32 | mvccpb.KeyValue
  *
  * The first checksum covers the revision and the header. The second covers the key-value. A search through a key's versions verifies only the first.
+ * If the record is flagged as compressed, a compressed body (compression/compressed-body.ts) takes the place of the key-value.
  * `previous` and `jump` (jump-pointers.ts) point to older records of the same key. A main revision of 0 is a null pointer.
  */
 import { assert } from '../../base/assert.ts';
 import { crc32, crc32OfView, NATIVE_CRC_BYTES_MIN } from '../../base/crc32.ts';
 import { peek, type ReadView, type WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, setUint48 } from '../../base/uint48.ts';
+import { readUint32, readUint48, setUint48, writeUint32 } from '../../base/uint48.ts';
+import { decompressBody, dictionaryIdOf, originalSize } from './compression/compressed-body.ts';
+import { releaseDictionary } from './compression/dictionaries.ts';
+import type { ValueCompressor } from './compression/value-compressor.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
 import { scratchBuffer } from './scratch.ts';
-import { type KeyValue, keyValueSize, writeKeyValue } from './stored-key-value.ts';
+import type { CompressionTotals } from './store-state.ts';
+import { type KeyValue, keyValueSize, locateKey, writeKeyValue } from './stored-key-value.ts';
 
 export interface HistoryHeader {
 	readonly tombstone: boolean;
@@ -25,9 +30,22 @@ export interface HistoryHeader {
 	readonly jumpSub: number;
 }
 
+export interface Compression {
+	readonly compressor: ValueCompressor;
+	/** Modified in place. */
+	readonly totals: CompressionTotals;
+}
+
+interface HistoryRecord {
+	readonly main: number;
+	readonly sub: number;
+	readonly record: Uint8Array;
+}
+
 const NAME = 'history';
 const TOMBSTONE = 1;
 const PREVIOUS_IS_TOMBSTONE = 2;
+const COMPRESSED = 4;
 export const HEADER_BYTES = 29;
 const REVISION_BYTES = 12;
 const BODY_CRC_AT = 25;
@@ -66,7 +84,14 @@ export function readSubAt(bytes: Uint8Array, at: number): number {
 	return readUint32(bytes, at + 8);
 }
 
-export function putHistory(view: WriteView, main: number, sub: number, header: HistoryHeader, kv: KeyValue): void {
+export function putHistory(
+	view: WriteView,
+	main: number,
+	sub: number,
+	header: HistoryHeader,
+	kv: KeyValue,
+	compression: Compression | null = null,
+): void {
 	const { bytes, dataView } = scratchBuffer(HEADER_BYTES + keyValueSize(kv));
 	dataView.setUint8(4, (header.tombstone ? TOMBSTONE : 0) | (header.previousIsTombstone ? PREVIOUS_IS_TOMBSTONE : 0));
 	setUint48(dataView, 5, header.previousMain);
@@ -75,14 +100,60 @@ export function putHistory(view: WriteView, main: number, sub: number, header: H
 	dataView.setUint32(21, header.jumpSub);
 	const end = writeKeyValue(bytes, HEADER_BYTES, kv);
 	assert(end === bytes.length, () => `history record has ${end} bytes, expected ${bytes.length}`);
+	const compressed = compression?.compressor.compress(view, kv.key, bytes, HEADER_BYTES) ?? null;
+	if (compression !== null && compressed !== null) {
+		compression.totals.compressedRecords += 1;
+		compression.totals.savedBytes += bytes.length - compressed.length;
+		view.put(TREE.history, fillRevision(main, sub), withHeaderOf(bytes, { main, sub, record: compressed }, true));
+		return;
+	}
 	dataView.setInt32(BODY_CRC_AT, end < NATIVE_CRC_BYTES_MIN ? crc32OfView(dataView, 0, HEADER_BYTES, end) : crc32(bytes, 0, HEADER_BYTES, end));
 	dataView.setInt32(0, crc32OfView(dataView, crcOfRevision(main, sub), 4, HEADER_BYTES));
 	view.put(TREE.history, fillRevision(main, sub), bytes);
 }
 
+/** Completes `record`, which so far has only its body, with the pointers and flags of `source` and with new checksums. */
+function withHeaderOf(source: Uint8Array, { main, sub, record }: HistoryRecord, isCompressed: boolean): Uint8Array {
+	for (let at = 5; at < BODY_CRC_AT; at++) {
+		record[at] = source[at] as number;
+	}
+	record[4] = ((source[4] as number) & ~COMPRESSED) | (isCompressed ? COMPRESSED : 0);
+	writeUint32(record, BODY_CRC_AT, crc32(record, 0, HEADER_BYTES));
+	writeUint32(record, 0, crc32(record, crcOfRevision(main, sub), 4, HEADER_BYTES));
+	return record;
+}
+
 /** Returns true if the record existed. */
-export function removeHistory(view: WriteView, main: number, sub: number): boolean {
+export function removeHistory(view: WriteView, main: number, sub: number, totals: CompressionTotals): boolean {
+	const record = totals.compressedRecords === 0 ? null : peek(view, TREE.history, fillRevision(main, sub));
+	if (record !== null && isCompressedAt(record, 0)) {
+		verifyRecord(main, sub, record, 0, record.length);
+		releaseCompressed(view, record, totals);
+	}
 	return view.remove(TREE.history, fillRevision(main, sub));
+}
+
+/** Replaces a compressed record with its uncompressed form. */
+export function storeUncompressed(view: WriteView, main: number, sub: number, totals: CompressionTotals): void {
+	const record = mustGetHistory(view, main, sub, 'a scan has just found it');
+	const uncompressed = toUncompressed(view, main, sub, record);
+	releaseCompressed(view, record, totals);
+	view.put(TREE.history, fillRevision(main, sub), uncompressed);
+}
+
+function releaseCompressed(view: WriteView, record: Uint8Array, totals: CompressionTotals): void {
+	totals.compressedRecords -= 1;
+	totals.savedBytes -= HEADER_BYTES + originalSize(record, record.length) - record.length;
+	releaseDictionary(view, dictionaryIdOf(record, record.length));
+}
+
+/** Returns the record as it would be stored without compression. The result can be read without the store's dictionaries. */
+export function toUncompressed(view: ReadView, main: number, sub: number, record: Uint8Array): Uint8Array {
+	if (!isCompressedAt(record, 0)) {
+		return record;
+	}
+	const body = record.subarray(verifyRecord(main, sub, record, 0, record.length));
+	return withHeaderOf(record, { main, sub, record: decompressBody(view, body, HEADER_BYTES) ?? failDamaged(main, sub) }, false);
 }
 
 /** Returns the whole record without verifying it, or null if it does not exist. */
@@ -129,12 +200,24 @@ export function headerOf(record: Uint8Array): HistoryHeader {
 	};
 }
 
-/** Verifies both checksums and returns the key-value as a view of `record`. */
-export function readBody(main: number, sub: number, record: Uint8Array): Uint8Array {
-	return record.subarray(verifyRecord(main, sub, record, 0, record.length));
+/** Verifies both checksums and returns the key-value, which may be a view of `record`. */
+export function readBody(view: ReadView, main: number, sub: number, record: Uint8Array): Uint8Array {
+	const body = record.subarray(verifyRecord(main, sub, record, 0, record.length));
+	return isCompressedAt(record, 0) ? (decompressBody(view, body, 0) ?? failDamaged(main, sub)) : body;
 }
 
-/** Verifies both checksums of the record at bytes[lo, hi). Returns the offset of its key-value, which extends to `hi`. */
+/** Returns the key of a verified record, as a view of `record`. */
+export function keyOf(record: Uint8Array): Uint8Array {
+	const { lo, hi } = locateKey(record, HEADER_BYTES);
+	return record.subarray(lo, hi);
+}
+
+/** Returns the size of the key-value in the record at bytes[lo, hi), as clients see it. */
+export function keyValueSizeAt(bytes: Uint8Array, lo: number, hi: number): number {
+	return isCompressedAt(bytes, lo) ? originalSize(bytes, hi) : hi - lo - HEADER_BYTES;
+}
+
+/** Verifies both checksums of the record at bytes[lo, hi). Returns the offset of its body, which extends to `hi`. */
 export function verifyRecord(main: number, sub: number, bytes: Uint8Array, lo: number, hi: number): number {
 	verifyHeader(main, sub, bytes, lo, hi);
 	if (readUint32(bytes, lo + BODY_CRC_AT) !== crc32(bytes, 0, lo + HEADER_BYTES, hi)) {
@@ -146,6 +229,14 @@ export function verifyRecord(main: number, sub: number, bytes: Uint8Array, lo: n
 /** `lo` is the offset of the record. */
 export function isTombstoneAt(bytes: Uint8Array, lo: number): boolean {
 	return ((bytes[lo + 4] as number) & TOMBSTONE) !== 0;
+}
+
+export function isCompressedAt(bytes: Uint8Array, lo: number): boolean {
+	return ((bytes[lo + 4] as number) & COMPRESSED) !== 0;
+}
+
+function failDamaged(main: number, sub: number): never {
+	throw damagedRecord(NAME, revisionKey(main, sub));
 }
 
 function verifyHeader(main: number, sub: number, bytes: Uint8Array, lo: number, hi: number): void {

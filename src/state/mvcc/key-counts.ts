@@ -8,10 +8,9 @@ import { type ReadView, skim } from '../../base/engine.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { isUntouched } from './compaction.ts';
-import { readBody, readHeader, readRevisionKey, revisionKey } from './history.ts';
+import { keyOf, readHeader, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import type { LatestTree } from './latest-tree.ts';
 import type { StoreState } from './store-state.ts';
-import { decodeKeyValue } from './stored-key-value.ts';
 import { findVisible } from './visible.ts';
 
 /** Covers the keys with lo <= key < hi. */
@@ -289,5 +288,9 @@ function edgeOf(key: Uint8Array, neighborEdge: Uint8Array | undefined): Uint8Arr
 function changeOf(main: number, sub: number, record: Uint8Array): Change | null {
 	const { tombstone, previousMain, previousIsTombstone } = readHeader(main, sub, record);
 	const isNew = previousMain === 0 || previousIsTombstone;
-	return tombstone || isNew ? { revision: main, key: copyBytes(decodeKeyValue(readBody(main, sub, record)).key), delta: tombstone ? -1 : 1 } : null;
+	if (!tombstone && !isNew) {
+		return null;
+	}
+	verifyRecord(main, sub, record, 0, record.length);
+	return { revision: main, key: copyBytes(keyOf(record)), delta: tombstone ? -1 : 1 };
 }

@@ -6,6 +6,7 @@ import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
+import type { ValueCompressor } from './compression/value-compressor.ts';
 import { missingRecord } from './damage.ts';
 import { type KeyObserver, liveBytes } from './key-observer.ts';
 import { type KeyRange, toKeyRange } from './key-range.ts';
@@ -15,6 +16,7 @@ import type { LatestTree, VisitLatest } from './latest-tree.ts';
 import type { DeleteRangeOperation, DeleteRangeResult, KeyValueBytes, PutOperation, PutResult } from './operations.ts';
 import { type ReadPoint, readLatestKeyValue } from './range.ts';
 import { type AppendContext, appendRecord, moveToLease } from './record-append.ts';
+import { ResultBudget } from './result-budget.ts';
 import type { StoreState } from './store-state.ts';
 import { decodeKeyValue, type KeyValue } from './stored-key-value.ts';
 
@@ -25,6 +27,10 @@ export interface KeyspaceContext {
 	readonly latest: LatestTree;
 	/** Optional operation counters. */
 	readonly counts?: KeyspaceCounts | undefined;
+	/** If omitted, values are stored as they are. */
+	readonly compressor?: ValueCompressor | undefined;
+	/** Only tests override this limit. */
+	readonly resultBytesMax?: number;
 }
 
 interface LiveKey {
@@ -37,6 +43,7 @@ const ZERO = new Uint8Array(1);
 const batchArena = new ByteArena(2 ** 14);
 
 export class Mutation {
+	readonly results: ResultBudget;
 	readonly #view: WriteView;
 	readonly #state: StoreState;
 	readonly #latest: LatestTree;
@@ -45,13 +52,19 @@ export class Mutation {
 	readonly #context: AppendContext;
 	#changes = 0;
 
-	constructor({ view, state, latest, counts }: KeyspaceContext) {
+	constructor({ view, state, latest, counts, compressor, resultBytesMax }: KeyspaceContext) {
+		this.results = new ResultBudget(resultBytesMax);
 		this.#view = view;
 		this.#state = state;
 		this.#latest = latest;
 		this.#keys = counts?.keys;
 		this.#main = state.revision + 1;
-		this.#context = { view, latest, compactRevision: state.compactRevision };
+		this.#context = {
+			view,
+			latest,
+			compactRevision: state.compactRevision,
+			compression: compressor === undefined ? null : { compressor, totals: state },
+		};
 	}
 
 	/** The revisions against which reads inside the transaction are validated. These reads see the transaction's own changes. */
@@ -99,8 +112,8 @@ export class Mutation {
 		for (let remaining: KeyRange | null = toKeyRange(operation.key, operation.rangeEnd); remaining !== null; ) {
 			const batch = this.#liveKeys(remaining, deleted > 0);
 			for (const { key, record } of batch) {
-				if (operation.prevKv) {
-					prevKvs.push(readLatestKeyValue(this.#view, record));
+				if (operation.prevKv && !this.results.isExceeded) {
+					prevKvs.push(this.results.count(readLatestKeyValue(this.#view, record)));
 				}
 				this.#writeTombstone(key, record);
 			}

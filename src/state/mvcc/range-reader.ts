@@ -199,7 +199,7 @@ export class RangeReader {
 			take(this.#encodeKeyOnly(row));
 			return 1;
 		}
-		const body = row.body ?? readBody(row.main, row.sub, mustPeekHistory(view, row.main, row.sub, MISSING_REASON));
+		const body = row.body ?? readBody(view, row.main, row.sub, mustPeekHistory(view, row.main, row.sub, MISSING_REASON));
 		take(body);
 		return costOf(body);
 	}
@@ -232,7 +232,7 @@ export function hasFilter(operation: RangeOperation): boolean {
 }
 
 export function readBodyAt(view: ReadView, main: number, sub: number): KeyValueBytes {
-	return readBody(main, sub, mustGetHistory(view, main, sub, MISSING_REASON));
+	return readBody(view, main, sub, mustGetHistory(view, main, sub, MISSING_REASON));
 }
 
 /** The cost of looking up and returning a key-value. */

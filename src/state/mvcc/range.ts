@@ -11,6 +11,7 @@ import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { type KeyValueBytes, type RangeOperation, type RangeResult, type Refusal, refuse, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { RangeReader, readBodyAt } from './range-reader.ts';
+import { ResultBudget } from './result-budget.ts';
 import { readStoreState } from './store-state.ts';
 
 /** The newest and oldest readable revisions. Inside a transaction that has changed a key, `revision` is the transaction's new revision. */
@@ -19,12 +20,16 @@ export interface ReadPoint {
 	readonly compactRevision: number;
 }
 
+/** The budget for results is checked after this much work, which is at most 16 MiB of values (range-reader.ts). */
+const STEP_COST = 2 ** 16;
 const ARENA_BLOCK_BYTES = 2 ** 16;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);
 
 /** Reads one whole range on an API worker. */
 export function readRange(view: ReadView, operation: RangeOperation, latest: LatestTree = LATEST): RangeResult | Refusal {
-	return rangeAt(view, operation, readStoreState(view), latest);
+	const budget = new ResultBudget();
+	const result = rangeAt(view, operation, readStoreState(view), latest, budget);
+	return budget.isExceeded ? refuse(CODES.response_too_large.code) : result;
 }
 
 /** Returns an error code if the revision cannot be read, or 0. */
@@ -45,13 +50,23 @@ export function checkRangeShape(operation: RangeOperation): number {
 	return knownOrder && knownTarget ? CODES.ok.code : CODES.invalid_sort_option.code;
 }
 
-export function rangeAt(view: ReadView, operation: RangeOperation, point: ReadPoint, latest: LatestTree): RangeResult | Refusal {
+/** The result is incomplete if `budget` is exceeded. */
+export function rangeAt(
+	view: ReadView,
+	operation: RangeOperation,
+	point: ReadPoint,
+	latest: LatestTree,
+	budget: ResultBudget,
+): RangeResult | Refusal {
 	const reader = beginRange(operation, point, latest);
 	if (!(reader instanceof RangeReader)) {
 		return reader;
 	}
 	const kvs: KeyValueBytes[] = [];
-	reader.step(view, Number.POSITIVE_INFINITY, (kv) => kvs.push(arena.copy(kv)));
+	const take = (kv: KeyValueBytes): unknown => kvs.push(budget.count(arena.copy(kv)));
+	for (let isDone = false; !isDone && !budget.isExceeded; ) {
+		isDone = reader.step(view, STEP_COST, take);
+	}
 	return { kind: 'range', revision: point.revision, kvs, more: reader.more, count: reader.count };
 }
 

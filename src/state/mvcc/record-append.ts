@@ -1,7 +1,7 @@
 /** Writes a new version of a key to the `history` tree, links it to older versions, and updates the `latest` tree. Also moves keys between leases. */
 import type { WriteView } from '../../base/engine.ts';
 import { missingRecord } from './damage.ts';
-import { getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
+import { type Compression, getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
 import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
@@ -21,6 +21,8 @@ export interface AppendContext {
 	readonly latest: LatestTree;
 	/** Records below this revision may have been dropped. */
 	readonly compactRevision: number;
+	/** Null if values are stored as they are. */
+	readonly compression: Compression | null;
 }
 
 interface ChainPosition {
@@ -32,7 +34,7 @@ interface ChainPosition {
 /** `before` is the key's current record in `latest`. */
 export function appendRecord(context: AppendContext, before: LatestRecord | null, change: NewRecord): void {
 	const record = recordAfter(context, before, change);
-	putHistory(context.view, change.main, change.sub, record, change.kv);
+	putHistory(context.view, change.main, change.sub, record, change.kv, context.compression);
 	context.latest.put(context.view, change.kv.key, record);
 }
 

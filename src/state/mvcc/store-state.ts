@@ -3,6 +3,9 @@
  * every change, so it still matches the data after a crash.
  *
  *   crc u32 | format u8 | applied index u48 | applied term u48 | revision u48 | compact + 1 u48 | swept + 1 u48 | sweep main u48 | sweep sub u32
+ *   | in format 2: compressed records u48 | saved bytes u48
+ *
+ * The format is 2 exactly if the store has compressed records. Releases that cannot read such records reject this format.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -15,8 +18,15 @@ import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uin
 import { damagedRecord } from './damage.ts';
 import { scratchBytes } from './scratch.ts';
 
+/** These totals differ between members, because each member compresses its own store. */
+export interface CompressionTotals {
+	compressedRecords: number;
+	/** The number of bytes by which the history records are smaller than without compression. */
+	savedBytes: number;
+}
+
 /** Modified in place while a batch of log entries is applied, and written once at the end of the batch. */
-export interface StoreState {
+export interface StoreState extends CompressionTotals {
 	appliedIndex: number;
 	appliedTerm: number;
 	/** Revision of the last transaction that changed a key. 1 in an empty store. */
@@ -30,20 +40,33 @@ export interface StoreState {
 	sweepSub: number;
 }
 
-const FORMAT = 1;
-const STATE_BYTES = 45;
+const FORMAT_UNCOMPRESSED = 1;
+const FORMAT_COMPRESSED = 2;
+const BYTES_UNCOMPRESSED = 45;
+const BYTES_COMPRESSED = 57;
 const KEY = new Uint8Array([0x73, 0x74, 0x61, 0x74, 0x65]);
 
 export function readStoreState(view: ReadView): StoreState {
 	const bytes = peek(view, TREE.meta, KEY);
 	if (bytes === null) {
-		return { appliedIndex: 0, appliedTerm: 0, revision: 1, compactRevision: -1, sweptRevision: -1, sweepMain: 0, sweepSub: 0 };
+		return {
+			appliedIndex: 0,
+			appliedTerm: 0,
+			revision: 1,
+			compactRevision: -1,
+			sweptRevision: -1,
+			sweepMain: 0,
+			sweepSub: 0,
+			compressedRecords: 0,
+			savedBytes: 0,
+		};
 	}
 	if (bytes.length < 5 || readUint32(bytes, 0) !== crc32(bytes, crc32(KEY), 4)) {
 		throw damagedRecord('meta', KEY);
 	}
-	if (bytes[4] !== FORMAT || bytes.length !== STATE_BYTES) {
-		throw new FatalError('data_dir_unusable', `store: unsupported format ${bytes[4]}, this version supports only format ${FORMAT}`);
+	const isCompressed = bytes[4] === FORMAT_COMPRESSED && bytes.length === BYTES_COMPRESSED;
+	if (!isCompressed && (bytes[4] !== FORMAT_UNCOMPRESSED || bytes.length !== BYTES_UNCOMPRESSED)) {
+		throw new FatalError('data_dir_unusable', `store: unsupported format ${bytes[4]}, this version supports only formats 1 and 2`);
 	}
 	return {
 		appliedIndex: readUint48(bytes, 5),
@@ -53,14 +76,18 @@ export function readStoreState(view: ReadView): StoreState {
 		sweptRevision: readUint48(bytes, 29) - 1,
 		sweepMain: readUint48(bytes, 35),
 		sweepSub: readUint32(bytes, 41),
+		compressedRecords: isCompressed ? readUint48(bytes, 45) : 0,
+		savedBytes: isCompressed ? readUint48(bytes, 51) : 0,
 	};
 }
 
 export function writeStoreState(view: WriteView, state: StoreState): void {
 	assert(state.revision >= 1 && state.compactRevision <= state.revision, () => `bad revision ${state.revision}, compaction ${state.compactRevision}`);
 	assert(state.sweptRevision <= state.compactRevision, () => `sweep ${state.sweptRevision} is past compaction ${state.compactRevision}`);
-	const bytes = scratchBytes(STATE_BYTES);
-	bytes[4] = FORMAT;
+	const isCompressed = state.compressedRecords > 0;
+	assert(isCompressed || state.savedBytes === 0, () => `${state.compressedRecords} compressed records save ${state.savedBytes} bytes`);
+	const bytes = scratchBytes(isCompressed ? BYTES_COMPRESSED : BYTES_UNCOMPRESSED);
+	bytes[4] = isCompressed ? FORMAT_COMPRESSED : FORMAT_UNCOMPRESSED;
 	writeUint48(bytes, 5, state.appliedIndex);
 	writeUint48(bytes, 11, state.appliedTerm);
 	writeUint48(bytes, 17, state.revision);
@@ -68,6 +95,10 @@ export function writeStoreState(view: WriteView, state: StoreState): void {
 	writeUint48(bytes, 29, state.sweptRevision + 1);
 	writeUint48(bytes, 35, state.sweepMain);
 	writeUint32(bytes, 41, state.sweepSub);
+	if (isCompressed) {
+		writeUint48(bytes, 45, state.compressedRecords);
+		writeUint48(bytes, 51, state.savedBytes);
+	}
 	writeUint32(bytes, 0, crc32(bytes, crc32(KEY), 4));
 	view.put(TREE.meta, KEY, bytes);
 }

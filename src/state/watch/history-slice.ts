@@ -7,14 +7,17 @@ import { type ReadView, skim, type Visit } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import {
 	getHistory,
+	HEADER_BYTES,
 	type HistoryHeader,
 	headerOf,
+	isCompressedAt,
 	isTombstoneAt,
 	readBody,
 	readHeader,
 	readMainAt,
 	readSubAt,
 	revisionKey,
+	verifyRecord,
 } from '../mvcc/history.ts';
 import { locateKey } from '../mvcc/stored-key-value.ts';
 import { encodeEvent, releaseEvents, type WatchEvent } from './event-encoding.ts';
@@ -54,7 +57,7 @@ export function readSlice(view: ReadView, index: WatchIndex, request: SliceReque
 	releaseEvents();
 	const { recent } = request;
 	const get: GetRecord = (main, sub) => (main >= recent.first ? recent.get(main, sub) : getHistory(view, main, sub));
-	const collector = new EventCollector(get, index);
+	const collector = new EventCollector(view, get, index);
 	if (request.from >= recent.first || (request.isWhole && request.upTo - request.from < POINT_LOOKUPS_MAX)) {
 		return lookUp(get, collector, request);
 	}
@@ -96,6 +99,7 @@ class EventCollector {
 	readonly touched: Interest[] = [];
 	/** Total size of the encoded events. */
 	bytes = 0;
+	readonly #view: ReadView;
 	readonly #get: GetRecord;
 	readonly #index: WatchIndex;
 	/** The first `#hitCount` elements are the interests that match the current record. */
@@ -105,18 +109,20 @@ class EventCollector {
 		this.#hits[this.#hitCount++] = interest;
 	};
 
-	constructor(get: GetRecord, index: WatchIndex) {
+	constructor(view: ReadView, get: GetRecord, index: WatchIndex) {
+		this.#view = view;
 		this.#get = get;
 		this.#index = index;
 	}
 
 	take(main: number, sub: number, record: Uint8Array): void {
-		const kv = readBody(main, sub, record);
+		verifyRecord(main, sub, record, 0, record.length);
 		this.#hitCount = 0;
-		this.#index.match(locateKey(kv), this.#hit);
+		this.#index.match(locateKey(record, HEADER_BYTES), this.#hit);
 		if (this.#hitCount === 0) {
 			return;
 		}
+		const kv = isCompressedAt(record, 0) ? readBody(this.#view, main, sub, record) : record.subarray(HEADER_BYTES);
 		const event = this.#encode(main, record, kv);
 		for (let i = 0; i < this.#hitCount; i++) {
 			const interest = this.#hits[i] as Interest;
@@ -136,7 +142,7 @@ class EventCollector {
 		}
 		const isDelete = isTombstoneAt(record, 0);
 		const withoutPrevious = wantsWithoutPrevious ? encodeEvent({ revision: main, isDelete, kv, previous: null }) : null;
-		const previous = wantsPrevious ? readPrevious(this.#get, main, headerOf(record)) : null;
+		const previous = wantsPrevious ? readPrevious(this.#view, this.#get, main, headerOf(record)) : null;
 		const withPrevious = wantsPrevious ? encodeEvent({ revision: main, isDelete, kv, previous }) : null;
 		this.bytes += lengthOf(withoutPrevious) + lengthOf(withPrevious);
 		return { revision: main, isDelete, withoutPrevious, withPrevious };
@@ -144,7 +150,7 @@ class EventCollector {
 }
 
 /** Returns the key-value as of the previous revision, as etcd does, or null if the key did not exist or that record was compacted. */
-function readPrevious(get: GetRecord, main: number, header: HistoryHeader): Uint8Array | null {
+function readPrevious(view: ReadView, get: GetRecord, main: number, header: HistoryHeader): Uint8Array | null {
 	let { previousIsTombstone, previousMain, previousSub } = header;
 	for (let step = 0; step < STEPS_MAX; step++) {
 		// A put after a deletion creates the key, even if the deletion is in the same revision.
@@ -156,7 +162,7 @@ function readPrevious(get: GetRecord, main: number, header: HistoryHeader): Uint
 			return null;
 		}
 		if (previousMain < main) {
-			return readBody(previousMain, previousSub, record);
+			return readBody(view, previousMain, previousSub, record);
 		}
 		({ previousIsTombstone, previousMain, previousSub } = readHeader(previousMain, previousSub, record));
 	}

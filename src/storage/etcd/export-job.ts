@@ -8,6 +8,7 @@ import type { ExportSnapshotJob } from '../../protocol/offload-jobs.ts';
 import { readMainAt, readSubAt } from '../../state/mvcc/history.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readV2Default } from '../data-dir/v2-default.ts';
+import { headroomBytesAt } from '../fs/full-disk.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { openLiveStore } from '../store/live-reader.ts';
 import { type EachHistory, exportSnapshot } from './export.ts';
@@ -22,6 +23,8 @@ export interface ExportHooks {
 	readonly isOtherProcess: boolean;
 }
 
+/** Free space is checked repeatedly, because other exports may be running. */
+const SPACE_CHECK_BYTES = 16 * 2 ** 20;
 const NO_HOOKS: ExportHooks = { inspect: () => {}, pause: () => {}, isOtherProcess: false };
 
 /** Exports a consistent view, regardless of concurrent writes. Returns the file's SHA-256 in hex, or null if canceled. */
@@ -42,9 +45,14 @@ export function exportStore({ store, file, progress: memory }: Omit<ExportSnapsh
 				pause();
 				return progress.isWanted;
 			};
+			let checkAt = 0;
 			const wrote = (written: number, size: number): void => {
 				progress.wrote(written, size);
 				pause();
+				if (written >= checkAt && size - written > SPACE_CHECK_BYTES) {
+					checkAt = written + SPACE_CHECK_BYTES;
+					requireSpace(path.dirname(file), size - written);
+				}
 			};
 			// `store` is a subdirectory of <data-dir>/store, so the data directory is two levels up.
 			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(path.resolve(store, '..', '..')) };
@@ -58,6 +66,14 @@ export function exportStore({ store, file, progress: memory }: Omit<ExportSnapsh
 	} finally {
 		fs.closeSync(descriptor);
 		reader.close();
+	}
+}
+
+/** The file can be many times as large as a compressed store, and must not take the space that the member needs for its WAL. */
+function requireSpace(directory: string, bytes: number): void {
+	const headroom = headroomBytesAt(directory) ?? bytes;
+	if (headroom < bytes) {
+		throw new Error(`the snapshot needs ${bytes} more bytes of disk space in ${directory}, but only ${Math.max(0, headroom)} are available`);
 	}
 }
 

@@ -12,11 +12,10 @@ import type { ReadView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { listAlarms } from '../../state/alarms/table.ts';
 import { list } from '../../state/members/table.ts';
-import { HEADER_BYTES, isTombstoneAt, readRevisionKey, verifyRecord } from '../../state/mvcc/history.ts';
+import { isCompressedAt, isTombstoneAt, keyOf, keyValueSizeAt, readBody, readRevisionKey, verifyRecord } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { readStoreState, type StoreState } from '../../state/mvcc/store-state.ts';
-import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import { findVisible } from '../../state/mvcc/visible.ts';
 import { authRecords, roleRecords, userRecords } from './auth.ts';
 import { ETCD_BUCKETS, ETCD_META, encodeAlarm, encodeConfState, encodeLease, encodeRevision, encodeUint64, revisionOf } from './bbolt/etcd-schema.ts';
@@ -182,11 +181,17 @@ function putHistory({ view, state, eachHistory, isWanted }: Source, writer: Bbol
 	const { compactRevision } = state;
 	const isSwept = state.sweptRevision === compactRevision;
 	eachHistory((main, sub, bytes, lo, hi) => {
-		// The first pass only needs sizes, so it skips verification. The second pass detects corruption.
-		const bodyAt = writer.isCounting ? lo + HEADER_BYTES : verifyRecord(main, sub, bytes, lo, hi);
 		const tombstone = isTombstoneAt(bytes, lo);
-		if (main > compactRevision || isSwept || survivesCompaction(view, { main, sub, tombstone }, bytes.subarray(bodyAt, hi), compactRevision)) {
-			writer.put(revisionOf(main, sub, tombstone), bytes, bodyAt, hi);
+		if (main > compactRevision || isSwept || survivesCompaction(view, { main, sub, tombstone }, bytes.subarray(lo, hi), compactRevision)) {
+			const revision = revisionOf(main, sub, tombstone);
+			if (writer.isCounting) {
+				// The first pass only needs sizes, so it skips verification. The second pass detects corruption.
+				writer.put(revision, EMPTY_BYTES, 0, keyValueSizeAt(bytes, lo, hi));
+			} else if (isCompressedAt(bytes, lo)) {
+				writer.put(revision, readBody(view, main, sub, bytes.subarray(lo, hi)));
+			} else {
+				writer.put(revision, bytes, verifyRecord(main, sub, bytes, lo, hi), hi);
+			}
 		}
 		if (--untilCheck === 0) {
 			untilCheck = CANCEL_CHECK_RECORDS;
@@ -204,13 +209,14 @@ function putHistory({ view, state, eachHistory, isWanted }: Source, writer: Bbol
 function survivesCompaction(
 	view: ReadView,
 	{ main, sub, tombstone }: { main: number; sub: number; tombstone: boolean },
-	body: Uint8Array,
+	record: Uint8Array,
 	compactRevision: number,
 ): boolean {
+	verifyRecord(main, sub, record, 0, record.length);
 	if (tombstone) {
 		return main === compactRevision;
 	}
-	const newest = LATEST.get(view, decodeKeyValue(body).key);
+	const newest = LATEST.get(view, keyOf(record));
 	const visible = newest === null ? null : findVisible(view, newest, compactRevision);
 	return visible !== null && visible.main === main && visible.sub === sub;
 }

@@ -12,6 +12,7 @@ import type { AppliedPoint } from '../../protocol/interfaces/store-environment.t
 import type { BootstrapBody } from '../../state/members/commands.ts';
 import { bootstrap } from '../../state/members/table.ts';
 import { beginCompaction } from '../../state/mvcc/compaction.ts';
+import { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { importRecord, stateBeforeImport } from '../../state/mvcc/history-import.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
@@ -132,12 +133,14 @@ export interface ImportOptions {
 	readonly bumpRevision?: number;
 	/** Whether to import v2 users and roles. Defaults to true. */
 	readonly withV2Access?: boolean;
+	/** Defaults to true. */
+	readonly compressesValues?: boolean;
 }
 
 /** Imports into a data directory that has no log or store. Returns the resulting revision. */
 export function* importSnapshot(
 	reader: BboltFileReader,
-	{ dataDirectory, founding, auth, bumpRevision = 0, withV2Access = true }: ImportOptions,
+	{ dataDirectory, founding, auth, bumpRevision = 0, withV2Access = true, compressesValues = true }: ImportOptions,
 	progress: Progress,
 ): Steps<number> {
 	const finish = (view: WriteView, state: StoreState): void => {
@@ -153,7 +156,7 @@ export function* importSnapshot(
 	};
 	const { revision } = yield* importStore(
 		reader,
-		{ dataDirectory, point: BOOTSTRAP_ENTRY, keepsRemaining: false, v2: { withAccess: withV2Access }, finish },
+		{ dataDirectory, point: BOOTSTRAP_ENTRY, keepsRemaining: false, compressesValues, v2: { withAccess: withV2Access }, finish },
 		progress,
 	);
 	writeV2Default(dataDirectory, mayServeV2(reader, auth));
@@ -186,6 +189,8 @@ export interface StoreImport {
 	readonly point: AppliedPoint;
 	/** If true, leases keep their last checkpointed remaining TTL. Otherwise they restart with the full TTL. */
 	readonly keepsRemaining: boolean;
+	/** Compression does not wait for the cluster version here. Without it, the data of a compressed store might not fit in its quota again. */
+	readonly compressesValues: boolean;
 	/** If set, the file's v2 buckets are imported. Only files written by quorate have these buckets. */
 	readonly v2?: { readonly withAccess: boolean };
 	/** Writes any additional state, in the last transaction. */
@@ -197,7 +202,7 @@ export function* importStore(reader: BboltFileReader, options: StoreImport, prog
 	const { dataDirectory, point, finish } = options;
 	const environment = openDaemonStore(dataDirectory, true, { executor: { run: (work) => work() }, now: () => performance.now(), logger: SILENT });
 	try {
-		const state = yield* fillStore(reader, environment, options.keepsRemaining, progress);
+		const state = yield* fillStore(reader, environment, options, progress);
 		for (const [entries, take] of options.v2 === undefined ? [] : v2Entries(reader, options.v2.withAccess)) {
 			yield* inBatches(environment, entries, take);
 		}
@@ -214,8 +219,14 @@ export function* importStore(reader: BboltFileReader, options: StoreImport, prog
 	}
 }
 
-function* fillStore(reader: BboltFileReader, environment: StoreDirectory, keepsRemaining: boolean, progress: Progress): Steps<StoreState> {
+function* fillStore(
+	reader: BboltFileReader,
+	environment: StoreDirectory,
+	{ keepsRemaining, compressesValues }: StoreImport,
+	progress: Progress,
+): Steps<StoreState> {
 	const { engine } = environment;
+	const compressor = compressesValues ? new ValueCompressor() : null;
 	const state = initialState(reader);
 	// Leases come first, because a key can only be attached to an existing lease.
 	yield* inBatches(environment, reader.entries('lease'), (view, entry) => LEASES.put(view, toLease(entry, keepsRemaining)));
@@ -225,7 +236,7 @@ function* fillStore(reader: BboltFileReader, environment: StoreDirectory, keepsR
 		const bumped = toBumpedRevision(entry);
 		if (bumped === null) {
 			previous = toRecord(entry, previous);
-			importRecord(view, state, previous);
+			importRecord(view, state, previous, compressor);
 		} else {
 			state.revision = Math.max(state.revision, bumped);
 		}

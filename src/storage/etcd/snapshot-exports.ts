@@ -25,7 +25,7 @@ export interface WorkerSnapshotPorts {
 	readonly logger: Logger;
 }
 
-/** Maximum number of concurrent exports per worker. Each export needs a file as large as the store. */
+/** Maximum number of concurrent exports per worker. Each export needs a file as large as the uncompressed store. */
 const OPEN_MAX = 4;
 
 export class WorkerSnapshotExports implements SnapshotExports {

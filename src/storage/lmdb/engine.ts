@@ -16,6 +16,7 @@ import { useNativeChecksums } from '../fs/crc32.ts';
 import { asFatalFault, fsyncDirectory, fsyncFile } from '../fs/durable-files.ts';
 import { isFsyncDisabled } from '../fs/fsync.ts';
 import { freeBytesAt, isDiskFullCode, isOutOfQuota } from '../fs/full-disk.ts';
+import { useNodeZstd } from '../fs/zstd.ts';
 import { open } from './library.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
@@ -68,6 +69,7 @@ const ENCODING = { encoding: 'binary', keyEncoding: 'binary', cache: false } as 
 function openRoot(options: LmdbReaderOptions, flags: { readonly noSync?: boolean; readonly readOnly?: boolean }): Root {
 	// Done here because every thread or tool that opens an environment verifies record checksums.
 	useNativeChecksums();
+	useNodeZstd();
 	try {
 		return open<Uint8Array, Uint8Array>({
 			...ENCODING,

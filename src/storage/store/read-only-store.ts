@@ -9,6 +9,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
+import { useNodeZstd } from '../fs/zstd.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { checkStore } from './check.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint-file.ts';
@@ -47,6 +48,7 @@ export function openReadOnlyStore(dataDirectory: string): ReadOnlyStore {
 	const descriptor = fs.openSync(file, 'r');
 	try {
 		const { usedBytes } = checkStore({ descriptor, path: file, checkpoint, wholeBytesMax: Number.POSITIVE_INFINITY, visit: checkStoreRecord });
+		useNodeZstd();
 		const view = new LmdbFileView(descriptor, file, STORE_TREE_NAMES, checkpoint.meta);
 		return { view, checkpoint, fileBytes: fs.fstatSync(descriptor).size, usedBytes, close: () => fs.closeSync(descriptor) };
 	} catch (error) {

@@ -18,6 +18,7 @@ const OWN: ReadonlySet<CodeName> = new Set([
 	'disk_short',
 	'storage_stalled',
 	'v2_share_exceeded',
+	'response_too_large',
 ]);
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped/],

@@ -20,6 +20,8 @@ import { readStartOptions } from '../unstarted/options.ts';
 
 type MemberDirectory = Pick<Config, 'name' | 'dataDir'> & { readonly walDir?: string };
 
+const COMPRESSION_NOTE =
+	'once all members are upgraded, new values are compressed unless --value-compression=off is set: releases before 0.3.0 then need quorate ctl downgrade';
 const IGNORED = /: ignored: /;
 
 /** `argv` and `environment` are those of the member. */
@@ -82,5 +84,5 @@ function planForStore(path: string): readonly string[] {
 	const checkpoint = generation === '' ? null : readCheckpoint(join(path, 'store', generation, 'checkpoint'));
 	return checkpoint !== null && checkpoint.trees === null
 		? [`${QUORATE_VERSION} opens the data and writes checkpoints in a newer format: earlier versions may then reject the directory`]
-		: [`${QUORATE_VERSION} opens the data without converting it: the version that wrote it can still open it`];
+		: [`${QUORATE_VERSION} opens the data without converting it`, COMPRESSION_NOTE];
 }

@@ -25,16 +25,19 @@ import type { AppliedEntry, TakeoverPlan } from './plan.ts';
 import type { EtcdSource } from './source.ts';
 import { importV2 } from './v2-import.ts';
 
+interface Takeover {
+	readonly source: EtcdSource;
+	readonly plan: TakeoverPlan;
+	readonly auth: ImportedAuth | null;
+	readonly compressesValues: boolean;
+}
+
 export interface Written {
 	readonly revision: number;
 	readonly members: number;
 }
 
-export function* writeTakeover(
-	dataDirectory: string,
-	{ source, plan, auth }: { readonly source: EtcdSource; readonly plan: TakeoverPlan; readonly auth: ImportedAuth | null },
-	progress: Progress,
-): Steps<Written> {
+export function* writeTakeover(dataDirectory: string, { source, plan, auth, compressesValues }: Takeover, progress: Progress): Steps<Written> {
 	let members = 0;
 	const finish = (view: WriteView): void => {
 		putMembers(view, source.wal.clusterId, plan.membership);
@@ -51,7 +54,11 @@ export function* writeTakeover(
 		requireMembership(view, source.wal.memberId);
 		members = list(view).length;
 	};
-	const { revision } = yield* importStore(source.reader, { dataDirectory, point: plan.log.after, keepsRemaining: true, finish }, progress);
+	const { revision } = yield* importStore(
+		source.reader,
+		{ dataDirectory, point: plan.log.after, keepsRemaining: true, compressesValues, finish },
+		progress,
+	);
 	beginLog(dataDirectory, plan.log);
 	return { revision, members };
 }

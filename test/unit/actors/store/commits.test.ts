@@ -107,7 +107,7 @@ test('store: commits: a subscription commits the earlier records, and gets the l
 	put('b');
 	send({ kind: 'unsubscribe', workerId: 0 });
 	put('c');
-	const keysOf = ({ revision, records }) => records.flat().map((record) => text(decodeKeyValue(readBody(revision, 0, record)).key));
+	const keysOf = ({ revision, records }) => records.flat().map((record) => text(decodeKeyValue(readBody(null, revision, 0, record)).key));
 	assert.deepEqual([harness.all('changed').map(keysOf), engine.commits], [[[], ['b']], 1]);
 });
 

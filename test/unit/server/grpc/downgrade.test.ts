@@ -17,20 +17,20 @@ async function open(t: TestContext) {
 	return { downgrade, worker: harness.worker };
 }
 
-test('maintenance: downgrade: the only valid target is the previous release, and the error names it', async (t) => {
+test('maintenance: downgrade: only earlier releases are valid targets, and the error names them', async (t) => {
 	const { downgrade, worker } = await open(t);
 	for (const [action, version] of [
 		[VALIDATE, '3.6'],
 		[ENABLE, '3.6.0'],
-		[ENABLE, '0.2'],
+		[ENABLE, '0.3'],
 		[VALIDATE, '0.0'],
 	] as const) {
-		const text = `etcdserver: invalid downgrade target version: ${version}: must be 0.1, the previous release of quorate`;
+		const text = `etcdserver: invalid downgrade target version: ${version}: must be 0.1 or 0.2, an earlier release of quorate`;
 		assert.deepEqual(await downgrade(action, version), [GRPC.invalidArgument, text]);
 	}
 	assert.deepEqual(await downgrade(VALIDATE, 'three'), [GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format']);
 	assert.equal((await downgrade(7, '0.1'))[0], GRPC.invalidArgument);
-	assert.deepEqual([await downgrade(VALIDATE, '0.1'), await downgrade(VALIDATE, '0.1.0')], [OK, OK]);
+	assert.deepEqual([await downgrade(VALIDATE, '0.1'), await downgrade(VALIDATE, '0.2.0')], [OK, OK]);
 	assert.deepEqual(worker.proposed, []);
 });
 

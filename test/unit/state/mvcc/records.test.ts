@@ -40,7 +40,7 @@ test('mvcc: history: a record with a large value passes its checksums, with and 
 		const kv = { key: Uint8Array.of(1), createRevision: 2, modRevision: 2, version: 1, value, lease };
 		const records: Uint8Array[] = [];
 		putHistory({ put: (_tree, _key, record) => records.push(record) } as never, 2, 0, header, kv);
-		assert.deepEqual(readBody(2, 0, records[0]), encodeKeyValue(kv));
+		assert.deepEqual(readBody(null, 2, 0, records[0]), encodeKeyValue(kv));
 	}
 });
 

@@ -3,6 +3,7 @@
 import type { Engine, ReadView, WriteView } from '../../../../src/base/engine.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { compactSlice, isSweepPending } from '../../../../src/state/mvcc/compaction.ts';
+import type { ValueCompressor } from '../../../../src/state/mvcc/compression/value-compressor.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../../../src/state/mvcc/execute.ts';
 import type { HashKvOutcome } from '../../../../src/state/mvcc/hash-kv.ts';
 import { HashKv } from '../../../../src/state/mvcc/hash-kv.ts';
@@ -17,6 +18,7 @@ import { type ModelKv, type ModelResult, textOf } from './model.ts';
 export class Subject {
 	readonly engine: Engine;
 	readonly latest: LatestTree;
+	compressor: ValueCompressor | undefined;
 
 	constructor(keyLimit?: number, engine: Engine = new MemoryEngine(STORE_TREE_NAMES)) {
 		this.engine = engine;
@@ -28,14 +30,14 @@ export class Subject {
 	}
 
 	raw(operation: Operation): OperationResult | Refusal {
-		const { latest } = this;
+		const { latest, compressor } = this;
 		switch (operation.kind) {
 			case 'put':
-				return this.write((view, state) => executePut({ view, state, latest }, operation));
+				return this.write((view, state) => executePut({ view, state, latest, compressor }, operation));
 			case 'delete_range':
 				return this.write((view, state) => executeDeleteRange({ view, state, latest }, operation));
 			case 'txn':
-				return this.write((view, state) => executeTxn({ view, state, latest }, operation));
+				return this.write((view, state) => executeTxn({ view, state, latest, compressor }, operation));
 			case 'range':
 				return this.engine.read((view) => readRange(view, operation, latest));
 			default:

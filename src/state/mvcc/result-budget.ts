@@ -1,0 +1,24 @@
+/**
+ * Bounds the memory that the results of one request can take. The store's size is no such bound, because values can be compressed. Once the budget is
+ * exceeded, no more key-values are read. The request's writes still take effect, as they do in etcd when a response is too large to send.
+ */
+import { RESPONSE_BYTES_MAX } from '../../base/limits.ts';
+import type { KeyValueBytes } from './operations.ts';
+
+export class ResultBudget {
+	#left: number;
+
+	constructor(bytesMax = RESPONSE_BYTES_MAX) {
+		this.#left = bytesMax;
+	}
+
+	get isExceeded(): boolean {
+		return this.#left < 0;
+	}
+
+	/** Counts a key-value of the results, and returns it. */
+	count(kv: KeyValueBytes): KeyValueBytes {
+		this.#left -= kv.length;
+		return kv;
+	}
+}
