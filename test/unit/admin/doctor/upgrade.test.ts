@@ -33,7 +33,8 @@ function clusterOf(versions: Readonly<Record<string, string>>): ClusterState {
 test('upgrade: data of an earlier version is accepted, data of a later one is rejected, and nothing is written', async () => {
 	const directory = await data();
 	const { findings, plan = [] } = await checkMemberUpgrade([`--data-dir=${directory}`], {});
-	assert.deepEqual([findings, plan.length], [[], 1]);
+	assert.deepEqual([findings, plan.length], [[], 2]);
+	assert.match(plan[1] ?? '', /new values are compressed/);
 	assert.match(plan[0] ?? '', /opens the data without converting it/);
 	const file = join(directory, 'member.json');
 	writeFileSync(file, readFileSync(file, 'utf8').replace('"format": 1', '"format": 2'));

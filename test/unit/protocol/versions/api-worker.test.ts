@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { VersionTracker } from '../../../../src/actors/api/versions.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
+import { PROTOCOL_VERSION } from '../../../../src/base/version.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { encodeTenant } from '../../../../src/state/tenants/tenant.ts';
@@ -86,7 +87,7 @@ test('API worker: versions: a request does not wait for a survey that a periodic
 });
 
 test('API worker: versions: an idle member stops reading its store, and proposes nothing', () => {
-	const { seen, tick } = open(new VersionStore(3, 3, 3), { m2: 3, m3: 3 });
+	const { seen, tick } = open(new VersionStore(PROTOCOL_VERSION, 3, 3), { m2: 3, m3: 3 });
 	tick(5);
 	const { reads } = seen;
 	tick(100);
