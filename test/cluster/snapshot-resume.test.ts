@@ -21,8 +21,10 @@ async function peerTlsFlags(): Promise<Readonly<Record<string, string>>> {
 	return { 'peer-cert-file': cert, 'peer-key-file': key, 'peer-client-cert-auth': 'true', 'peer-trusted-ca-file': pki.ca };
 }
 
-function count(member: Member, message: string): number {
-	return member.lines.filter((line) => line.includes(`"${message}"`)).length;
+/** Counts the resumptions of the member's last transfer. On a busy machine, the leader can change before the transfer starts. */
+function resumptionsOf({ lines }: Member): number {
+	const start = lines.findLastIndex((line) => line.includes('"sending a snapshot"'));
+	return lines.slice(start + 1).filter((line) => line.includes('"resuming a snapshot transfer"')).length;
 }
 
 for (const isSecure of [false, true]) {
@@ -48,7 +50,6 @@ for (const isSecure of [false, true]) {
 		await untilLogCompacted(leader, VALUES, () => leader.client.put('more', ''));
 		await members[2]?.start();
 		await cluster.assertEqualStores();
-		assert.equal(count(leader, 'sending a snapshot'), 1);
-		assert.ok(count(leader, 'resuming a snapshot transfer') >= 3, leader.tail(20));
+		assert.ok(Math.max(...members.map(resumptionsOf)) >= 3, members.map((member) => member.tail(20)).join('\n'));
 	});
 }
