@@ -91,7 +91,9 @@ function Folders({ folders, isWhole, used }: FoldersProps) {
 			<Breadcrumbs view="space" prefix={whole.prefix} />
 			<p>
 				{whole.keys} {whole.keys === 1 ? 'key' : 'keys'} with values: {showBytes(whole.bytes)}.{' '}
-				{used !== null && isWhole && `The store uses ${showBytes(used)} after compression, including indexes and old revisions that have not been compacted.`}
+				{used !== null &&
+					isWhole &&
+					`The store uses ${showBytes(used)} after compression, including indexes and old revisions that have not been compacted.`}
 				{!isWhole && <strong class="warn">Still counting: the totals are incomplete.</strong>}
 			</p>
 			<SpaceMap folders={folders} at={at} parentHref={addressOf('space', { prefix: parentOf(whole.prefix) })} />
