@@ -120,6 +120,19 @@ test('cluster: compression: --value-compression=off stores values as they are', 
 	});
 });
 
+test('cluster: compression: import --value-compression=off creates a store without compressed values', async () => {
+	const directory = makeTempDirectory('compression');
+	const [file, dataDir] = [join(directory, 'saved.db'), join(directory, 'data')];
+	await withCompressedMember({}, async (member) => {
+		await write(member, 1);
+		await saveSnapshot(member, file);
+	});
+	await importSnapshot(file, dataDir, ['--value-compression=off']);
+	const imported = await startMember({ dataDir });
+	assert.equal(await compressedAt(imported), 0);
+	await imported.stop();
+});
+
 test('cluster: compression: it starts when the last member is upgraded', async () => {
 	const installations = await Installations.of({ m1: 'current', m2: 'current', m3: '97e76144' });
 	await withCluster(3, { wrap: installations.wrap }, async (cluster) => {
