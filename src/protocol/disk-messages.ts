@@ -8,9 +8,16 @@ export interface DiskState {
 	readonly isSlow: boolean;
 }
 
-/** From the raft actor to every API worker. Sent on each tick while a disk operation is overdue, then once with 0 when the stall ends. */
+/** From the raft actor to every API worker. Sent whenever the wait for an overdue storage operation changes, and with 0 when it ends. */
 export interface StorageStalled {
 	readonly kind: 'storage_stall';
+	readonly milliseconds: number;
+}
+
+/** From an API worker to the raft actor. Sent when a read has waited so long for the store that it is a stall, then with 0 when the store responds. */
+export interface StoreOverdue {
+	readonly kind: 'store_overdue';
+	readonly workerId: number;
 	readonly milliseconds: number;
 }
 

@@ -1,11 +1,17 @@
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
-import type { DiskChanged, QuorumFreeSpace, StorageStalled } from './disk-messages.ts';
+import type { DiskChanged, QuorumFreeSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
 import type * as m from './messages.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
 export interface Routes {
 	readonly api: {
-		readonly raft: m.Propose | m.ReadIndex | m.TransferLeader | DiskChanged | m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
+		readonly raft:
+			| m.Propose
+			| m.ReadIndex
+			| m.TransferLeader
+			| DiskChanged
+			| StoreOverdue
+			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchAcked | m.WatchClose;
 		readonly store:
 			| m.AwaitStore

@@ -51,6 +51,7 @@ export const WIRE = {
 	storage_stall: { tag: 100, fields: ['milliseconds'] },
 	disk_changed: { tag: 101, fields: ['roomBytes', 'isSlow'] },
 	quorum_free_space: { tag: 102, fields: ['roomBytes'] },
+	store_overdue: { tag: 103, fields: ['workerId', 'milliseconds'] },
 	restore_failed: { tag: 34, fields: ['index', 'term'] },
 	changed: { tag: 40, fields: ['generation', 'revision', 'compactRevision', 'records'] },
 	subscribe: { tag: 112, fields: ['workerId'] },

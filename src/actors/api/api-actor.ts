@@ -89,6 +89,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.disk = new WorkerDisk(options.disk ?? NO_DISK, {
 			freeBytes: ports.freeBytes ?? (() => null),
 			storeWaitMilliseconds: () => this.#reads.storeWaitTicks * (options.disk?.tickMilliseconds ?? 0),
+			reportStoreOverdue: (milliseconds) => outbox.post('raft', { kind: 'store_overdue', workerId: options.workerId, milliseconds }),
 		});
 		this.#admission = new Admission(options);
 		const publication = options.publication === null ? null : new Publication(options.publication, options.readRepeatTicks, ports.logger);
@@ -314,6 +315,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				break;
 			case 'store_ready':
 				this.#reads.storeReady(message);
+				this.disk.checkStore();
 				break;
 			case 'read_granted':
 				this.#reads.grant(message.requestId, message.index);
@@ -360,6 +362,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const { now } = this.#admission;
 		this.#proposals.expire(now, (deadline) => this.#status.timeoutCode(this.#admission.admittedAt(deadline), now));
 		this.#reads.tick(now);
+		this.disk.checkStore();
 		this.#queries.expire(now);
 		this.#statusQueries.expire(now);
 		this.#leases.expire(now);

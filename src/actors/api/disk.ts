@@ -18,7 +18,15 @@ export interface WorkerDiskPorts {
 	readonly freeBytes: () => number | null;
 	/** How long a read has been waiting for the store actor, counting only reads whose entries are already applied. */
 	readonly storeWaitMilliseconds: () => number;
+	/** Reports that this wait has become a stall, or with 0 that it has ended. The raft actor then sends `storage_stall` to every API worker. */
+	readonly reportStoreOverdue: (milliseconds: number) => void;
 }
+
+/**
+ * A worker that detects a stalled store waits for `storage_stall` like the other workers, so that all of them start rejecting requests together.
+ * After this time it rejects requests anyway, because the raft actor may share the store's blocked thread.
+ */
+const RAFT_GRACE_MILLISECONDS = 500;
 
 /** For workers without a real disk. */
 export const NO_DISK: WorkerDiskOptions = { measureTicks: Number.POSITIVE_INFINITY, stalledMilliseconds: Number.POSITIVE_INFINITY };
@@ -30,6 +38,7 @@ export class WorkerDisk implements DiskView {
 	readonly #options: WorkerDiskOptions;
 	readonly #ports: WorkerDiskPorts;
 	#ticksToMeasure = 0;
+	#isStoreOverdue = false;
 	/** How long storage has been stalled. */
 	stalledTicks = 0;
 
@@ -39,7 +48,7 @@ export class WorkerDisk implements DiskView {
 	}
 
 	get isStalled(): boolean {
-		return Math.max(this.waitedMilliseconds, this.#ports.storeWaitMilliseconds()) >= this.#options.stalledMilliseconds;
+		return Math.max(this.waitedMilliseconds, this.#ports.storeWaitMilliseconds() - RAFT_GRACE_MILLISECONDS) >= this.#options.stalledMilliseconds;
 	}
 
 	tick(): void {
@@ -50,6 +59,16 @@ export class WorkerDisk implements DiskView {
 			this.#ticksToMeasure = this.#options.measureTicks;
 			this.roomBytes = this.#ports.freeBytes();
 			this.isShort = this.roomBytes !== null && this.roomBytes < (this.isShort ? RECOVERED_AT_BYTES : SHORT_BELOW_BYTES);
+		}
+	}
+
+	/** Must be called whenever the wait for the store has changed. */
+	checkStore(): void {
+		const milliseconds = this.#ports.storeWaitMilliseconds();
+		const isOverdue = milliseconds >= this.#options.stalledMilliseconds;
+		if (isOverdue !== this.#isStoreOverdue) {
+			this.#isStoreOverdue = isOverdue;
+			this.#ports.reportStoreOverdue(isOverdue ? milliseconds : 0);
 		}
 	}
 

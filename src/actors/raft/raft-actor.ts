@@ -8,7 +8,7 @@ import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
-import type { DiskChanged } from '../../protocol/disk-messages.ts';
+import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { LogOpened, MembersChanged, QueryResults, ReadGranted, Received, Refused, StoreOpened } from '../../protocol/messages.ts';
@@ -108,6 +108,9 @@ export class RaftActor implements Actor<'raft'> {
 			return;
 		} else if (message.kind === 'disk_changed') {
 			this.#placement.diskChanged(message);
+			return;
+		} else if (message.kind === 'store_overdue') {
+			this.#reportStall(this.#storage?.storeOverdue(message) ?? null);
 			return;
 		} else if (this.#core === null) {
 			this.#receiveEarly(message);
@@ -239,7 +242,10 @@ export class RaftActor implements Actor<'raft'> {
 	}
 
 	#watchStorage(core: RaftCore): void {
-		const milliseconds = this.#storage?.tick({ fsyncTicks: core.stalledTicks, applied: core.status().applied }) ?? null;
+		this.#reportStall(this.#storage?.tick({ fsyncTicks: core.stalledTicks, applied: core.status().applied }) ?? null);
+	}
+
+	#reportStall(milliseconds: number | null): void {
 		for (let workerId = 0; milliseconds !== null && workerId < this.#options.apiWorkers; workerId++) {
 			this.#outbox.post('api', { kind: 'storage_stall', milliseconds }, workerId);
 		}
@@ -258,7 +264,7 @@ export class RaftActor implements Actor<'raft'> {
 		}
 	}
 
-	#step(core: RaftCore, message: Exclude<Inbox<'raft'>, LogOpened | StoreOpened | MembersChanged | DiskChanged>): void {
+	#step(core: RaftCore, message: Exclude<Inbox<'raft'>, LogOpened | StoreOpened | MembersChanged | DiskChanged | StoreOverdue>): void {
 		switch (message.kind) {
 			case 'transfer_leader':
 				if (message.target === this.#options.config.self) {

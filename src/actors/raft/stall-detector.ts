@@ -1,7 +1,9 @@
 /**
- * Measures how long storage has been stalled, so that the API workers can reject requests. It uses three signals: a WAL batch that is not yet
- * fsynced, entries that the store has not applied, and a file system probe. The probe detects a frozen file system even on an idle member.
+ * Measures how long storage has been stalled, so that the API workers can reject requests. It uses four signals: a WAL batch that is not yet
+ * fsynced, entries that the store has not applied, reads that the store has not answered, and a file system probe. The probe detects a frozen file
+ * system even on an idle member. All API workers receive the same result, so that a health check on one worker is valid for the others.
  */
+import type { StoreOverdue } from '../../protocol/disk-messages.ts';
 
 /** Calls `done` as soon as the file system is able to accept writes. `done` may be called outside an iteration of the actor loop. */
 export type DiskProbe = (done: () => void) => void;
@@ -26,6 +28,10 @@ export class StallDetector {
 	#dispatchedUpTo = 0;
 	#applied = 0;
 	#applyMilliseconds = 0;
+	/** The longest wait that was measured at the last tick. */
+	#measuredMilliseconds = 0;
+	/** The wait for the store that each API worker last reported, by worker ID. */
+	readonly #readMilliseconds = new Map<number, number>();
 	#reported = 0;
 
 	constructor(tickMilliseconds: number, probe: DiskProbe | null) {
@@ -38,12 +44,23 @@ export class StallDetector {
 		this.#dispatchedUpTo = upTo;
 	}
 
+	/** Records an API worker's wait for the store. Returns the same as `tick`. */
+	storeOverdue({ workerId, milliseconds }: StoreOverdue): number | null {
+		this.#readMilliseconds.set(workerId, milliseconds);
+		return this.#report();
+	}
+
 	/** Returns the stall duration to report in milliseconds, or null if it has not changed. */
 	tick({ fsyncTicks, applied }: StorageProgress): number | null {
 		const isApplyWaiting = applied < this.#dispatchedUpTo && applied === this.#applied;
 		this.#applyMilliseconds = isApplyWaiting ? this.#applyMilliseconds + this.#tickMilliseconds : 0;
 		this.#applied = applied;
-		const longest = Math.max(fsyncTicks * this.#tickMilliseconds, this.#applyMilliseconds - APPLY_GRACE_MILLISECONDS, this.#tickProbe());
+		this.#measuredMilliseconds = Math.max(fsyncTicks * this.#tickMilliseconds, this.#applyMilliseconds - APPLY_GRACE_MILLISECONDS, this.#tickProbe());
+		return this.#report();
+	}
+
+	#report(): number | null {
+		const longest = Math.max(this.#measuredMilliseconds, ...this.#readMilliseconds.values());
 		const before = this.#reported;
 		this.#reported = longest < REPORTED_FROM_MILLISECONDS ? 0 : longest;
 		return this.#reported === before ? null : this.#reported;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WorkerDisk } from '../../../../src/actors/api/disk.ts';
+import { StallDetector } from '../../../../src/actors/raft/stall-detector.ts';
 import { type Slot, toIndex } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
@@ -13,7 +14,11 @@ const DISK = { tickMilliseconds: 100, measureTicks: 1, stalledMilliseconds: 3_00
 
 test('api: disk: the disk is short below 2 MiB of free space, and stays short until 16 MiB are free', () => {
 	const freeMebibytes = [3, 1, 3, 15, 16, 3];
-	const disk = new WorkerDisk(DISK, { freeBytes: () => (freeMebibytes.shift() ?? 0) * MIB, storeWaitMilliseconds: () => 0 });
+	const disk = new WorkerDisk(DISK, {
+		freeBytes: () => (freeMebibytes.shift() ?? 0) * MIB,
+		storeWaitMilliseconds: () => 0,
+		reportStoreOverdue: () => {},
+	});
 	const states = [...freeMebibytes].map(() => {
 		disk.tick();
 		return disk.isShort;
@@ -36,12 +41,39 @@ test('api: disk: while storage is stalled, a proposed write times out and later 
 	assert.equal(harness.take('propose').length, 1);
 });
 
-test('api: disk: a store that does not respond to a read counts as stalled until it does', () => {
-	const harness = new ApiHarness({ disk: DISK });
+/** Returns a worker whose read is waiting for the store. */
+function waitingForStore(workerId = 0): ApiHarness {
+	const harness = new ApiHarness({ disk: DISK, workerId });
 	harness.settled(1, [], 1, 0);
 	harness.actor.awaitApplied(() => {});
 	harness.actor.endIteration();
-	const states = [29, 1].map((ticks) => {
+	return harness;
+}
+
+test('api: disk: a store that does not respond to the read of one worker counts as stalled on all workers at once, until it responds', () => {
+	const reading = waitingForStore(1);
+	const workers = [new ApiHarness({ disk: DISK }), reading];
+	const detector = new StallDetector(DISK.tickMilliseconds, null);
+	const relay = (): boolean[] => {
+		for (const milliseconds of reading.take('store_overdue').map((message) => detector.storeOverdue(message))) {
+			for (const { actor } of workers) {
+				actor.receive({ kind: 'storage_stall', milliseconds: milliseconds ?? assert.fail('the report changed nothing') });
+			}
+		}
+		return workers.map(({ actor }) => actor.disk.isStalled);
+	};
+	reading.ticks(29);
+	assert.deepEqual(relay(), [false, false]);
+	reading.ticks(1);
+	assert.equal(reading.actor.disk.isStalled, false);
+	assert.deepEqual(relay(), [true, true]);
+	reading.storeReady();
+	assert.deepEqual(relay(), [false, false]);
+});
+
+test('api: disk: if the raft actor is blocked too, a store that does not respond to a read counts as stalled until it does', () => {
+	const harness = waitingForStore();
+	const states = [34, 1].map((ticks) => {
 		harness.ticks(ticks);
 		return harness.actor.disk.isStalled;
 	});

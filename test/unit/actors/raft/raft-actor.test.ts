@@ -66,6 +66,7 @@ class Harness {
 		{
 			outbox: { post: (to, message, workerId = 0) => this.#note(to, message, workerId) },
 			random: new SeededRandom(1),
+			storage: { probe: null },
 			logger: { log: (level, message, fields) => this.logged.push([level, message, fields]), isEnabled: () => true },
 		},
 	);
@@ -409,3 +410,10 @@ for (const [reason, level] of [
 		);
 	});
 }
+
+test('raft actor: a stalled store that one API worker reports is reported to every API worker', () => {
+	deepEqual(
+		new Harness().iterate({ kind: 'store_overdue', workerId: 1, milliseconds: 3_000 }),
+		[0, 1].map((workerId) => ({ to: 'api', message: { kind: 'storage_stall', milliseconds: 3_000 }, workerId })),
+	);
+});

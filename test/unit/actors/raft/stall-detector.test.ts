@@ -39,3 +39,9 @@ test('stall detector: a hanging probe is reported while the member is idle, and 
 	probes[0]?.();
 	assert.deepEqual(reports(detector, 1), [0]);
 });
+
+test('stall detector: an overdue read is reported until the store has responded to every API worker', () => {
+	const detector = new StallDetector(100, null);
+	const overdue = (workerId: number, milliseconds: number) => detector.storeOverdue({ kind: 'store_overdue', workerId, milliseconds });
+	assert.deepEqual([overdue(0, 3_000), overdue(1, 3_000), detector.tick(IDLE), overdue(0, 0), overdue(1, 0)], [3_000, null, null, null, 0]);
+});
