@@ -1,11 +1,16 @@
-/** Entry point of the threads that hash passwords and export snapshots. Imports are dynamic, for the reason given in thread.worker.ts. */
+/** Entry point of the threads that hash passwords and write snapshots. Imports are dynamic, for the reason given in thread.worker.ts. */
 import type { OffloadJob, OffloadResult } from '../src/protocol/offload-jobs.ts';
 
 export default async function run(job: OffloadJob): Promise<OffloadResult> {
-	if (job.kind !== 'export_snapshot') {
-		return (await import('../src/server/transport/access/password-job.ts')).doPasswordJob(job);
+	if (job.kind === 'export_snapshot') {
+		const { exportStore } = await import('../src/storage/etcd/export-job.ts');
+		const digest = exportStore(job);
+		return digest === null ? { ok: false, reason: 'the export was canceled' } : { ok: true, text: digest };
 	}
-	const { exportStore } = await import('../src/storage/etcd/export-job.ts');
-	const digest = exportStore(job);
-	return digest === null ? { ok: false, reason: 'the export was canceled' } : { ok: true, text: digest };
+	(await import('../src/runtime/threads/low-priority.ts')).lowerThreadPriority();
+	if (job.kind === 'write_snapshot') {
+		const { checkStoreRecord } = await import('../src/state/mvcc/check-record.ts');
+		return (await import('../src/storage/store/snapshot-job.ts')).runSnapshotJob(job, checkStoreRecord);
+	}
+	return (await import('../src/server/transport/access/password-job.ts')).doPasswordJob(job);
 }

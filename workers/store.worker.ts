@@ -13,12 +13,12 @@ import { withWalHeadroom } from '../src/storage/fs/full-disk.ts';
 import { openDaemonStore } from '../src/storage/store/daemon-store.ts';
 import { separateWalOf } from '../src/storage/wal/files/location.ts';
 
-export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, executor, hasAllOf }) => {
+export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, executor, hasAllOf, offload }) => {
 	if (config.unsafeNoFsync) {
 		disableFsync();
 	}
 	const logger = openJsonLogger(config.logLevel, 'store', config.logging);
-	const ports = { executor, now: () => performance.now(), logger };
+	const ports = { executor, now: () => performance.now(), logger, offload };
 	// An in-memory LMDB lock table lets other threads read while the disk hangs. It has no benefit if all API workers share the store's thread.
 	const locksInMemory = !hasAllOf('api', config.apiLanes);
 	const mapBytes = storeMapBytes(config.quotaBackendBytes);

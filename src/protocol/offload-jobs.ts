@@ -1,4 +1,6 @@
 /** Defines the jobs that run on background threads, and their results. All fields are plain data, except the shared `progress` buffer. */
+import type { FatalReason } from '../base/exit-codes.ts';
+import type { AppliedPoint } from './interfaces/store-environment.ts';
 
 /** Exports the store as an etcd database. The result's `text` is the hex SHA-256. Exports run one at a time: each holds a read transaction. */
 export interface ExportSnapshotJob {
@@ -7,7 +9,20 @@ export interface ExportSnapshotJob {
 	readonly store: string;
 	/** The file to create. It does not exist until the first bytes are written. The caller is responsible for deleting it. */
 	readonly file: string;
-	/** The export's progress and its cancellation flag (storage/etcd/export-progress.ts). */
+	/** The export's progress and its cancellation flag (storage/fs/export-progress.ts). */
+	readonly progress: SharedArrayBuffer;
+}
+
+/** Writes a snapshot for another member. The caller must keep the LMDB commit pinned until the job ends or is canceled. */
+export interface WriteSnapshotJob {
+	readonly kind: 'write_snapshot';
+	/** The store's LMDB file, and the meta page of the commit to read. */
+	readonly dataFile: string;
+	readonly metaPage: Uint8Array;
+	readonly header: { readonly point: AppliedPoint; readonly trees: readonly string[] };
+	/** The file to create. */
+	readonly file: string;
+	/** As in ExportSnapshotJob. */
 	readonly progress: SharedArrayBuffer;
 }
 
@@ -30,7 +45,7 @@ export const PASSWORD_MATCH = 'same';
 export const PASSWORD_MISMATCH = 'other';
 
 export type PasswordJob = HashPasswordJob | ComparePasswordJob;
-export type OffloadJob = ExportSnapshotJob | PasswordJob;
+export type OffloadJob = ExportSnapshotJob | WriteSnapshotJob | PasswordJob;
 
-/** `text` is the job's result, or empty. `reason` is for the log, and never contains the job's input. */
-export type OffloadResult = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly reason: string };
+/** `text` is the job's result, or empty. `reason` is for the log, and never contains a password. With `fatal`, the member must exit. */
+export type OffloadResult = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly reason: string; readonly fatal?: FatalReason };

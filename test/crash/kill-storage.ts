@@ -24,7 +24,7 @@ import type { AnyMessage } from '../../src/protocol/routes.ts';
 import { openLmdbEngine } from '../../src/storage/lmdb/engine.ts';
 import { openDaemonStore } from '../../src/storage/store/daemon-store.ts';
 import type { StoreDirectory } from '../../src/storage/store/directory.ts';
-import { SnapshotSpool } from '../../src/storage/store/snapshot-spool.ts';
+import { writeSnapshot } from '../../src/storage/store/snapshot-writer.ts';
 import { EngineLogStore } from '../../src/storage/wal/engine-log-store.ts';
 import { WalFiles } from '../../src/storage/wal/files/files.ts';
 import { checkLogFile } from '../../src/storage/wal/files/log-check.ts';
@@ -244,7 +244,7 @@ class StorageDriver {
 		replay.advance(to);
 		const point = { index: to as Index, term: TERM };
 		const file = path.join(directory, 'spool', `jump-${to}-${this.#iterations}.spool`);
-		await new SnapshotSpool(file, replay.engine.pin(), { point, trees: STORE_TREE_NAMES }, executor).run();
+		await writeSnapshot(file, replay.engine.pin(), { point, trees: STORE_TREE_NAMES });
 		this.step(() => {
 			this.#post({ ...this.#append(none), mark: [point.index, point.term] }, () => {
 				this.#store.receive({ kind: 'restore', ...point, path: file });

@@ -1,7 +1,7 @@
 /**
  * Thread pools for work that must not block an actor. The main thread owns the pools. A job is plain data and runs on a stateless thread, which
- * starts on first use. Snapshot exports hold a read transaction and run one at a time. Password hashing has a separate single thread, so that logins
- * never wait for an export and password guessing cannot use more than one core. Both queues are bounded.
+ * starts on first use. Snapshot exports hold a read transaction and run one at a time. Snapshots for other members have their own thread, and so does
+ * password hashing: neither waits for an export, and password guessing cannot use more than one core. All queues are bounded.
  */
 import { reasonOf } from '../../base/reason.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
@@ -14,10 +14,15 @@ const YOUNG_GENERATION_MEGABYTES = 16;
 
 export class OffloadPool {
 	readonly #exports = new SerialPool();
+	/** The store actor submits one snapshot at a time. */
+	readonly #snapshots = new SerialPool();
 	readonly #passwords = new SerialPool();
 
 	/** Never rejects. */
 	async run(job: OffloadJob): Promise<OffloadResult> {
+		if (job.kind === 'write_snapshot') {
+			return this.#snapshots.run(job);
+		}
 		if (job.kind === 'export_snapshot') {
 			return this.#exports.pending < EXPORTS_MAX
 				? this.#exports.run(job)
@@ -30,11 +35,11 @@ export class OffloadPool {
 
 	/** Waits for the pending jobs. No new jobs may be submitted. */
 	async close(): Promise<void> {
-		await Promise.all([this.#exports.close(), this.#passwords.close()]);
+		await Promise.all([this.#exports.close(), this.#snapshots.close(), this.#passwords.close()]);
 	}
 
 	async terminate(): Promise<void> {
-		await Promise.all([this.#exports.terminate(), this.#passwords.terminate()]);
+		await Promise.all([this.#exports.terminate(), this.#snapshots.terminate(), this.#passwords.terminate()]);
 	}
 }
 

@@ -12,7 +12,7 @@ import { headroomBytesAt } from '../fs/full-disk.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { openLiveStore } from '../store/live-reader.ts';
 import { type EachHistory, exportSnapshot } from './export.ts';
-import { ExportProgress } from './export-progress.ts';
+import { ExportProgress } from '../fs/export-progress.ts';
 
 export interface ExportHooks {
 	/** Called with a view of the state being exported, before the file is written. */

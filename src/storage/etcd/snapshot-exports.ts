@@ -10,7 +10,7 @@ import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { SnapshotExports, SnapshotFile } from '../../protocol/interfaces/snapshot-exports.ts';
 import type { ExportSnapshotJob, OffloadResult } from '../../protocol/offload-jobs.ts';
-import { ExportProgress } from './export-progress.ts';
+import { ExportProgress } from '../fs/export-progress.ts';
 
 export interface WorkerSnapshotOptions {
 	/** The directory for temporary export files. */

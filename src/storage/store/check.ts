@@ -43,6 +43,6 @@ function compare(expected: readonly TreeCount[], found: readonly TreeCount[]): v
 	}
 }
 
-function asStoreDamage(error: unknown, path: string): unknown {
+export function asStoreDamage(error: unknown, path: string): unknown {
 	return error instanceof PageDamage ? new FatalError('store_damaged', `store: ${path}: ${error.message}; ${REBUILD}`, { cause: error }) : error;
 }

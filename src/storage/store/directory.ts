@@ -34,7 +34,8 @@ import { type GenerationOptions, StoreGeneration } from './generation.ts';
 import { runJob, runOnExecutor } from './jobs.ts';
 import { CheckpointMetrics, engineMetrics } from './metrics.ts';
 import { loadSnapshot } from './snapshot-install.ts';
-import { SnapshotSpool } from './snapshot-spool.ts';
+import { runSnapshotJob } from './snapshot-job.ts';
+import { type RunSnapshotJob, SnapshotSpool } from './snapshot-spool.ts';
 import { BACKUP_FOLDER, VERIFY_FOLDER } from './work-folders.ts';
 
 export interface StoreDirectoryOptions {
@@ -56,6 +57,8 @@ export interface StoreDirectoryPorts {
 	/** Monotonic milliseconds. */
 	readonly now: () => number;
 	readonly logger: Logger;
+	/** Runs the job on a background thread. By default, it runs on the caller's thread. */
+	readonly offload?: RunSnapshotJob;
 }
 
 const NOTHING_APPLIED: AppliedPoint = { index: 0 as Index, term: 0 as Term };
@@ -233,14 +236,16 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		this.#spooled++;
 		const file = path.join(this.#spoolPath, `${point.index}-${point.term}-${this.#spooled}${SPOOL_SUFFIX}`);
 		const header = { point, trees: this.#options.trees };
-		const spool = new SnapshotSpool(file, this.#current.engine.pin(), header, this.#ports.executor, this.#options.checkRecord);
+		const spool = new SnapshotSpool(file, this.#current.pinCommit(), header);
+		const { offload = (job) => runSnapshotJob(job, this.#options.checkRecord) } = this.#ports;
 		const spooling = { spool, point, waiting: [done] };
 		this.#spooling = spooling;
 		// The pages in use are an upper estimate of the file's size.
 		const totalBytes = this.usedBytes();
 		const report = logProgress(this.#ports.logger, 'still writing a snapshot', point.index, this.#ports.now);
 		runJob(this.#ports.executor, async () => {
-			const isComplete = await spool.run((bytes) => report(bytes, totalBytes));
+			const reason = await spool.run(offload, (bytes) => report(bytes, totalBytes));
+			const isComplete = reason === null;
 			await runOnExecutor(this.#ports.executor, () => {
 				this.#spooling = null;
 				if (this.#isClosed) {
@@ -249,7 +254,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 				if (isComplete) {
 					this.#spoolReferences.set(file, spooling.waiting.length);
 				} else {
-					this.#ports.logger.log('error', 'failed to write a snapshot', { path: file, index: point.index });
+					this.#ports.logger.log('error', 'failed to write a snapshot', { path: file, index: point.index, reason });
 				}
 				for (const each of spooling.waiting) {
 					each(isComplete ? file : null, point);

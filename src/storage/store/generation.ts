@@ -29,7 +29,7 @@ import {
 import { fdatasyncAsync, fdatasyncNow } from '../fs/fsync.ts';
 import { type LmdbEngine, openLmdbEngine } from '../lmdb/engine.ts';
 import { moveLockTableToMemory, removeLockTable } from '../lmdb/lock-table.ts';
-import { readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
+import { type MetaPage, readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
 import { listTrees, logAnomalies, type VisitRecord } from '../lmdb/walk.ts';
 import { checkStore } from './check.ts';
 import { type Checkpoint, encodeCheckpoint, readCheckpoint } from './checkpoint-file.ts';
@@ -65,6 +65,13 @@ const BEYOND_CHECKPOINT_BYTES_MAX = 256 * 2 ** 20;
 const EMPTY: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 const DATA_FILE = 'data.mdb';
 const SIDE_FILE = 'checkpoint';
+
+/** An LMDB commit whose pages can be read from the data file until it is released. */
+export interface PinnedCommit {
+	readonly dataFile: string;
+	readonly meta: MetaPage;
+	readonly release: () => void;
+}
 
 /** A pinned LMDB commit and its meta page: either a checkpoint in progress or the last durable one. */
 interface PinnedCheckpoint {
@@ -195,6 +202,15 @@ export class StoreGeneration {
 		}
 	}
 
+	/** Commits pending writes, pins that commit, and reads its meta page, all in one synchronous step. */
+	pinCommit(): PinnedCommit {
+		const { directory } = this.#options;
+		const pin = this.engine.pin();
+		const meta = readNewerMetaPage(this.#descriptor, directory);
+		assert(this.engine.hasReaderAt(meta.transactionId), () => `${directory}: the meta page's transaction ${meta.transactionId} is not pinned`);
+		return { dataFile: path.join(directory, DATA_FILE), meta, release: () => pin.release() };
+	}
+
 	/** Fsyncs the data file of a generation that is being built, so that its first checkpoint has less to write. One call may run at a time. */
 	async fsync(): Promise<void> {
 		this.#isSyncing = true;
@@ -236,24 +252,21 @@ export class StoreGeneration {
 		return this.#dirtied;
 	}
 
-	/** Pins the latest LMDB commit and reads its meta page in one synchronous step. Returns null if that commit is already durable. */
+	/** Pins the latest LMDB commit for a checkpoint. Returns null if that commit is already durable. */
 	#pinLatest(point: AppliedPoint): PinnedCheckpoint | null {
-		const { directory } = this.#options;
 		this.#releaseStaleReaders();
-		const pin = this.engine.pin();
-		const meta = readNewerMetaPage(this.#descriptor, directory);
-		assert(this.engine.hasReaderAt(meta.transactionId), () => `${directory}: the meta page's transaction ${meta.transactionId} is not pinned`);
+		const { meta, release } = this.pinCommit();
 		this.#dirtiedSince();
 		this.#dirtied = 0;
 		this.#begunAt = this.#options.now();
 		const durable = this.#durable?.checkpoint ?? null;
 		if (durable !== null && durable.meta.transactionId === meta.transactionId) {
-			pin.release();
+			release();
 			return null;
 		}
 		assert(point.index >= this.checkpointed.index, () => `checkpoint index ${point.index} is below the previous one, ${this.checkpointed.index}`);
 		const checkpoint = { point, meta, trees: listTrees(this.#descriptor, meta) };
-		return { checkpoint, release: () => pin.release() };
+		return { checkpoint, release };
 	}
 
 	/** Releases the read transactions of dead processes, which block page reuse. Once per checkpoint is enough, since only writes need pages. */

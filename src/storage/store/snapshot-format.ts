@@ -6,7 +6,7 @@
  *   chunks   bytes (u32), CRC-32 of the payload (u32), payload: records, each tree (u8), key bytes (u16), value bytes (u32), key, value
  *   trailer  0 (u32), number of records (u64), CRC-32 over all payloads (u32), CRC-32 of these (u32); nothing after it
  *
- * All integers are little endian. This file only encodes and decodes; snapshot-spool.ts writes snapshots and snapshot-install.ts reads them.
+ * All integers are little endian. This file only encodes and decodes; snapshot-writer.ts writes snapshots and snapshot-install.ts reads them.
  */
 
 import { assert } from '../../base/assert.ts';

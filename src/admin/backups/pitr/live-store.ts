@@ -10,7 +10,7 @@ import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import type { LmdbReader } from '../../../storage/lmdb/engine.ts';
 import { StoreCurrent } from '../../../storage/store/current.ts';
 import { openLiveStore } from '../../../storage/store/live-reader.ts';
-import { SnapshotSpool } from '../../../storage/store/snapshot-spool.ts';
+import { writeSnapshot } from '../../../storage/store/snapshot-writer.ts';
 
 /** A copy of the store that is being written to a file. */
 export interface StoreCopy {
@@ -64,8 +64,7 @@ export class LiveStore {
 		}
 		await rm(file, { force: true });
 		const point = { index: state.appliedIndex, term: state.appliedTerm } as AppliedPoint;
-		const spool = new SnapshotSpool(file, view, { point, trees: STORE_TREE_NAMES }, { run: (work) => work() });
-		return (await spool.run()) ? file : null;
+		return (await writeSnapshot(file, view, { point, trees: STORE_TREE_NAMES })) ? file : null;
 	}
 
 	#open(): LmdbReader {

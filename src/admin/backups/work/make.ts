@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { ReadView } from '../../../base/engine.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import { exportStore } from '../../../storage/etcd/export-job.ts';
-import { ExportProgress } from '../../../storage/etcd/export-progress.ts';
+import { ExportProgress } from '../../../storage/fs/export-progress.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import { BACKUP_FOLDER } from '../../../storage/store/work-folders.ts';
 import { isAbandoned, lastRestoreAt, lineageOf, type Restore } from '../restores/lineage.ts';

@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { PASSWORD_MATCH, PASSWORD_MISMATCH } from '../../../../src/protocol/offload-jobs.ts';
 import { OffloadPool } from '../../../../src/runtime/threads/offload.ts';
-import { ExportProgress } from '../../../../src/storage/etcd/export-progress.ts';
+import { ExportProgress } from '../../../../src/storage/fs/export-progress.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
 import { openBbolt } from '../../../support/bbolt-memory.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';

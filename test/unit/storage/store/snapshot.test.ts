@@ -10,6 +10,7 @@ import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
 import type { StoreDirectory } from '../../../../src/storage/store/directory.ts';
 import { decodeHeader } from '../../../../src/storage/store/snapshot-format.ts';
 import { SnapshotSpool } from '../../../../src/storage/store/snapshot-spool.ts';
+import { writeSnapshot } from '../../../../src/storage/store/snapshot-writer.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
 import { digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/store-fixture.ts';
 
@@ -244,24 +245,33 @@ it('snapshot: install: a reader keeps using the previous generation until it ope
 	assert.deepEqual(seen, [before, digest(from.engine)]);
 });
 
-it('snapshot: spool: canceling between two slices releases the view and leaves no file', async () => {
+it('snapshot: spool: a canceled snapshot leaves no file', async () => {
 	const from = open('from');
 	fill(from);
-	const pin = from.engine.pin();
-	let steps = 0;
-	const executor = {
-		run: (work: () => void): void => {
-			work();
-			if (++steps === 2) {
-				spooling.cancel();
-			}
-		},
-	};
-	const spooling = new SnapshotSpool(path.join(base, 'cut'), pin, { point: pointAt(1), trees: TREES }, executor);
-	assert.equal(await spooling.run(), false);
-	assert.ok(!fs.existsSync(spooling.path));
-	assert.throws(() => pin.get(META, key('applied')), /used after release/);
+	const file = path.join(base, 'cut');
+	const hooks = { check: () => {}, wrote: () => false };
+	assert.equal(await writeSnapshot(file, from.engine.pin(), { point: pointAt(1), trees: TREES }, hooks), false);
+	assert.ok(!fs.existsSync(file));
 });
+
+for (const result of [
+	{ ok: true, text: '' },
+	{ ok: false, reason: 'bad page', fatal: 'store_damaged' },
+] as const) {
+	it(`snapshot: spool: a cancellation releases the commit at once, and the job's result is ignored (ok: ${result.ok})`, async () => {
+		const file = path.join(base, 'cut');
+		let releases = 0;
+		const commit = { dataFile: '', meta: { bytes: Buffer.alloc(0), transactionId: 1 }, release: () => void releases++ };
+		const spooling = new SnapshotSpool(file, commit, { point: pointAt(1), trees: TREES });
+		const job = async () => {
+			fs.writeFileSync(file, 'read from reused pages');
+			spooling.cancel();
+			assert.equal(releases, 1);
+			return result;
+		};
+		assert.deepEqual([await spooling.run(job, () => {}), releases, fs.existsSync(file)], ['canceled', 1, false]);
+	});
+}
 
 it('snapshot: install: a store that is closed meanwhile does not call back and is unchanged', async () => {
 	const from = open('from');

@@ -1,7 +1,7 @@
 /** Shared-memory progress counters for an export file, which one thread writes sequentially while another streams it. */
-import { PAGE_BYTES } from './bbolt/format.ts';
 
-/** Sizes are counted in pages, so that they fit in 32 bits. */
+/** Sizes are counted in whole pages, so that they fit in 32 bits. */
+const PAGE_BYTES = 4_096;
 const CELL = { unwanted: 0, size: 1, written: 2 } as const;
 const CELLS = 3;
 /** Node supports waitAsync, but TypeScript's ES2023 library does not declare it. */
