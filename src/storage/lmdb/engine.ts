@@ -17,6 +17,7 @@ import { asFatalFault, fsyncDirectory, fsyncFile } from '../fs/durable-files.ts'
 import { isFsyncDisabled } from '../fs/fsync.ts';
 import { freeBytesAt, isDiskFullCode, isOutOfQuota } from '../fs/full-disk.ts';
 import { useNodeZstd } from '../fs/zstd.ts';
+import { FreeListGuard } from './free-list-guard.ts';
 import { open } from './library.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
@@ -57,9 +58,12 @@ const READERS_MAX = 1_024;
 
 /**
  * Disables caching of the free-page list between commits. lmdb-js writes only the changed part of a cached list. After a few hundred thousand commits
- * it occasionally gets that part wrong, and the commit fails. The option is missing from lmdb-js's typings.
+ * it occasionally gets that part wrong, and the commit fails. Both options are missing from lmdb-js's typings.
+ *
+ * `maxFreeSpaceToLoad` limits the entries that a search for consecutive pages loads. Loading takes quadratic time: up to a second with the default of
+ * 50,000. With a much lower limit, values of several pages would miss the free space, and the file would keep growing.
  */
-const FREE_LIST = { maxFreeSpaceToRetain: 0 } as const;
+const FREE_LIST = { maxFreeSpaceToRetain: 0, maxFreeSpaceToLoad: 16_000 } as const;
 
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED and MDB_INVALID: the kinds of corruption that LMDB detects itself. */
 const DAMAGE_CODES: readonly number[] = [-30_797, -30_796, -30_793];
@@ -261,6 +265,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#dirtied = 0;
 	/** The value of #writer.largeBytes at the last commit. */
 	#largeCommitted = 0;
+	readonly #freeList = new FreeListGuard(() => this.sizes());
 	/** Null if each write is its own transaction. */
 	readonly #open: OpenTransaction | null;
 	/** A separate handle for pinned views, because reads through the writer's handle always use its open transaction. */
@@ -334,7 +339,8 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	}
 
 	get #isCommitDue(): boolean {
-		return this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX;
+		const { dirtied, largeBytes, changes } = this.#writer;
+		return dirtied > DEFERRED_BYTES_MAX || largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX || this.#freeList.isCommitDue(changes);
 	}
 
 	commit(): void {
@@ -360,6 +366,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		this.commits.observe((performance.now() - began) / MILLISECONDS_PER_SECOND);
 		this.#dirtied += this.#writer.takeDirtied();
 		this.#largeCommitted = this.#writer.largeBytes;
+		this.#freeList.committed(this.#writer.changes);
 	}
 
 	protected override renew(): void {
