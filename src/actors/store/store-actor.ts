@@ -67,8 +67,8 @@ export interface StorePorts {
 	/** If omitted, Defragment requests have no effect. */
 	readonly defragmenter?: Defragmenter;
 	readonly executor: Executor;
-	/** Runs low-priority work such as sweeps and hashes. Defaults to `executor`. */
-	readonly background?: Executor;
+	/** Runs low-priority work such as hashes. Its `writeHeavy` runs the sweep. Both default to `executor`. */
+	readonly background?: Executor & { readonly writeHeavy: Executor };
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
 	/** Defaults to a clock that never advances. */
@@ -130,7 +130,8 @@ export class StoreActor implements Actor<'store'> {
 			announce: () => this.#announceAll(),
 		});
 		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds)(PIN_MILLISECONDS_MAX), {
-			...background,
+			...ports,
+			executor: ports.background?.writeHeavy ?? ports.executor,
 			meter: this.#meter,
 			mayWrite: () => this.#mayRunBackgroundWork() && !ports.environment.mustWait,
 			release: (deferred) => this.#release(deferred),

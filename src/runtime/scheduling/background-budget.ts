@@ -1,7 +1,7 @@
 /**
- * Throttles the store's background work: compaction, hashing and key counting. Jobs run round-robin in time slices, with a pause after each. A slice
- * may run for a third of the time that it waited, which gives background work a quarter of a saturated thread. Without that share, compaction would
- * fall behind under load and the store would keep growing.
+ * Throttles the store's background work: compaction, hashing and key counting. Jobs run round-robin in time slices, with a pause before each. A slice
+ * may run for a third of the time that the thread worked during the pause, which gives background work a quarter of a saturated thread. Without that
+ * share, compaction would fall behind under load and the store would keep growing.
  */
 import { performance } from 'node:perf_hooks';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
@@ -13,8 +13,18 @@ export interface ThreadClock extends Pick<LoopClock, 'now' | 'after'> {
 	worked(): number;
 }
 
+interface Slice {
+	readonly work: () => void;
+	readonly isWriteHeavy: boolean;
+}
+
 const PAUSE_MILLISECONDS = 1;
-/** The length of a slice, as a fraction of the time since the previous one. */
+const PAUSE_MILLISECONDS_LOADED = 6;
+/** The longest pause applies once other work takes this fraction of the thread's time. */
+const LOADED = 0.25;
+/** The load is a moving average over about this many pauses. */
+const LOAD_PAUSES = 32;
+/** The length of a slice, as a fraction of the other work since the previous one. */
 const SHARE = 1 / 3;
 /** Slices are short, because an incoming request must wait for the running slice to finish. */
 const SLICE_MILLISECONDS_MIN = 0.5;
@@ -26,44 +36,56 @@ const IDLE_MILLISECONDS = 0.25;
 const THREAD_CLOCK: ThreadClock = { ...LOOP_CLOCK, worked: () => performance.eventLoopUtilization().active };
 
 export class BackgroundBudget implements Executor, WorkSlice {
+	/** For a job whose scattered writes delay the WAL's fsyncs. Its pauses grow with the load of the thread. */
+	readonly writeHeavy: Executor = { run: (work) => this.#enqueue({ work, isWriteHeavy: true }) };
 	readonly #executor: Executor;
 	readonly #clock: ThreadClock;
 	/** The next slice of each job. Invariant: a slice is scheduled or running if and only if this queue is not empty. */
-	readonly #slices: (() => void)[] = [];
+	readonly #slices: Slice[] = [];
 	#pausedAt = 0;
 	#workedBefore = 0;
 	#endsAt = 0;
+	/** The fraction of the pauses that the thread spent on other work. */
+	#load = 0;
 
 	constructor(executor: Executor, clock: ThreadClock = THREAD_CLOCK) {
 		this.#executor = executor;
 		this.#clock = clock;
 	}
 
-	run(slice: () => void): void {
-		if (this.#slices.push(slice) === 1) {
-			this.#pause();
-		}
+	run(work: () => void): void {
+		this.#enqueue({ work, isWriteHeavy: false });
 	}
 
 	begin(): void {
 		const now = this.#clock.now();
-		const least = this.#clock.worked() - this.#workedBefore < IDLE_MILLISECONDS ? SLICE_MILLISECONDS_IDLE : SLICE_MILLISECONDS_MIN;
-		this.#endsAt = now + Math.min(Math.max(least, SHARE * (now - this.#pausedAt)), SLICE_MILLISECONDS_MAX);
+		const worked = this.#clock.worked() - this.#workedBefore;
+		const isIdle = worked < IDLE_MILLISECONDS;
+		this.#load += ((isIdle ? 0 : worked / Math.max(worked, now - this.#pausedAt)) - this.#load) / LOAD_PAUSES;
+		this.#endsAt = now + Math.min(Math.max(isIdle ? SLICE_MILLISECONDS_IDLE : SLICE_MILLISECONDS_MIN, SHARE * worked), SLICE_MILLISECONDS_MAX);
 	}
 
 	isSpent(): boolean {
 		return this.#clock.now() >= this.#endsAt;
 	}
 
+	#enqueue(slice: Slice): void {
+		if (this.#slices.push(slice) === 1) {
+			this.#pause();
+		}
+	}
+
 	#pause(): void {
 		this.#pausedAt = this.#clock.now();
 		this.#workedBefore = this.#clock.worked();
-		this.#clock.after(PAUSE_MILLISECONDS, () => this.#executor.run(() => this.#runFirst()));
+		const load = this.#slices[0]?.isWriteHeavy === true ? Math.min(1, this.#load / LOADED) : 0;
+		const milliseconds = Math.round(PAUSE_MILLISECONDS + load * (PAUSE_MILLISECONDS_LOADED - PAUSE_MILLISECONDS));
+		this.#clock.after(milliseconds, () => this.#executor.run(() => this.#runFirst()));
 	}
 
 	#runFirst(): void {
 		// The slice stays in the queue while it runs. Otherwise, queuing the job's next slice would start a second timer.
-		this.#slices[0]?.();
+		this.#slices[0]?.work();
 		this.#slices.shift();
 		if (this.#slices.length > 0) {
 			this.#pause();

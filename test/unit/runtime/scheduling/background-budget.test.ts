@@ -8,13 +8,14 @@ class Thread {
 	worked = 0;
 	readonly slices: (readonly [string, number])[] = [];
 	readonly timers: (() => void)[] = [];
+	readonly pauses: number[] = [];
 	readonly budget = new BackgroundBudget(
 		{ run: (work) => work() },
-		{ now: () => this.now, worked: () => this.worked, after: (_milliseconds, work) => this.timers.push(work) },
+		{ now: () => this.now, worked: () => this.worked, after: (milliseconds, work) => this.pauses.push(milliseconds) + this.timers.push(work) },
 	);
 
-	job(name: string, slices: number): void {
-		this.budget.run(() => {
+	job(name: string, slices: number, isWriteHeavy = false): void {
+		(isWriteHeavy ? this.budget.writeHeavy : this.budget).run(() => {
 			const began = this.now;
 			this.budget.begin();
 			while (!this.budget.isSpent()) {
@@ -23,7 +24,7 @@ class Thread {
 			}
 			this.slices.push([name, this.now - began]);
 			if (slices > 1) {
-				this.job(name, slices - 1);
+				this.job(name, slices - 1, isWriteHeavy);
 			}
 		});
 	}
@@ -58,5 +59,22 @@ for (const [what, milliseconds, isBusy, expected] of [
 		thread.job('a', 1);
 		thread.pause(milliseconds, isBusy);
 		assert.deepEqual(thread.slices, [['a', expected]]);
+	});
+}
+
+for (const [isWriteHeavy, expected] of [
+	[true, [1, 6, 1]],
+	[false, [1, 1, 1]],
+] as const) {
+	test(`background budget: before, under and after load, the pauses are ${expected.join(', ')} ms (write-heavy: ${isWriteHeavy})`, () => {
+		const thread = new Thread();
+		thread.job('a', 1_000, isWriteHeavy);
+		const pauseAfter = (isBusy: boolean) => {
+			for (let i = 0; i < 150; i++) {
+				thread.pause(1, isBusy);
+			}
+			return thread.pauses.at(-1);
+		};
+		assert.deepEqual([false, true, false].map(pauseAfter), expected);
 	});
 }
