@@ -62,6 +62,8 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 		await resetMembership(member);
 	};
 	await removeLearner();
+	// Without a warm-up, the JIT compiler would raise the latency that the join is compared with.
+	await store.mix(null, run.options.seconds);
 	run.recordSample(`${system} write p99 before join, ms`, await store.mix(RATE, run.options.seconds), 'writeP99');
 	const before = await member.status();
 	// etcd sends its whole file, and quorate only the data in use.

@@ -9,7 +9,9 @@ import { SETTLE_POLLS_MAX } from './store.ts';
 const LEASES = 130_000;
 const P99_MS_MAX = 100;
 const CLOSED_LOOP_CLIENTS = 512;
-const BISECTIONS = 6;
+/** Each rate is this fraction of the previous one. */
+const STEP = 0.9;
+const STEPS_MAX = 24;
 const STEP_SECONDS_MAX = 6;
 
 export async function measureLeases(run: Run): Promise<void> {
@@ -36,7 +38,7 @@ export async function measureLeases(run: Run): Promise<void> {
 	}
 }
 
-/** Returns the sample of the highest rate that passed, or null if none did. */
+/** Lowers the rate until one passes, and returns its sample or null. A bisection would discard all higher rates after a single stall. */
 async function search(session: Session, seconds: number): Promise<Sample | null> {
 	const measure = async (label: string, pace: Partial<Command>): Promise<Sample> => {
 		await session.settle(SETTLE_POLLS_MAX);
@@ -45,17 +47,12 @@ async function search(session: Session, seconds: number): Promise<Sample | null>
 		return sample;
 	};
 	const closed = await measure(`lease-updates@${CLOSED_LOOP_CLIENTS}`, { clients: CLOSED_LOOP_CLIENTS });
-	// An open loop has more requests in flight, so it can exceed the rate of the closed loop.
-	let [lo, hi] = [0, 1.5 * (closed.figures.throughput ?? 0)];
-	let best: Sample | null = null;
-	for (let step = 0; step < BISECTIONS; step++) {
-		const rate = Math.ceil((lo + hi) / 2);
+	for (let step = 0; step < STEPS_MAX; step++) {
+		const rate = Math.ceil((closed.figures.throughput ?? 0) * STEP ** step);
 		const sample = await measure(`lease-updates@${rate}/s`, { rate });
 		if (errorsOf(sample) === 0 && (sample.figures.writeP99 ?? P99_MS_MAX) < P99_MS_MAX) {
-			[lo, best] = [rate, sample];
-		} else {
-			hi = rate;
+			return sample;
 		}
 	}
-	return best;
+	return null;
 }
