@@ -142,6 +142,10 @@ snapshot-count: 10000
 # once toward this number: once more per 8 KiB. A single-member cluster keeps none. From 0 to 1000000000 entries.
 snapshot-catchup-entries: 5000
 
+# Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth
+# for requests. 0 means no limit. From 0 to 1000000 MB/s.
+snapshot-send-rate: 50
+
 # ---- Limits ----
 
 # Maximum size of a client request. From 1024 to 33554432 bytes.

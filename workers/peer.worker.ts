@@ -43,6 +43,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		servesV2: config.enableV2,
 		quotaBytes: config.quotaBackendBytes,
 		timing: peerTiming(config.heartbeatInterval),
+		snapshotBytesPerSecond: config.snapshotSendRate * 1e6,
 		tls: await TlsMaterial.openIfSecured(config.peerTls, logger),
 		random: new SeededRandom(self.seed),
 		executor,

@@ -47,6 +47,7 @@ const WITH_FIELD = [
 	'pre-vote',
 	'snapshot-count',
 	'snapshot-catchup-entries',
+	'snapshot-send-rate',
 	'max-request-bytes',
 	'enable-grpc-gateway',
 	'max-txn-ops',

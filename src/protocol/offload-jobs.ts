@@ -48,4 +48,6 @@ export type PasswordJob = HashPasswordJob | ComparePasswordJob;
 export type OffloadJob = ExportSnapshotJob | WriteSnapshotJob | PasswordJob;
 
 /** `text` is the job's result, or empty. `reason` is for the log, and never contains a password. With `fatal`, the member must exit. */
-export type OffloadResult = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly reason: string; readonly fatal?: FatalReason };
+export type OffloadResult =
+	| { readonly ok: true; readonly text: string }
+	| { readonly ok: false; readonly reason: string; readonly fatal?: FatalReason };

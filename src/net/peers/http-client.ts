@@ -2,7 +2,7 @@
  * The HTTP client for the peer port. All calls to undici are in this file. Except in ConnectionPool, each request uses its own undici Client, because
  * the caller takes ownership of the socket after an HTTP upgrade.
  */
-import { type Duplex, Readable } from 'node:stream';
+import type { Duplex, Readable } from 'node:stream';
 import { Agent, buildConnector, Client, type Dispatcher, interceptors, Pool, ProxyAgent } from 'undici';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
 
@@ -94,7 +94,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 	};
 }
 
-/** POSTs a streamed body of known length. Returns null if the status is 200. */
+/** POSTs a streamed body of known length. Returns null if the status is 200. A large chunk is fully written before the next is requested. */
 export async function postStream(request: PeerRequest, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<PeerRefusal | null> {
 	const client = openClient(request);
 	try {
@@ -102,7 +102,8 @@ export async function postStream(request: PeerRequest, body: AsyncIterable<Uint8
 			path: request.path,
 			method: 'POST',
 			headers: { ...request.headers },
-			body: Readable.from(body, { objectMode: false }),
+			// undici accepts an async iterable, although its typings do not. A Readable would read ahead.
+			body: body as Readable,
 			signal,
 		});
 		const text = await response.body.text();

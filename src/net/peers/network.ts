@@ -33,6 +33,8 @@ import { PeerTraffic, type Traffic } from './traffic.ts';
 export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	/** The directory for incoming snapshots, created if missing. Snapshots left in it by a previous process are deleted. */
 	readonly incomingDirectory: string;
+	/** The rate limit of each outgoing snapshot. 0, the default, means no limit. */
+	readonly snapshotBytesPerSecond?: number;
 	readonly random: Random;
 	readonly executor: Executor;
 	/** Renews the certificates of other members. If absent, this member does not offer renewal. */
@@ -387,10 +389,10 @@ class UndiciPeerLinks implements PeerLinks {
 	}
 
 	#streamSnapshot(file: OutgoingSnapshot, member: PeerAddress, signal: AbortSignal): Promise<boolean> {
-		const { timing, logger } = this.#options;
+		const { timing, logger, snapshotBytesPerSecond: bytesPerSecond = 0 } = this.#options;
 		// The member's URLs can be updated during the transfer.
 		const request = (urlNumber: number): PeerRequest => this.#request(this.#peers.get(file.to)?.address ?? member, SNAPSHOT_PATH, urlNumber);
-		return sendSnapshotFile(file, member.id, { request, timing, logger, signal });
+		return sendSnapshotFile(file, member.id, { request, timing, bytesPerSecond, logger, signal });
 	}
 
 	#removePeer(slot: Slot, peer: OutgoingPeer): void {

@@ -8,11 +8,11 @@ import type { ExportSnapshotJob } from '../../protocol/offload-jobs.ts';
 import { readMainAt, readSubAt } from '../../state/mvcc/history.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readV2Default } from '../data-dir/v2-default.ts';
+import { ExportProgress } from '../fs/export-progress.ts';
 import { headroomBytesAt } from '../fs/full-disk.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { openLiveStore } from '../store/live-reader.ts';
 import { type EachHistory, exportSnapshot } from './export.ts';
-import { ExportProgress } from '../fs/export-progress.ts';
 
 export interface ExportHooks {
 	/** Called with a view of the state being exported, before the file is written. */

@@ -8,7 +8,16 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import { crc32 } from '../fs/crc32.ts';
 import { runOnExecutor } from './jobs.ts';
-import { CHUNK_BYTES_MAX, CHUNK_HEAD_BYTES, decodeHeader, HEADER_BYTES_MAX, isTrailer, readRecords, TRAILER_BYTES } from './snapshot-format.ts';
+import {
+	CHUNK_BYTES,
+	CHUNK_BYTES_MAX,
+	CHUNK_HEAD_BYTES,
+	decodeHeader,
+	HEADER_BYTES_MAX,
+	isTrailer,
+	readRecords,
+	TRAILER_BYTES,
+} from './snapshot-format.ts';
 
 /** Called after each chunk, with the bytes of the file that have been loaded. Loading waits for the result. */
 export type ChunkLoaded = (bytes: number, totalBytes: number) => Promise<void>;
@@ -17,11 +26,13 @@ interface Progress {
 	at: number;
 	records: number;
 	payloadsCrc: number;
+	/** Reused for all chunks. */
+	buffer: Buffer;
 }
 
 /** Reads exactly `size` bytes, or returns null if the file ends first. */
-async function readExactly(file: FileHandle, at: number, size: number): Promise<Buffer | null> {
-	const bytes = Buffer.allocUnsafe(size);
+async function readExactly(file: FileHandle, at: number, size: number, into: Buffer = Buffer.allocUnsafe(size)): Promise<Buffer | null> {
+	const bytes = into.subarray(0, size);
 	for (let filled = 0; filled < size; ) {
 		const { bytesRead } = await file.read(bytes, filled, size - filled, at + filled);
 		if (bytesRead === 0) {
@@ -42,7 +53,10 @@ async function nextPayload(file: FileHandle, progress: Progress): Promise<Buffer
 	if (size === 0) {
 		return 'end';
 	}
-	const payload = await readExactly(file, progress.at + CHUNK_HEAD_BYTES, size);
+	if (size > progress.buffer.length) {
+		progress.buffer = Buffer.allocUnsafe(size);
+	}
+	const payload = await readExactly(file, progress.at + CHUNK_HEAD_BYTES, size, progress.buffer);
 	if (payload === null || crc32(payload) !== head.readUInt32LE(4)) {
 		return null;
 	}
@@ -82,7 +96,7 @@ export async function loadSnapshot(
 		if (header === null || toTree.includes(-1)) {
 			return null;
 		}
-		const progress: Progress = { at: header.bytes, records: 0, payloadsCrc: 0 };
+		const progress: Progress = { at: header.bytes, records: 0, payloadsCrc: 0, buffer: Buffer.allocUnsafe(CHUNK_BYTES) };
 		for (;;) {
 			const payload = await nextPayload(file, progress);
 			if (payload === null) {

@@ -1,6 +1,6 @@
 /**
  * Streams a snapshot file to a member with POST /raft/snapshot. The body is the file from an offset on, followed by the four-byte CRC-32 of the whole
- * file. At most a few chunks are in memory.
+ * file. One chunk is in memory.
  *
  * Each transfer has a random ID. After a broken connection, GET /raft/snapshot/offset with that ID returns the number of body bytes that the member has, and
  * the next POST starts there. A member that cannot resume responds with 404, and is sent the same file from its start.
@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
@@ -30,6 +31,8 @@ export interface SnapshotSenderPorts {
 	/** Returns the request for the member's URL with this number. The numbers wrap around. */
 	readonly request: (urlNumber: number) => PeerRequest;
 	readonly timing: PeerTiming;
+	/** 0 means no limit. */
+	readonly bytesPerSecond: number;
 	readonly logger: Logger;
 	readonly signal: AbortSignal;
 }
@@ -150,9 +153,18 @@ class OutgoingTransfer {
 
 	async *#read(offset: number): AsyncGenerator<Uint8Array> {
 		const { handle, size } = this.#file;
+		// A new buffer for each chunk would cause a full garbage collection for about every ten chunks.
+		const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - offset));
+		const { bytesPerSecond } = this.#ports;
+		const chunkMilliseconds = bytesPerSecond === 0 ? 0 : (MILLISECONDS_PER_SECOND * CHUNK_BYTES) / bytesPerSecond;
+		let dueAt = 0;
 		for (let at = offset; at < size; ) {
-			const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - at));
-			const { bytesRead } = await handle.read(chunk, 0, chunk.length, at);
+			const now = performance.now();
+			if (dueAt > now) {
+				await sleep(dueAt - now);
+			}
+			dueAt = Math.max(dueAt, now) + chunkMilliseconds;
+			const { bytesRead } = await handle.read(chunk, 0, Math.min(chunk.length, size - at), at);
 			if (bytesRead === 0) {
 				throw new Error(`the snapshot file is truncated: read ${at} of ${size} bytes`);
 			}

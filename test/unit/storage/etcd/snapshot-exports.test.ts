@@ -7,8 +7,8 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import type { SnapshotFile } from '../../../../src/protocol/interfaces/snapshot-exports.ts';
 import type { ExportSnapshotJob, OffloadResult } from '../../../../src/protocol/offload-jobs.ts';
-import { ExportProgress } from '../../../../src/storage/fs/export-progress.ts';
 import { WorkerSnapshotExports } from '../../../../src/storage/etcd/snapshot-exports.ts';
+import { ExportProgress } from '../../../../src/storage/fs/export-progress.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
 import { eventually } from '../../../support/eventually.ts';
 
