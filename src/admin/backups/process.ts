@@ -1,12 +1,13 @@
 /**
  * Entry point of the backup child process. A separate process keeps backup work off the member's threads, and frees its memory on exit. It reads the
- * job as JSON from the first line of stdin, and exits as soon as stdin closes. It writes the outcome as the last line of stdout. The exception is the
- * `send` job, which writes the backup to stdout and the outcome to stderr.
+ * job as JSON from the first line of stdin, and exits as soon as stdin closes. It writes the outcome as the last line of stdout, after any lines of
+ * progress. The exception is the `send` job, which writes the backup to stdout and the outcome to stderr.
  */
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Job, Outcome } from './run.ts';
 import { reasonWithCause, TargetError } from './targets/error.ts';
+import type { BackupProgress } from './work/progress.ts';
 
 const STANDARD_OUTPUT = 1;
 const STANDARD_ERROR = 2;
@@ -16,8 +17,8 @@ function exitImmediately(): void {
 	process.kill(process.pid, 'SIGKILL');
 }
 
-function writeOutcome(descriptor: number, outcome: Outcome): void {
-	const bytes = Buffer.from(`${JSON.stringify(outcome)}\n`);
+function writeLine(descriptor: number, line: Outcome | BackupProgress): void {
+	const bytes = Buffer.from(`${JSON.stringify(line)}\n`);
 	for (let written = 0; written < bytes.length; ) {
 		try {
 			written += writeSync(descriptor, bytes, written);
@@ -33,7 +34,10 @@ function writeOutcome(descriptor: number, outcome: Outcome): void {
 async function perform(job: Job): Promise<Outcome> {
 	switch (job.task) {
 		case 'make':
-			return { ok: true, value: await (await import('./work/make.ts')).makeBackup(job) };
+			return {
+				ok: true,
+				value: await (await import('./work/make.ts')).makeBackup(job, Date.now, (progress) => writeLine(STANDARD_OUTPUT, progress)),
+			};
 		case 'newest':
 			return { ok: true, value: await (await import('./work/queries.ts')).findNewest(job) };
 		case 'list':
@@ -56,7 +60,7 @@ async function main(): Promise<void> {
 		const kind = error instanceof TargetError ? error.kind : 'away';
 		return { ok: false, kind, reason: reasonWithCause(error) };
 	});
-	writeOutcome(job.task === 'send' ? STANDARD_ERROR : STANDARD_OUTPUT, outcome);
+	writeLine(job.task === 'send' ? STANDARD_ERROR : STANDARD_OUTPUT, outcome);
 	exitImmediately();
 }
 

@@ -7,6 +7,7 @@ import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
+import type { BackupProgress, ReportBackup } from './work/progress.ts';
 
 /** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
 export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
@@ -99,11 +100,12 @@ function startWork(job: Job): ChildProcess {
 /** Runs the job in a child process. The promise never rejects: failures are reported in the outcome. */
 export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 	job: Extract<Job, { readonly task: Task }>,
+	report: ReportBackup = () => {},
 ): Promise<Outcome<JobResults[Task]>> {
 	const child = startWork(job);
 	const captured = { stdout: '', stderr: '' };
 	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-		captured.stdout = (captured.stdout + text).slice(0, OUTPUT_CHARACTERS_MAX);
+		captured.stdout = takeProgress((captured.stdout + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
 	});
 	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
 		captured.stderr = (captured.stderr + text).slice(-2_000);
@@ -112,6 +114,17 @@ export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 		child.once('error', (error) => resolve(crashed(error.message)));
 		child.once('close', () => resolve((outcomeIn(captured.stdout) ?? crashed(captured.stderr)) as Outcome<JobResults[Task]>));
 	});
+}
+
+/** Reports the complete progress lines at the start of `output`, and returns the rest. */
+export function takeProgress(output: string, report: ReportBackup): string {
+	let rest = output;
+	while (rest.startsWith('{"step":') && rest.includes('\n')) {
+		const end = rest.indexOf('\n');
+		report(JSON.parse(rest.slice(0, end)) as BackupProgress);
+		rest = rest.slice(end + 1);
+	}
+	return rest;
 }
 
 export interface SentBackup {

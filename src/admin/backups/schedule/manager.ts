@@ -72,7 +72,10 @@ export class BackupManager {
 		};
 		this.#maker = new BackupMaker({
 			isCurrent: async () => (await isCurrent()) && !this.#isClosed,
-			make: (restores) => runWork<'make'>({ task: 'make', settings, dataDirectory, clusterId, restores, ...ports.store() }),
+			make: (restores) =>
+				runWork<'make'>({ task: 'make', settings, dataDirectory, clusterId, restores, ...ports.store() }, ({ step, bytes, totalBytes }) =>
+					logger.log('info', 'still making a backup', { step, bytes, 'total-bytes': totalBytes }),
+				),
 		});
 		this.#schedule = new BackupSchedule(settings, {
 			selfId,

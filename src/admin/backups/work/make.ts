@@ -18,6 +18,7 @@ import { TargetError } from '../targets/error.ts';
 import { type OpenedTarget, openTarget } from '../targets/open.ts';
 import { folderOf, readName, writeName } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
+import { BackupTracker, type ReportBackup } from './progress.ts';
 import { expiredAfterRestores } from './retention.ts';
 import { createThrottle, type Pause, withPauses } from './throttle.ts';
 import { type Expected, hashOf, verifyBackupFile } from './verify.ts';
@@ -50,9 +51,14 @@ export interface MadeBackup {
 /** Free space needed, as a multiple of the backup's size. A test restore needs space for a second store as well as the backup file. */
 const SPACE_FACTOR = { opened: 1.1, restored: 3 } as const;
 
-export async function makeBackup(job: MakeJob, now: () => number = Date.now): Promise<MadeBackup> {
+export async function makeBackup(job: MakeJob, now: () => number = Date.now, report: ReportBackup = () => {}): Promise<MadeBackup> {
 	const began = performance.now();
-	const pause = createThrottle();
+	const throttle = createThrottle();
+	const tracker = new BackupTracker(report, now);
+	const pause = (): void => {
+		tracker.reportIfDue();
+		throttle();
+	};
 	const time = Math.floor(now() / 1_000) * 1_000;
 	const opened = await openTarget(job.settings);
 	const restores = await readRestores(opened.raw, job.clusterId);
@@ -66,12 +72,12 @@ export async function makeBackup(job: MakeJob, now: () => number = Date.now): Pr
 		// Prune first, which may free space on a full target.
 		await prune(job, opened, restores, now());
 		const file = join(folder, 'snapshot.db');
-		const { digest, expected } = exportTo(file, job, pause);
+		const { digest, expected } = exportTo(file, job, tracker, pause);
 		const name = writeName({ clusterId: job.clusterId, at, ...expected });
 		const { size } = await stat(file);
-		await opened.target.put(name, withPauses(withDigest(file, digest), pause));
+		await opened.target.put(name, withPauses(tracker.count('upload', withDigest(file, digest)), pause));
 		await rm(file);
-		await verifyOrRemove(opened, name, () => verify({ opened, name, folder, expected, restores: job.restores, pause }));
+		await verifyOrRemove(opened, name, () => verify({ opened, name, folder, expected, restores: job.restores, pause, tracker }));
 		await prune(job, opened, restores, now());
 		const milliseconds = Math.round(performance.now() - began);
 		return { name, at, revision: expected.revision, bytes: size + digest.length, isRestored: job.restores, milliseconds };
@@ -91,19 +97,23 @@ export function checkFreeSpace(directory: string, bytes: number, restores: boole
 	}
 }
 
-function exportTo(file: string, { store, dataDirectory, restores }: MakeJob, pause: Pause): { readonly digest: Buffer; readonly expected: Expected } {
+interface Exported {
+	readonly digest: Buffer;
+	readonly expected: Expected;
+}
+
+function exportTo(file: string, { store, dataDirectory, restores }: MakeJob, tracker: BackupTracker, pause: Pause): Exported {
 	const seen: { expected: Expected | null } = { expected: null };
 	const inspect = (view: ReadView): void => {
 		seen.expected = hashOf(view, pause);
 	};
 	// The file can be many times as large as a compressed store. Its size is known after the first write.
 	const progress = new ExportProgress();
-	let isSpaceChecked = false;
 	const checkAndPause = (): void => {
-		if (!isSpaceChecked && progress.size > 0) {
-			isSpaceChecked = true;
+		if (tracker.progress.totalBytes === 0 && progress.size > 0) {
 			checkFreeSpace(dataDirectory, progress.size, restores);
 		}
+		tracker.progress = { step: 'export', bytes: progress.written, totalBytes: progress.size };
 		pause();
 	};
 	const digest = exportStore({ store, file, progress: progress.memory }, { inspect, pause: checkAndPause, isOtherProcess: true });
@@ -126,13 +136,15 @@ interface VerifyOptions {
 	readonly expected: Expected;
 	readonly restores: boolean;
 	readonly pause: Pause;
+	readonly tracker?: BackupTracker;
 }
 
 /** Verifies the stored copy, by downloading it from the target. */
-export async function verify({ opened, name, folder, expected, restores, pause }: VerifyOptions): Promise<void> {
+export async function verify({ opened, name, folder, expected, restores, pause, tracker }: VerifyOptions): Promise<void> {
 	const file = join(folder, 'opened.db');
 	try {
-		await fetchBackup(withPauses(opened.target.get(name), pause), file, { isKept: false });
+		const content = opened.target.get(name);
+		await fetchBackup(withPauses(tracker?.count('verify', content) ?? content, pause), file, { isKept: false });
 		verifyBackupFile(file, { expected, restoreTo: restores ? join(folder, 'restored') : null, pause });
 	} finally {
 		await rm(file, { force: true });
