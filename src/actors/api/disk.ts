@@ -2,7 +2,7 @@
  * Tracks, for one API worker, whether the member's disk is nearly full and whether storage has stalled. The worker rejects requests in either case.
  * For how the cluster as a whole responds to these conditions, see server/disk/disk-guard.ts.
  */
-import { RECOVERED_AT_BYTES, SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
+import { APPLY_GRACE_MILLISECONDS, RECOVERED_AT_BYTES, SHORT_BELOW_BYTES } from '../../base/disk-thresholds.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
 import type { DiskView } from '../../protocol/interfaces/api-worker.ts';
 
@@ -48,7 +48,12 @@ export class WorkerDisk implements DiskView {
 	}
 
 	get isStalled(): boolean {
-		return Math.max(this.waitedMilliseconds, this.#ports.storeWaitMilliseconds() - RAFT_GRACE_MILLISECONDS) >= this.#options.stalledMilliseconds;
+		return Math.max(this.waitedMilliseconds, this.#storeStallMilliseconds - RAFT_GRACE_MILLISECONDS) >= this.#options.stalledMilliseconds;
+	}
+
+	/** The read may be waiting behind a long batch. */
+	get #storeStallMilliseconds(): number {
+		return this.#ports.storeWaitMilliseconds() - APPLY_GRACE_MILLISECONDS;
 	}
 
 	tick(): void {
@@ -64,7 +69,7 @@ export class WorkerDisk implements DiskView {
 
 	/** Must be called whenever the wait for the store has changed. */
 	checkStore(): void {
-		const milliseconds = this.#ports.storeWaitMilliseconds();
+		const milliseconds = this.#storeStallMilliseconds;
 		const isOverdue = milliseconds >= this.#options.stalledMilliseconds;
 		if (isOverdue !== this.#isStoreOverdue) {
 			this.#isStoreOverdue = isOverdue;

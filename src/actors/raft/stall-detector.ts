@@ -3,6 +3,7 @@
  * fsynced, entries that the store has not applied, reads that the store has not answered, and a file system probe. The probe detects a frozen file
  * system even on an idle member. All API workers receive the same result, so that a health check on one worker is valid for the others.
  */
+import { APPLY_GRACE_MILLISECONDS } from '../../base/disk-thresholds.ts';
 import type { StoreOverdue } from '../../protocol/disk-messages.ts';
 
 /** Calls `done` as soon as the file system is able to accept writes. `done` may be called outside an iteration of the actor loop. */
@@ -15,8 +16,6 @@ export interface StorageProgress {
 }
 
 const PROBE_MILLISECONDS = 300;
-/** Time allowed for applying a batch before it counts as a stall. Deleting a million keys takes seconds even on a healthy disk. */
-const APPLY_GRACE_MILLISECONDS = 2_000;
 /** Shorter waits are normal and are not reported. */
 const REPORTED_FROM_MILLISECONDS = 200;
 

@@ -100,7 +100,8 @@ export class StoreCommits {
 	}
 
 	request(request: AwaitStore): void {
-		if (this.#waiting.length < WAITING_MAX) {
+		// A read of applied entries is served in this iteration. It is never dropped, because its API worker would conclude that the store has stalled.
+		if (request.index <= this.#applied || this.#waiting.length < WAITING_MAX) {
 			this.#waiting.push(request);
 		}
 	}

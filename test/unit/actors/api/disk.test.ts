@@ -62,7 +62,7 @@ test('api: disk: a store that does not respond to the read of one worker counts 
 		}
 		return workers.map(({ actor }) => actor.disk.isStalled);
 	};
-	reading.ticks(29);
+	reading.ticks(49);
 	assert.deepEqual(relay(), [false, false]);
 	reading.ticks(1);
 	assert.equal(reading.actor.disk.isStalled, false);
@@ -73,7 +73,7 @@ test('api: disk: a store that does not respond to the read of one worker counts 
 
 test('api: disk: if the raft actor is blocked too, a store that does not respond to a read counts as stalled until it does', () => {
 	const harness = waitingForStore();
-	const states = [34, 1].map((ticks) => {
+	const states = [54, 1].map((ticks) => {
 		harness.ticks(ticks);
 		return harness.actor.disk.isStalled;
 	});

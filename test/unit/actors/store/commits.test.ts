@@ -120,3 +120,12 @@ test('store: commits: records of more than a megabyte are committed instead of b
 		[[2, []]],
 	);
 });
+
+test('store: commits: a read of applied entries is served although the queue of waiting reads is full', () => {
+	const { harness, read } = open();
+	for (let i = 0; i < 2 ** 16; i++) {
+		harness.actor.receive({ kind: 'await_store', requestId: requestId(0, i), index: 99, keys: null });
+	}
+	read(1, null);
+	assert.equal(harness.all('store_ready').length, 1);
+});
