@@ -1,6 +1,6 @@
 /** Defines the jobs that run on background threads, and their results. All fields are plain data, except the shared `progress` buffer. */
+import type { Index, Term } from '../base/brand.ts';
 import type { FatalReason } from '../base/exit-codes.ts';
-import type { AppliedPoint } from './interfaces/store-environment.ts';
 
 /** Exports the store as an etcd database. The result's `text` is the hex SHA-256. Exports run one at a time: each holds a read transaction. */
 export interface ExportSnapshotJob {
@@ -19,9 +19,11 @@ export interface WriteSnapshotJob {
 	/** The store's LMDB file, and the meta page of the commit to read. */
 	readonly dataFile: string;
 	readonly metaPage: Uint8Array;
-	readonly header: { readonly point: AppliedPoint; readonly trees: readonly string[] };
+	readonly header: { readonly point: { readonly index: Index; readonly term: Term }; readonly trees: readonly string[] };
 	/** The file to create. */
 	readonly file: string;
+	/** --unsafe-no-fsync. */
+	readonly isFsyncDisabled: boolean;
 	/** As in ExportSnapshotJob. */
 	readonly progress: SharedArrayBuffer;
 }

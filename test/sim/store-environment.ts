@@ -310,7 +310,7 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 	}
 }
 
-/** Verifies every record, as storage/store/snapshot-spool.ts does when it writes a snapshot. */
+/** Verifies every record, as storage/store/snapshot-writer.ts does when it writes a snapshot. */
 function checkRecords(image: MemoryEngine): void {
 	for (const [tree, name] of STORE_TREE_NAMES.entries()) {
 		image.read((view) =>

@@ -7,6 +7,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { OffloadResult, WriteSnapshotJob } from '../../protocol/offload-jobs.ts';
 import { ExportProgress } from '../fs/export-progress.ts';
+import { isFsyncDisabled } from '../fs/fsync.ts';
 import type { PinnedCommit } from './generation.ts';
 import type { SnapshotHeader } from './snapshot-format.ts';
 
@@ -22,7 +23,8 @@ export class SnapshotSpool {
 	/** Takes ownership of `commit`. */
 	constructor(file: string, commit: PinnedCommit, header: SnapshotHeader) {
 		this.#commit = commit;
-		this.#job = { kind: 'write_snapshot', dataFile: commit.dataFile, metaPage: commit.meta.bytes, header, file, progress: this.#progress.memory };
+		const source = { dataFile: commit.dataFile, metaPage: commit.meta.bytes };
+		this.#job = { kind: 'write_snapshot', ...source, header, file, isFsyncDisabled: isFsyncDisabled(), progress: this.#progress.memory };
 	}
 
 	/** Returns null if the file is complete, or else the reason why there is no file. Throws FatalError if the store is corrupt. */

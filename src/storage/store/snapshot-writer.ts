@@ -5,7 +5,6 @@ import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim, type Tree } from '../../base/engine.ts';
 import { crc32 } from '../fs/crc32.ts';
-import { isSystemError } from '../fs/durable-files.ts';
 import { fdatasyncAsync } from '../fs/fsync.ts';
 import { PacedFsync } from '../fs/paced-fsync.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
@@ -29,16 +28,12 @@ export interface SnapshotHooks {
 
 const NO_HOOKS: SnapshotHooks = { check: () => {}, wrote: () => true };
 
-/** Returns true if the file was written completely. Otherwise the file is removed. A disk error is not thrown, because the store is unaffected. */
+/** Returns false if the snapshot was canceled. After a cancellation or an error, the file is removed. */
 export async function writeSnapshot(path: string, view: ReadView, header: SnapshotHeader, hooks: SnapshotHooks = NO_HOOKS): Promise<boolean> {
 	let isComplete = false;
 	try {
 		const file = await open(path, 'wx', 0o600);
 		isComplete = await writeChunks(file, header, new ChunkReader(view, header.trees, hooks.check), hooks).finally(() => file.close());
-	} catch (error) {
-		if (!isSystemError(error)) {
-			throw error;
-		}
 	} finally {
 		if (!isComplete) {
 			await rm(path, { force: true });

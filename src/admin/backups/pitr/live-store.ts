@@ -6,6 +6,7 @@ import type { PinnedView, ReadView } from '../../../base/engine.ts';
 import { STORE_TREE_NAMES } from '../../../base/store-trees.ts';
 import type { AppliedPoint } from '../../../protocol/interfaces/store-environment.ts';
 import { readStoreState, type StoreState } from '../../../state/mvcc/store-state.ts';
+import { isSystemError } from '../../../storage/fs/durable-files.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import type { LmdbReader } from '../../../storage/lmdb/engine.ts';
 import { StoreCurrent } from '../../../storage/store/current.ts';
@@ -64,7 +65,15 @@ export class LiveStore {
 		}
 		await rm(file, { force: true });
 		const point = { index: state.appliedIndex, term: state.appliedTerm } as AppliedPoint;
-		return (await writeSnapshot(file, view, { point, trees: STORE_TREE_NAMES })) ? file : null;
+		try {
+			await writeSnapshot(file, view, { point, trees: STORE_TREE_NAMES });
+			return file;
+		} catch (error) {
+			if (!isSystemError(error)) {
+				throw error;
+			}
+			return null;
+		}
 	}
 
 	#open(): LmdbReader {

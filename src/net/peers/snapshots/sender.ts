@@ -8,7 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { copyBytes } from '../../../base/bytes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
@@ -17,6 +17,7 @@ import { logProgress, type ReportProgress } from '../../../storage/fs/snapshot-p
 import { fetchText, type PeerRefusal, type PeerRequest, postStream } from '../http-client.ts';
 import { SNAPSHOT_OFFSET_PATH } from '../server.ts';
 import type { PeerTiming } from '../timing.ts';
+import { SendPacer } from './send-pacer.ts';
 
 export const SNAPSHOT_HEADERS = {
 	index: 'X-Raft-Snapshot-Index',
@@ -155,15 +156,12 @@ class OutgoingTransfer {
 		const { handle, size } = this.#file;
 		// A new buffer for each chunk would cause a full garbage collection for about every ten chunks.
 		const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - offset));
-		const { bytesPerSecond } = this.#ports;
-		const chunkMilliseconds = bytesPerSecond === 0 ? 0 : (MILLISECONDS_PER_SECOND * CHUNK_BYTES) / bytesPerSecond;
-		let dueAt = 0;
+		const pacer = new SendPacer(this.#ports.bytesPerSecond);
 		for (let at = offset; at < size; ) {
-			const now = performance.now();
-			if (dueAt > now) {
-				await sleep(dueAt - now);
+			const milliseconds = pacer.delayOf(CHUNK_BYTES, performance.now());
+			if (milliseconds > 0) {
+				await sleep(milliseconds);
 			}
-			dueAt = Math.max(dueAt, now) + chunkMilliseconds;
 			const { bytesRead } = await handle.read(chunk, 0, Math.min(chunk.length, size - at), at);
 			if (bytesRead === 0) {
 				throw new Error(`the snapshot file is truncated: read ${at} of ${size} bytes`);
@@ -174,7 +172,8 @@ class OutgoingTransfer {
 			}
 			at += bytesRead;
 			this.#report(at, size);
-			yield chunk.subarray(0, bytesRead);
+			// The HTTP client does not wait until a short chunk is written, so such a chunk must not be overwritten.
+			yield bytesRead === CHUNK_BYTES ? chunk : copyBytes(chunk.subarray(0, bytesRead));
 		}
 		const trailer = Buffer.alloc(SNAPSHOT_CHECKSUM_BYTES);
 		trailer.writeUInt32BE(this.#checksum);
