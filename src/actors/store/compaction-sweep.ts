@@ -29,9 +29,6 @@ interface Pin {
 	ticks: number;
 }
 
-/** A slice is split into writes that drop about this many records, because the engine can commit only between writes. */
-const DROPPED_PER_WRITE = 64;
-
 export class CompactionSweep {
 	readonly #pinTicksMax: number;
 	readonly #ports: CompactionSweepPorts;
@@ -98,35 +95,19 @@ export class CompactionSweep {
 		}
 		slice.begin();
 		const began = meter.now();
-		const state = this.#sweepSlice();
+		const heldAt = Math.min(Number.MAX_SAFE_INTEGER, ...[...this.#pins.values()].map(({ oldest }) => oldest));
+		const state = environment.engine.write((view) => {
+			const before = readStoreState(view);
+			this.#isBlocked = !compactSlice(view, before, slice, { heldAt, tally: meter.swept });
+			writeStoreState(view, before);
+			return before;
+		});
 		this.#pending = isSweepPending(state);
 		meter.sweptSlice(began, !this.#pending);
 		const swept = this.#deferred.filter((response) => response.awaitedRevision <= state.sweptRevision);
 		if (swept.length > 0) {
 			this.#deferred = this.#deferred.filter((response) => response.awaitedRevision > state.sweptRevision);
 			release(swept);
-		}
-	}
-
-	#sweepSlice(): StoreState {
-		const { environment, slice, meter } = this.#ports;
-		const heldAt = Math.min(Number.MAX_SAFE_INTEGER, ...[...this.#pins.values()].map(({ oldest }) => oldest));
-		let isSliceSpent = false;
-		for (;;) {
-			const droppedMax = meter.swept.dropped + DROPPED_PER_WRITE;
-			const isSpent = (records: number): boolean => {
-				isSliceSpent = slice.isSpent(records);
-				return isSliceSpent || meter.swept.dropped >= droppedMax;
-			};
-			const state = environment.engine.write((view) => {
-				const before = readStoreState(view);
-				this.#isBlocked = !compactSlice(view, before, { isSpent }, { heldAt, tally: meter.swept });
-				writeStoreState(view, before);
-				return before;
-			});
-			if (isSliceSpent || this.#isBlocked || !isSweepPending(state)) {
-				return state;
-			}
 		}
 	}
 }

@@ -17,7 +17,6 @@ import { asFatalFault, fsyncDirectory, fsyncFile } from '../fs/durable-files.ts'
 import { isFsyncDisabled } from '../fs/fsync.ts';
 import { freeBytesAt, isDiskFullCode, isOutOfQuota } from '../fs/full-disk.ts';
 import { useNodeZstd } from '../fs/zstd.ts';
-import { FreeListGuard } from './free-list-guard.ts';
 import { open } from './library.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { PageDamage } from './page.ts';
@@ -265,7 +264,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	#dirtied = 0;
 	/** The value of #writer.largeBytes at the last commit. */
 	#largeCommitted = 0;
-	readonly #freeList = new FreeListGuard(() => this.sizes());
 	/** Null if each write is its own transaction. */
 	readonly #open: OpenTransaction | null;
 	/** A separate handle for pinned views, because reads through the writer's handle always use its open transaction. */
@@ -339,8 +337,7 @@ export class LmdbEngine extends LmdbReader implements Engine {
 	}
 
 	get #isCommitDue(): boolean {
-		const { dirtied, largeBytes, changes } = this.#writer;
-		return dirtied > DEFERRED_BYTES_MAX || largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX || this.#freeList.isCommitDue(changes);
+		return this.#writer.dirtied > DEFERRED_BYTES_MAX || this.#writer.largeBytes - this.#largeCommitted >= DEFERRED_LARGE_BYTES_MAX;
 	}
 
 	commit(): void {
@@ -366,7 +363,6 @@ export class LmdbEngine extends LmdbReader implements Engine {
 		this.commits.observe((performance.now() - began) / MILLISECONDS_PER_SECOND);
 		this.#dirtied += this.#writer.takeDirtied();
 		this.#largeCommitted = this.#writer.largeBytes;
-		this.#freeList.committed(this.#writer.changes);
 	}
 
 	protected override renew(): void {

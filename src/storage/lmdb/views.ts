@@ -224,8 +224,6 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 	#dirtied = 0;
 	/** Total size of all large records written. */
 	largeBytes = 0;
-	/** Counts removals, and puts other than appends. Each of them replaces a leaf and may free more pages. */
-	changes = 0;
 	observer: WriteObserver | null = null;
 
 	constructor(trees: readonly LmdbTree[]) {
@@ -252,7 +250,6 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 
 	remove(tree: Tree, key: Uint8Array): boolean {
 		this.#dirtied += REMOVAL_BYTES;
-		this.changes += 1;
 		this.observer?.(tree, key, 0);
 		return this.#toWrite(tree, key).removeSync(key);
 	}
@@ -292,7 +289,6 @@ export class LmdbWriteView extends LmdbReadView implements WriteView {
 		const isOverflow = bytes > LEAF_RECORD_BYTES_MAX;
 		this.#dirtied += isOverflow ? Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES : 0;
 		this.#dirtied += isLast ? (isOverflow ? 0 : bytes) : PAGE_BYTES;
-		this.changes += isLast ? 0 : 1;
 		this.largeBytes += bytes < LARGE_BYTES_MIN ? 0 : bytes;
 	}
 }

@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, afterEach, it } from 'node:test';
 import { must } from '../../../../src/base/assert.ts';
-import type { EngineReader, WriteView } from '../../../../src/base/engine.ts';
+import type { EngineReader } from '../../../../src/base/engine.ts';
 import { type LmdbEngine, openLmdbEngine, openLmdbReader } from '../../../../src/storage/lmdb/engine.ts';
 import { engineConformance } from '../../../support/engine-conformance.ts';
 
@@ -113,22 +113,5 @@ for (const how of ['read', 'pin'] as const) {
 		put(engine, 1);
 		assert.throws(() => engine.write(() => must(null, 'a teapot')), /a teapot/);
 		assert.throws(() => (how === 'read' ? has(engine, 1) : engine.pin()), /a teapot/);
-	});
-}
-
-for (const [freeMebibytes, isCommitted] of [
-	[4, false],
-	[40, true],
-] as const) {
-	it(`deferred commits: with ${freeMebibytes} MiB of free pages, 200 overwrites are ${isCommitted ? 'committed at once' : 'still deferred'}`, () => {
-		const engine = openEngine();
-		const each = (count: number, change: (view: WriteView, n: number) => void): void =>
-			engine.write((view) => void Array.from({ length: count }, (_, n) => change(view, n)));
-		each(200, (view, n) => view.put(0, key(n), key(n)));
-		each(freeMebibytes, (view, n) => view.put(1, key(n), new Uint8Array(2 ** 20)));
-		each(freeMebibytes, (view, n) => view.remove(1, key(n)));
-		engine.commit();
-		each(200, (view, n) => view.put(0, key(n), key(0)));
-		assert.equal(engine.hasUncommitted, !isCommitted);
 	});
 }
