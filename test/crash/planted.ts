@@ -36,7 +36,7 @@ const BUGS = {
 	/** A checkpoint's commit is not pinned, so LMDB may reuse its pages. */
 	no_pin: {
 		file: GENERATION,
-		edits: [{ find: 'return { checkpoint, release: () => pin.release() };', replace: 'pin.release(); return { checkpoint, release: () => {} };' }],
+		edits: [{ find: 'return { checkpoint, release };', replace: 'release(); return { checkpoint, release: () => {} };' }],
 	},
 	/** The recovered checkpoint is not pinned. */
 	no_opening_pin: { file: GENERATION, edits: [{ find: 'openEngine(options, true)', replace: 'openEngine(options, false)' }, NO_OPENING_ASSERTION] },
