@@ -5,12 +5,17 @@ export type ReportProgress = (bytes: number, totalBytes: number) => void;
 
 const INTERVAL_MILLISECONDS = 5_000;
 
-export function logProgress(logger: Logger, message: string, index: number, now: () => number): ReportProgress {
-	let loggedAt = now();
-	return (bytes, totalBytes) => {
-		if (now() - loggedAt >= INTERVAL_MILLISECONDS) {
-			loggedAt = now();
-			logger.log('info', message, { index, bytes, 'total-bytes': totalBytes });
+/** Returns a function that may be called often, and that calls `report` at most once per interval. */
+export function oncePerInterval<Args extends readonly unknown[]>(report: (...args: Args) => void, now: () => number): (...args: Args) => void {
+	let reportedAt = now();
+	return (...args) => {
+		if (now() - reportedAt >= INTERVAL_MILLISECONDS) {
+			reportedAt = now();
+			report(...args);
 		}
 	};
+}
+
+export function logProgress(logger: Logger, message: string, index: number, now: () => number): ReportProgress {
+	return oncePerInterval((bytes: number, totalBytes: number) => logger.log('info', message, { index, bytes, 'total-bytes': totalBytes }), now);
 }

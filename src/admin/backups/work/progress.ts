@@ -1,4 +1,5 @@
 /** Tracks how far a backup is, and reports it regularly. A backup that ends within the first interval reports nothing. */
+import { oncePerInterval } from '../../../storage/fs/snapshot-progress.ts';
 
 export interface BackupProgress {
 	readonly step: 'export' | 'upload' | 'verify';
@@ -10,26 +11,13 @@ export interface BackupProgress {
 
 export type ReportBackup = (progress: BackupProgress) => void;
 
-const INTERVAL_MILLISECONDS = 5_000;
-
 export class BackupTracker {
 	progress: BackupProgress = { step: 'export', bytes: 0, totalBytes: 0 };
-	readonly #report: ReportBackup;
-	readonly #now: () => number;
-	#reportedAt: number;
+	/** Must be called often. A timer would not fire, because most steps block the thread. */
+	readonly reportIfDue: () => void;
 
 	constructor(report: ReportBackup, now: () => number) {
-		this.#report = report;
-		this.#now = now;
-		this.#reportedAt = now();
-	}
-
-	/** Must be called often. A timer would not fire, because most steps block the thread. */
-	reportIfDue(): void {
-		if (this.#now() - this.#reportedAt >= INTERVAL_MILLISECONDS) {
-			this.#reportedAt = this.#now();
-			this.#report(this.progress);
-		}
+		this.reportIfDue = oncePerInterval(() => report(this.progress), now);
 	}
 
 	/** Begins a step, and counts the bytes that it transfers. */
