@@ -7,6 +7,7 @@ import { ApiActor } from '../src/actors/api/api-actor.ts';
 import type { ApiActorOptions } from '../src/actors/api/options.ts';
 import type { BackupManager } from '../src/admin/backups/schedule/manager.ts';
 import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
+import { Migrations } from '../src/admin/migration/control.ts';
 import type { Reconciler } from '../src/admin/statefulset/reconciler.ts';
 import type { MemberIds } from '../src/admin/statefulset/startup-plan.ts';
 import { NO_MEMBER, toSlot } from '../src/base/brand.ts';
@@ -23,7 +24,20 @@ import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../s
 import { fetchVersion } from '../src/net/peers/fetch-version.ts';
 import { ConnectionPool } from '../src/net/peers/http-client.ts';
 import { checkBeforeServing, type InitialCheck } from '../src/net/peers/initial-corrupt-check.ts';
-import { BACKUPS, callPeer, DISK, identityHeaders, LEASES, PROGRESS, type RpcTarget, RTT_HISTORY, STATE, TRANSFER } from '../src/net/peers/rpcs.ts';
+import {
+	BACKUPS,
+	callPeer,
+	DISK,
+	HASH,
+	identityHeaders,
+	LEASES,
+	MIGRATION_KEY,
+	PROGRESS,
+	type RpcTarget,
+	RTT_HISTORY,
+	STATE,
+	TRANSFER,
+} from '../src/net/peers/rpcs.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { readTrust } from '../src/net/tls/trust-files.ts';
 import type { Executor } from '../src/protocol/interfaces/executor.ts';
@@ -105,12 +119,14 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		logger,
 		announceServing,
 		freeBytes: () => readers.sizes().freeBytes,
+		onCommitted: () => migration.refresh(),
 		describe: (done) => (dashboard === null ? done('') : dashboard.describe(done)),
 		describeBackups: (order, done) => done(backupManager?.respond(order) ?? ''),
 		fetchVersion: (member, done) => void fetchVersion(addresseeOf(member), VERSION_MILLISECONDS).then(done),
 		queryLeader: (leader, request, done) => void callPeer(LEASES, request, addresseeOf(leader), LEASES_MILLISECONDS).then(done),
 	});
-	backupManager = await openBackups(config, self, { workerId, actor, readers, addresseeOf, logger });
+	const migration = openMigrations(config, self, { workerId, actor, readers, addresseeOf, logger });
+	backupManager = await openBackups(config, self, { workerId, actor, readers, addresseeOf, logger }, migration);
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker: actor, offload, logger, workers, clock: processClock, key: facts.passwordKey });
@@ -134,18 +150,20 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	const otherRoutes = [slow.route, openVars(self, actor), openFacts(config, self, readers), logLevelRoute(setLogLevel), ...backups, ...v2];
 	const accept = async (): Promise<void> => {
 		periodicTasks.begin();
+		migration.refresh();
 		const clientTls = await TlsMaterial.openIfSecured(config.clientTls, logger);
 		const options = { ...frontEndOptions(config, self, workerId), tls: clientTls, peerTls: tls };
 		const routes = [...opened.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(requestProfile)] : [])];
 		const ports = { worker: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes, workers, clock: processClock };
 		await claimSharedPorts(config, workerId);
-		frontEnd = logServing(await openApiFrontEnd(options, ports), workerId, logger);
+		frontEnd = logServing(await openApiFrontEnd(options, { ...ports, migration }), workerId, logger);
 	};
 	const close = async (): Promise<void> => {
 		cancelCheck?.();
 		workers.close();
 		periodicTasks.close();
 		backupManager?.close();
+		migration.close();
 		await frontEnd?.close();
 		await account.close();
 		connections.close();
@@ -155,7 +173,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	return {
 		actor,
 		facts: null,
-		metrics: (): readonly Metric[] => [...actor.metrics(), ...(frontEnd?.metrics() ?? []), ...(backupManager?.metrics() ?? [])],
+		metrics: (): readonly Metric[] => [actor, frontEnd, backupManager, migration].flatMap((part) => part?.metrics() ?? []),
 		afterIteration: null,
 		accept,
 		leave: periodicTasks.leave,
@@ -349,7 +367,7 @@ async function openTracedCalls(config: Config, { actor: { stages }, logger }: { 
 	return { watch: (methods: readonly MeteredMethod[]) => calls.watch(methods), close: () => new Promise<void>((resolve) => traces.close(resolve)) };
 }
 
-interface BackupParts {
+interface MemberParts {
 	readonly workerId: number;
 	readonly actor: ApiActor;
 	readonly readers: LmdbReaders;
@@ -357,11 +375,32 @@ interface BackupParts {
 	readonly logger: Logger;
 }
 
+function openMigrations(config: Config, { clusterId, memberId }: Self, { workerId, actor, readers, addresseeOf, logger }: MemberParts): Migrations {
+	const hashMilliseconds = hashTimeoutMilliseconds(config.quotaBackendBytes);
+	const others = () => actor.reader.read(list).filter(({ id }) => id !== memberId);
+	const storage = { dataDirectory: config.dataDir, quotaBytes: config.quotaBackendBytes };
+	return new Migrations(
+		{ ...storage, clusterId, memberId, isFirstWorker: workerId === 0, requestMilliseconds: requestMillisecondsOf(config), hashMilliseconds },
+		{
+			worker: actor,
+			logger,
+			usedBytes: () => readers.sizes().usedBytes,
+			peerHashes: (revision) =>
+				Promise.all(
+					others().map(async (member) => ({ name: member.name, hash: await callPeer(HASH, revision, addresseeOf(member), hashMilliseconds) })),
+				),
+			fetchKeys: (id) =>
+				Promise.all(others().map(async (member) => (await callPeer(MIGRATION_KEY, id, addresseeOf(member), PEER_QUERY_MILLISECONDS))?.key ?? null)),
+		},
+	);
+}
+
 /** Returns null unless backups are configured and this is worker 0. */
 async function openBackups(
 	config: Config,
 	self: Self,
-	{ workerId, actor, readers, addresseeOf, logger }: BackupParts,
+	{ workerId, actor, readers, addresseeOf, logger }: MemberParts,
+	migration: Migrations,
 ): Promise<BackupManager | null> {
 	if (config.backups === null || workerId !== 0) {
 		return null;
@@ -370,7 +409,8 @@ async function openBackups(
 	const members = () => actor.reader.read(list);
 	const options = { settings: config.backups, selfId: self.memberId, clusterId: self.clusterId, dataDirectory: config.dataDir };
 	return new BackupManager(options, {
-		leads: () => actor.leaderView.role === 'leader',
+		// A backup does not hold the state of a migration, so it would be incomplete, or no base for the log entries that follow it.
+		leads: () => actor.leaderView.role === 'leader' && !migration.isForwarding,
 		leader: () => members().find(({ slot }) => slot === actor.leaderView.leader)?.id ?? '',
 		members,
 		queryMember: async (id, order) => {

@@ -118,6 +118,17 @@ export const CODES = {
 	v2_share_exceeded: row(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
 	/** The writes of the request have taken effect. etcd's gRPC library reports the same status. */
 	response_too_large: row(120, GRPC.resourceExhausted, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
+	/** Not in etcd. Errors of a migration from etcd. The request had no effect. The texts of the first two are followed by the reason. */
+	migration_refused: row(130, GRPC.failedPrecondition, 'etcdserver: migration'),
+	source_refused: row(131, GRPC.failedPrecondition, 'etcdserver: the etcd cluster that is being migrated rejected the request'),
+	migrating: row(132, GRPC.failedPrecondition, 'etcdserver: this change is not possible during a migration; send it to the etcd cluster'),
+	migration_incomplete: row(
+		133,
+		GRPC.unavailable,
+		'etcdserver: this cluster has no current copy of the etcd cluster; see quorate migrate status',
+		true,
+	),
+	source_unavailable: row(134, GRPC.unavailable, 'etcdserver: the etcd cluster that is being migrated is unavailable', true),
 } as const satisfies Record<string, CodeRow>;
 
 export type CodeName = keyof typeof CODES;

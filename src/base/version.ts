@@ -5,7 +5,7 @@ export const QUORATE_VERSION = '0.2.0';
  * The release that introduced each protocol version, starting with version 1. Append a release here if it adds new kinds of Raft commands
  * or stored records.
  */
-const FIRST_RELEASES = ['commit 9ac9c4e', '0.1.0', '0.2.0', '0.3.0'] as const;
+const FIRST_RELEASES = ['commit 9ac9c4e', '0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const;
 export const PROTOCOL_VERSION: number = FIRST_RELEASES.length;
 /** The version that is assumed for a member until its actual version is known. */
 export const PROTOCOL_VERSION_MIN = 1;

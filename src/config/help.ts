@@ -35,6 +35,8 @@ export function helpText(program: ServerName = 'quorate'): string {
        quorate tenant set | list | status | remove
                                         (manage per-prefix limits: see quorate tenant --help)
        quorate mirror DESTINATION       (replicate to another cluster: see quorate mirror --help)
+       quorate migrate start | status | cutover | abort
+                                        (move a running etcd here: see quorate migrate --help)
        quorate doctor [flags]           (diagnose problems: see quorate doctor --help)
        quorate upgrade --check          (check before an upgrade: see quorate upgrade --help)
        quorate grpc-proxy start [flags] (proxy for many watchers: see quorate grpc-proxy --help)

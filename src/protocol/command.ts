@@ -49,6 +49,10 @@ export const COMMAND_KIND = {
 	force_new_cluster: 24,
 	/** An entry that etcd wrote, converted when quorate took over etcd's data directory (etcd-entry.ts). */
 	etcd_entry: 25,
+	/** Starts a migration from etcd (state/migration/steps.ts). It has its own kind because only this step is gated on the cluster version. */
+	migration_start: 26,
+	/** Any other step of a migration. */
+	migration_step: 27,
 	/** The auth_* kinds carry etcd's requests, with hashed passwords (protocol/etcdpb/auth-codec.ts). auth_token_assign has no etcd equivalent. */
 	auth_enable: 48,
 	auth_disable: 49,

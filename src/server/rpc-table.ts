@@ -122,6 +122,11 @@ const ROWS = {
 	'/quoratepb.Tenants/Remove': { shape: 'unary', rule: 'root', json: ['tenants/remove'], messages: 'TenantRemove' },
 	'/quoratepb.Tenants/List': { shape: 'unary', rule: 'root', json: ['tenants/list'], messages: 'TenantList' },
 
+	'/quoratepb.Migration/Start': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationStart' },
+	'/quoratepb.Migration/Status': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationStatus' },
+	'/quoratepb.Migration/Cutover': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationCutover' },
+	'/quoratepb.Migration/Abort': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationAbort' },
+
 	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
 	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
 	'/grpc.health.v1.Health/Watch': { shape: 'server_stream', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },

@@ -134,6 +134,11 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		return this.#store.keyCounts;
 	}
 
+	/** Must be called after the history has changed other than by appending to it. */
+	resetKeyCounts(): void {
+		this.#store.resetKeyCounts();
+	}
+
 	get leaderView(): LeaderView {
 		return this.#status.leaderView;
 	}
@@ -505,6 +510,9 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			message.requestIds.forEach((requestId, i) => {
 				this.#status.executed(requestId, message.codes[i] as number, this.#admission.now);
 			});
+		}
+		if (message.isUrgent) {
+			this.#ports.onCommitted?.();
 		}
 		this.#settleAll(message);
 		this.#proposals.applied(message.term);

@@ -49,6 +49,8 @@ export interface ApiActorPorts {
 	readonly fetchVersion?: FetchVersion;
 	/** Produces this member's state as JSON, for another member's dashboard. If omitted, the response is an empty string, meaning "unavailable". */
 	readonly describe?: (done: (json: string) => void) => void;
+	/** Called once the reader sees a batch that may have changed more than keys and leases, such as any step of a migration. */
+	readonly onCommitted?: () => void;
 	/** Handles a peer's backup request and produces the backup state as JSON. `order` is the request type. Omitted if backups are not configured. */
 	readonly describeBackups?: (order: number, done: (json: string) => void) => void;
 	/** Called once, when a leader is first known. Worker 0 also waits until the member's name and client URLs have been published. */

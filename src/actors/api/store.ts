@@ -32,9 +32,13 @@ export class WorkerStore {
 		this.#reader?.close();
 		this.#reader = this.#readers.openGeneration(generation);
 		this.#generation = generation;
-		this.keyCounts = new KeyCounts();
+		this.resetKeyCounts();
 		const { appliedIndex, revision } = this.#reader.read(readStoreState);
 		this.#advance({ upTo: toIndex(appliedIndex), visible: toIndex(appliedIndex), revision });
+	}
+
+	resetKeyCounts(): void {
+		this.keyCounts = new KeyCounts();
 	}
 
 	/** Switches to a generation with the same data. Long reads finish on the old one. */

@@ -7,7 +7,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { COMMAND_KIND, type CommandKind, isCommandKind } from '../../protocol/command.ts';
+import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
 import { decodeEtcdEntry, NO_COMMAND } from '../../protocol/etcd-entry.ts';
 import { decodeAlarm, encodeAlarmResponse } from '../../protocol/etcdpb/alarm-codec.ts';
 import {
@@ -37,6 +37,7 @@ import {
 	encodeLeaseRevokeResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
 import type { HeaderIds, ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
+import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, type AlarmCheckedCommand, checkAlarms } from '../../state/alarms/check.ts';
 import { ALARM_ACTION, executeAlarm } from '../../state/alarms/execute.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
@@ -70,6 +71,8 @@ import { replaceMember } from '../../state/members/replacement.ts';
 import { bootstrap, publish } from '../../state/members/table.ts';
 import { executeTune } from '../../state/members/tuning-record.ts';
 import { executeVersionCommand, recordOwnVersion } from '../../state/members/version-commands.ts';
+import { executeStep } from '../../state/migration/execute.ts';
+import { decodeStep } from '../../state/migration/steps.ts';
 import type { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../state/mvcc/execute.ts';
 import type { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
@@ -94,6 +97,8 @@ export interface ExecutionContext {
 	/** The auth table and the alarms as they were before the command. */
 	readonly auth: AuthTable;
 	readonly alarms: ActiveAlarms;
+	/** True while a migration from etcd makes the store a read-only copy. Defaults to false. */
+	readonly isMigrating?: boolean;
 	/** Collects lease changes for the lessor, which tracks lease expiry. */
 	readonly leaseChanges: LeaseChange[];
 	readonly counts?: KeyspaceCounts;
@@ -105,9 +110,9 @@ export interface ExecutionContext {
 
 /**
  * What a command changed. `names`: a member published its name and client URLs. `versions`: member versions or the downgrade target. `times`: the
- * tuned election timeout. `auth`: users, roles, or whether auth is enabled.
+ * tuned election timeout. `auth`: users, roles, or whether auth is enabled. `migration`: possibly the phase of a migration.
  */
-export type Changed = 'tenants' | 'members' | 'names' | 'versions' | 'times' | 'alarms' | 'auth';
+export type Changed = 'tenants' | 'members' | 'names' | 'versions' | 'times' | 'alarms' | 'auth' | 'migration';
 
 export interface Executed {
 	/** 0 on success, otherwise the error code. */
@@ -166,6 +171,8 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 	[COMMAND_KIND.replace_member]: [checkRoot, changeMembers(decodeReplaceMember, replaceMember)],
 	[COMMAND_KIND.force_new_cluster]: [checkMember, changeMembers(decodeMemberId, keepOnly)],
 	[COMMAND_KIND.etcd_entry]: [CHECKED_BY_HANDLER, etcdEntry],
+	[COMMAND_KIND.migration_start]: [checkMember, migrationStep],
+	[COMMAND_KIND.migration_step]: [checkMember, migrationStep],
 	[COMMAND_KIND.auth_enable]: [checkRoot, accessControl(decodeEnable)],
 	[COMMAND_KIND.auth_disable]: [checkRoot, accessControl(decodeDisable)],
 	[COMMAND_KIND.auth_user_add]: [checkRoot, accessControl(decodeUserAdd)],
@@ -197,8 +204,23 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 	],
 };
 
+/** The commands that change no key, lease or user on their own authority. All others are rejected during a migration from etcd. */
+const ALLOWED_WHILE_MIGRATING: ReadonlySet<CommandKind> = new Set([
+	COMMAND_KIND.migration_start,
+	COMMAND_KIND.migration_step,
+	COMMAND_KIND.alarm,
+	COMMAND_KIND.publish,
+	COMMAND_KIND.auth_token_assign,
+	COMMAND_KIND.tune,
+	COMMAND_KIND.tenant,
+	COMMAND_KIND.v2_sync,
+]);
+
 /** Returns null if the body cannot be decoded. The command then has no effect and no response. */
 export function executeCommand(context: ExecutionContext, kind: CommandKind, body: Uint8Array): Executed | null {
+	if (context.isMigrating === true && !ALLOWED_WHILE_MIGRATING.has(kind) && entryKindOf(kind) !== ENTRY_KIND.membership) {
+		return refused(CODES.migrating.code);
+	}
 	const [rule, execute] = COMMANDS[kind];
 	const refusal = context.auth.enabled ? rule(context.auth, context.identity) : CODES.ok.code;
 	return refusal === CODES.ok.code ? execute(context, body) : refused(refusal);
@@ -345,6 +367,20 @@ function etcdEntry(context: ExecutionContext, body: Uint8Array): Executed | null
 		}
 	}
 	return executed;
+}
+
+/** The response to a refused step is the reason, as text. */
+function migrationStep(context: ExecutionContext, body: Uint8Array): Executed | null {
+	const decoded = decodeStep(body);
+	if (decoded === null) {
+		return null;
+	}
+	const { step, payload } = decoded;
+	const reason = executeStep(leaseContext(context), step, payload);
+	if (reason !== null) {
+		return { ...refused(CODES.migration_refused.code), response: new TextEncoder().encode(reason) };
+	}
+	return done(EMPTY_BYTES, step.kind === 'auth' ? 'auth' : step.kind === 'records' ? null : 'migration');
 }
 
 /** Returns null instead of throwing if the body is malformed. Needed for membership commands, which are parsed as JSON. */

@@ -23,6 +23,7 @@ import { AuthTableCache, NO_AUTH } from '../../state/auth/auth-table.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';
 import { leaveJoint } from '../../state/members/replacement.ts';
 import { clusterId, list } from '../../state/members/table.ts';
+import { isWritable, readMigration } from '../../state/migration/record.ts';
 import type { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
@@ -85,6 +86,7 @@ export class StoreEntries {
 	#activeAlarms: ActiveAlarms = NO_ALARMS;
 	#auth = NO_AUTH;
 	#formatGoal: FormatGoal = 'hold';
+	#isMigrating = false;
 	readonly #compressor: ValueCompressor | undefined;
 	readonly #authTables = new AuthTableCache();
 
@@ -103,6 +105,7 @@ export class StoreEntries {
 		this.#auth = this.#authTables.of(view);
 		this.#locate(view);
 		this.#formatGoal = formatGoalOf(view);
+		this.#reload(view, 'migration');
 		const { watched } = this.#meter.space;
 		watched.reopen(view);
 		// Resume counting the keys and bytes of each tenant whose count is incomplete.
@@ -120,6 +123,11 @@ export class StoreEntries {
 
 	get formatGoal(): FormatGoal {
 		return this.#formatGoal;
+	}
+
+	/** True while a migration from etcd makes the store a read-only copy. */
+	get isMigrating(): boolean {
+		return this.#isMigrating;
 	}
 
 	get authRevision(): number {
@@ -184,6 +192,8 @@ export class StoreEntries {
 			this.#setAlarms(alarms);
 		} else if (changed === 'auth') {
 			this.#auth = this.#authTables.of(view);
+		} else if (changed === 'migration') {
+			this.#isMigrating = !isWritable(readMigration(view));
 		}
 	}
 
@@ -231,6 +241,7 @@ export class StoreEntries {
 						identity: command.identity,
 						auth: this.#auth,
 						alarms: this.#activeAlarms,
+						isMigrating: this.#isMigrating,
 						leaseChanges: entry.leaseChanges,
 						counts: this.#meter.keyspace,
 						watched: this.#meter.space.watched,

@@ -37,7 +37,7 @@ export interface LeaderCommandsPorts {
 	/** NO_MEMBER while this member is not in its own members table. */
 	readonly slot: () => Slot;
 	readonly post: (message: Propose) => void;
-	/** Whether the cluster version allows commands of this kind. If omitted, all are allowed. */
+	/** Whether the cluster version and a migration from etcd allow commands of this kind. If omitted, all are allowed. */
 	readonly isAllowed?: (kind: CommandKind) => boolean;
 }
 

@@ -118,7 +118,9 @@ export class StoreActor implements Actor<'store'> {
 			boot: options.boot,
 			slot: () => this.#entries.slot,
 			post: (message) => ports.outbox.post('raft', message),
-			isAllowed: (kind) => !FEATURES.has(kind) || ports.environment.engine.read((view) => refusalOf(view, kind)) === null,
+			isAllowed: (kind) =>
+				!(kind === COMMAND_KIND.compact && this.#entries.isMigrating) &&
+				(!FEATURES.has(kind) || ports.environment.engine.read((view) => refusalOf(view, kind)) === null),
 		});
 		this.#lessor = this.#makeLessor();
 		this.#snapshots = new StoreSnapshots({
@@ -317,6 +319,7 @@ export class StoreActor implements Actor<'store'> {
 			{
 				commands: this.#commands,
 				read: (work) => environment.engine.read(work),
+				isSuspended: () => this.#entries.isMigrating,
 				requestReadIndex: () => {
 					const requestId = this.#commands.nextRequestId();
 					outbox.post('raft', { kind: 'read_index', requestId });

@@ -8,6 +8,7 @@
 import { assert } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { WATCH_CATCH_UP_WATCHERS_MAX, WATCH_CATCH_UPS_MAX, WATCH_FAR_CATCH_UPS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
+import { readHistoryGap } from '../../state/mvcc/history-gap.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
 import type { Interest } from '../../state/watch/interest.ts';
@@ -124,7 +125,7 @@ export class CatchUps {
 	/** Reads the next slice. Advances `position` before any event is sent, so that a watcher that must reread the slice cannot rejoin this catch-up. */
 	#slice(view: ReadView, catchUp: CatchUp): Slice {
 		const from = catchUp.position;
-		this.#cancelCompacted(catchUp, readStoreState(view).compactRevision);
+		this.#cancelCompacted(catchUp, Math.max(readStoreState(view).compactRevision, readHistoryGap(view)));
 		if (catchUp.index.size <= CREDIT_CHECK_WATCHERS_MAX) {
 			// First park the watchers whose streams have no credit: anything read for them now would have to be read again.
 			for (const watcher of catchUp.index.watchers()) {

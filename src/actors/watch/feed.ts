@@ -10,6 +10,7 @@ import { encodeWatchCompacted } from '../../protocol/etcdpb/watch-responses.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import type { Changed } from '../../protocol/messages.ts';
 import { isHistoryComplete, isUntouched } from '../../state/mvcc/compaction.ts';
+import { readHistoryGap } from '../../state/mvcc/history-gap.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
 import type { Interest } from '../../state/watch/interest.ts';
@@ -240,13 +241,15 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	/** Cancels the live watchers whose next revision is compacted. Returns true if the history is complete from revision `from`. */
 	#checkCompaction(view: ReadView, from: number): boolean {
 		const state = readStoreState(view);
-		if (!isHistoryComplete(state, from)) {
+		const gap = readHistoryGap(view);
+		if (!isHistoryComplete(state, from) || from < gap) {
+			const oldest = Math.max(state.compactRevision, gap);
 			for (const watcher of this.#index.watchers()) {
-				if (watcher.next < state.compactRevision) {
-					this.cancelCompacted(watcher, state.compactRevision);
+				if (watcher.next < oldest) {
+					this.cancelCompacted(watcher, oldest);
 				}
 			}
 		}
-		return isUntouched(state, from);
+		return isUntouched(state, from) && from > gap;
 	}
 }

@@ -8,6 +8,7 @@ import { completionCommands, EXTRA_COMMANDS } from './extras/commands.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 import { KV_COMMANDS } from './kv/commands.ts';
 import { MAINTENANCE_COMMANDS } from './maintenance/commands.ts';
+import { MIGRATE_COMMANDS } from './migrate/commands.ts';
 import { TENANT_COMMANDS } from './tenants/commands.ts';
 import { UTILITY_COMMANDS } from './utility/commands.ts';
 
@@ -25,6 +26,7 @@ export const ROOT: Command = {
 		...DOCTOR_COMMANDS,
 		...BACKUP_COMMANDS,
 		...TENANT_COMMANDS,
+		...MIGRATE_COMMANDS,
 		...completionCommands(() => ROOT),
 	],
 };

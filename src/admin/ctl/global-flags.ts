@@ -153,7 +153,7 @@ export function tlsOptions(flags: FlagValues, prefix: '' | 'dest-' = ''): Connec
 	};
 }
 
-function readFlagFile(flags: FlagValues, name: string): Buffer | null {
+export function readFlagFile(flags: FlagValues, name: string): Buffer | null {
 	const path = flags.text(name);
 	if (path === '') {
 		if (flags.isGiven(name)) {

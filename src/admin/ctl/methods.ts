@@ -78,3 +78,10 @@ export const TENANTS = {
 	remove: method('quoratepb.Tenants/Remove', quoratepb.TenantRemoveRequest, quoratepb.TenantRemoveResponse),
 	list: method('quoratepb.Tenants/List', quoratepb.TenantListRequest, quoratepb.TenantListResponse),
 };
+
+export const MIGRATION = {
+	start: method('quoratepb.Migration/Start', quoratepb.MigrationStartRequest, quoratepb.MigrationStartResponse),
+	status: method('quoratepb.Migration/Status', quoratepb.MigrationStatusRequest, quoratepb.MigrationStatusResponse),
+	cutover: method('quoratepb.Migration/Cutover', quoratepb.MigrationCutoverRequest, quoratepb.MigrationCutoverResponse),
+	abort: method('quoratepb.Migration/Abort', quoratepb.MigrationAbortRequest, quoratepb.MigrationAbortResponse),
+};

@@ -39,6 +39,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly executor: Executor;
 	/** Renews the certificates of other members. If absent, this member does not offer renewal. */
 	readonly renew?: Renew | null;
+	/** Returns the key for the credentials of a migration, or null. */
+	readonly migrationKey?: (id: string) => string | null;
 	/** Defaults to true. */
 	readonly servesV2?: boolean;
 	/** The store's quota, which determines the timeout for hashes. */
@@ -74,6 +76,7 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			logger: options.logger,
 			versionText: options.versionText,
 			renew: options.renew ?? null,
+			migrationKey: options.migrationKey,
 			servesV2: options.servesV2 ?? true,
 			stream: (from, channel, socket, head) => links.accept(from, channel, socket, head),
 			snapshot: (from, request, response) => void receiver.receive(from, request, response),

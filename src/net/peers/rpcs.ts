@@ -26,9 +26,15 @@ export interface PeerRpc<Input, Output> {
 	/** Parses the request. Returns null if it is malformed. */
 	readonly read: (body: string, headers: IncomingHttpHeaders) => Input | null;
 	/** Passes the request to its handler, which calls `respond` exactly once. A string result is sent as is and must be JSON. */
-	readonly handle: (events: PeerEvents, input: Input, respond: (output: Output) => void, from: Slot) => void;
+	readonly handle: (events: PeerEvents, input: Input, respond: (output: Output) => void, from: Slot, files: MemberFiles) => void;
 	/** Parses the response. Returns null if it is malformed. */
 	readonly check: (text: string, input: Input) => Output | null;
+}
+
+/** The files of the data directory that RPCs read without an actor. */
+export interface MemberFiles {
+	/** If absent, this member has no keys. */
+	readonly migrationKey?: ((id: string) => string | null) | undefined;
 }
 
 /** Maximum number of data points in an RTT history from another member. */
@@ -89,6 +95,24 @@ export const BACKUPS: PeerRpc<number, string> = {
 	},
 	handle: (events, order, respond) => events.onBackupRequest(order, respond),
 	check: (text) => (text === '' ? null : text),
+};
+
+/** Returns the key with this ID that encrypts the credentials of a migration (admin/migration/key-files.ts), or null if the member lacks it. */
+export const MIGRATION_KEY: PeerRpc<string, { readonly key: string | null }> = {
+	method: 'POST',
+	path: '/raft/migration-key',
+	subject: 'a migration key',
+	keepsConnection: false,
+	write: (id) => ({ body: JSON.stringify({ id }) }),
+	read: (body) => {
+		const { id } = parseObject(body) ?? {};
+		return typeof id === 'string' && /^[0-9a-f]{32}$/.test(id) ? id : null;
+	},
+	handle: (_events, id, respond, _from, files) => respond({ key: files.migrationKey?.(id) ?? null }),
+	check: (text) => {
+		const { key } = parseObject(text) ?? {};
+		return { key: typeof key === 'string' ? key : null };
+	},
 };
 
 /** Returns JSON with the member's protocol version and its table of all members' versions (versions/survey.ts). Empty if unavailable. */

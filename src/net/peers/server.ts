@@ -14,7 +14,21 @@ import { PEER_PROTOCOL, REPORTS_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
-import { BACKUPS, COMPACTION_HASH, DISK, HASH, LEASES, type PeerRpc, PROGRESS, RTT_HISTORY, STATE, TRANSFER, VERSIONS } from './rpcs.ts';
+import {
+	BACKUPS,
+	COMPACTION_HASH,
+	DISK,
+	HASH,
+	LEASES,
+	type MemberFiles,
+	MIGRATION_KEY,
+	type PeerRpc,
+	PROGRESS,
+	RTT_HISTORY,
+	STATE,
+	TRANSFER,
+	VERSIONS,
+} from './rpcs.ts';
 
 export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.control]: '/raft/stream/control',
@@ -24,7 +38,7 @@ export const SNAPSHOT_PATH = '/raft/snapshot';
 export const SNAPSHOT_OFFSET_PATH = '/raft/snapshot/offset';
 const REQUEST_BYTES_MAX = 64 * 2 ** 10;
 
-export interface PeerServerPorts {
+export interface PeerServerPorts extends MemberFiles {
 	readonly roster: PeerRoster;
 	readonly logger: Logger;
 	/** The etcd API version that this member implements, such as 3.7.1. */
@@ -108,6 +122,7 @@ const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 	rpcRoute(RTT_HISTORY),
 	rpcRoute(VERSIONS),
 	rpcRoute(DISK),
+	rpcRoute(MIGRATION_KEY),
 ]);
 
 function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read, handle }: PeerRpc<Input, Output>): [string, Handler] {
@@ -126,7 +141,7 @@ function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read,
 				respondJson(response, json);
 			}
 		};
-		ports.dispatch((events) => handle(events, input, respond, from));
+		ports.dispatch((events) => handle(events, input, respond, from, ports));
 	};
 	return [`${method} ${path}`, (...call) => void serve(...call)];
 }

@@ -5,6 +5,7 @@
 import type { ReadView } from '../../base/engine.ts';
 import { releaseOf } from '../../base/version.ts';
 import { type ClusterVersions, clusterVersions, type MemberVersion } from '../../state/members/versions.ts';
+import { isWritable, needsSource, readMigration } from '../../state/migration/record.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import { COMMAND_KIND, type CommandKind } from '../command.ts';
 
@@ -23,6 +24,17 @@ export const FEATURES: ReadonlyMap<CommandKind, Feature> = new Map<CommandKind, 
 			name: 'changing tenants',
 			version: 2,
 			stored: (view) => (listTenants(view).length === 0 ? null : 'there are tenants: remove them with quorate ctl tenant remove'),
+		},
+	],
+	[
+		COMMAND_KIND.migration_start,
+		{
+			name: 'a migration from etcd',
+			version: 5,
+			stored: (view) => {
+				const migration = readMigration(view);
+				return isWritable(migration) && !needsSource(migration) ? null : 'a migration from etcd is not done: see quorate migrate status';
+			},
 		},
 	],
 ]);

@@ -13,6 +13,9 @@ import type { AuthView, Tokens } from './tokens.ts';
 
 export type AuthReader = <T>(work: (auth: AuthView) => T) => T;
 
+/** A token that is issued during a migration consists of this cluster's token, this character, and the token of the etcd cluster. */
+export const SOURCE_TOKEN_SEPARATOR = '~';
+
 const BEARER = 'Bearer ';
 const CHECKS: Readonly<Partial<Record<Rule, typeof checkKnown>>> = { authenticated: checkAuthenticated, known: checkKnown, root: checkRoot };
 
@@ -36,8 +39,14 @@ export class Callers {
 
 	/** Returns the identity or an error code, or null if the token needs an asynchronous check. */
 	identify(peer: RpcPeer): Identity | number | null {
-		this.#token = tokenOf(peer);
-		this.#certificateName = peer.certificateName;
+		const token = tokenOf(peer);
+		const found = this.#identifyOwn(token === null ? null : ownPartOf(token), peer.certificateName);
+		return found === null || token === null ? found : withSourceToken(found, token);
+	}
+
+	#identifyOwn(token: string | null, certificateName: string | null): Identity | number | null {
+		this.#token = token;
+		this.#certificateName = certificateName;
 		if (this.#token === null && this.#certificateName === null) {
 			return ANONYMOUS;
 		}
@@ -55,11 +64,13 @@ export class Callers {
 
 	/** Identifies the caller after `identify` has returned null. */
 	identifyAsync(peer: RpcPeer, done: (found: Identity | number) => void): void {
-		this.#tokens.findAsync(tokenOf(peer) ?? '', done);
+		const token = tokenOf(peer) ?? '';
+		this.#tokens.findAsync(ownPartOf(token), (found) => done(withSourceToken(found, token)));
 	}
 
 	/** Identifies the holder of a token that was not sent as gRPC metadata, such as a token in an HTTP header. */
-	identifyToken(token: string, done: (found: Identity | number) => void): void {
+	identifyToken(whole: string, done: (found: Identity | number) => void): void {
+		const token = ownPartOf(whole);
 		const found = this.#readAuth((auth) => (auth.table.enabled ? this.#tokens.find(token, auth) : ANONYMOUS));
 		if (found === null) {
 			this.#tokens.findAsync(token, done);
@@ -95,6 +106,16 @@ export function authorize(readAuth: AuthReader, found: Identity | number, rule: 
 	}
 	const code = readAuth(({ table }) => check(table, found));
 	return code === CODES.ok.code ? found : code;
+}
+
+function ownPartOf(token: string): string {
+	const at = token.indexOf(SOURCE_TOKEN_SEPARATOR);
+	return at === -1 ? token : token.slice(0, at);
+}
+
+function withSourceToken(found: Identity | number, token: string): Identity | number {
+	const at = token.indexOf(SOURCE_TOKEN_SEPARATOR);
+	return at === -1 || typeof found === 'number' || found === ANONYMOUS ? found : { ...found, sourceToken: token.slice(at + 1) };
 }
 
 export function tokenOf(peer: RpcPeer): string | null {

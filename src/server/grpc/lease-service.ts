@@ -129,7 +129,8 @@ function sendTimeToLive(context: LeaseContext, call: RpcCall, { id, remaining, g
 			return code;
 		}
 		const header = headerAt(context, context.worker.revision);
-		const exists = granted > 0 && (!withKeys || LEASES.has(view, id));
+		// During a migration, a lease without keys reaches the local store only after a delay.
+		const exists = granted > 0 && (!withKeys || context.migration?.isForwarding === true || LEASES.has(view, id));
 		const keys = exists && withKeys ? LEASES.keysOf(view, id) : [];
 		return encodeLeaseTimeToLiveResponse(header, { id, remaining: exists ? remaining : -1, granted: exists ? granted : 0, keys });
 	});
@@ -146,8 +147,22 @@ function sendResult(call: RpcCall, response: Uint8Array | number): number {
 	return response.length;
 }
 
-/** Lists the leases in the local store, as etcd does. */
+/** Lists the leases in the local store, as etcd does. During a migration, the list comes from the etcd cluster. */
 function leases(context: LeaseContext, call: RpcCall, identity: Identity): void {
+	if (context.migration?.isForwarding !== true) {
+		sendLeases(context, call, { identity, listed: null });
+		return;
+	}
+	void context.migration
+		.listLeases()
+		.then(({ code, value }) => (code === CODES.ok.code ? sendLeases(context, call, { identity, listed: value }) : failWithCode(call, code)));
+}
+
+function sendLeases(
+	context: LeaseContext,
+	call: RpcCall,
+	{ identity, listed }: { readonly identity: Identity; readonly listed: readonly bigint[] | null },
+): void {
 	context.scheduler.run(call, () => {
 		const response = context.worker.reader.read((view) => {
 			const code = checkLeaseList(context.tables.of(view), identity, view);
@@ -155,8 +170,10 @@ function leases(context: LeaseContext, call: RpcCall, identity: Identity): void 
 				return code;
 			}
 			const ids: bigint[] = [];
-			LEASES.scan(view, null, ({ id }) => ids.push(id) > 0);
-			return encodeLeaseLeasesResponse(headerAt(context, currentRevision(view)), ids);
+			if (listed === null) {
+				LEASES.scan(view, null, ({ id }) => ids.push(id) > 0);
+			}
+			return encodeLeaseLeasesResponse(headerAt(context, currentRevision(view)), listed ?? ids);
 		});
 		return sendResult(call, response);
 	});

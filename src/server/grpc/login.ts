@@ -8,6 +8,7 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { User } from '../../state/auth/operations.ts';
 import type { Access } from '../auth/access.ts';
+import { SOURCE_TOKEN_SEPARATOR } from '../auth/callers.ts';
 import { decodeFor, failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
 
 const { AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
@@ -79,10 +80,27 @@ export class Login {
 			if (code === CODES.credential_changed.code) {
 				this.#retry(login, call, retries);
 			} else if (code === CODES.ok.code) {
-				const header = headerMessage(this.#context, this.#context.worker.revision);
-				call.succeed(AuthenticateResponse.encode({ header, token }).finish());
+				this.#respond(login, token, call);
 			} else {
 				failWithCode(call, code);
+			}
+		});
+	}
+
+	/** During a migration, the client is also logged in at the etcd cluster, so that its writes can be forwarded under its own name. */
+	#respond(login: LoginRequest, ownToken: string, call: RpcCall): void {
+		const { migration, worker } = this.#context;
+		const succeed = (token: string): void =>
+			call.succeed(AuthenticateResponse.encode({ header: headerMessage(this.#context, worker.revision), token }).finish());
+		if (migration?.isForwarding !== true) {
+			succeed(ownToken);
+			return;
+		}
+		void migration.logIn(login.name, login.password).then(({ code, value }) => {
+			if (code === CODES.ok.code) {
+				succeed(value === null ? ownToken : `${ownToken}${SOURCE_TOKEN_SEPARATOR}${value}`);
+			} else {
+				this.#refuse(login, call, code);
 			}
 		});
 	}

@@ -5,6 +5,7 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { encodeHeader, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
+import type { MigrationControl } from '../../protocol/interfaces/migration.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
@@ -38,6 +39,8 @@ export interface ServicePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 	/** Defaults to a clock that does not advance. */
 	readonly clock?: Clock;
+	/** If omitted, a migration from etcd is not possible. */
+	readonly migration?: MigrationControl | undefined;
 }
 
 /** The context of the services that enforce tenant limits and shed load. */
@@ -57,13 +60,19 @@ export function failWithCode(call: RpcCall, code: number): void {
 	call.fail(row.grpc, row.text);
 }
 
+/** Like `failWithCode`, but appends `detail` to the text unless it is empty. */
+export function failWithDetail(call: RpcCall, code: number, detail: string): void {
+	const row = codeRow(code) ?? CODES.timeout;
+	call.fail(row.grpc, detail === '' ? row.text : `${row.text}: ${detail}`);
+}
+
 /** Returns a proposal callback that sends the response or the error to the client. */
 export function responderFor(call: RpcCall): (code: number, response: Uint8Array) => void {
 	return (code, response) => {
 		if (code === CODES.ok.code) {
 			call.succeed(response);
-		} else if (code === CODES.cluster_too_old.code) {
-			call.fail(CODES.cluster_too_old.grpc, `${CODES.cluster_too_old.text}: ${new TextDecoder().decode(response)}`);
+		} else if (code === CODES.cluster_too_old.code || code === CODES.source_refused.code) {
+			failWithDetail(call, code, new TextDecoder().decode(response));
 		} else {
 			failWithCode(call, code);
 		}

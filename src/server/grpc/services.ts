@@ -21,6 +21,7 @@ import { kvMethods } from './kv-service.ts';
 import { leaseMethods } from './lease-service.ts';
 import { lockMethods } from './lock-service.ts';
 import { maintenanceMethods } from './maintenance-service.ts';
+import { migrationMethods } from './migration-service.ts';
 import { timesOf } from './request-times.ts';
 import type { ServiceContext } from './service-context.ts';
 import { tenantMethods } from './tenant-service.ts';
@@ -45,18 +46,21 @@ interface ServiceParts {
 export function createServices(context: ServiceContext, { changes, access, snapshots, workers = new WorkerGroup() }: ServiceParts): MeteredServices {
 	const tenants = new TenantGate({ ...context, workers, clock: context.clock ?? STOPPED_CLOCK });
 	const overload = new OverloadGuard(context.later);
-	const limited = { ...context, tenants, overload };
+	// Services that read or write keys must see the etcd cluster during a migration. The others, such as logins, must work without it.
+	const keyspace = { ...context, worker: context.migration?.worker ?? context.worker };
+	const limited = { ...keyspace, tenants, overload };
 	const served: Readonly<Record<Exclude<RpcPath, AuthPath>, ServedMethod>> = {
 		...kvMethods(limited),
 		...watchMethods(limited),
 		...leaseMethods(limited),
 		...clusterMethods(context, changes),
-		...maintenanceMethods(context, snapshots),
+		...maintenanceMethods(keyspace, snapshots),
 		...(access === null ? {} : authMethods(context, access)),
-		...lockMethods(context),
-		...electionMethods(context),
+		...lockMethods(keyspace),
+		...electionMethods(keyspace),
 		...healthMethods(context),
-		...tenantMethods(limited),
+		...tenantMethods({ ...limited, worker: context.worker }),
+		...migrationMethods(context),
 	};
 	const methods = new Map<string, RpcMethod>();
 	const metered: MeteredMethod[] = [];

@@ -263,13 +263,14 @@ function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['se
 	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
 		worker,
 		tables: account?.tables ?? new AuthTableCache(),
 		storeSizes,
+		migration,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
 		clock: clock ?? (() => performance.now() / MILLISECONDS_PER_SECOND),

@@ -10,6 +10,8 @@ export interface Identity {
 	readonly revision: number;
 	/** True if `user` comes from a verified client certificate, in which case the user may not exist. This flag is not replicated. */
 	readonly isCertificate?: true;
+	/** The user's token for the etcd cluster, if the user logged in during a migration. It is not replicated. */
+	readonly sourceToken?: string;
 }
 
 export const ANONYMOUS: Identity = { user: '', revision: 0 };

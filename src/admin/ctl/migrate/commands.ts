@@ -1,0 +1,51 @@
+/** The command table for the migration from a running etcd cluster. See docs/how-to/live-migration.md. */
+import type { Command } from '../command.ts';
+import { JSON_FLAG } from '../extras/arguments.ts';
+
+export const MIGRATE_COMMANDS: readonly Command[] = [
+	{
+		name: 'migrate',
+		group: 'quorate',
+		usage: '<subcommand>',
+		short: 'Moves a running etcd cluster to this cluster without downtime',
+		commands: [
+			{
+				name: 'start',
+				usage: '[options] --source <urls>',
+				short: 'Makes a new, empty cluster load a snapshot of etcd and follow it',
+				long: "Makes a new, empty cluster load a snapshot of etcd and follow it. The members do the work, and continue if the command is interrupted. Running the command again replaces etcd's endpoints and credentials, and resumes an aborted migration.",
+				examples:
+					'quorate migrate start --source https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379 --source-cacert ca.crt --source-cert root.crt --source-key root.key',
+				flags: [
+					{ name: 'discard-v2', type: 'bool', help: 'proceed although etcd has v2 keys, which are not moved' },
+					{ name: 'source', type: 'strings', help: "client URLs of all of etcd's members" },
+					{ name: 'source-cacert', type: 'string', help: "CA certificate file for verifying etcd's servers" },
+					{ name: 'source-cert', type: 'string', help: 'client TLS certificate file for etcd' },
+					{ name: 'source-key', type: 'string', help: 'client TLS key file for etcd' },
+					{ name: 'source-password', type: 'string', help: 'password for --source-user (default: prompt)' },
+					{ name: 'source-user', type: 'string', help: 'name[:password] of a user with the root role in etcd' },
+				],
+				load: async () => (await import('./migrate.ts')).start,
+			},
+			{
+				name: 'status',
+				usage: '[options]',
+				short: 'Shows the lag, the last comparison and what blocks the cutover; fails unless ready',
+				flags: [JSON_FLAG],
+				load: async () => (await import('./migrate.ts')).status,
+			},
+			{
+				name: 'cutover',
+				usage: '[options]',
+				short: 'Fences etcd and makes this cluster the store',
+				flags: [{ name: 'ignore-etcd-clients', type: 'bool', help: 'proceed although other clients still watch etcd' }],
+				load: async () => (await import('./migrate.ts')).cutover,
+			},
+			{
+				name: 'abort',
+				short: 'Ends the migration before its cutover, and leaves etcd as it was',
+				load: async () => (await import('./migrate.ts')).abort,
+			},
+		],
+	},
+];

@@ -1,0 +1,161 @@
+/** The `migrate` commands. Each sends one request and then polls the status, so a command can be interrupted and run again at any time. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { GRPC, isTemporary, RpcError } from '../../../clients/library/rpc-error.ts';
+import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
+import { type Context, EXIT, Failure } from '../command.ts';
+import { wantsJson } from '../extras/arguments.ts';
+import { readFlagFile, userOf } from '../global-flags.ts';
+import { MIGRATION } from '../methods.ts';
+import { promptPassword } from '../password.ts';
+import { type Session, textOfError } from '../session.ts';
+
+type Status = ReturnType<typeof quoratepb.MigrationStatusResponse.decode>;
+
+const POLL_MILLISECONDS = 100;
+const PROGRESS_MILLISECONDS = 2_000;
+/** Long enough for the member's own calls to etcd to time out. */
+const CALL_MILLISECONDS = 20_000;
+/** A command stops waiting if the cluster does not respond, or cannot reach etcd, for this long. */
+const STUCK_MILLISECONDS = 30_000;
+const SWITCHED = ['switched', 'done'];
+
+const RETIREMENT = [
+	'etcd is fenced by a CORRUPT alarm. It rejects writes, but may still serve outdated reads. To retire it:',
+	'  1. Move any remaining clients to this cluster.',
+	'  2. Stop all etcd members, and keep them from being started again.',
+	"  3. Never disarm etcd's alarm: both clusters would accept writes.",
+];
+
+export async function start(context: Context): Promise<void> {
+	const { flags, input, session, out } = context;
+	refuseArguments(context);
+	if (flags.texts('source').length === 0) {
+		throw new Failure(EXIT.badArguments, "--source is required: the client URLs of etcd's members, separated by commas");
+	}
+	const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => readFlagFile(flags, `source-${name}`)?.toString() ?? '');
+	if ((cert === '') !== (key === '')) {
+		throw new Failure(EXIT.badArguments, '--source-cert and --source-key must be given together');
+	}
+	const user = await userOf({ user: flags.text('source-user'), password: flags.text('source-password') }, () =>
+		promptPassword('Source Password: ', input),
+	);
+	const credentials = { ca: ca ?? '', cert: cert ?? '', key: key ?? '', user: user?.name ?? '', password: user?.password ?? '' };
+	await session.call(
+		MIGRATION.start,
+		{ endpoints: [...flags.texts('source')], ...credentials, discard_v2: flags.isOn('discard-v2') },
+		CALL_MILLISECONDS,
+	);
+	// The load replaces this cluster's users with etcd's, so only etcd's user can poll from then on.
+	const own = await session.connection();
+	const asSource = user === null ? session : session.other(async () => ({ ...own, user }));
+	try {
+		const found = await poll(context, ({ phase }) => phase !== 'loading', [session, asSource]);
+		if (found.phase === 'aborted' || found.phase === 'failed') {
+			throw new Failure(EXIT.error, found.blockers.join('; '));
+		}
+		out.line(`Following etcd from revision ${found.revision}. Move the clients to this cluster, then run quorate migrate status.`);
+	} finally {
+		await asSource.close();
+	}
+}
+
+export async function status(context: Context): Promise<void> {
+	const { flags, session, out } = context;
+	refuseArguments(context);
+	const isJson = wantsJson(flags);
+	const { message: found } = await session.call(MIGRATION.status, {}, CALL_MILLISECONDS);
+	const { phase, endpoints, blockers, refusal } = found;
+	const [revision, sourceRevision, equalRevision, equalSeconds] = [
+		found.revision,
+		found.source_revision,
+		found.equal_revision,
+		found.equal_seconds,
+	].map(Number) as [number, number, number, number];
+	const lag = sourceRevision === 0 ? null : Math.max(0, sourceRevision - revision);
+	const isReady = blockers.length === 0;
+	if (isJson) {
+		out.line(JSON.stringify({ phase, ready: isReady, source: endpoints, revision, lag, equalRevision, equalSeconds, blockers, refusal }));
+	} else {
+		const isSwitched = SWITCHED.includes(phase);
+		const rows = [
+			['Phase', phase],
+			['Source', endpoints.join(',')],
+			['Revision', String(revision)],
+			['Lag', lag === null ? '' : `${lag} revisions`],
+			[
+				'Equal hashes',
+				equalRevision === 0 ? '' : `last at revision ${equalRevision}${isSwitched || equalSeconds === 0 ? '' : `, for ${equalSeconds} s`}`,
+			],
+			['Last cutover', refusal === '' || isSwitched ? '' : `not done: ${refusal}`],
+			...blockers.map((blocker) => ['Blocked', blocker]),
+		];
+		out.lines(rows.filter(([, value]) => value !== '').map(([name, value]) => `${`${name}:`.padEnd(14)}${value}`));
+		out.line(isSwitched ? 'This cluster is the store.' : isReady ? 'Ready for the cutover.' : 'Not ready for the cutover.');
+	}
+	if (!isReady) {
+		throw new Failure(EXIT.error, '');
+	}
+}
+
+export async function cutover(context: Context): Promise<void> {
+	const { flags, session, out } = context;
+	refuseArguments(context);
+	await session.call(MIGRATION.cutover, { ignore_clients: flags.isOn('ignore-etcd-clients') }, CALL_MILLISECONDS);
+	const found = await poll(context, ({ phase }) => !['checking', 'fencing', 'unfencing', 'sealing'].includes(phase));
+	if (!SWITCHED.includes(found.phase)) {
+		throw new Failure(EXIT.error, `no cutover took place, and etcd is still the store: ${found.refusal || found.blockers.join('; ')}`);
+	}
+	out.lines(['This cluster is now the store.', ...RETIREMENT]);
+}
+
+export async function abort(context: Context): Promise<void> {
+	refuseArguments(context);
+	await context.session.call(MIGRATION.abort, {}, CALL_MILLISECONDS);
+	await poll(context, ({ phase }) => phase !== 'unfencing');
+	context.out.line('The migration has ended, and etcd is the store. This cluster serves no keys: move its clients back to etcd.');
+}
+
+/** Survives a leader change or the loss of an endpoint. If a session's login is rejected, the next session takes over. */
+async function poll({ session, warn }: Context, isDone: (status: Status) => boolean, sessions: readonly Session[] = [session]): Promise<Status> {
+	let [at, shown, shownAt, workedAt] = [0, '', 0, performance.now()];
+	for (;;) {
+		let problem = '';
+		try {
+			const { message: found } = await (sessions[at] ?? session).call(MIGRATION.status, { local: true });
+			if (isDone(found)) {
+				return found;
+			}
+			problem = found.blockers.find((text) => text.startsWith('following etcd was interrupted')) ?? '';
+			problem = problem !== '' && found.phase === 'unfencing' ? `etcd may still be fenced, and reject writes: ${problem}` : problem;
+			const progress = problem || progressOf(found);
+			if (progress !== shown && performance.now() - shownAt >= PROGRESS_MILLISECONDS) {
+				warn(progress);
+				[shown, shownAt] = [progress, performance.now()];
+			}
+		} catch (error) {
+			const isPassing = error instanceof RpcError && (isTemporary(error) || error.code === GRPC.deadlineExceeded);
+			if (!isPassing && ++at >= sessions.length) {
+				throw new Failure(EXIT.error, `the members continue, but their status is unavailable: ${textOfError(error)}`);
+			}
+			problem = textOfError(error);
+		}
+		workedAt = problem === '' ? performance.now() : workedAt;
+		if (performance.now() - workedAt > STUCK_MILLISECONDS) {
+			throw new Failure(EXIT.error, `${problem}; the members keep trying: see quorate migrate status`);
+		}
+		await delay(POLL_MILLISECONDS);
+	}
+}
+
+function progressOf({ phase, revision, load_revision: target }: Status): string {
+	if (phase === 'loading') {
+		return Number(target) <= Number(revision) ? "Downloading etcd's snapshot" : `Loading etcd's snapshot: revision ${revision} of ${target}`;
+	}
+	return phase === 'checking' ? 'Comparing the clusters; writes continue' : phase === 'unfencing' ? 'Rolling the cutover back' : 'Holding the writes';
+}
+
+function refuseArguments({ args }: Context): void {
+	if (args.length > 0) {
+		throw new Failure(EXIT.badArguments, `${args.join(' ')}: this command takes no arguments`);
+	}
+}

@@ -1,0 +1,168 @@
+/**
+ * The driver moves a migration through its phases (state/migration/transitions.ts). It runs on API worker 0 of the leader, and keeps no state that
+ * matters: after any error, a new session claims the migration and continues from the replicated state, with the next member of the source.
+ */
+import { randomUUID } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { must } from '../../base/assert.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { type Migration, needsSource } from '../../state/migration/record.ts';
+import { revokeRoles } from './access.ts';
+import { cutOver } from './cutover.ts';
+import { clearFences } from './fence.ts';
+import { Follower, NeedsSnapshot } from './follower.ts';
+import { guardLeases } from './leases.ts';
+import { loadSnapshot } from './loader.ts';
+import { Monitor } from './monitor.ts';
+import type { MemberPorts, Session } from './session.ts';
+import { Diverged, type SourceClient } from './source.ts';
+
+export interface DriverPorts extends MemberPorts {
+	/** Returns a new client for one member of the source. Throws if this member does not have the credentials. */
+	readonly connect: (endpoint: string) => SourceClient;
+}
+
+const RETRY_MILLISECONDS = 1_000;
+/** The held writes wait at most this long for the source's users to lose their roles. */
+const SEAL_MILLISECONDS = 200;
+/** After the cutover, a source that is unavailable for this long counts as retired. */
+const RETIRED_MILLISECONDS = 60_000;
+
+export class Driver {
+	readonly #ports: DriverPorts;
+	#follower: Follower | null = null;
+	#failures = 0;
+	/** The error that ended the last session, and the migration at that time. */
+	#last: { readonly error: unknown; readonly migration: Migration | null } | null = null;
+	/** When the source last responded, after the cutover. */
+	#seenAt = performance.now();
+
+	constructor(ports: DriverPorts) {
+		this.#ports = ports;
+	}
+
+	/** In revisions. Null while the driver does not follow the source. */
+	get lag(): number | null {
+		return this.#follower?.lag ?? null;
+	}
+
+	/** Runs until the migration ends or the signal aborts. Never rejects. */
+	async run(signal: AbortSignal): Promise<void> {
+		const { local, logger } = this.#ports;
+		let immediate = 0;
+		while (!signal.aborted && needsSource(local.migration)) {
+			const began = performance.now();
+			try {
+				await this.#session(local.migration, signal);
+				this.#last = null;
+			} catch (error) {
+				if (!signal.aborted && needsSource(local.migration) && reasonOf(error) !== local.migration.problem) {
+					logger.log('warn', 'migration: interrupted; will retry', { phase: local.migration.phase, error: reasonOf(error) });
+				}
+				this.#last = { error, migration: local.migration };
+				this.#failures += 1;
+				// Each member of the source is tried at once before the driver backs off.
+				immediate = performance.now() - began > 10 * RETRY_MILLISECONDS ? 0 : immediate + 1;
+				const { phase, source } = must(local.migration, 'the migration');
+				if (immediate > source.endpoints.length && phase !== 'fencing' && phase !== 'sealing') {
+					await local.until(() => local.migration?.phase !== phase, RETRY_MILLISECONDS, signal);
+				}
+			}
+		}
+	}
+
+	async #session({ source: { endpoints } }: Migration, outer: AbortSignal): Promise<void> {
+		const { local, connect } = this.#ports;
+		const by = randomUUID();
+		await local.step({ kind: 'claim', driver: by, problem: this.#last === null ? '' : reasonOf(this.#last.error) });
+		const migration = (): Migration => must(local.migration, 'the migration');
+		const step: Session['step'] = (each, payload) => local.step({ ...each, by }, payload);
+		await this.#recover(migration(), step);
+		if (!needsSource(migration())) {
+			return;
+		}
+		const source = connect(endpoints[this.#failures % endpoints.length] ?? '');
+		const ended = new AbortController();
+		const signal = AbortSignal.any([outer, ended.signal]);
+		setMaxListeners(0, signal);
+		signal.addEventListener('abort', () => source.close());
+		try {
+			outer.throwIfAborted();
+			await this.#work({ ...this.#ports, source, signal, migration, step });
+		} finally {
+			this.#follower = null;
+			ended.abort();
+			source.close();
+		}
+	}
+
+	/** Takes the steps that need no connection to the source, so that held writes continue even if the source is unreachable. */
+	async #recover({ phase, attempt }: Migration, step: Session['step']): Promise<void> {
+		const { error = null, migration: then = null } = this.#last ?? {};
+		if (phase === 'fencing' || (phase === 'checking' && then?.phase === 'checking' && then.attempt === attempt)) {
+			await step({ kind: 'refuse', reason: error === null ? 'the leader or the credentials changed during the cutover' : reasonOf(error) });
+		} else if (phase === 'sealing' && (error !== null || this.#failures > 0)) {
+			await step({ kind: 'switch' });
+		} else if (phase === 'switched' && error !== null && performance.now() - this.#seenAt > RETIRED_MILLISECONDS) {
+			await step({ kind: 'finish' });
+		} else if (error instanceof Diverged && (phase === 'loading' || phase === 'following')) {
+			await step({ kind: 'fail', reason: error.message });
+		}
+	}
+
+	async #work(session: Session): Promise<void> {
+		const { source, step, migration } = session;
+		const { phase, id, attempt } = migration();
+		if (phase === 'unfencing') {
+			await clearFences(source, { id, attempt: attempt + 1 });
+			await step({ kind: 'unfenced' });
+		} else if (phase === 'loading' || (phase === 'following' && this.#last?.error instanceof NeedsSnapshot)) {
+			await loadSnapshot(session);
+		} else if (phase === 'following' || phase === 'checking') {
+			await this.#follow(session);
+		}
+		if (migration().phase === 'sealing' || migration().phase === 'switched') {
+			await this.#retire(session);
+		}
+	}
+
+	/** Returns once a cutover is committed. */
+	async #follow(session: Session): Promise<void> {
+		const monitor = new Monitor(session);
+		const watching = new AbortController();
+		const follower = new Follower({ ...session, signal: AbortSignal.any([session.signal, watching.signal]) });
+		const supervise = async (): Promise<void> => {
+			while (session.migration().phase !== 'sealing') {
+				await monitor.run();
+				await cutOver(session, monitor);
+			}
+		};
+		this.#follower = follower;
+		await Promise.race([follower.run(), supervise()]).finally(() => watching.abort());
+		this.#follower = null;
+	}
+
+	async #retire(session: Session): Promise<void> {
+		const { local, source, step, signal } = session;
+		if (session.migration().phase === 'sealing') {
+			const sealed = new AbortController();
+			void revokeRoles(session).then(
+				() => sealed.abort(),
+				() => sealed.abort(),
+			);
+			await local.until(() => false, SEAL_MILLISECONDS, sealed.signal);
+			await step({ kind: 'switch' });
+			this.#seenAt = performance.now();
+		}
+		const heartbeat = async (): Promise<void> => {
+			while (!signal.aborted) {
+				await source.head();
+				this.#seenAt = performance.now();
+				await local.until(() => false, RETRY_MILLISECONDS, signal);
+			}
+			signal.throwIfAborted();
+		};
+		await Promise.race([Promise.all([revokeRoles(session), guardLeases(session)]), heartbeat()]);
+		await step({ kind: 'finish' });
+	}
+}

@@ -1,0 +1,93 @@
+/** The driver's periodic tasks while it follows the source: copying what a watch does not report, and reporting whether a cutover is possible. */
+import type { Report } from '../../state/migration/record.ts';
+import { syncAuth } from './access.ts';
+import { compareHashes, syncCompaction } from './comparison.ts';
+import { clearFences } from './fence.ts';
+import { syncLeases } from './leases.ts';
+import type { Session } from './session.ts';
+import { countWatchStreams, v2Obstacles } from './survey.ts';
+
+interface Task {
+	/** The shortest pause between two runs. */
+	readonly milliseconds: number;
+	/** The pause is also at least this multiple of the last run's cost, which limits the load on the source. */
+	readonly factor: number;
+	/** Returns its cost in milliseconds, if that differs from its duration. */
+	readonly run: () => Promise<number | undefined | void>;
+	dueAt: number;
+}
+
+const TICK_MILLISECONDS = 100;
+
+export class Monitor {
+	readonly #session: Session;
+	readonly #tasks: readonly Task[];
+
+	constructor(session: Session) {
+		this.#session = session;
+		this.#tasks = [
+			{ milliseconds: 500, factor: 10, run: () => syncCompaction(session), dueAt: 0 },
+			{ milliseconds: 1_000, factor: 10, run: () => syncAuth(session, false), dueAt: 0 },
+			{ milliseconds: 1_000, factor: 10, run: () => syncLeases(session, false), dueAt: 0 },
+			{ milliseconds: 2_000, factor: 50, run: () => this.survey(), dueAt: 0 },
+			{ milliseconds: 10_000, factor: 300, run: async () => (await this.compare()) ?? 0, dueAt: 0 },
+		];
+	}
+
+	/** Returns when the phase is no longer `following`. */
+	async run(): Promise<void> {
+		const { local, signal, migration } = this.#session;
+		const isOver = (): boolean => migration().phase !== 'following';
+		while (!isOver()) {
+			signal.throwIfAborted();
+			const began = performance.now();
+			const task = this.#tasks.find(({ dueAt }) => dueAt <= began);
+			if (task === undefined) {
+				await local.until(isOver, TICK_MILLISECONDS, signal);
+			} else {
+				const cost = (await task.run()) ?? performance.now() - began;
+				task.dueAt = performance.now() + Math.max(task.milliseconds, task.factor * cost);
+			}
+		}
+	}
+
+	/** Also removes a fence that reached the source only after its attempt was rolled back. */
+	async survey(): Promise<void> {
+		const { source, migration, obstacles } = this.#session;
+		const { id, attempt, phase, discardsV2 } = migration();
+		const { endpoints } = migration().source;
+		const [{ others }, v2, sourceWatchers] = await Promise.all([
+			clearFences(source, { id, attempt: phase === 'following' ? attempt + 1 : attempt }),
+			discardsV2 ? [] : v2Obstacles(source, endpoints),
+			countWatchStreams(source, endpoints),
+		]);
+		await this.#report({ obstacles: [...others, ...v2, ...obstacles()], sourceWatchers });
+	}
+
+	/** Returns the cost for the source, or null if no comparison was possible. */
+	async compare(): Promise<number | null> {
+		const { migration, logger } = this.#session;
+		const found = await compareHashes(this.#session);
+		if (found === null) {
+			return null;
+		}
+		const { difference, revision } = found;
+		if (difference !== '') {
+			logger.log('error', 'migration: the hashes differ', { difference });
+		}
+		await this.#report(
+			difference === ''
+				? { difference, equalRevision: revision, equalSince: migration().report.equalSince || Date.now() }
+				: { difference, equalSince: 0 },
+		);
+		return found.sourceMilliseconds;
+	}
+
+	async #report(change: Partial<Report>): Promise<void> {
+		const before = this.#session.migration();
+		const report = { ...before.report, ...change };
+		if (before.problem !== '' || JSON.stringify(report) !== JSON.stringify(before.report)) {
+			await this.#session.step({ kind: 'report', report });
+		}
+	}
+}

@@ -1,0 +1,69 @@
+/** Downloads a snapshot of the source to a temporary file. */
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdir, open, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
+import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
+import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
+import type { Session } from './session.ts';
+
+const SUFFIX = '.db';
+const DIGEST_BYTES = 32;
+const PROGRESS_MILLISECONDS = 5_000;
+
+/** The snapshot has every write that the source acknowledged before the call. The file is deleted when `use` has finished. */
+export async function withSnapshot<Result>(session: Session, use: (reader: BboltFileReader) => Promise<Result>): Promise<Result> {
+	const { directory } = session;
+	await mkdir(directory, { recursive: true, mode: 0o700 });
+	for (const name of (await readdir(directory)).filter((each) => each.endsWith(SUFFIX))) {
+		await rm(join(directory, name), { force: true });
+	}
+	const path = join(directory, randomUUID() + SUFFIX);
+	try {
+		await download(session, path);
+		const file = new EtcdSnapshotFile(path);
+		try {
+			return await use(new BboltFileReader(file));
+		} finally {
+			file.close();
+		}
+	} finally {
+		await rm(path, { force: true });
+	}
+}
+
+async function download({ source, signal, logger, isDiskShort }: Session, path: string): Promise<void> {
+	await source.head();
+	const file = await open(path, 'wx', 0o600);
+	try {
+		const call = await source.stream('Maintenance/Snapshot', signal);
+		call.write(EMPTY_BYTES);
+		call.end();
+		const hash = createHash('sha256');
+		let tail = Buffer.alloc(0);
+		let bytes = 0;
+		let loggedAt = performance.now();
+		for await (const message of call.messages) {
+			if (isDiskShort()) {
+				throw new Error("the leader is short of disk space for etcd's snapshot");
+			}
+			const { blob, remaining_bytes: remaining } = pb.SnapshotResponse.decode(message);
+			await file.writeFile(blob);
+			// The stream ends with the digest of all earlier bytes.
+			const pending = Buffer.concat([tail, blob]);
+			hash.update(pending.subarray(0, -DIGEST_BYTES));
+			tail = pending.subarray(-DIGEST_BYTES);
+			bytes += blob.length;
+			if (performance.now() - loggedAt >= PROGRESS_MILLISECONDS) {
+				loggedAt = performance.now();
+				logger.log('info', "migration: downloading etcd's snapshot", { bytes, 'remaining-bytes': remaining.toNumber() });
+			}
+		}
+		if (!hash.digest().equals(tail)) {
+			throw new Error("etcd's snapshot does not match its SHA-256");
+		}
+	} finally {
+		await file.close();
+	}
+}

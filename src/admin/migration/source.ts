@@ -1,0 +1,167 @@
+/** A typed client for the etcd cluster that is being migrated (the source). It uses only calls that etcd 3.4 has, unless a method says otherwise. */
+import { get as getHttp, type IncomingMessage } from 'node:http';
+import { get as getHttps } from 'node:https';
+import type { ConnectionOptions } from 'node:tls';
+import { Channel } from '../../clients/library/channel.ts';
+import type { Call } from '../../clients/library/connection.ts';
+import { RpcError } from '../../clients/library/rpc-error.ts';
+import { withSystemCas } from '../../net/trust/system-cas.ts';
+import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
+import { bigintFromLong, hexFromLong, longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
+import type { SourceCredentials } from '../../protocol/interfaces/migration.ts';
+
+export interface SourceOptions {
+	readonly endpoints: readonly string[];
+	readonly credentials: SourceCredentials;
+	/** If set, a response from any other cluster is an error. */
+	readonly clusterId: string | null;
+}
+
+export interface SourceHash {
+	readonly hash: number;
+	readonly revision: number;
+	readonly compactRevision: number;
+}
+
+/** The source is not the cluster, or does not have the history, that this store was copied from. The migration cannot continue. */
+export class Diverged extends Error {}
+
+export const CALL_MILLISECONDS = 3_000;
+const PAGE_BYTES_MAX = 16 * 2 ** 20;
+const LOWEST_KEY = Uint8Array.of(0);
+
+export class SourceClient {
+	readonly options: SourceOptions;
+	readonly channel: Channel;
+
+	constructor(options: SourceOptions) {
+		const { user, password } = options.credentials;
+		this.options = options;
+		this.channel = new Channel({
+			endpoints: options.endpoints,
+			tls: tlsOf(options.credentials),
+			...(user === '' ? {} : { user: { name: user, password } }),
+		});
+	}
+
+	/** Returns a separate client for one member. */
+	at(endpoint: string): SourceClient {
+		return new SourceClient({ ...this.options, endpoints: [endpoint] });
+	}
+
+	close(): void {
+		this.channel.close();
+	}
+
+	/** `method` is a name such as KV/Range. */
+	async call<Response>(
+		method: string,
+		request: { finish(): Uint8Array },
+		response: { decode(bytes: Uint8Array): Response },
+		timeoutMs = CALL_MILLISECONDS,
+	): Promise<Response> {
+		return response.decode(await this.channel.unary(`/etcdserverpb.${method}`, request.finish(), { timeoutMs }));
+	}
+
+	/** A member without a leader ends the stream. */
+	stream(method: string, signal: AbortSignal): Promise<Call> {
+		return this.channel.stream(`/etcdserverpb.${method}`, { signal, metadata: { hasleader: 'true' } });
+	}
+
+	/** A linearizable read: afterward, the member has applied every write that was acknowledged before. Fails if `at` is compacted. */
+	async head(at = 0): Promise<{ readonly revision: number; readonly clusterId: string }> {
+		const request = pb.RangeRequest.encode({ key: LOWEST_KEY, count_only: true, revision: longFromNumber(at) });
+		const { header } = await this.call('KV/Range', request, pb.RangeResponse);
+		const clusterId = hexFromLong(header?.cluster_id ?? longFromNumber(0));
+		if (this.options.clusterId !== null && clusterId !== this.options.clusterId) {
+			throw new Error(`an endpoint belongs to the cluster ${clusterId} instead of ${this.options.clusterId}: was etcd restored from a backup?`);
+		}
+		return { revision: header?.revision?.toNumber() ?? 0, clusterId };
+	}
+
+	async isCompacted(revision: number): Promise<boolean> {
+		try {
+			await this.head(revision);
+			return false;
+		} catch (error) {
+			if (isEtcdError(error, 'required revision has been compacted')) {
+				return true;
+			}
+			throw error;
+		}
+	}
+
+	/** The list is local to the member, so call `head` first. */
+	async leases(): Promise<readonly bigint[]> {
+		const { leases } = await this.call('Lease/LeaseLeases', pb.LeaseLeasesRequest.encode({}), pb.LeaseLeasesResponse);
+		return leases.map(({ ID }) => bigintFromLong(ID ?? longFromNumber(0)));
+	}
+
+	/** In seconds. `granted` is 0 if the lease does not exist. `remaining` is negative if it has expired but has not been revoked yet. */
+	async timeToLive(id: bigint): Promise<{ readonly remaining: number; readonly granted: number }> {
+		const found = await this.call('Lease/LeaseTimeToLive', pb.LeaseTimeToLiveRequest.encode({ ID: longFromBigint(id) }), pb.LeaseTimeToLiveResponse);
+		return { remaining: found.TTL.toNumber(), granted: found.grantedTTL.toNumber() };
+	}
+
+	/** Returns the TTL, or 0 if the lease does not exist. Each renewal has its own stream, because etcd serves the renewals of a stream one by one. */
+	async renew(id: bigint): Promise<number> {
+		return (
+			await this.call('Lease/LeaseKeepAlive', pb.LeaseKeepAliveRequest.encode({ ID: longFromBigint(id) }), pb.LeaseKeepAliveResponse)
+		).TTL.toNumber();
+	}
+
+	/** A `revision` of 0 means the member's current revision. */
+	async hash(revision: number, timeoutMs: number): Promise<SourceHash> {
+		const found = await this.call(
+			'Maintenance/HashKV',
+			pb.HashKVRequest.encode({ revision: longFromNumber(revision) }),
+			pb.HashKVResponse,
+			timeoutMs,
+		);
+		return { hash: found.hash, revision: revision || (found.header?.revision?.toNumber() ?? 0), compactRevision: found.compact_revision.toNumber() };
+	}
+
+	/** Fetches a page over HTTP/1.1. Returns null if the endpoint does not serve HTTP, or does not respond. */
+	async page(endpoint: string, path: string): Promise<{ readonly status: number; readonly text: string } | null> {
+		const { credentials } = this.options;
+		const options = { agent: false, signal: AbortSignal.timeout(CALL_MILLISECONDS) };
+		try {
+			const url = new URL(path, endpoint);
+			const response = await new Promise<IncomingMessage>((resolve, reject) => {
+				(url.protocol === 'https:'
+					? getHttps(url, { ...withSystemCas(tlsOf(credentials)), ...options }, resolve)
+					: getHttp(url, options, resolve)
+				).on('error', reject);
+			});
+			let text = '';
+			for await (const part of response.setEncoding('utf8')) {
+				text += part;
+				if (text.length > PAGE_BYTES_MAX) {
+					break;
+				}
+			}
+			return { status: response.statusCode ?? 0, text };
+		} catch {
+			return null;
+		}
+	}
+}
+
+export function isEtcdError(error: unknown, text: string): boolean {
+	return error instanceof RpcError && error.message.includes(text);
+}
+
+/** Runs `work` for all items, with a bounded number in flight. */
+export async function inParallel<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>): Promise<Result[]> {
+	const results: Result[] = [];
+	for (let at = 0; at < items.length; at += PARALLEL_MAX) {
+		results.push(...(await Promise.all(items.slice(at, at + PARALLEL_MAX).map(work))));
+	}
+	return results;
+}
+
+const PARALLEL_MAX = 64;
+
+function tlsOf({ ca, cert, key }: SourceCredentials): ConnectionOptions {
+	return { ...(ca === '' ? {} : { ca }), ...(cert === '' ? {} : { cert, key }) };
+}

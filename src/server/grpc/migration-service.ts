@@ -1,0 +1,56 @@
+/** The quoratepb.Migration service, which `quorate migrate` calls. The work is done in admin/migration. */
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { CODES } from '../../base/error-codes.ts';
+import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
+import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
+import type { MigrationControl, MigrationResult, MigrationStatus } from '../../protocol/interfaces/migration.ts';
+import type { Served, ServedUnary } from '../auth/gate.ts';
+import { decodeFor, failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
+
+const { MigrationAbortRequest, MigrationCutoverRequest, MigrationStartRequest, MigrationStatusRequest, MigrationStatusResponse } = quoratepb;
+
+export function migrationMethods({ migration }: ServiceContext): Served<'quoratepb.Migration'> {
+	function method<Request, Value>(
+		type: { decode(bytes: Uint8Array): Request },
+		run: (control: MigrationControl, request: Request) => Promise<MigrationResult<Value>>,
+		encode: (value: Value) => Uint8Array = () => EMPTY_BYTES,
+	): ServedUnary {
+		return {
+			shape: 'unary',
+			handle: (bytes, call) => {
+				if (migration === undefined) {
+					failWithCode(call, CODES.migration_refused.code);
+					return;
+				}
+				const request = decodeFor(call, () => type.decode(bytes));
+				if (request !== null) {
+					void run(migration, request).then(({ code, detail, value }) =>
+						code === CODES.ok.code ? call.succeed(value === null ? EMPTY_BYTES : encode(value)) : failWithDetail(call, code, detail),
+					);
+				}
+			},
+		};
+	}
+	return {
+		'/quoratepb.Migration/Start': method(MigrationStartRequest, (control, { endpoints, ca, cert, key, user, password, discard_v2 }) =>
+			control.start({ endpoints, credentials: { ca, cert, key, user, password }, discardsV2: discard_v2 }),
+		),
+		'/quoratepb.Migration/Status': method(MigrationStatusRequest, (control, { local }) => control.status(local), encodeStatus),
+		'/quoratepb.Migration/Cutover': method(MigrationCutoverRequest, (control, { ignore_clients }) => control.cutover(ignore_clients)),
+		'/quoratepb.Migration/Abort': method(MigrationAbortRequest, (control) => control.abort()),
+	};
+}
+
+function encodeStatus(status: MigrationStatus): Uint8Array {
+	return MigrationStatusResponse.encode({
+		phase: status.phase,
+		endpoints: [...status.endpoints],
+		revision: longFromNumber(status.revision),
+		source_revision: longFromNumber(status.sourceRevision),
+		equal_revision: longFromNumber(status.equalRevision),
+		equal_seconds: longFromNumber(status.equalSeconds),
+		blockers: [...status.blockers],
+		refusal: status.refusal,
+		load_revision: longFromNumber(status.loadRevision),
+	}).finish();
+}

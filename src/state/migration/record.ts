@@ -1,0 +1,124 @@
+/**
+ * The replicated state of a migration from etcd (docs/internals/migration.md), stored as JSON in the `meta` tree. The source is the etcd cluster. The
+ * driver is the task on the leader that copies the source's data and runs the cutover. The fence is a CORRUPT alarm that stops the source's writes.
+ */
+import type { ReadView, WriteView } from '../../base/engine.ts';
+import { TREE } from '../../base/store-trees.ts';
+import { readMetaRecord, writeMetaRecord } from '../mvcc/meta-record.ts';
+
+/** transitions.ts has the transitions between the phases. */
+export const PHASES = ['loading', 'following', 'checking', 'fencing', 'unfencing', 'sealing', 'switched', 'done', 'aborted', 'failed'] as const;
+export type Phase = (typeof PHASES)[number];
+
+export interface Source {
+	/** In hex. */
+	readonly clusterId: string;
+	readonly endpoints: readonly string[];
+	/** Identifies the key that encrypts the credentials. The key itself is not replicated. */
+	readonly keyId: string;
+}
+
+/** The driver's latest findings. Times are Unix times in milliseconds. */
+export interface Report {
+	/** The last revision at which all hashes were equal, or 0. */
+	readonly equalRevision: number;
+	/** The start of the current series of equal comparisons, or 0 if the last comparison found a difference or none has finished. */
+	readonly equalSince: number;
+	/** Describes the difference that the last comparison found, or is empty. */
+	readonly difference: string;
+	/** Other conditions that prevent a cutover. */
+	readonly obstacles: readonly string[];
+	/** The number of watch streams that other clients have open on the source. */
+	readonly sourceWatchers: number;
+}
+
+export interface Migration {
+	/** Ten random hex digits, which distinguish this migration's fences from other alarms. */
+	readonly id: string;
+	readonly phase: Phase;
+	readonly source: Source;
+	readonly discardsV2: boolean;
+	/** A fencing token: only the driver session that last claimed the migration may change it. */
+	readonly driver: string;
+	/** Why the last driver session ended or the migration failed. Empty once the driver works again. */
+	readonly problem: string;
+	/** The number of snapshot loads that have begun, and the revision of the latest snapshot. */
+	readonly loads: number;
+	readonly loadRevision: number;
+	/** The number of cutovers that were requested. Each has its own fence. */
+	readonly attempt: number;
+	/** True if the current cutover proceeds although the source has watchers. */
+	readonly ignoresClients: boolean;
+	/** Why the last cutover was refused or rolled back, or empty. */
+	readonly refusal: string;
+	/** True if the migration is aborted as soon as the fence has been removed. */
+	readonly isAborting: boolean;
+	readonly report: Report;
+}
+
+export const NO_REPORT: Report = { equalRevision: 0, equalSince: 0, difference: '', obstacles: [], sourceWatchers: 0 };
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+const KEY = encoder.encode('migration');
+const CREDENTIALS_KEY = encoder.encode('migration/credentials');
+
+/** Returns null if no migration was ever started. */
+export function readMigration(view: ReadView): Migration | null {
+	const bytes = readMetaRecord(view, KEY);
+	return bytes === null ? null : (JSON.parse(decoder.decode(bytes)) as Migration);
+}
+
+export function writeMigration(view: WriteView, migration: Migration): void {
+	writeMetaRecord(view, KEY, encoder.encode(JSON.stringify(migration)));
+}
+
+/** Returns the source's credentials in encrypted form. */
+export function readCredentials(view: ReadView): Uint8Array | null {
+	return readMetaRecord(view, CREDENTIALS_KEY);
+}
+
+/** Null removes the credentials. */
+export function writeCredentials(view: WriteView, encrypted: Uint8Array | null): void {
+	if (encrypted === null) {
+		view.remove(TREE.meta, CREDENTIALS_KEY);
+	} else {
+		writeMetaRecord(view, CREDENTIALS_KEY, encrypted);
+	}
+}
+
+/** True if this cluster executes writes itself. Otherwise only migration steps change its keys, leases and users. */
+export function isWritable(migration: Migration | null): boolean {
+	return migration === null || migration.phase === 'switched' || migration.phase === 'done';
+}
+
+/** True if the store may be incomplete or outdated, so that it must not serve keys. */
+export function isUnusable(migration: Migration | null): boolean {
+	return migration !== null && (migration.phase === 'loading' || migration.phase === 'aborted' || migration.phase === 'failed');
+}
+
+/** True while the members need a connection to the source. */
+export function needsSource(migration: Migration | null): migration is Migration {
+	return migration !== null && migration.phase !== 'done' && migration.phase !== 'aborted' && migration.phase !== 'failed';
+}
+
+/** Returns the conditions that prevent a cutover, as far as the replicated state shows them. */
+export function blockersOf({ phase, problem, report, ignoresClients }: Migration): readonly string[] {
+	if (phase === 'aborted' || phase === 'failed') {
+		return [phase === 'aborted' ? 'the migration was aborted' : `the migration has failed: ${problem}`];
+	}
+	if (phase === 'sealing' || phase === 'switched' || phase === 'done') {
+		return [];
+	}
+	const isUncompared = phase !== 'loading' && report.equalSince === 0 && report.difference === '';
+	const hasClients = report.sourceWatchers > 0 && !(ignoresClients && (phase === 'checking' || phase === 'fencing'));
+	return [
+		phase === 'loading' ? 'a snapshot of etcd is being loaded' : '',
+		phase === 'unfencing' ? "a cutover is being rolled back: etcd's CORRUPT alarm has not been disarmed yet" : '',
+		problem === '' ? '' : `following etcd was interrupted: ${problem}`,
+		isUncompared ? 'the hashes have not been compared yet' : '',
+		report.difference,
+		...report.obstacles,
+		hasClients ? `other clients have ${report.sourceWatchers} watch streams open on etcd: move them to quorate, or use --ignore-etcd-clients` : '',
+	].filter((text) => text !== '');
+}
