@@ -1,10 +1,9 @@
 /** Entry point of an API worker: wires up the api actor and the client-facing servers (front ends) that share its thread. */
 
 import { createHash, randomBytes } from 'node:crypto';
-import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { ApiActor } from '../src/actors/api/api-actor.ts';
-import type { ApiActorOptions } from '../src/actors/api/options.ts';
+import type { ApiActorOptions, ApiActorPorts } from '../src/actors/api/options.ts';
 import type { BackupManager } from '../src/admin/backups/schedule/manager.ts';
 import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
 import { Migrations } from '../src/admin/migration/control.ts';
@@ -103,9 +102,7 @@ const LEADER_TRANSFER_MILLISECONDS_MIN = 1_000;
 export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, outbox, executor, announceServing, offload, scrape }) => {
 	const logger = openJsonLogger(config.logLevel, `api/${workerId}`, config.logging);
 	const readers = new LmdbReaders(config.dataDir, separateWalOf(config.dataDir)?.path);
-	const tls = await TlsMaterial.openIfSecured(config.peerTls, logger);
-	const connections = new ConnectionPool();
-	const addresseeOf = addressBook(self, tls, connections);
+	const { tls, connections, addresseeOf } = await openPeerClient(config, self, logger);
 	const isChecked = workerId === 0 && config.initialCorruptCheck;
 	const cancelCheck = isChecked ? await checkStore(config, self, { reader: readers.openGeneration(facts.generation), tls, logger, executor }) : null;
 	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiLanes });
@@ -122,19 +119,19 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		onCommitted: () => migration.refresh(),
 		describe: (done) => (dashboard === null ? done('') : dashboard.describe(done)),
 		describeBackups: (order, done) => done(backupManager?.respond(order) ?? ''),
-		fetchVersion: (member, done) => void fetchVersion(addresseeOf(member), VERSION_MILLISECONDS).then(done),
-		queryLeader: (leader, request, done) => void callPeer(LEASES, request, addresseeOf(leader), LEASES_MILLISECONDS).then(done),
+		...peerQueries(addresseeOf),
 	});
-	const migration = openMigrations(config, self, { workerId, actor, readers, addresseeOf, logger });
-	backupManager = await openBackups(config, self, { workerId, actor, readers, addresseeOf, logger }, migration);
+	const parts = { workerId, actor, readers, addresseeOf, logger };
+	const migration = openMigrations(config, self, parts);
+	backupManager = await openBackups(config, self, parts, migration);
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker: actor, offload, logger, workers, clock: processClock, key: facts.passwordKey });
 	const shared = { loads: new LargeResponses(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
-	const loadOf = (socket: Socket) => shared.loads.of(socket);
+	const loadOf = shared.loads.of.bind(shared.loads);
 	const v2 = openV2(config, { worker: actor, changes, account, later: fairQueue.later, workers, loadOf }, readers);
-	const periodicTasks = await openPeriodicTasks(config, self, { actor, workerId, logger, changes, addresseeOf });
-	const slow = await openSlowCalls(config, { actor, workerId, logger }, workers);
+	const periodicTasks = await openPeriodicTasks(config, self, { ...parts, changes });
+	const slow = await openSlowCalls(config, parts, workers);
 	const states = () => ({ backups: backupManager?.state ?? null, overload: frontEnd?.overload() ?? null });
 	const activity = (): Activity => ({ ...slow.activity(), callers: shared.callers.totals(), ...states() });
 	const opened = openDashboard(dashboardOptions(config, self), {
@@ -151,8 +148,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	const accept = async (): Promise<void> => {
 		periodicTasks.begin();
 		migration.refresh();
-		const clientTls = await TlsMaterial.openIfSecured(config.clientTls, logger);
-		const options = { ...frontEndOptions(config, self, workerId), tls: clientTls, peerTls: tls };
+		const options = { ...frontEndOptions(config, self, workerId), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: tls };
 		const routes = [...opened.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(requestProfile)] : [])];
 		const ports = { worker: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes, workers, clock: processClock };
 		await claimSharedPorts(config, workerId);
@@ -160,10 +156,9 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	};
 	const close = async (): Promise<void> => {
 		cancelCheck?.();
-		workers.close();
-		periodicTasks.close();
-		backupManager?.close();
-		migration.close();
+		for (const part of [workers, periodicTasks, backupManager, migration]) {
+			part?.close();
+		}
 		await frontEnd?.close();
 		await account.close();
 		connections.close();
@@ -440,8 +435,23 @@ async function openBackupRoutes(
 
 type AddressOf = (member: { readonly id: string; readonly peerUrls: readonly string[] }) => RpcTarget;
 
-function addressBook({ clusterId, memberId: selfId }: Self, tls: TlsMaterial | null, connections: ConnectionPool): AddressOf {
-	return ({ id, peerUrls }) => ({ urls: peerUrls, headers: identityHeaders({ clusterId, selfId, to: id }), tls, connections });
+async function openPeerClient(config: Config, { clusterId, memberId: selfId }: Self, logger: Logger) {
+	const tls = await TlsMaterial.openIfSecured(config.peerTls, logger);
+	const connections = new ConnectionPool();
+	const addresseeOf: AddressOf = ({ id, peerUrls }) => ({
+		urls: peerUrls,
+		headers: identityHeaders({ clusterId, selfId, to: id }),
+		tls,
+		connections,
+	});
+	return { tls, connections, addresseeOf };
+}
+
+function peerQueries(addresseeOf: AddressOf): Pick<ApiActorPorts, 'fetchVersion' | 'queryLeader'> {
+	return {
+		fetchVersion: (member, done) => void fetchVersion(addresseeOf(member), VERSION_MILLISECONDS).then(done),
+		queryLeader: (leader, request, done) => void callPeer(LEASES, request, addresseeOf(leader), LEASES_MILLISECONDS).then(done),
+	};
 }
 
 function openChanges(config: Config, worker: ApiActor, addresseeOf: AddressOf): MemberChanges {

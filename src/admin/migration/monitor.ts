@@ -12,8 +12,8 @@ interface Task {
 	readonly milliseconds: number;
 	/** The pause is also at least this multiple of the last run's cost, which limits the load on the source. */
 	readonly factor: number;
-	/** Returns its cost in milliseconds, if that differs from its duration. */
-	readonly run: () => Promise<number | undefined | void>;
+	/** If the result is a number, it is the cost in milliseconds. Otherwise the cost is the duration. */
+	readonly run: () => Promise<unknown>;
 	dueAt: number;
 }
 
@@ -45,7 +45,8 @@ export class Monitor {
 			if (task === undefined) {
 				await local.until(isOver, TICK_MILLISECONDS, signal);
 			} else {
-				const cost = (await task.run()) ?? performance.now() - began;
+				const result = await task.run();
+				const cost = typeof result === 'number' ? result : performance.now() - began;
 				task.dueAt = performance.now() + Math.max(task.milliseconds, task.factor * cost);
 			}
 		}
