@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import { APP, ROOT, startPair } from '../support/migration-pair.ts';
+import { KvClient } from '../support/kv-client.ts';
+import { APP, ROOT, startPair, withPair } from '../support/migration-pair.ts';
 
 const SHORT_TTL = 3;
 
@@ -141,6 +142,16 @@ function testAuth(state) {
 		assert.equal(await state.etcd.get('/other'), null);
 	});
 
+	test('migration: a token without its part for etcd cannot write', async () => {
+		const { pair } = state;
+		const { token } = await pair.caller(pair.quorate[0], null).call('Auth/Authenticate', APP);
+		const client = new KvClient(pair.quorate[0].clientUrl, pair.pki.clientTls(pair.files), { headers: { token: token.split('~')[0] } });
+		await assert.rejects(
+			client.put('/app/e', 'denied').finally(() => client.close()),
+			/invalid auth token/,
+		);
+	});
+
 	test('migration: only root may use the commands', async () => {
 		for (const method of ['Start', 'Status', 'Cutover', 'Abort']) {
 			await assert.rejects(state.app.call(`Migration/${method}`), /permission denied/);
@@ -239,3 +250,25 @@ function testCutover(state) {
 		await eventually(() => running.every(({ dataDir }) => !existsSync(join(dataDir, 'migration'))), { what: 'the removal of the keys' });
 	});
 }
+
+test('migration: enabling auth on etcd ends anonymous access to quorate', () =>
+	withPair({ count: 1, isSecure: false }, async (pair) => {
+		const [etcd, quorate] = [pair.caller(pair.etcd[0]), pair.caller(pair.quorate[0])];
+		await etcd.call('Auth/RoleAdd', { name: ROOT.name });
+		await etcd.call('Auth/UserAdd', { ...ROOT, options: {} });
+		await etcd.call('Auth/UserGrantRole', { user: ROOT.name, role: ROOT.name });
+		await pair.must('start', ...pair.sourceFlags, `--source-user=${ROOT.name}:${ROOT.password}`);
+		await etcd.call('Auth/AuthEnable');
+		const isDenied = () =>
+			quorate.call('KV/Range', { key: 'a', serializable: true }).then(
+				() => false,
+				({ message }) => /user name is empty/.test(message),
+			);
+		await eventually(isDenied, { what: 'anonymous reads to fail' });
+	}));
+
+test('migration: an etcd before 3.6 that is near its quota blocks the cutover', () =>
+	withPair({ count: 1, isSecure: false, etcdFlags: { 'quota-backend-bytes': String(2 ** 20) } }, async (pair) => {
+		await pair.start();
+		assert.match((await pair.migrate('cutover')).stderr, /a NOSPACE alarm would lift the fence/);
+	}));

@@ -1,4 +1,5 @@
 /** Copies the source's users and roles, which a watch does not report. Only a snapshot has the password hashes, so each change costs a download. */
+import type { ReadView } from '../../base/engine.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { NEW_AUTH_STATE, readAuthState, readRoles, readUsers } from '../../state/auth/auth-tree.ts';
@@ -17,6 +18,11 @@ export function copyAuthOf({ step }: Session, reader: BboltFileReader): Promise<
 /** With `isFull`, a snapshot is also taken if a changed password would go unnoticed. */
 export async function syncAuth(session: Session, isFull: boolean): Promise<void> {
 	const found = await compareAuth(session, isFull);
+	const own = found === 'different' ? session.local.read(readAuthData) : null;
+	if (own?.enabled === false && (await isAuthEnabled(session.source))) {
+		// Anonymous access must not continue for the duration of the download.
+		await session.step({ kind: 'auth', auth: toAuthCopy({ ...own, enabled: true }) });
+	}
 	if (found === 'different' || (found === 'similar' && isFull)) {
 		await withSnapshot(session, (reader) => copyAuthOf(session, reader));
 		session.logger.log('info', "migration: copied etcd's users and roles");
@@ -24,8 +30,8 @@ export async function syncAuth(session: Session, isFull: boolean): Promise<void>
 }
 
 /**
- * etcd 3.4 does not report its auth revision. The result for it is `similar` if all but the passwords is known to be equal. Whether auth is enabled
- * is then checked only with `isFull`, because etcd logs that check as a failed login.
+ * etcd 3.4 does not report its auth revision. The result for it is `similar` if all but the passwords is known to be equal. That auth is still
+ * enabled is then checked only with `isFull`, because etcd logs that check as a failed login.
  */
 export async function compareAuth({ source, local }: Session, isFull: boolean): Promise<'equal' | 'similar' | 'different'> {
 	const status = await source.call('Auth/AuthStatus', pb.AuthStatusRequest.encode({}), pb.AuthStatusResponse).catch((error: unknown) => {
@@ -38,7 +44,7 @@ export async function compareAuth({ source, local }: Session, isFull: boolean): 
 	if (status !== null) {
 		return status.enabled === enabled && Math.max(1, status.authRevision.toNumber()) === revision ? 'equal' : 'different';
 	}
-	const [isEnabled, grants] = await Promise.all([isFull ? isAuthEnabled(source) : enabled, grantsOf(source)]);
+	const [isEnabled, grants] = await Promise.all([isFull || !enabled ? isAuthEnabled(source) : enabled, grantsOf(source)]);
 	const own = local.read((view) => [
 		...readUsers(view).map(({ name, roles }) => userLine(name, roles)),
 		...readRoles(view).map(({ name, permissions }) => roleLine(name, permissions)),
@@ -72,6 +78,10 @@ export async function revokeRoles({ source, local }: Session): Promise<void> {
 			}
 		}),
 	);
+}
+
+function readAuthData(view: ReadView): Parameters<typeof toAuthCopy>[0] {
+	return { ...readAuthState(view), users: readUsers(view), roles: readRoles(view) };
 }
 
 async function grantsOf(source: SourceClient): Promise<readonly string[]> {

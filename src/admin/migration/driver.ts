@@ -15,7 +15,7 @@ import { guardLeases } from './leases.ts';
 import { loadSnapshot } from './loader.ts';
 import { Monitor } from './monitor.ts';
 import type { MemberPorts, Session } from './session.ts';
-import { Diverged, type SourceClient } from './source.ts';
+import { CALL_MILLISECONDS, Diverged, type SourceClient, WrongCluster } from './source.ts';
 
 export interface DriverPorts extends MemberPorts {
 	/** Returns a new client for one member of the source. Throws if this member does not have the credentials. */
@@ -23,6 +23,7 @@ export interface DriverPorts extends MemberPorts {
 }
 
 const RETRY_MILLISECONDS = 1_000;
+const URGENT_RETRY_MILLISECONDS = 10;
 /** The held writes wait at most this long for the source's users to lose their roles. */
 const SEAL_MILLISECONDS = 200;
 /** After the cutover, a source that is unavailable for this long counts as retired. */
@@ -32,6 +33,8 @@ export class Driver {
 	readonly #ports: DriverPorts;
 	#follower: Follower | null = null;
 	#failures = 0;
+	/** The number of consecutive sessions whose endpoint belonged to another cluster. */
+	#wrongClusters = 0;
 	/** The error that ended the last session, and the migration at that time. */
 	#last: { readonly error: unknown; readonly migration: Migration | null } | null = null;
 	/** When the source last responded, after the cutover. */
@@ -61,12 +64,13 @@ export class Driver {
 				}
 				this.#last = { error, migration: local.migration };
 				this.#failures += 1;
+				this.#wrongClusters = error instanceof WrongCluster ? this.#wrongClusters + 1 : 0;
 				// Each member of the source is tried at once before the driver backs off.
 				immediate = performance.now() - began > 10 * RETRY_MILLISECONDS ? 0 : immediate + 1;
 				const { phase, source } = must(local.migration, 'the migration');
-				if (immediate > source.endpoints.length && phase !== 'fencing' && phase !== 'sealing') {
-					await local.until(() => local.migration?.phase !== phase, RETRY_MILLISECONDS, signal);
-				}
+				const isUrgent = immediate <= source.endpoints.length || phase === 'fencing' || phase === 'sealing';
+				// Always wait for a timer: a proposal can fail synchronously, and the loop would then starve the event loop.
+				await local.until(() => local.migration?.phase !== phase, isUrgent ? URGENT_RETRY_MILLISECONDS : RETRY_MILLISECONDS, signal);
 			}
 		}
 	}
@@ -97,16 +101,17 @@ export class Driver {
 	}
 
 	/** Takes the steps that need no connection to the source, so that held writes continue even if the source is unreachable. */
-	async #recover({ phase, attempt }: Migration, step: Session['step']): Promise<void> {
+	async #recover({ phase, attempt, source }: Migration, step: Session['step']): Promise<void> {
 		const { error = null, migration: then = null } = this.#last ?? {};
+		const hasDiverged = error instanceof Diverged || (error instanceof WrongCluster && this.#wrongClusters >= source.endpoints.length);
 		if (phase === 'fencing' || (phase === 'checking' && then?.phase === 'checking' && then.attempt === attempt)) {
 			await step({ kind: 'refuse', reason: error === null ? 'the leader or the credentials changed during the cutover' : reasonOf(error) });
 		} else if (phase === 'sealing' && (error !== null || this.#failures > 0)) {
 			await step({ kind: 'switch' });
 		} else if (phase === 'switched' && error !== null && performance.now() - this.#seenAt > RETIRED_MILLISECONDS) {
 			await step({ kind: 'finish' });
-		} else if (error instanceof Diverged && (phase === 'loading' || phase === 'following')) {
-			await step({ kind: 'fail', reason: error.message });
+		} else if (hasDiverged && (phase === 'loading' || phase === 'following')) {
+			await step({ kind: 'fail', reason: reasonOf(error) });
 		}
 	}
 
@@ -115,6 +120,11 @@ export class Driver {
 		const { phase, id, attempt } = migration();
 		if (phase === 'unfencing') {
 			await clearFences(source, { id, attempt: attempt + 1 });
+			if (migration().isAborting) {
+				// No driver runs after an abort, so wait for a fence that may still be in flight.
+				await session.local.until(() => false, CALL_MILLISECONDS, session.signal);
+				await clearFences(source, { id, attempt: attempt + 1 });
+			}
 			await step({ kind: 'unfenced' });
 		} else if (phase === 'loading' || (phase === 'following' && this.#last?.error instanceof NeedsSnapshot)) {
 			await loadSnapshot(session);
@@ -155,8 +165,12 @@ export class Driver {
 			this.#seenAt = performance.now();
 		}
 		const heartbeat = async (): Promise<void> => {
-			while (!signal.aborted) {
-				await source.head();
+			for (let last = Number.POSITIVE_INFINITY; !signal.aborted; ) {
+				const { revision } = await source.head();
+				if (revision > last) {
+					session.logger.log('error', 'migration: etcd accepts writes again, and they are not copied; stop etcd now', { 'etcd-revision': revision });
+				}
+				last = revision;
 				this.#seenAt = performance.now();
 				await local.until(() => false, RETRY_MILLISECONDS, signal);
 			}

@@ -8,6 +8,7 @@ import { RpcError } from '../../clients/library/rpc-error.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeCompact } from '../../protocol/etcdpb/kv-codec.ts';
+import { hexFromLong } from '../../protocol/etcdpb/long-id.ts';
 import { ProtoWriter } from '../../protocol/etcdpb/proto-writer.ts';
 import { type HeaderIds, writeHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { MigrationResult } from '../../protocol/interfaces/migration.ts';
@@ -160,7 +161,7 @@ export class Forwarder implements Router {
 		return isWritable(local.migration) ? null : failure(code);
 	}
 
-	/** A client without a token for the source, such as one with a certificate, is authorized here, with the source's users and roles. */
+	/** A client with a certificate has no token for the source. It is authorized here, with the source's users and roles. */
 	async #send(write: Write, { admin, anonymous }: SourceClients): Promise<Written> {
 		const { local, term } = this.#ports;
 		const token = write.identity.sourceToken;
@@ -173,12 +174,18 @@ export class Forwarder implements Router {
 		}
 		const { channel } = token === undefined && isEnabled ? admin : anonymous;
 		const options = { timeoutMs: this.#requestMilliseconds, ...(token === undefined ? {} : { metadata: { token } }) };
+		const copied = local.revision;
 		const response = await channel.unary(`/etcdserverpb.${FORWARDED.get(write.kind)}`, write.body, options);
 		// Every response has the header as its first field, and a header is shorter than 128 bytes.
 		const headerEnd = 2 + (response[1] ?? 0);
-		const revision = response[0] === TAG_HEADER ? pb.ResponseHeader.decode(response.subarray(2, headerEnd)).revision.toNumber() : 0;
+		const found = pb.ResponseHeader.decode(response.subarray(2, headerEnd));
+		const revision = found.revision.toNumber();
+		// The source may have been restored from a backup, and the driver may not have noticed that yet.
+		if (revision < copied || hexFromLong(found.cluster_id) !== admin.options.clusterId) {
+			return failure(CODES.timeout_connection_lost.code);
+		}
 		// Locks and serializable reads rely on a member having the writes that it has acknowledged.
-		if (revision === 0 || !(await this.#reached(revision))) {
+		if (!(await this.#reached(revision))) {
 			return failure(CODES.timeout_applied.code);
 		}
 		if (write.kind === COMMAND_KIND.compact) {

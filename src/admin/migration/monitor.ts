@@ -5,7 +5,7 @@ import { compareHashes, syncCompaction } from './comparison.ts';
 import { clearFences } from './fence.ts';
 import { syncLeases } from './leases.ts';
 import type { Session } from './session.ts';
-import { countWatchStreams, v2Obstacles } from './survey.ts';
+import { surveyMetrics, v2Obstacles } from './survey.ts';
 
 interface Task {
 	/** The shortest pause between two runs. */
@@ -57,12 +57,12 @@ export class Monitor {
 		const { source, migration, obstacles } = this.#session;
 		const { id, attempt, phase, discardsV2 } = migration();
 		const { endpoints } = migration().source;
-		const [{ others }, v2, sourceWatchers] = await Promise.all([
+		const [{ others }, v2, metrics] = await Promise.all([
 			clearFences(source, { id, attempt: phase === 'following' ? attempt + 1 : attempt }),
 			discardsV2 ? [] : v2Obstacles(source, endpoints),
-			countWatchStreams(source, endpoints),
+			surveyMetrics(source, endpoints),
 		]);
-		await this.#report({ obstacles: [...others, ...v2, ...obstacles()], sourceWatchers });
+		await this.#report({ obstacles: [...others, ...v2, ...metrics.obstacles, ...obstacles()], sourceWatchers: metrics.sourceWatchers });
 	}
 
 	/** Returns the cost for the source, or null if no comparison was possible. */

@@ -26,6 +26,9 @@ export interface SourceHash {
 /** The source is not the cluster, or does not have the history, that this store was copied from. The migration cannot continue. */
 export class Diverged extends Error {}
 
+/** An endpoint of the source is served by another cluster. */
+export class WrongCluster extends Error {}
+
 export const CALL_MILLISECONDS = 3_000;
 const PAGE_BYTES_MAX = 16 * 2 ** 20;
 const LOWEST_KEY = Uint8Array.of(0);
@@ -74,7 +77,9 @@ export class SourceClient {
 		const { header } = await this.call('KV/Range', request, pb.RangeResponse);
 		const clusterId = hexFromLong(header?.cluster_id ?? longFromNumber(0));
 		if (this.options.clusterId !== null && clusterId !== this.options.clusterId) {
-			throw new Error(`an endpoint belongs to the cluster ${clusterId} instead of ${this.options.clusterId}: was etcd restored from a backup?`);
+			throw new WrongCluster(
+				`an endpoint belongs to the cluster ${clusterId} instead of ${this.options.clusterId}: was etcd restored from a backup?`,
+			);
 		}
 		return { revision: header?.revision?.toNumber() ?? 0, clusterId };
 	}

@@ -22,7 +22,7 @@ export async function checkSource(request: MigrationStart, own: { readonly clust
 		if (ids.size > 1 || BigInt(`0x${clusterId}`) === BigInt(`0x${own.clusterId}`)) {
 			throw refusal(ids.size > 1 ? `--source names members of different clusters: ${[...ids].join(', ')}` : '--source names this cluster itself');
 		}
-		// Like snapshots, hashes and alarms, this call needs the root role.
+		// This call needs the root role, as snapshots and hashes do.
 		await source.call('Auth/UserList', pb.AuthUserListRequest.encode({}), pb.AuthUserListResponse);
 		if (own.isAuthEnabled && !(await isAuthEnabled(source))) {
 			throw refusal("this cluster has auth enabled, but etcd has not: copying etcd's users and roles would disable it");

@@ -14,6 +14,10 @@ export function authorizeWrite(context: AuthContext, { kind, body }: Write): num
 	if (!auth.enabled) {
 		return CODES.ok.code;
 	}
+	// A token without a part for the source would keep working after the source has revoked it. The client must log in again.
+	if (identity.user !== '' && identity.isCertificate !== true) {
+		return CODES.invalid_auth_token.code;
+	}
 	const checked = <Operation>(operation: Operation | null, check: (context: AuthContext, operation: Operation) => number): number =>
 		operation === null ? CODES.permission_denied.code : check(context, operation);
 	switch (kind) {

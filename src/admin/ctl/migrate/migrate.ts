@@ -22,8 +22,9 @@ const SWITCHED = ['switched', 'done'];
 const RETIREMENT = [
 	'etcd is fenced by a CORRUPT alarm. It rejects writes, but may still serve outdated reads. To retire it:',
 	'  1. Move any remaining clients to this cluster.',
-	'  2. Stop all etcd members, and keep them from being started again.',
-	"  3. Never disarm etcd's alarm: both clusters would accept writes.",
+	'  2. Stop all etcd members now, and keep them from being started again.',
+	'     While it is fenced, etcd 3.4 lets any client change its users and alarms.',
+	'  3. Never disarm any alarm of etcd: both clusters would accept writes.',
 ];
 
 export async function start(context: Context): Promise<void> {
@@ -111,8 +112,11 @@ export async function cutover(context: Context): Promise<void> {
 export async function abort(context: Context): Promise<void> {
 	refuseArguments(context);
 	await context.session.call(MIGRATION.abort, {}, CALL_MILLISECONDS);
-	await poll(context, ({ phase }) => phase !== 'unfencing');
+	const { refusal } = await poll(context, ({ phase }) => phase !== 'unfencing');
 	context.out.line('The migration has ended, and etcd is the store. This cluster serves no keys: move its clients back to etcd.');
+	if (refusal !== '') {
+		context.out.line('A cutover was attempted earlier. If etcdctl alarm list shows a CORRUPT alarm from it, run etcdctl alarm disarm.');
+	}
 }
 
 /** Survives a leader change or the loss of an endpoint. If a session's login is rejected, the next session takes over. */
