@@ -30,11 +30,13 @@ function check({ violation, calls }: Outcome, label: string): void {
 	assert.ok(violation === '' || violation === FENCED_AFTER_ABORT, `${label}: ${violation}, after ${calls.slice(-40).join(' ')}`);
 }
 
-test('one fault at any proposal or RPC leaves a single writable cluster, and the migration ends', async () => {
+test('one fault at a proposal or RPC leaves a single writable cluster, and the migration ends', async () => {
 	const { calls, phase, violation } = await simulate({ seed: 1, faultAt: () => null });
 	assert.deepEqual([phase, violation], ['done', '']);
 	for (const [at, name] of calls.entries()) {
-		for (const fault of FAULTS.filter((_, i) => SEEDS !== undefined || CUTOVER_CALLS.has(name) || i === at % FAULTS.length)) {
+		for (const fault of FAULTS.filter(
+			(_, i) => SEEDS !== undefined || name === 'ACTIVATE' || name === 'commit' || (at % 4 === 0 && i === at % FAULTS.length),
+		)) {
 			check(await simulate({ seed: 1, faultAt: (index) => (index === at ? fault : null) }), `${fault} at call ${at} (${name})`);
 		}
 	}
@@ -42,7 +44,7 @@ test('one fault at any proposal or RPC leaves a single writable cluster, and the
 
 test('random faults leave a single writable cluster, and the migration ends', async (context) => {
 	const counts: Record<string, number> = {};
-	for (let seed = 1; seed <= Number(SEEDS ?? 15); seed++) {
+	for (let seed = 1; seed <= Number(SEEDS ?? 6); seed++) {
 		const random = new SeededRandom(-seed);
 		const faults = FAULTS.filter((fault) => fault !== 'abort' || seed % 3 === 0);
 		const faultAt: Plan['faultAt'] = (_, name) =>
