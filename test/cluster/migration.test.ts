@@ -184,7 +184,7 @@ function testCutover(state) {
 		const { code, stderr } = await pair.migrate('cutover');
 		watch.close();
 		assert.equal(code, 1);
-		assert.match(stderr, /etcd is still the store: other clients have 1 watch streams open on etcd/);
+		assert.match(stderr, /etcd is still the store: other clients still watch etcd \(open streams: 1\)/);
 	});
 
 	test('migration: status succeeds once nothing blocks the cutover', async () => {

@@ -11,7 +11,7 @@ import { decodeCompact } from '../../protocol/etcdpb/kv-codec.ts';
 import { hexFromLong } from '../../protocol/etcdpb/long-id.ts';
 import { ProtoWriter } from '../../protocol/etcdpb/proto-writer.ts';
 import { type HeaderIds, writeHeader } from '../../protocol/etcdpb/response-header.ts';
-import type { MigrationResult } from '../../protocol/interfaces/migration.ts';
+import type { MigrationResult } from '../../server/grpc/migration-control.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { isUnusable, isWritable } from '../../state/migration/record.ts';
 import { LocalError, type LocalStore } from './local-store.ts';

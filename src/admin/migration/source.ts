@@ -8,7 +8,7 @@ import { RpcError } from '../../clients/library/rpc-error.ts';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { bigintFromLong, hexFromLong, longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import type { SourceCredentials } from '../../protocol/interfaces/migration.ts';
+import type { SourceCredentials } from '../../server/grpc/migration-control.ts';
 
 export interface SourceOptions {
 	readonly endpoints: readonly string[];

@@ -3,7 +3,7 @@ import { createSecureContext } from 'node:tls';
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
-import type { MigrationStart } from '../../protocol/interfaces/migration.ts';
+import type { MigrationStart } from '../../server/grpc/migration-control.ts';
 import { isAuthEnabled } from './access.ts';
 import { LocalError } from './local-store.ts';
 import { isEtcdError, SourceClient } from './source.ts';

@@ -3,8 +3,8 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import type { MigrationControl, MigrationResult, MigrationStatus } from '../../protocol/interfaces/migration.ts';
 import type { Served, ServedUnary } from '../auth/gate.ts';
+import type { MigrationControl, MigrationResult, MigrationStatus } from './migration-control.ts';
 import { decodeFor, failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
 
 const { MigrationAbortRequest, MigrationCutoverRequest, MigrationStartRequest, MigrationStatusRequest, MigrationStatusResponse } = quoratepb;

@@ -5,11 +5,11 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { encodeHeader, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
-import type { MigrationControl } from '../../protocol/interfaces/migration.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
 import type { TenantGate } from '../tenants/tenant-gate.ts';
+import type { MigrationControl } from './migration-control.ts';
 
 export interface ServiceOptions {
 	/** The cluster_id and member_id for response headers. */

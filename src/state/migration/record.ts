@@ -51,6 +51,8 @@ export interface Migration {
 	readonly ignoresClients: boolean;
 	/** Why the last cutover was refused or rolled back, or empty. */
 	readonly refusal: string;
+	/** True once any attempt has tried to fence the source. Such a request may still be in flight after the attempt's rollback. */
+	readonly hasFenced: boolean;
 	/** True if the migration is aborted as soon as the fence has been removed. */
 	readonly isAborting: boolean;
 	readonly report: Report;
@@ -119,6 +121,6 @@ export function blockersOf({ phase, problem, report, ignoresClients }: Migration
 		isUncompared ? 'the hashes have not been compared yet' : '',
 		report.difference,
 		...report.obstacles,
-		hasClients ? `other clients have ${report.sourceWatchers} watch streams open on etcd: move them to quorate, or use --ignore-etcd-clients` : '',
+		hasClients ? `other clients still watch etcd (open streams: ${report.sourceWatchers}): move them to quorate, or use --ignore-etcd-clients` : '',
 	].filter((text) => text !== '');
 }

@@ -94,6 +94,7 @@ function start(before: Migration | null, { id, source, discardsV2 }: Extract<Ste
 		...counters,
 		ignoresClients: false,
 		refusal: '',
+		hasFenced: false,
 		isAborting: false,
 		report: NO_REPORT,
 	};
@@ -116,7 +117,7 @@ function cutover(before: Migration, ignoresClients: boolean): Migration | string
 
 function abort(before: Migration): Migration | string {
 	const { phase } = before;
-	if (phase === 'fencing' || phase === 'unfencing') {
+	if (before.hasFenced && FOLLOWS.includes(phase)) {
 		return { ...before, phase: 'unfencing', isAborting: true, refusal: 'the migration was aborted' };
 	}
 	if (phase === 'aborted' || phase === 'failed') {
@@ -142,7 +143,7 @@ function driven(before: Migration, step: DriverStep, { revision }: StoreFacts): 
 		case 'report':
 			return { ...before, report: step.report, problem: '' };
 		case 'fence':
-			return { ...before, phase: 'fencing' };
+			return { ...before, phase: 'fencing', hasFenced: true };
 		case 'refuse':
 			return { ...before, phase: before.phase === 'fencing' ? 'unfencing' : 'following', refusal: step.reason };
 		case 'unfenced':

@@ -18,6 +18,8 @@ export const FAULTS = ['lost', 'unanswered', 'late', 'slow', 'crash', 'deposed',
 export type Fault = (typeof FAULTS)[number];
 
 export interface Plan {
+	/** The longest delay of a `late` call, in milliseconds. */
+	readonly lateMax?: number;
 	readonly seed: number;
 	/** Chooses the fault for a proposal or an RPC. `index` counts both. `name` is the kind of step, the method, or the action on an alarm. */
 	readonly faultAt: (index: number, name: string) => Fault | null;
@@ -152,7 +154,7 @@ class Simulation {
 			}
 			if (!isLost) {
 				this.#inFlight += 1;
-				clock.after(fault === 'late' ? this.#random.below(LATE) : latency(), () => {
+				clock.after(fault === 'late' ? this.#random.below(this.#plan.lateMax ?? LATE) : latency(), () => {
 					this.#inFlight -= 1;
 					const response = apply();
 					clock.after(latency(), () => isSilent || from.isDead || resolve(response));
