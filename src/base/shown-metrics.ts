@@ -21,6 +21,7 @@ const SHOWN = [
 	'quorate_certificate_',
 	'quorate_leases',
 	'quorate_member_slot',
+	'quorate_migration_lag_revisions',
 	'quorate_raft_',
 	'quorate_store_apply_seconds',
 	'quorate_store_comparison_',

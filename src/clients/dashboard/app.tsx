@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
 import { measuredAlerts } from './alerts/measured-alerts.ts';
 import { AlertsView } from './alerts/view.tsx';
+import { MigrationPanel } from './cluster/migration.tsx';
 import { ClusterView } from './cluster/view.tsx';
 import { type Live, useLive } from './data/live.ts';
 import { addressOf, parseRoute, type Route } from './data/route.ts';
@@ -101,6 +102,7 @@ function View({ route, live, state, alerts }: ViewProps) {
 			{(isFirst || ((headlineAlerts.length > 0 || isOutdated) && route.view !== 'alerts')) && (
 				<Headline state={state} alerts={headlineAlerts} replication={replication} isShort={!isFirst} isOutdated={isOutdated} />
 			)}
+			{(isFirst || route.view === 'cluster') && <MigrationPanel state={state} />}
 			{isFirst ? (
 				<LatencyView state={state} live={live} replication={replication} alerts={headlineAlerts} params={route.params} />
 			) : (

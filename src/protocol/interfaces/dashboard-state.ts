@@ -153,6 +153,19 @@ export interface BackupLogState {
 	readonly problem: string;
 }
 
+/** A migration from etcd that is not done. */
+export interface MigrationState {
+	readonly phase: string;
+	/** The number of etcd's revisions that are not applied yet, or null if it is unknown. Only the leader measures it. */
+	readonly lag: number | null;
+	/** The last revision at which the hashes of both clusters were equal, or 0. */
+	readonly equalRevision: number;
+	/** For how long the hashes have been equal. Null if the last comparison found a difference or none has finished. */
+	readonly equalMs: number | null;
+	/** The conditions that prevent the cutover. */
+	readonly blockers: readonly string[];
+}
+
 export interface MemberState {
 	readonly id: string;
 	readonly version: string;
@@ -191,6 +204,8 @@ export interface MemberState {
 	readonly prefixes?: readonly PrefixState[];
 	/** Present on a leader with scheduled backups. */
 	readonly backups?: BackupState;
+	/** Null if there is no migration or it is done. Members on other releases may omit it. */
+	readonly migration?: MigrationState | null;
 	/** This member's view of leader placement, or null if it is unavailable. Members of version 0.1.0 omit it. */
 	readonly placement?: PlacementState | null;
 	/** The lines of this member's /metrics that the page displays, verbatim. */

@@ -13,10 +13,12 @@ import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
+import { readMigration } from '../../state/migration/record.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
 import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
 import { type Activity, mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
+import { migrationStateOf } from './migration-state.ts';
 import { type Pace, sleep } from './pace.ts';
 
 export interface Timeouts {
@@ -188,6 +190,7 @@ export class OwnState {
 			callers: this.#callers.sample(activity.callers, performance.now()),
 			prefixes: busiestPrefixes(activity.prefixes),
 			...(backups === null ? {} : { backups }),
+			migration: migrationStateOf(readMigration(view), { metrics, isLeader: worker.leaderView.role === 'leader', now: Date.now() }),
 			placement,
 			metrics,
 		};

@@ -1,0 +1,34 @@
+/** The panel that shows a migration from etcd until it is done. */
+import type { ClusterState, MigrationState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { showAge } from '../parts/format.ts';
+
+export function MigrationPanel({ state: { members } }: { readonly state: ClusterState }) {
+	// Only the leader measures the lag. Without a leader, the member that serves the page reports the rest.
+	const member = members.find(({ state, isStale }) => !isStale && state?.role === 'leader') ?? members.find(({ isSelf }) => isSelf);
+	const migration = member?.state?.migration ?? null;
+	if (migration === null) {
+		return null;
+	}
+	const { phase, lag, blockers } = migration;
+	return (
+		<section class="panel" aria-label="Migration from etcd" data-migration={phase}>
+			<p>
+				<strong>Migration from etcd: {phase}.</strong> {lag !== null && `Lag: ${lag} ${lag === 1 ? 'revision' : 'revisions'}. `}
+				{describeHashes(migration)}
+			</p>
+			{blockers.map((blocker) => (
+				<p key={blocker}>Cutover blocked: {blocker}.</p>
+			))}
+			{phase === 'following' && blockers.length === 0 && <p class="faint">Nothing blocks the cutover.</p>}
+		</section>
+	);
+}
+
+function describeHashes({ equalRevision, equalMs }: MigrationState): string {
+	if (equalRevision === 0) {
+		return '';
+	}
+	return equalMs === null
+		? `The hashes were last equal at revision ${equalRevision}.`
+		: `The hashes have been equal for ${showAge(equalMs)}, most recently at revision ${equalRevision}.`;
+}
