@@ -45,7 +45,7 @@ test('compat: 9ac9c4e: tenant changes are rejected while a member runs it, and l
 
 		await t.test('upgrade --check distinguishes the three releases', async () => {
 			const { plan = [] } = await quorateDoctor(['--endpoints', m1.clientUrl], ['upgrade', '--check']);
-			for (const part of [`m1 ${QUORATE_VERSION} (protocol 4)`, 'm2 0.1.0 (protocol 2)', '(protocol 1)', 'the cluster version is 1']) {
+			for (const part of [`m1 ${QUORATE_VERSION} (protocol 5)`, 'm2 0.1.0 (protocol 2)', '(protocol 1)', 'the cluster version is 1']) {
 				assert.ok(plan[0]?.includes(part), `${part} in ${plan[0]}`);
 			}
 		});

@@ -122,9 +122,9 @@ test('compat: the upgrades page: its commands upgrade and downgrade a cluster wi
 	const { stdout, transcript } = await withFreshPorts(runPage);
 	const output = (name: string): string => stdout.split(`== ${name}\n`)[1]?.split('\n== ')[0]?.replaceAll(/\n +/g, ' ') ?? '';
 	assert.match(output('before'), /no member reports a cluster version[\s\S]*opens the data without converting it/, transcript);
-	assert.match(output('upgraded'), /the cluster version is 4[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, transcript);
+	assert.match(output('upgraded'), /the cluster version is 5[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, transcript);
 	assert.match(output('enabled'), /"DowngradeTargetVersion" : "0.1.0"\n"DowngradeEnabled" : true[\s\S]*Downgrade cancel success/, transcript);
-	assert.match(output('canceled'), /the cluster version is 4/, transcript);
+	assert.match(output('canceled'), /the cluster version is 5/, transcript);
 	assert.equal(output('downgraded').match(/m\d 0\.1\.0/g)?.length, MACHINES.length, transcript);
 	assert.match(output('again'), /the cluster version is 2/, transcript);
 	assert.doesNotMatch(output('again'), /a downgrade to/, transcript);

@@ -143,8 +143,9 @@ test("versions: downgrade: stored data blocks it only below the version of the d
 test('versions: every command that the first release does not know has a feature gate', () => {
 	const inFirstRelease = (kind: number): boolean =>
 		(kind >= 1 && kind <= 8) || (kind >= 15 && kind <= 24) || (kind >= 32 && kind <= 34) || (kind >= 48 && kind <= 59);
-	// A takeover writes these entries before the member starts. They are never proposed.
-	const needsRow = Object.values(COMMAND_KIND).filter((kind) => !inFirstRelease(kind) && kind !== COMMAND_KIND.etcd_entry);
+	// A takeover writes etcd's entries before the member starts, so they are never proposed. A migration's steps follow its start, which is gated.
+	const ungated: readonly number[] = [COMMAND_KIND.etcd_entry, COMMAND_KIND.migration_step];
+	const needsRow = Object.values(COMMAND_KIND).filter((kind) => !inFirstRelease(kind) && !ungated.includes(kind));
 	assert.deepEqual(new Set(FEATURES.keys()), new Set(needsRow));
 	assert.ok([...FEATURES.values()].every(({ version }) => version > 1 && version <= PROTOCOL_VERSION));
 });

@@ -22,10 +22,10 @@ test('maintenance: downgrade: only earlier releases are valid targets, and the e
 	for (const [action, version] of [
 		[VALIDATE, '3.6'],
 		[ENABLE, '3.6.0'],
-		[ENABLE, '0.3'],
+		[ENABLE, '0.4'],
 		[VALIDATE, '0.0'],
 	] as const) {
-		const text = `etcdserver: invalid downgrade target version: ${version}: must be 0.1 or 0.2, an earlier release of quorate`;
+		const text = `etcdserver: invalid downgrade target version: ${version}: must be 0.1 or 0.2 or 0.3, an earlier release of quorate`;
 		assert.deepEqual(await downgrade(action, version), [GRPC.invalidArgument, text]);
 	}
 	assert.deepEqual(await downgrade(VALIDATE, 'three'), [GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format']);
