@@ -19,11 +19,17 @@ const OWN: ReadonlySet<CodeName> = new Set([
 	'storage_stalled',
 	'v2_share_exceeded',
 	'response_too_large',
+	'migration_refused',
+	'source_refused',
+	'migrating',
+	'migration_incomplete',
+	'source_unavailable',
 ]);
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped/],
 	['Members', /member|learner|re-configuration|Peer URLs|unhealthy|downgrade|transferee/],
 	['Users, roles and permissions', /user|role|auth|permission|password/],
+	['Live migration from etcd', /migrat/],
 	['Keys, leases and space', /./],
 ];
 
@@ -68,7 +74,8 @@ export function errorsPage(): string {
 		SIGNALS,
 		...sections(),
 		`
-Texts marked with * exist only in quorate.
+Texts marked with * exist only in quorate. The first two errors of a [live migration](../how-to/live-migration.md) are
+followed by the reason.
 
 ## Errors of the v2 API
 

@@ -40,6 +40,18 @@ quorate does not export etcd's Go runtime metrics (\`go_*\`) or its v2 read coun
 For v2 reads, use \`/v2/stats/store\`.
 `;
 const END = `
+## Live migration
+
+These metrics exist only after a [live migration](../how-to/live-migration.md) has been started.
+
+| Metric | Type | Meaning |
+|---|---|---|
+| \`quorate_migration_blockers\` | gauge | Conditions that prevent the cutover of the migration from etcd. |
+| \`quorate_migration_equal_revision\` | gauge | The last revision at which the hashes of both clusters were equal. |
+| \`quorate_migration_equal_seconds\` | gauge | Time for which every comparison of the hashes has found them equal. |
+| \`quorate_migration_lag_revisions\` | gauge | Revisions of etcd that the leader has not applied yet. Only the leader reports it. |
+| \`quorate_migration_phase\` | gauge | 1 for the current phase (label \`phase\`) of the migration from etcd, otherwise 0. |
+
 ## Process
 
 \`process_*\` (CPU, memory, file descriptors, network), \`os_fd_*\` and \`nodejs_version_info\` describe the process.
