@@ -117,8 +117,9 @@ function cutover(before: Migration, ignoresClients: boolean): Migration | string
 
 function abort(before: Migration): Migration | string {
 	const { phase } = before;
-	if (before.hasFenced && FOLLOWS.includes(phase)) {
-		return { ...before, phase: 'unfencing', isAborting: true, refusal: 'the migration was aborted' };
+	if (phase === 'fencing' || phase === 'unfencing' || (before.hasFenced && FOLLOWS.includes(phase))) {
+		// Voiding the claim makes the driver start over, so that it cannot end the rollback without knowing of the abort.
+		return { ...before, phase: 'unfencing', driver: '', isAborting: true, refusal: 'the migration was aborted' };
 	}
 	if (phase === 'aborted' || phase === 'failed') {
 		return before;
