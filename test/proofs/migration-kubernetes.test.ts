@@ -123,6 +123,7 @@ async function cutOver({ pair, plane, page }: Site): Promise<void> {
 	await scale(plane, 5);
 	await write();
 
+	assert.deepEqual(await relistCounters(plane), counters);
 	await until('the last event', () => events.length >= written.length || events.some(({ type }) => type === 'ERROR'));
 	assert.deepEqual(
 		events.map(({ type, object }) => `${type} ${object.metadata.resourceVersion}`),
@@ -137,7 +138,6 @@ async function cutOver({ pair, plane, page }: Site): Promise<void> {
 	const { renewTime } = (await plane.call('GET', LEADER_LEASE)).spec;
 	await until('the leader to renew its lease', async () => (await plane.call('GET', LEADER_LEASE)).spec.renewTime !== renewTime);
 	assert.deepEqual([await leaderOf(plane), plane.hasControllers], [leader, true]);
-	assert.deepEqual(await relistCounters(plane), counters);
 }
 
 async function runCutover(page: Page): Promise<void> {

@@ -109,11 +109,12 @@ export class ControlPlane {
 		return result;
 	}
 
-	/** Opens one watch, which is never reopened. The returned array grows as events arrive. */
+	/** Opens one watch, which is never reopened. The returned array grows as events arrive, and gets an ERROR event if the watch ends. */
 	async watch(path: string, resourceVersion: string): Promise<readonly KubernetesEvent[]> {
 		const response = await this.#request('GET', `${path}?watch=1&resourceVersion=${resourceVersion}`);
 		assert.equal(response.statusCode, 200);
 		const events: KubernetesEvent[] = [];
+		response.once('close', () => events.push({ type: 'ERROR', object: { metadata: { name: '', resourceVersion: 'the watch has ended' } } }));
 		// The response fails when the API server is killed. The caller checks the events that arrived.
 		createInterface({ input: response })
 			.on('line', (line) => events.push(JSON.parse(line)))
