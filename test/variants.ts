@@ -22,6 +22,8 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'clients/v3-auth-random': 'clients/v3-auth',
 	'clients/v3-ranges': 'clients/v3-random',
 	'clients/v3-watch-tools': 'clients/v3-watch',
+	'cluster/migration-load': 'cluster/migration',
+	'cluster/migration-recovery': 'cluster/migration',
 	'cluster/attacks': 'cluster/hostile-clients',
 	'cluster/auth-routes': 'cluster/auth-matrix',
 	'cluster/auth-expired': 'cluster/auth-matrix',

@@ -84,7 +84,7 @@ async function startMigration({ page }: Site): Promise<void> {
 	await page.run('quorate migrate start');
 	const { code } = await until('status to report the watches', async () => {
 		const result = await page.attempt('quorate migrate status');
-		return result.stdout.includes('watch streams open on etcd') && result;
+		return result.stdout.includes('other clients still watch etcd') && result;
 	});
 	assert.equal(code, 1);
 }

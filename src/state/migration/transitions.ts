@@ -117,12 +117,12 @@ function cutover(before: Migration, ignoresClients: boolean): Migration | string
 
 function abort(before: Migration): Migration | string {
 	const { phase } = before;
+	if (before.isAborting || phase === 'aborted' || phase === 'failed') {
+		return before;
+	}
 	if (phase === 'fencing' || phase === 'unfencing' || (before.hasFenced && FOLLOWS.includes(phase))) {
 		// Voiding the claim makes the driver start over, so that it cannot end the rollback without knowing of the abort.
 		return { ...before, phase: 'unfencing', driver: '', isAborting: true, refusal: 'the migration was aborted' };
-	}
-	if (phase === 'aborted' || phase === 'failed') {
-		return before;
 	}
 	return UNFENCED.includes(phase) ? { ...before, phase: 'aborted' } : 'the cutover has been committed: the way back is a restore of a snapshot';
 }

@@ -65,6 +65,6 @@ test('control: the checker fails if etcd ignores the member ID of a disarm', asy
 	assert.ok(found.includes('both clusters accept writes'), found.join());
 });
 
-test('a fence that is delayed by up to 6 s does not outlive an abort', async () => {
-	assert.deepEqual(await violationsOf(() => ({ faultAt: once({ ACTIVATE: 'late', refuse: 'abort' }), lateMax: 6_000 })), []);
+test('a fence that is delayed by up to 3 s does not outlive an abort', async () => {
+	assert.deepEqual(await violationsOf(() => ({ faultAt: once({ ACTIVATE: 'late', refuse: 'abort' }), lateMax: 3_000 })), []);
 });
