@@ -1,4 +1,5 @@
-import type { NeededProgram } from './setup.ts';
+import { MIGRATION_ROWS } from './proofs/migration-rows.ts';
+import { GO, type NeededProgram } from './setup.ts';
 import { VARIANTS } from './variants.ts';
 
 /** A long test that `npm run prove -- ROW` runs. It uses the same test files as `npm test`, in their full form. */
@@ -14,8 +15,6 @@ export interface ProveRow {
 }
 
 export const PLACEMENTS = ['own', 'single'] as const;
-
-const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
 
 export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 	variants: {
@@ -120,35 +119,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
 		programs: [GO],
 	},
-	migration: {
-		shows:
-			'etcd 3.4 to 3.7 are migrated with TLS and auth, step by step and under load on both sides: one linearizable history, and no failed request',
-		files: ['test/cluster/migration.test.ts', 'test/cluster/migration-load.test.ts'],
-		environment: { ETCD_VERSIONS: '3.4.34,3.5.37,3.6.18,3.7.4', REQUESTS: '2000' },
-		inBothPlacements: true,
-		programs: [GO],
-	},
-	'migration-faults': {
-		shows:
-			'kills and partitions in each phase of a migration never leave two writable stores; differences, compactions and restores of etcd are handled',
-		files: ['test/proofs/migration-faults.test.ts', 'test/cluster/migration-recovery.test.ts'],
-		environment: { ETCD_VERSIONS: '3.4.34,3.5.37,3.6.18,3.7.4' },
-		inBothPlacements: true,
-		programs: [GO],
-	},
-	'migration-kubernetes': {
-		shows: 'the Kubernetes API server and controller manager move from etcd 3.4 to 3.7 by the how-to page, without a relist at the cutover, and back',
-		files: ['test/proofs/migration-kubernetes.test.ts'],
-		environment: { ETCD_VERSIONS: '3.4.34,3.5.37,3.6.18,3.7.4' },
-		programs: [GO],
-	},
-	'migration-speed': {
-		shows: 'measures the pause of writes at a cutover with 10 MB and 1 GB, and the lag and the write latency of an etcd that is followed',
-		files: ['test/proofs/migration-speed.test.ts'],
-		environment: { ETCD_VERSIONS: '3.4.34,3.5.37,3.6.18,3.7.4' },
-		inBothPlacements: true,
-		programs: [GO],
-	},
+	...MIGRATION_ROWS,
 	'etcd-restores': {
 		shows:
 			'etcd 3.4, 3.5, 3.6 and 3.7 each restore a snapshot, serve the same keys and are taken over again; each fails to start on a quorate data directory',

@@ -35,6 +35,8 @@ interface CondaPackage {
 	readonly tests: string;
 }
 
+export const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
+
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };
 const KUBERNETES: CondaPackage = { name: 'kubernetes-server', version: '1.34.3', program: 'kube-apiserver', tests: 'the Kubernetes test' };
 const KUBECTL: CondaPackage = { name: 'kubernetes-client', version: '1.34.3', program: 'kubectl', tests: 'the tests that run kubectl' };
