@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
+import { PROTOCOL_VERSION } from '../../src/base/version.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { withCluster } from '../support/cluster.ts';
 import { contentOf, importSnapshot, restoreSnapshot, saveSnapshot } from '../support/etcd-snapshot.ts';
@@ -39,7 +40,7 @@ async function write(member: Member, count = PUTS): Promise<string[]> {
 async function withCompressedMember(flags: Record<string, string>, work: (member: Member) => Promise<void>): Promise<void> {
 	await withCluster(1, { flags }, async (cluster) => {
 		const member = await cluster.leader();
-		await untilVersion(member, 4);
+		await untilVersion(member, PROTOCOL_VERSION);
 		await work(member);
 	});
 }
@@ -97,7 +98,7 @@ test('cluster: compression: etcd and quorate restore the same content from a sna
 test('cluster: compression: the stores stay equal through a kill, a snapshot, a compaction and a defragmentation', async () => {
 	await withCluster(3, { flags: { 'snapshot-count': '20', 'snapshot-catchup-entries': '10' } }, async (cluster) => {
 		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
-		await untilVersion(leader, 4);
+		await untilVersion(leader, PROTOCOL_VERSION);
 		await write(leader);
 		await follower.kill();
 		await untilLogCompacted(leader, (await lastEntryOf(leader)) + 1, () => write(leader, 20));
@@ -141,7 +142,7 @@ test('cluster: compression: it starts when the last member is upgraded', async (
 		await write(m1, 5);
 		const before = await compressedAt(m1);
 		await installations.switchTo(m3, 'current');
-		await untilVersion(m1, 4);
+		await untilVersion(m1, PROTOCOL_VERSION);
 		await write(m1, 5);
 		await cluster.assertEqualStores();
 		assert.deepEqual([before, await compressedAt(m1)], [0, 5]);
@@ -151,7 +152,7 @@ test('cluster: compression: it starts when the last member is upgraded', async (
 test('cluster: compression: an earlier release rejects a compressed store, and leaves it intact', async () => {
 	const installations = await Installations.of({ m1: 'current' });
 	await withCluster(1, { wrap: installations.wrap }, async ({ members: [member] }) => {
-		await untilVersion(member, 4);
+		await untilVersion(member, PROTOCOL_VERSION);
 		const [value] = await write(member, 1);
 		await assert.rejects(installations.switchTo(member, '97e76144'), (error) => error.ended.code === 6);
 		await installations.install('m1', 'current');

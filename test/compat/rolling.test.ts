@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PROTOCOL_VERSION } from '../../src/base/version.ts';
 import { type Cluster, withCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/log-start.ts';
@@ -81,7 +82,7 @@ async function rollForwardAndBack(roll: Roll, [m1, m2, m3]: readonly Member[]): 
 	await roll.sendSnapshot(m1, m3);
 	await roll.switchTo(m2, 'current');
 	await roll.switchTo(m3, 'current');
-	await roll.assertVersion(m3, 4);
+	await roll.assertVersion(m3, PROTOCOL_VERSION);
 	await roll.switchTo(m1, OLD);
 	await roll.assertVersion(m2, 2);
 	await roll.switchTo(m2, OLD);
