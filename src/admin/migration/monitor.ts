@@ -12,6 +12,8 @@ interface Task {
 	readonly milliseconds: number;
 	/** The pause is also at least this multiple of the last run's cost, which limits the load on the source. */
 	readonly factor: number;
+	/** The longest pause. Without it, one run that waited for an unresponsive member would leave the result stale for minutes. */
+	readonly millisecondsMax?: number;
 	/** If the result is a number, it is the cost in milliseconds. Otherwise the cost is the duration. */
 	readonly run: () => Promise<unknown>;
 	dueAt: number;
@@ -29,7 +31,7 @@ export class Monitor {
 			{ milliseconds: 500, factor: 10, run: () => syncCompaction(session), dueAt: 0 },
 			{ milliseconds: 1_000, factor: 10, run: () => syncAuth(session, false), dueAt: 0 },
 			{ milliseconds: 1_000, factor: 10, run: () => syncLeases(session, false), dueAt: 0 },
-			{ milliseconds: 2_000, factor: 50, run: () => this.survey(), dueAt: 0 },
+			{ milliseconds: 2_000, factor: 50, millisecondsMax: 15_000, run: () => this.survey(), dueAt: 0 },
 			{ milliseconds: 10_000, factor: 300, run: async () => (await this.compare()) ?? 0, dueAt: 0 },
 		];
 	}
@@ -47,7 +49,7 @@ export class Monitor {
 			} else {
 				const result = await task.run();
 				const cost = typeof result === 'number' ? result : performance.now() - began;
-				task.dueAt = performance.now() + Math.max(task.milliseconds, task.factor * cost);
+				task.dueAt = performance.now() + Math.min(Math.max(task.milliseconds, task.factor * cost), task.millisecondsMax ?? Number.POSITIVE_INFINITY);
 			}
 		}
 	}
