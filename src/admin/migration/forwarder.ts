@@ -14,6 +14,7 @@ import { type HeaderIds, writeHeader } from '../../protocol/etcdpb/response-head
 import type { MigrationResult } from '../../server/grpc/migration-control.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { isUnusable, isWritable } from '../../state/migration/record.ts';
+import { lastChangeAt } from '../../state/mvcc/history.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
 import { isEtcdError, type SourceClient } from './source.ts';
 import { FORWARDED, type Router, type Write } from './worker.ts';
@@ -197,11 +198,14 @@ export class Forwarder implements Router {
 		return { code: CODES.ok.code, response: concatBytes([header.take(), response.subarray(headerEnd)]) };
 	}
 
+	/** Fails if the source lacks this store's last change: it was restored from a backup, and the driver has not noticed that yet. */
 	async #revisionOf(source: SourceClient): Promise<number> {
-		const copied = this.#ports.local.revision;
-		const { revision } = await source.head();
-		if (revision < copied) {
-			throw new Error('the source is behind this store');
+		const { local } = this.#ports;
+		const copied = local.revision;
+		const last = local.read((view) => lastChangeAt(view, copied));
+		const { revision, modRevision } = last === null ? { ...(await source.head()), modRevision: 0 } : await source.headWith(last.key);
+		if (revision < copied || (revision === copied && modRevision !== (last === null || last.tombstone ? 0 : copied))) {
+			throw new Error('the source lacks the last revision of this store');
 		}
 		return revision;
 	}

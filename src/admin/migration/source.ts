@@ -74,7 +74,16 @@ export class SourceClient {
 	/** A linearizable read: afterward, the member has applied every write that was acknowledged before. Fails if `at` is compacted. */
 	async head(at = 0): Promise<{ readonly revision: number; readonly clusterId: string }> {
 		const request = pb.RangeRequest.encode({ key: LOWEST_KEY, count_only: true, revision: longFromNumber(at) });
-		const { header } = await this.call('KV/Range', request, pb.RangeResponse);
+		return this.#headOf((await this.call('KV/Range', request, pb.RangeResponse)).header);
+	}
+
+	/** Like `head`, and also returns the revision at which the key was last written, or 0 if it does not exist. */
+	async headWith(key: Uint8Array): Promise<{ readonly revision: number; readonly modRevision: number }> {
+		const { header, kvs } = await this.call('KV/Range', pb.RangeRequest.encode({ key, keys_only: true }), pb.RangeResponse);
+		return { revision: this.#headOf(header).revision, modRevision: kvs[0]?.mod_revision?.toNumber() ?? 0 };
+	}
+
+	#headOf(header: pb.ResponseHeader.$Properties | null | undefined): { readonly revision: number; readonly clusterId: string } {
 		const clusterId = hexFromLong(header?.cluster_id ?? longFromNumber(0));
 		if (this.options.clusterId !== null && clusterId !== this.options.clusterId) {
 			throw new WrongCluster(

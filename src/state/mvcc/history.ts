@@ -161,6 +161,17 @@ export function getHistory(view: ReadView, main: number, sub: number): Uint8Arra
 	return view.get(TREE.history, fillRevision(main, sub));
 }
 
+/** Returns the last change of a revision, or null if that revision has no records. */
+export function lastChangeAt(view: ReadView, main: number): { readonly key: Uint8Array; readonly tombstone: boolean } | null {
+	let change: ReturnType<typeof lastChangeAt> = null;
+	view.scanBack(TREE.history, revisionKey(main, 0), revisionKey(main + 1, 0), (key, record) => {
+		verifyRecord(main, readSubAt(key, 0), record, 0, record.length);
+		change = { key: Uint8Array.from(keyOf(record)), tombstone: isTombstoneAt(record, 0) };
+		return false;
+	});
+	return change;
+}
+
 /** Reads a record that must exist because another record points to it. `why` is included in the error if the record is missing. */
 export function mustGetHistory(view: ReadView, main: number, sub: number, why: string): Uint8Array {
 	const record = getHistory(view, main, sub);
