@@ -20,6 +20,11 @@ export const MIGRATION_ROWS = {
 		inBothPlacements: true,
 		programs: [GO],
 	},
+	'migration-simulation': {
+		shows: 'simulated migrations with each fault at each call, and with random faults, never have two writable stores, and always end',
+		files: ['test/unit/admin/migration/simulation.test.ts'],
+		environment: { SEEDS: '250' },
+	},
 	'migration-kubernetes': {
 		shows: 'the Kubernetes API server and controller manager move from etcd 3.4 to 3.7 by the how-to page, without a relist at the cutover, and back',
 		files: ['test/proofs/migration-kubernetes.test.ts'],
