@@ -113,9 +113,11 @@ function ownPartOf(token: string): string {
 	return at === -1 ? token : token.slice(0, at);
 }
 
+/** A JWT is also its own source token, because the source may trust the same key. Unlike a simple token, it has two dots. */
 function withSourceToken(found: Identity | number, token: string): Identity | number {
 	const at = token.indexOf(SOURCE_TOKEN_SEPARATOR);
-	return at === -1 || typeof found === 'number' || found === ANONYMOUS ? found : { ...found, sourceToken: token.slice(at + 1) };
+	const hasNone = at === -1 && token.indexOf('.') === token.lastIndexOf('.');
+	return hasNone || typeof found === 'number' || found === ANONYMOUS ? found : { ...found, sourceToken: token.slice(at + 1) };
 }
 
 export function tokenOf(peer: RpcPeer): string | null {
