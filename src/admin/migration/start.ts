@@ -33,12 +33,18 @@ export async function checkSource(request: MigrationStart, own: { readonly clust
 		}
 		return clusterId;
 	} catch (error) {
-		const isDenied = isEtcdError(error, 'permission denied') || isEtcdError(error, 'user name is empty');
-		const advice = isDenied ? '; --source-user, or the name in --source-cert, must have the root role' : '';
-		throw error instanceof LocalError ? error : refusal(`cannot use etcd at ${endpoints.join(',')}: ${reasonOf(error)}${advice}`);
+		throw error instanceof LocalError ? error : refusal(`cannot use etcd at ${endpoints.join(',')}: ${reasonOf(error)}${adviceFor(error, request)}`);
 	} finally {
 		source.close();
 	}
+}
+
+function adviceFor(error: unknown, { endpoints, credentials: { ca, cert } }: MigrationStart): string {
+	if (isEtcdError(error, 'permission denied') || isEtcdError(error, 'user name is empty')) {
+		return '; --source-user, or the name in --source-cert, must have the root role';
+	}
+	const missing = [...(ca === '' ? ['--source-cacert'] : []), ...(cert === '' ? ['--source-cert and --source-key'] : [])];
+	return missing.length > 0 && endpoints.some((url) => url.startsWith('https:')) ? `; TLS may need ${missing.join(', ')}` : '';
 }
 
 /** Members that are down are tolerated, unless all are. */
@@ -57,11 +63,10 @@ function validate({ endpoints, credentials: { ca, cert, key } }: MigrationStart)
 		throw refusal(`--source has ${endpoints.length} URLs: it must have 1 to ${ENDPOINTS_MAX}, all different`);
 	}
 	for (const endpoint of endpoints) {
-		const url = URL.parse(endpoint);
-		if (url !== null && (url.username !== '' || url.password !== '')) {
+		if (endpoint.includes('@')) {
 			throw refusal('--source must not contain a user or password: use --source-user');
 		}
-		if (url === null || !/^https?:\/\/[^/?#]+\/?$/.test(endpoint)) {
+		if (!URL.canParse(endpoint) || !/^https?:\/\/[^/?#]+\/?$/.test(endpoint)) {
 			throw refusal(`--source=${endpoint}: must be http://HOST:PORT or https://HOST:PORT`);
 		}
 	}

@@ -37,6 +37,9 @@ export async function start(context: Context): Promise<void> {
 	if ((cert === '') !== (key === '')) {
 		throw new Failure(EXIT.badArguments, '--source-cert and --source-key must be given together');
 	}
+	if (flags.text('source-user') === '' && flags.text('source-password') !== '') {
+		throw new Failure(EXIT.badArguments, '--source-password needs --source-user');
+	}
 	const user = await userOf({ user: flags.text('source-user'), password: flags.text('source-password') }, () =>
 		promptPassword('Source Password: ', input),
 	);
@@ -158,8 +161,9 @@ function progressOf({ phase, revision, load_revision: target }: Status): string 
 	return phase === 'checking' ? 'Comparing the clusters; writes continue' : phase === 'unfencing' ? 'Rolling the cutover back' : 'Holding the writes';
 }
 
+/** The message omits the arguments, because one may be a misplaced password. */
 function refuseArguments({ args }: Context): void {
 	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, `${args.join(' ')}: this command takes no arguments`);
+		throw new Failure(EXIT.badArguments, `this command takes no arguments, but has ${args.length}`);
 	}
 }
