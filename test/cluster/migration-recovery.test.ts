@@ -4,11 +4,13 @@ import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { alterValue } from '../support/alter-store.ts';
+import { makeTempDirectory } from '../support/cleanup.ts';
 import { ETCD_VERSIONS, hasV2Api } from '../support/etcd-from-go.ts';
 import { eventually } from '../support/eventually.ts';
 import { fullTest } from '../support/full-form.ts';
 import type { Member } from '../support/member.ts';
-import { type MigrationPair, startPair, withPair } from '../support/migration-pair.ts';
+import { APP, type MigrationPair, startPair, withPair } from '../support/migration-pair.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
 
 const SMALL = { count: 1, isSecure: false, etcdFlags: { 'heartbeat-interval': '20', 'election-timeout': '100' } };
 const [ORIGINAL, ALTERED] = ['the original value', 'the replaced value'];
@@ -29,6 +31,7 @@ for (const version of ETCD_VERSIONS) {
 		testRestore(state);
 	});
 	testRefusals(version);
+	testSharedJwt(version);
 	testDifferences(version);
 }
 
@@ -54,8 +57,16 @@ function testBadSources(state) {
 		[test, 'names the cluster itself', () => [`--source=${state.quorate.endpoint}`], /names this cluster itself/],
 		[fullTest, 'has a path', (url) => [`--source=${url}/v3`], /must be http:\/\/HOST:PORT/],
 		[fullTest, 'has a password', (url) => [`--source=${url.replace('//', '//root:secret@')}`], /must not contain a user or password/],
+		[test, 'has a password, but no scheme', (url) => [`--source=root:secret@${new URL(url).host}`], /must not contain a user or password/],
+		[fullTest, 'is followed by an argument', (url) => [`--source=${url}`, 'secret'], /^Error: this command takes no arguments, but has 1$/m],
+		[fullTest, 'has --source-password alone', (url) => [`--source=${url}`, '--source-password=secret'], /needs --source-user/],
 		[fullTest, 'repeats a URL', (url) => [`--source=${url},${url}`], /all different/],
-		[fullTest, 'has the wrong scheme', (url) => [`--source=${url.replace('http:', 'https:')}`], /cannot use etcd at https:/],
+		[
+			fullTest,
+			'has the wrong scheme',
+			(url) => [`--source=${url.replace('http:', 'https:')}`],
+			/cannot use etcd at https:.*TLS may need --source-cacert/,
+		],
 		[fullTest, 'names two clusters', (url) => [`--source=${url},${state.quorate.endpoint}`], /members of different clusters/],
 	];
 	for (const [define, what, flagsOf, message] of cases) {
@@ -82,6 +93,11 @@ function testAbort(state) {
 
 	test('migration: an aborted cluster serves no keys', async () => {
 		await assert.rejects(state.quorate.call('KV/Range', { key: '/kept', serializable: true }), /no current copy/);
+	});
+
+	test('migration: an aborted cluster is ready for commands, but not healthy', async () => {
+		const statusOf = async (path) => (await fetch(`${state.quorate.endpoint}${path}`)).status;
+		assert.deepEqual([await statusOf('/readyz'), await statusOf('/health')], [200, 503]);
 	});
 
 	test('migration: start resumes an aborted migration', async () => {
@@ -196,6 +212,22 @@ function testRefusals(version: string) {
 			}),
 		);
 	}
+}
+
+function testSharedJwt(version: string) {
+	test(`migration from etcd ${version}: a JWT of etcd can write through quorate if both have the same key`, () => {
+		const keyFile = join(makeTempDirectory('jwt'), 'key');
+		writeFileSync(keyFile, 'a shared secret of at least 32 bytes');
+		const flags = { 'auth-token': `jwt,priv-key=${keyFile},sign-method=HS256` };
+		return withPair({ version, count: 1, flags, etcdFlags: flags }, async (pair) => {
+			await pair.start();
+			const { token } = await pair.caller(pair.etcd[0], null).call('Auth/Authenticate', APP);
+			const { cert, key } = pair.files;
+			const access = [`--cacert=${pair.pki.ca}`, `--cert=${cert}`, `--key=${key}`, `--auth-jwt-token=${token}`];
+			const { stderr } = await quorateCtl(pair.quorate[0].clientUrl, [...access, 'put', '/app/jwt', 'written']);
+			assert.deepEqual([stderr, (await pair.caller(pair.etcd[0]).all()).kvs.map((kv) => kv.value)], ['', ['written']]);
+		});
+	});
 }
 
 async function alterQuorate(_: MigrationPair, member: Member): Promise<void> {

@@ -47,12 +47,15 @@ interface Tally {
 
 export class HealthChecks {
 	readonly #worker: ApiWorker;
+	readonly #keyWorker: ApiWorker;
 	readonly #tallies = new Map<string, Tally>();
 	#healthy = 0;
 	#unhealthy = 0;
 
-	constructor(worker: ApiWorker) {
+	/** /health reads through `keyWorker`, as clients do during a migration. /readyz does not, so that `quorate migrate` can still reach the member. */
+	constructor(worker: ApiWorker, keyWorker = worker) {
 		this.#worker = worker;
+		this.#keyWorker = keyWorker;
 	}
 
 	/** Runs the /health check, ignoring the alarms in `excluded`. Passes "" or the failure reason to `done`. etcd clients match some reasons. */
@@ -81,7 +84,7 @@ export class HealthChecks {
 		} else if (this.#worker.leaderView.leader === NO_MEMBER) {
 			finish('RAFT NO LEADER');
 		} else {
-			this.#worker.awaitLinearizable((code) => finish(code === CODES.ok.code ? '' : `RANGE ERROR:${textOf(code)}`));
+			this.#keyWorker.awaitLinearizable((code) => finish(code === CODES.ok.code ? '' : `RANGE ERROR:${textOf(code)}`));
 		}
 	}
 

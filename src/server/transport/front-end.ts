@@ -143,7 +143,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const refused = refusalReporter(ports.logger, audit, new RefusedConnections(blame));
 	const httpPorts = { origins, callers: ports.callers, largeResponses, blame, refused };
 	const engine = openHttp2(options, httpPorts, { services, audit, messageBytesMax, isReady: readinessOf(worker) });
-	const checks = new HealthChecks(ports.worker);
+	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
 	const gateway = openGateway(
