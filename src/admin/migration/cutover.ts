@@ -5,7 +5,7 @@
 import { blockersOf } from '../../state/migration/record.ts';
 import { compareAuth, syncAuth } from './access.ts';
 import { syncCompaction } from './comparison.ts';
-import { clearFences, raiseFence } from './fence.ts';
+import { clearFences, newFenceId, raiseFence } from './fence.ts';
 import { syncLeases } from './leases.ts';
 import type { Monitor } from './monitor.ts';
 import { reach, type Session } from './session.ts';
@@ -22,10 +22,11 @@ export async function cutOver(session: Session, monitor: Monitor): Promise<void>
 		await session.step({ kind: 'refuse', reason });
 		return;
 	}
-	await session.step({ kind: 'fence' });
+	const fenceId = newFenceId(session.migration());
+	await session.step({ kind: 'fence', fenceId });
 	const finished = new AbortController();
 	const timeout = session.local.until(() => false, PAUSE_MILLISECONDS_MAX, finished.signal).then(() => null);
-	const revision = await Promise.race([fenceAndCatchUp(session), timeout]).finally(() => finished.abort());
+	const revision = await Promise.race([fenceAndCatchUp(session, fenceId), timeout]).finally(() => finished.abort());
 	if (revision === null) {
 		throw new Error(`etcd could not be fenced and copied within ${PAUSE_MILLISECONDS_MAX} ms`);
 	}
@@ -56,17 +57,16 @@ async function prepare(session: Session, monitor: Monitor): Promise<string> {
 }
 
 /** Returns the source's final revision, once the store equals the source. */
-async function fenceAndCatchUp(session: Session): Promise<number> {
-	const { source, migration } = session;
-	const attempt = migration();
-	await raiseFence(source, attempt);
+async function fenceAndCatchUp(session: Session, fenceId: string): Promise<number> {
+	const { source } = session;
+	await raiseFence(source, fenceId);
 	const copy = async (): Promise<number> => {
 		const { revision } = await source.head();
 		await reach(session, revision, PAUSE_MILLISECONDS_MAX);
 		await Promise.all([syncLeases(session, false), syncCompaction(session)]);
 		return revision;
 	};
-	const [revision, alarms, auth] = await Promise.all([copy(), clearFences(source, attempt), compareAuth(session, true)]);
+	const [revision, alarms, auth] = await Promise.all([copy(), clearFences(session), compareAuth(session, true)]);
 	// Another alarm may be the fence of a second migration from the same source.
 	if (alarms.others.length > 0 || !alarms.isFenced) {
 		throw new Error(alarms.others.join('; ') || "etcd's CORRUPT alarm was disarmed during the cutover");

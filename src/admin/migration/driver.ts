@@ -116,14 +116,14 @@ export class Driver {
 	}
 
 	async #work(session: Session): Promise<void> {
-		const { source, step, migration } = session;
-		const { phase, id, attempt } = migration();
+		const { step, migration } = session;
+		const { phase } = migration();
 		if (phase === 'unfencing') {
-			await clearFences(source, { id, attempt: attempt + 1 });
+			await clearFences(session);
 			if (migration().isAborting) {
 				// No driver runs after an abort, so wait for a fence that may still be in flight.
 				await session.local.until(() => false, CALL_MILLISECONDS, session.signal);
-				await clearFences(source, { id, attempt: attempt + 1 });
+				await clearFences(session);
 			}
 			await step({ kind: 'unfenced' });
 		} else if (phase === 'loading' || (phase === 'following' && this.#last?.error instanceof NeedsSnapshot)) {

@@ -1,45 +1,63 @@
 /**
  * Fences the source with a CORRUPT alarm. The alarm goes through the source's own log and survives restarts, and the source rejects every later write.
- * Its member ID is the migration's ID followed by the number of the attempt, so that a delayed disarm cannot remove the fence of a later attempt.
+ * Its member ID is the migration's ID followed by random digits. So a delayed disarm cannot remove the fence of a later attempt, and a restored copy of
+ * this cluster cannot mistake the original's fence for its own.
  */
+import { randomBytes } from 'node:crypto';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { hexFromLong, longFromHex } from '../../protocol/etcdpb/long-id.ts';
 import { ALARM, ALARM_NAMES, isAlarmKind } from '../../state/alarms/table.ts';
-import type { Migration } from '../../state/migration/record.ts';
+import { type Migration, rolledBackFences } from '../../state/migration/record.ts';
+import type { Session } from './session.ts';
 import type { SourceClient } from './source.ts';
 
-type Attempt = Pick<Migration, 'id' | 'attempt'>;
-
-const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest.AlarmAction;
-const ATTEMPT_DIGITS = 6;
-
-export async function raiseFence(source: SourceClient, { id, attempt }: Attempt): Promise<void> {
-	await alarm(source, ACTIVATE, id + attempt.toString(16).padStart(ATTEMPT_DIGITS, '0'));
+/** The alarms that remain on the source. */
+export interface Alarms {
+	/** True if the source has the fence of the current attempt. */
+	readonly isFenced: boolean;
+	/** Describes all other alarms. */
+	readonly others: readonly string[];
+	/** True if one of the others is a fence of this migration that this store has no record of. */
+	readonly hasUnknownFence: boolean;
 }
 
-/**
- * Disarms this migration's fences of all attempts before `attempt`. The caller must know that those attempts were rolled back. Describes the alarms
- * that belong to neither these attempts nor `attempt`.
- */
-export async function clearFences(
-	source: SourceClient,
-	{ id, attempt }: Attempt,
-): Promise<{ readonly others: readonly string[]; readonly isFenced: boolean }> {
+const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest.AlarmAction;
+const MEMBER_ID_DIGITS = 16;
+
+/** Returns the member ID for a new fence. */
+export function newFenceId({ id }: Migration): string {
+	return id + randomBytes((MEMBER_ID_DIGITS - id.length) / 2).toString('hex');
+}
+
+export async function raiseFence(source: SourceClient, fenceId: string): Promise<void> {
+	await alarm(source, ACTIVATE, fenceId);
+}
+
+/** Disarms the fences of the attempts that were rolled back. */
+export async function clearFences({ source, local, migration }: Session): Promise<Alarms> {
+	const alarms = (await alarm(source, GET, '0')).alarms.map(({ memberID, alarm: kind }) => ({
+		kind: kind ?? 0,
+		memberId: hexFromLong(memberID ?? longFromHex('0')).padStart(MEMBER_ID_DIGITS, '0'),
+	}));
+	const isUnknown = ({ memberId }: { readonly memberId: string }): boolean =>
+		memberId.startsWith(migration().id) && !migration().fences.includes(memberId);
+	if (alarms.some(isUnknown)) {
+		// A deposed leader may not have applied the step that records the fence.
+		await local.catchUp();
+	}
+	const current = migration();
 	const others: string[] = [];
 	let isFenced = false;
-	for (const { memberID, alarm: given } of (await alarm(source, GET, '0')).alarms) {
-		const kind = given ?? 0;
-		const memberId = hexFromLong(memberID ?? longFromHex('0')).padStart(id.length + ATTEMPT_DIGITS, '0');
-		const itsAttempt = kind === ALARM.corrupt && memberId.startsWith(id) ? Number.parseInt(memberId.slice(id.length), 16) : null;
-		if (itsAttempt !== null && itsAttempt < attempt) {
+	for (const { kind, memberId } of alarms) {
+		if (kind === ALARM.corrupt && rolledBackFences(current).includes(memberId)) {
 			await alarm(source, DEACTIVATE, memberId);
-		} else if (itsAttempt === attempt) {
+		} else if (kind === ALARM.corrupt && memberId === current.fences.at(-1)) {
 			isFenced = true;
 		} else {
 			others.push(`etcd has the alarm ${isAlarmKind(kind) ? ALARM_NAMES[kind] : kind} for the member ID ${memberId}`);
 		}
 	}
-	return { others, isFenced };
+	return { isFenced, others, hasUnknownFence: alarms.some(isUnknown) };
 }
 
 function alarm(source: SourceClient, action: number, memberId: string): Promise<ReturnType<typeof pb.AlarmResponse.decode>> {

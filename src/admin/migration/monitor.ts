@@ -5,6 +5,7 @@ import { compareHashes, syncCompaction } from './comparison.ts';
 import { clearFences } from './fence.ts';
 import { syncLeases } from './leases.ts';
 import type { Session } from './session.ts';
+import { Diverged } from './source.ts';
 import { surveyMetrics, v2Obstacles } from './survey.ts';
 
 interface Task {
@@ -57,13 +58,16 @@ export class Monitor {
 	/** Also removes a fence that reached the source only after its attempt was rolled back. */
 	async survey(): Promise<void> {
 		const { source, migration, obstacles } = this.#session;
-		const { id, attempt, phase, discardsV2 } = migration();
+		const { discardsV2 } = migration();
 		const { endpoints } = migration().source;
-		const [{ others }, v2, metrics] = await Promise.all([
-			clearFences(source, { id, attempt: phase === 'following' ? attempt + 1 : attempt }),
+		const [{ others, hasUnknownFence }, v2, metrics] = await Promise.all([
+			clearFences(this.#session),
 			discardsV2 ? [] : v2Obstacles(source, endpoints),
 			surveyMetrics(source, endpoints),
 		]);
+		if (hasUnknownFence) {
+			throw new Diverged('another copy of this cluster has fenced etcd: was this cluster restored from a state before its cutover?');
+		}
 		await this.#report({ obstacles: [...others, ...v2, ...metrics.obstacles, ...obstacles()], sourceWatchers: metrics.sourceWatchers });
 	}
 

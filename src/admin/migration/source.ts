@@ -17,6 +17,11 @@ export interface SourceOptions {
 	readonly clusterId: string | null;
 }
 
+interface Head {
+	readonly revision: number;
+	readonly clusterId: string;
+}
+
 export interface SourceHash {
 	readonly hash: number;
 	readonly revision: number;
@@ -72,25 +77,15 @@ export class SourceClient {
 	}
 
 	/** A linearizable read: afterward, the member has applied every write that was acknowledged before. Fails if `at` is compacted. */
-	async head(at = 0): Promise<{ readonly revision: number; readonly clusterId: string }> {
+	async head(at = 0): Promise<Head> {
 		const request = pb.RangeRequest.encode({ key: LOWEST_KEY, count_only: true, revision: longFromNumber(at) });
-		return this.#headOf((await this.call('KV/Range', request, pb.RangeResponse)).header);
+		return headOf((await this.call('KV/Range', request, pb.RangeResponse)).header, this.options.clusterId);
 	}
 
 	/** Like `head`, and also returns the revision at which the key was last written, or 0 if it does not exist. */
 	async headWith(key: Uint8Array): Promise<{ readonly revision: number; readonly modRevision: number }> {
 		const { header, kvs } = await this.call('KV/Range', pb.RangeRequest.encode({ key, keys_only: true }), pb.RangeResponse);
-		return { revision: this.#headOf(header).revision, modRevision: kvs[0]?.mod_revision?.toNumber() ?? 0 };
-	}
-
-	#headOf(header: pb.ResponseHeader.$Properties | null | undefined): { readonly revision: number; readonly clusterId: string } {
-		const clusterId = hexFromLong(header?.cluster_id ?? longFromNumber(0));
-		if (this.options.clusterId !== null && clusterId !== this.options.clusterId) {
-			throw new WrongCluster(
-				`an endpoint belongs to the cluster ${clusterId} instead of ${this.options.clusterId}: was etcd restored from a backup?`,
-			);
-		}
-		return { revision: header?.revision?.toNumber() ?? 0, clusterId };
+		return { revision: headOf(header, this.options.clusterId).revision, modRevision: kvs[0]?.mod_revision?.toNumber() ?? 0 };
 	}
 
 	async isCompacted(revision: number): Promise<boolean> {
@@ -175,6 +170,14 @@ export async function inParallel<Item, Result>(items: readonly Item[], work: (it
 }
 
 const PARALLEL_MAX = 64;
+
+function headOf(header: pb.ResponseHeader.$Properties | null | undefined, expectedId: string | null): Head {
+	const clusterId = hexFromLong(header?.cluster_id ?? longFromNumber(0));
+	if (expectedId !== null && clusterId !== expectedId) {
+		throw new WrongCluster(`an endpoint belongs to the cluster ${clusterId} instead of ${expectedId}: was etcd restored from a backup?`);
+	}
+	return { revision: header?.revision?.toNumber() ?? 0, clusterId };
+}
 
 function tlsOf({ ca, cert, key }: SourceCredentials): ConnectionOptions {
 	return { ...(ca === '' ? {} : { ca }), ...(cert === '' ? {} : { cert, key }) };

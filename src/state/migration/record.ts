@@ -45,14 +45,14 @@ export interface Migration {
 	/** The number of snapshot loads that have begun, and the revision of the latest snapshot. */
 	readonly loads: number;
 	readonly loadRevision: number;
-	/** The number of cutovers that were requested. Each has its own fence. */
+	/** The number of cutovers that were requested. */
 	readonly attempt: number;
 	/** True if the current cutover proceeds although the source has watchers. */
 	readonly ignoresClients: boolean;
 	/** Why the last cutover was refused or rolled back, or empty. */
 	readonly refusal: string;
-	/** True once any attempt has tried to fence the source. Such a request may still be in flight after the attempt's rollback. */
-	readonly hasFenced: boolean;
+	/** The member IDs of the latest attempts' fences, oldest first. A request for a fence may still be in flight after the attempt's rollback. */
+	readonly fences: readonly string[];
 	/** True if the migration is aborted as soon as the fence has been removed. */
 	readonly isAborting: boolean;
 	readonly report: Report;
@@ -102,6 +102,11 @@ export function isUnusable(migration: Migration | null): boolean {
 /** True while the members need a connection to the source. */
 export function needsSource(migration: Migration | null): migration is Migration {
 	return migration !== null && migration.phase !== 'done' && migration.phase !== 'aborted' && migration.phase !== 'failed';
+}
+
+/** Returns the fences that may be disarmed, because their attempts can never be committed. */
+export function rolledBackFences({ phase, fences }: Migration): readonly string[] {
+	return phase === 'fencing' || phase === 'sealing' || phase === 'switched' || phase === 'done' ? fences.slice(0, -1) : fences;
 }
 
 /** Returns the conditions that prevent a cutover, as far as the replicated state shows them. */

@@ -49,7 +49,7 @@ export type DriverStep =
 	| { readonly kind: 'leases'; readonly granted: readonly LeaseRow[]; readonly removed: readonly string[]; readonly revision: number }
 	| { readonly kind: 'auth'; readonly auth: AuthCopy }
 	| { readonly kind: 'report'; readonly report: Report }
-	| { readonly kind: 'fence' }
+	| { readonly kind: 'fence'; readonly fenceId: string }
 	| { readonly kind: 'refuse'; readonly reason: string }
 	| { readonly kind: 'unfenced' }
 	/** The commit point of the cutover. `revision` is the final revision of the fenced source. */

@@ -18,6 +18,7 @@ export interface StoreFacts {
 	readonly hasLeases: boolean;
 }
 
+const FENCES_MAX = 64;
 const FOLLOWS: readonly Phase[] = ['following', 'checking', 'fencing', 'unfencing'];
 const COPIES: readonly Phase[] = ['loading', ...FOLLOWS];
 const UNFENCED: readonly Phase[] = ['loading', 'following', 'checking'];
@@ -94,7 +95,7 @@ function start(before: Migration | null, { id, source, discardsV2 }: Extract<Ste
 		...counters,
 		ignoresClients: false,
 		refusal: '',
-		hasFenced: false,
+		fences: [],
 		isAborting: false,
 		report: NO_REPORT,
 	};
@@ -120,7 +121,7 @@ function abort(before: Migration): Migration | string {
 	if (before.isAborting || phase === 'aborted' || phase === 'failed') {
 		return before;
 	}
-	if (phase === 'fencing' || phase === 'unfencing' || (before.hasFenced && FOLLOWS.includes(phase))) {
+	if (phase === 'fencing' || phase === 'unfencing' || (before.fences.length > 0 && FOLLOWS.includes(phase))) {
 		// Voiding the claim makes the driver start over, so that it cannot end the rollback without knowing of the abort.
 		return { ...before, phase: 'unfencing', driver: '', isAborting: true, refusal: 'the migration was aborted' };
 	}
@@ -144,7 +145,7 @@ function driven(before: Migration, step: DriverStep, { revision }: StoreFacts): 
 		case 'report':
 			return { ...before, report: step.report, problem: '' };
 		case 'fence':
-			return { ...before, phase: 'fencing', hasFenced: true };
+			return { ...before, phase: 'fencing', fences: [...before.fences, step.fenceId].slice(-FENCES_MAX) };
 		case 'refuse':
 			return { ...before, phase: before.phase === 'fencing' ? 'unfencing' : 'following', refusal: step.reason };
 		case 'unfenced':

@@ -199,6 +199,10 @@ class Simulation {
 				return store.state().revision;
 			},
 			propose,
+			awaitLinearizable: (done: (code: number) => void) => {
+				self.local.refresh();
+				done(CODES.ok.code);
+			},
 			// The lessor is not simulated: after the cutover, every lease counts as ended.
 			requestLease: (_id: bigint, _renew: boolean, done: (...result: number[]) => void) => done(CODES.ok.code, 0, 0),
 		};

@@ -15,7 +15,7 @@ const FOLLOWING: Migration = {
 	attempt: 0,
 	ignoresClients: false,
 	refusal: '',
-	hasFenced: false,
+	fences: [],
 	isAborting: false,
 	report: { ...NO_REPORT, equalRevision: 7, equalSince: 1_000, obstacles: ['etcd has v2 keys'] },
 };
