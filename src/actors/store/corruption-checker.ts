@@ -16,6 +16,7 @@ import type { PeerHash, Query, QueryResults } from '../../protocol/messages.ts';
 import { compareHashes, type MemberHash } from '../../state/alarms/hash-verdict.ts';
 import { ALARM, type Alarm, hasAlarm } from '../../state/alarms/table.ts';
 import { list } from '../../state/members/table.ts';
+import { isUnusable, readMigration } from '../../state/migration/record.ts';
 import type { ReadPoint } from '../../state/mvcc/range.ts';
 import type { StoreHasher } from './hasher.ts';
 import type { LeaderProposer } from './leader-commands.ts';
@@ -138,7 +139,8 @@ export class CorruptionChecker {
 
 	#begin(term: Term, compaction: number | null): void {
 		const { environment, hasher } = this.#ports;
-		if (environment.engine.read(list).length <= 1) {
+		// While a migration loads a snapshot, the store can change without a new revision.
+		if (environment.engine.read(list).length <= 1 || isUnusable(environment.engine.read(readMigration))) {
 			return;
 		}
 		const isStored = compaction !== null && environment.usedBytes() > this.#options.rehashedBytesMax;
