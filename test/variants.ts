@@ -23,6 +23,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'clients/v3-ranges': 'clients/v3-random',
 	'clients/v3-watch-tools': 'clients/v3-watch',
 	'cluster/migration-load': 'cluster/migration',
+	'cluster/migration-operations': 'cluster/migration',
 	'cluster/migration-recovery': 'cluster/migration',
 	'cluster/attacks': 'cluster/hostile-clients',
 	'cluster/auth-routes': 'cluster/auth-matrix',

@@ -406,6 +406,7 @@ async function openBackups(
 	return new BackupManager(options, {
 		// A backup does not hold the state of a migration, so it would be incomplete, or no base for the log entries that follow it.
 		leads: () => actor.leaderView.role === 'leader' && !migration.isForwarding,
+		isMigrated: () => migration.isStarted,
 		leader: () => members().find(({ slot }) => slot === actor.leaderView.leader)?.id ?? '',
 		members,
 		queryMember: async (id, order) => {

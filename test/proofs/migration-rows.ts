@@ -15,7 +15,7 @@ export const MIGRATION_ROWS = {
 	'migration-faults': {
 		shows:
 			'kills and partitions in each phase of a migration never leave two writable stores; differences, compactions and restores of etcd are handled',
-		files: ['test/proofs/migration-faults.test.ts', 'test/cluster/migration-recovery.test.ts'],
+		files: ['test/proofs/migration-faults.test.ts', 'test/cluster/migration-recovery.test.ts', 'test/cluster/migration-operations.test.ts'],
 		environment: { ETCD_VERSIONS },
 		inBothPlacements: true,
 		programs: [GO],

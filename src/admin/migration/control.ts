@@ -42,6 +42,11 @@ export class Migrations implements MigrationControl {
 		this.worker = new MigratingWorker(ports.worker, this.#local, async () => (await this.#load()).forwarder);
 	}
 
+	/** Remains true after the migration has ended. */
+	get isStarted(): boolean {
+		return this.#local.migration !== null;
+	}
+
 	get isForwarding(): boolean {
 		return !isWritable(this.#local.migration);
 	}

@@ -8,6 +8,7 @@ import { StoreEntries } from '../../actors/store/entries.ts';
 import { assert } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
+import { isWritable, readMigration } from '../../state/migration/record.ts';
 import { beginCompaction } from '../../state/mvcc/compaction.ts';
 import { appliedPoint, readStoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { startLogAfter } from '../../storage/data-dir/forced-cluster.ts';
@@ -16,12 +17,16 @@ import { openReadOnlyLog } from '../../storage/wal/files/read-only-log.ts';
 import { NO_BOOT, READ_BYTES } from './replay.ts';
 import type { Survivor } from './survivor.ts';
 
-/** A nonzero `bumpRevision` increases the revision by that amount and compacts all earlier history. Durable on return. */
-export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survivor, bumpRevision: number): void {
+/**
+ * A nonzero `bumpRevision` increases the revision by that amount and compacts all earlier history. Returns the amount, which is 0 if the store still
+ * follows the revisions of etcd in a migration. Durable on return.
+ */
+export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survivor, bumpRevision: number): number {
 	const ports = { executor: { run: (work: () => void) => work() }, now: () => performance.now(), logger: SILENT };
 	const opened = openReadOnlyLog(copy);
 	assert(opened !== null, () => `${copy} has no log`);
 	const store = openDaemonStore(copy, false, ports);
+	let bump = 0;
 	try {
 		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT);
 		store.engine.read((view) => entries.reopen(view));
@@ -33,10 +38,11 @@ export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survi
 				store.checkpointNow(store.engine.read(appliedPoint));
 			}
 		}
-		if (bumpRevision > 0) {
+		bump = isWritable(store.engine.read(readMigration)) ? bumpRevision : 0;
+		if (bump > 0) {
 			store.engine.write((view) => {
 				const state = readStoreState(view);
-				state.revision += bumpRevision;
+				state.revision += bump;
 				beginCompaction(state, state.revision);
 				writeStoreState(view, state);
 			});
@@ -47,4 +53,5 @@ export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survi
 		opened.close();
 	}
 	startLogAfter(copy, last, mustReset);
+	return bump;
 }

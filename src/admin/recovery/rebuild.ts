@@ -81,12 +81,12 @@ function makeCluster({ best, replayed, learners, bumpRevision }: Extract<Plan, {
 	const newcomers = learners.map((each) => ({ ...each, id: newIdOf(each, now) }));
 	const copy = copyDirectory(survivor.directory, destination, 'all');
 	try {
-		applyLogToCopy(copy, survivor, bumpRevision);
+		const bump = applyLogToCopy(copy, survivor, bumpRevision);
 		forceNewCluster(copy, survivor.identity.memberId, newcomers);
 		const { end, members } = check(copy, {
 			voter: survivor.identity.memberId,
 			ids: newcomers.map(({ id }) => id),
-			revision: replayed.end.revision + bumpRevision,
+			revision: replayed.end.revision + bump,
 		});
 		markCleanStop(copy);
 		finishDirectory(copy, survivor.directory);

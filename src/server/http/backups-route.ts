@@ -13,6 +13,7 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { BackupState } from '../../protocol/interfaces/dashboard-state.ts';
 import { describeMember } from '../../protocol/versions/features.ts';
 import { clusterVersions } from '../../state/members/versions.ts';
+import { isWritable, readMigration } from '../../state/migration/record.ts';
 import { allowOnly, type HttpRoute, parametersOf, pathOf, sendJson, sendText } from './router.ts';
 
 /** `value` is JSON-serializable. */
@@ -89,6 +90,9 @@ function sendState(response: ServerResponse, state: BackupState | null, worker: 
 }
 
 function whyNoState({ reader, leaderView }: Pick<ApiWorker, 'reader' | 'leaderView'>): string {
+	if (!isWritable(reader.read(readMigration))) {
+		return 'backups are paused until the cutover of the migration from etcd';
+	}
 	const leader = reader.read(clusterVersions).members.find(({ slot }) => slot === leaderView.leader);
 	if (leader === undefined) {
 		return 'backups are scheduled by the leader, and the cluster has no leader';

@@ -18,6 +18,7 @@ import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { BootstrapBody } from '../../../state/members/commands.ts';
 import { bootstrap } from '../../../state/members/table.ts';
+import { isWritable, readMigration } from '../../../state/migration/record.ts';
 import { beginCompaction } from '../../../state/mvcc/compaction.ts';
 import { type StoreState, writeStoreState } from '../../../state/mvcc/store-state.ts';
 import { beginLog } from '../../../storage/etcd/new-log.ts';
@@ -82,6 +83,8 @@ export class RevisionInOtherBase extends Error {
 	}
 }
 
+const BEFORE_CUTOVER =
+	'the recovery point is before the cutover of the migration from etcd: choose a later point with --at, or import a snapshot of etcd';
 const INLINE_EXECUTOR: Executor = { run: (work) => work() };
 
 /** Restores into a data directory that has no log or store. */
@@ -103,6 +106,9 @@ export async function restoreToPoint(options: PitrOptions, ports: RestorePorts):
 			const other = baseAt(recoveryPoint.revision, chains);
 			const ends = `--at-revision=${recoveryPoint.revision}: the log archive ends at revision ${revision}`;
 			throw other === null ? new FatalError('snapshot_unusable', ends) : new RevisionInOtherBase(other);
+		}
+		if (!isWritable(environment.engine.read(readMigration))) {
+			throw new FatalError('snapshot_unusable', BEFORE_CUTOVER);
 		}
 		const { hash } = environment.engine.read(hashOf);
 		const point = { index: index as Index, term: appliedTerm as Term };

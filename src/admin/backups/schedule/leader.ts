@@ -29,6 +29,8 @@ export interface SchedulePorts {
 	readonly findNewest: (marker: RestoreMarker | null) => Promise<Outcome<ListedBackup | null>>;
 	/** The cluster's current revision, or null if it cannot be determined now. */
 	readonly revision: () => Promise<number | null>;
+	/** True if the data came from a migration from etcd. Defaults to false. */
+	readonly isMigrated?: () => boolean;
 	/** Unix milliseconds. */
 	readonly now: () => number;
 	readonly logger: Logger;
@@ -153,6 +155,10 @@ export class BackupSchedule {
 		// Cap backup times at the current time, so that a member whose clock is ahead cannot delay the next backup.
 		const dated = known.flatMap((backup) => (backup === null ? [] : [{ ...pick(backup), at: Math.min(backup.at, now()) }]));
 		this.#newest = dated.toSorted((a, b) => b.at - a.at)[0] ?? null;
+		// A backup of the empty cluster predates the migration, and must not delay the first backup of the data.
+		if (this.#newest?.revision === 1 && this.#ports.isMigrated?.() === true) {
+			this.#newest = null;
+		}
 		this.#restoredAt = Math.max(0, ...seen.map(({ restoredAt }) => restoredAt));
 		const [maker, report] = [...reports].find(([, { isMaking }]) => isMaking) ?? [];
 		if (maker !== undefined && report !== undefined) {

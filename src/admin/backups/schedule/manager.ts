@@ -32,6 +32,8 @@ export interface BackupManagerOptions {
 
 export interface BackupManagerPorts {
 	readonly leads: () => boolean;
+	/** True if the data came from a migration from etcd. Defaults to false. */
+	readonly isMigrated?: () => boolean;
 	/** The leader's ID in hex, or empty if there is none. */
 	readonly leader: () => string;
 	readonly members: () => readonly ScheduledMember[];
@@ -80,6 +82,7 @@ export class BackupManager {
 		this.#schedule = new BackupSchedule(settings, {
 			selfId,
 			leads,
+			isMigrated: () => ports.isMigrated?.() === true,
 			members,
 			request: (id, order) => this.#order(id, order),
 			findNewest: (restored) => runWork<'newest'>({ task: 'newest', settings, clusterId, marker: restored }),
