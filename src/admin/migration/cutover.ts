@@ -13,6 +13,8 @@ import { reach, type Session } from './session.ts';
 /** If the store needs longer to reach the source's revision, the pause of the writes would be too long. */
 const LAG_MILLISECONDS_MAX = 500;
 const LAG_CHECKS_MAX = 10;
+/** A comparison that a compaction has interrupted is repeated for this long. */
+const COMPARE_MILLISECONDS_MAX = 120_000;
 /** A cutover is rolled back if it holds the writes for longer. */
 const PAUSE_MILLISECONDS_MAX = 3_000;
 
@@ -36,8 +38,11 @@ export async function cutOver(session: Session, monitor: Monitor): Promise<void>
 /** Returns the reason why the cutover is refused, or an empty string. */
 async function prepare(session: Session, monitor: Monitor): Promise<string> {
 	const { local, source, migration, signal } = session;
-	if ((await monitor.compare()) === null) {
-		return 'compactions interrupted every comparison of the hashes';
+	const began = performance.now();
+	while ((await monitor.compare()) === null) {
+		if (performance.now() - began > COMPARE_MILLISECONDS_MAX) {
+			return `compactions interrupted every comparison of the hashes for ${COMPARE_MILLISECONDS_MAX} ms: compact less often`;
+		}
 	}
 	await syncLeases(session, true);
 	await syncAuth(session, true);
