@@ -60,7 +60,8 @@ function testStart(state) {
 		for (const member of pair.quorate) {
 			const keys = await eventually(() => filesOf(member.dataDir).find((file) => file.endsWith('.key')) ?? null, { what: 'the key file' });
 			assert.equal(statSync(keys).mode & 0o077, 0);
-			const small = filesOf(member.dataDir).filter((file) => statSync(file).size < 2 ** 28);
+			// A temporary file can be renamed between the listing and the read.
+			const small = filesOf(member.dataDir).filter((file) => !file.endsWith('.tmp') && statSync(file).size < 2 ** 28);
 			for (const content of [
 				member.tail(10_000),
 				await pair.migrate('status').then(({ stdout }) => stdout),

@@ -12,6 +12,7 @@ import { APP, type MigrationPair, ROOT } from './migration-pair.ts';
 const PREFIX = { key: '/app/', range_end: '/app0' };
 const KEYS = 4;
 const LEASE_SECONDS = 10;
+const PART_REQUESTS = 100;
 /** Compactions leave this many revisions, so that a watcher that moves can resume. */
 const KEPT_REVISIONS = 300;
 /** What a client of etcd gets once etcd is fenced. The request had no effect. */
@@ -61,7 +62,12 @@ export class MigrationLoad {
 				this.counts.compactions > before.compactions,
 				this.counts.locks > before.locks,
 			].every(Boolean);
-		await eventually(isDone, { what: `${requests} more requests`, withinMs: 120_000 });
+		// Only a stall is a failure: the time for all requests depends on the machine.
+		for (let part = 1; part * PART_REQUESTS < requests; part++) {
+			const hasPart = () => this.errors.length > 0 || sides.every((side) => this.counts[side] >= before[side] + part * PART_REQUESTS);
+			await eventually(hasPart, { what: `${PART_REQUESTS} more requests` });
+		}
+		await eventually(isDone, { what: 'the last requests, a compaction and a lock' });
 	}
 
 	/** Compactions continue, but keep the current revision and later ones. */
