@@ -60,13 +60,13 @@ function testStart(state) {
 		for (const member of pair.quorate) {
 			const keys = await eventually(() => filesOf(member.dataDir).find((file) => file.endsWith('.key')) ?? null, { what: 'the key file' });
 			assert.equal(statSync(keys).mode & 0o077, 0);
+			const readSmallFiles = () =>
+				filesOf(member.dataDir)
+					.filter((file) => statSync(file).size < 2 ** 28)
+					.map((file) => readFileSync(file));
 			// A temporary file can be renamed between the listing and the read.
-			const small = filesOf(member.dataDir).filter((file) => !file.endsWith('.tmp') && statSync(file).size < 2 ** 28);
-			for (const content of [
-				member.tail(10_000),
-				await pair.migrate('status').then(({ stdout }) => stdout),
-				...small.map((file) => readFileSync(file)),
-			]) {
+			const files = await eventually(readSmallFiles, { what: 'the files of the member' });
+			for (const content of [member.tail(10_000), await pair.migrate('status').then(({ stdout }) => stdout), ...files]) {
 				assert.ok(secrets.every((secret) => !content.includes(secret)));
 			}
 		}
