@@ -10,6 +10,8 @@ import { isEtcdError, SourceClient } from './source.ts';
 import { v2Obstacles } from './survey.ts';
 
 const ENDPOINTS_MAX = 16;
+const SAME_CLUSTER_ID =
+	'--source names this cluster itself, or one with the same cluster ID: in that case, create this cluster with another --initial-cluster-token';
 
 /** Returns the source's cluster ID, or throws a LocalError with the reason for refusing the request. */
 export async function checkSource(request: MigrationStart, own: { readonly clusterId: string; readonly isAuthEnabled: boolean }): Promise<string> {
@@ -20,7 +22,7 @@ export async function checkSource(request: MigrationStart, own: { readonly clust
 		const ids = await clusterIdsOf(source);
 		const [clusterId = ''] = ids;
 		if (ids.size > 1 || BigInt(`0x${clusterId}`) === BigInt(`0x${own.clusterId}`)) {
-			throw refusal(ids.size > 1 ? `--source names members of different clusters: ${[...ids].join(', ')}` : '--source names this cluster itself');
+			throw refusal(ids.size > 1 ? `--source names members of different clusters: ${[...ids].join(', ')}` : SAME_CLUSTER_ID);
 		}
 		// This call needs the root role, as snapshots and hashes do.
 		await source.call('Auth/UserList', pb.AuthUserListRequest.encode({}), pb.AuthUserListResponse);
