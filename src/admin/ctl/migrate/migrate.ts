@@ -11,12 +11,20 @@ import { type Session, textOfError } from '../session.ts';
 
 type Status = ReturnType<typeof quoratepb.MigrationStatusResponse.decode>;
 
+interface PollOptions {
+	readonly sessions?: readonly Session[];
+	/** If false, the member also asks etcd for its revision. */
+	readonly isLocal?: boolean;
+}
+
 const POLL_MILLISECONDS = 100;
 const PROGRESS_MILLISECONDS = 2_000;
 /** Long enough for the member's own calls to etcd to time out. */
 const CALL_MILLISECONDS = 20_000;
 /** A command stops waiting if the cluster does not respond, or cannot reach etcd, for this long. */
 const STUCK_MILLISECONDS = 30_000;
+/** `start` returns once the copy is at most this far behind etcd. */
+const LAG_MILLISECONDS_MAX = 1_000;
 const SWITCHED = ['switched', 'done'];
 
 const RETIREMENT = [
@@ -53,7 +61,7 @@ export async function start(context: Context): Promise<void> {
 	const own = await session.connection();
 	const asSource = user === null ? session : session.other(async () => ({ ...own, user }));
 	try {
-		const found = await poll(context, ({ phase }) => phase !== 'loading', [session, asSource]);
+		const found = await poll(context, caughtUpCheck(), { sessions: [session, asSource], isLocal: false });
 		if (found.phase === 'aborted' || found.phase === 'failed') {
 			throw new Failure(EXIT.error, found.blockers.join('; '));
 		}
@@ -61,6 +69,21 @@ export async function start(context: Context): Promise<void> {
 	} finally {
 		await asSource.close();
 	}
+}
+
+/** After the load, the copy lacks the writes that etcd has accepted since its snapshot. If etcd has compacted them, another load follows. */
+function caughtUpCheck(): (status: Status) => boolean {
+	let target = { revision: 0, seenAt: Number.NEGATIVE_INFINITY };
+	return ({ phase, revision, source_revision: sourceRevision }) => {
+		if (phase !== 'following') {
+			return phase !== 'loading';
+		}
+		if (performance.now() - target.seenAt > LAG_MILLISECONDS_MAX) {
+			// The revision is 0 if etcd does not respond.
+			target = { revision: Number(sourceRevision) || Number.POSITIVE_INFINITY, seenAt: performance.now() };
+		}
+		return Number(revision) >= target.revision;
+	};
 }
 
 export async function status(context: Context): Promise<void> {
@@ -123,16 +146,20 @@ export async function abort(context: Context): Promise<void> {
 }
 
 /** Survives a leader change or the loss of an endpoint. If a session's login is rejected, the next session takes over. */
-async function poll({ session, warn }: Context, isDone: (status: Status) => boolean, sessions: readonly Session[] = [session]): Promise<Status> {
+async function poll(
+	{ session, warn }: Context,
+	isDone: (status: Status) => boolean,
+	{ sessions = [session], isLocal = true }: PollOptions = {},
+): Promise<Status> {
 	let [at, shown, shownAt, workedAt] = [0, '', 0, performance.now()];
 	for (;;) {
 		let problem = '';
 		try {
-			const { message: found } = await (sessions[at] ?? session).call(MIGRATION.status, { local: true });
+			const { message: found } = await (sessions[at] ?? session).call(MIGRATION.status, { local: isLocal }, isLocal ? undefined : CALL_MILLISECONDS);
 			if (isDone(found)) {
 				return found;
 			}
-			problem = found.blockers.find((text) => text.startsWith('following etcd was interrupted')) ?? '';
+			problem = found.blockers.find((text) => /^(following etcd was interrupted|this member cannot read from etcd)/.test(text)) ?? '';
 			problem = problem !== '' && found.phase === 'unfencing' ? `etcd may still be fenced, and reject writes: ${problem}` : problem;
 			const progress = problem || progressOf(found);
 			if (progress !== shown && performance.now() - shownAt >= PROGRESS_MILLISECONDS) {
@@ -154,7 +181,10 @@ async function poll({ session, warn }: Context, isDone: (status: Status) => bool
 	}
 }
 
-function progressOf({ phase, revision, load_revision: target }: Status): string {
+function progressOf({ phase, revision, load_revision: target, source_revision: sourceRevision }: Status): string {
+	if (phase === 'following') {
+		return `Catching up with etcd: revision ${revision} of ${sourceRevision}`;
+	}
 	if (phase === 'loading') {
 		return Number(target) <= Number(revision) ? "Downloading etcd's snapshot" : `Loading etcd's snapshot: revision ${revision} of ${target}`;
 	}
