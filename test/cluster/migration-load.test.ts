@@ -14,6 +14,10 @@ for (const version of ETCD_VERSIONS) {
 			const pair = await startPair({ version });
 			const load = new MigrationLoad(pair);
 			Object.assign(state, { pair, load });
+			// With this much data, requests take a detour during each comparison of the hashes.
+			for (let i = 0; i < 18; i++) {
+				await pair.caller(pair.etcd[0]).put(`/ballast/${i}`, 'x'.repeat(2 ** 20));
+			}
 			await load.start('etcd');
 			await load.advance(REQUESTS, ['etcd']);
 			await pair.start();

@@ -3,6 +3,8 @@ import { setTimeout as delay, setImmediate as nextIteration } from 'node:timers/
 import { CODES } from '../../base/error-codes.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';
 import { compactRevision } from '../../state/mvcc/store-state.ts';
+import { endangersLeases, hashReference, type Reference } from './detour.ts';
+import type { Follower } from './follower.ts';
 import { reach, type Session } from './session.ts';
 import type { SourceHash } from './source.ts';
 
@@ -16,7 +18,7 @@ export interface Comparison {
 
 const REACH_MILLISECONDS = 30_000;
 const ATTEMPTS_MAX = 5;
-const RECORDS_PER_ITERATION = 1_000;
+const RECORDS_PER_ITERATION = 128;
 const PEER_RETRY_MILLISECONDS = 200;
 
 /** etcd has no cheap call that returns its compaction revision, so this searches for the oldest readable revision, up to the store's own. */
@@ -33,14 +35,11 @@ export async function syncCompaction({ source, local }: Session): Promise<void> 
 	await local.step({ kind: 'compact', revision: readable });
 }
 
-/** Members that do not respond are left out. Returns null if compactions interrupted every attempt. */
-export async function compareHashes(session: Session): Promise<Comparison | null> {
-	const { source, local, hashMilliseconds } = session;
+/** Leaves out members that do not respond, and a leader whose hash would endanger leases. Returns null if compactions interrupted every attempt. */
+export async function compareHashes(session: Session, follower: Follower): Promise<Comparison | null> {
+	const { local } = session;
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-		await source.head();
-		const began = performance.now();
-		const reference = await source.hash(0, hashMilliseconds);
-		const sourceMilliseconds = performance.now() - began;
+		const reference = await hashReference(session, follower);
 		await reach(session, reference.revision, REACH_MILLISECONDS);
 		if (reference.compactRevision > local.read(compactRevision)) {
 			await local.step({ kind: 'compact', revision: reference.compactRevision });
@@ -56,8 +55,8 @@ export async function compareHashes(session: Session): Promise<Comparison | null
 		const differing = all.filter(({ hash }) => hash !== null && isComparable(hash) && hash.hash !== reference.hash);
 		if (differing.length > 0 || (own !== null && all.every(({ hash }) => hash === null || isComparable(hash)))) {
 			const hashes = differing.map(({ name, hash }) => `${name} has ${hash?.hash}`).join(', ');
-			const difference = `the data differs at revision ${reference.revision}: etcd at ${source.options.endpoints[0]} has the hash ${reference.hash}, but ${hashes}`;
-			return { revision: reference.revision, difference: differing.length === 0 ? '' : difference, sourceMilliseconds };
+			const difference = `the data differs at revision ${reference.revision}: etcd at ${reference.endpoint} has the hash ${reference.hash}, but ${hashes}`;
+			return { revision: reference.revision, difference: differing.length === 0 ? '' : difference, sourceMilliseconds: reference.milliseconds };
 		}
 	}
 	return null;
@@ -98,15 +97,16 @@ async function peerHashes({ peerHashes: fetch, signal }: Session, { revision, co
 }
 
 /** The members are hashed one after another, so that only one of them is busy at a time. */
-async function otherSourceHashes(
-	{ source, migration, hashMilliseconds }: Session,
-	{ revision, compactRevision: compacted }: SourceHash,
-): Promise<readonly Named[]> {
+async function otherSourceHashes(session: Session, { revision, compactRevision: compacted, endpoint: hashed }: Reference): Promise<readonly Named[]> {
+	const { source, migration, hashMilliseconds } = session;
 	const hashes: Named[] = [];
-	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.options.endpoints[0])) {
+	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.options.endpoints[0] && each !== hashed)) {
 		const member = source.at(endpoint);
 		try {
 			await member.head();
+			if (endangersLeases(session, await member.status())) {
+				continue;
+			}
 			// etcd cannot hash its compaction revision by number.
 			const hash = await member.hash(revision === compacted ? 0 : revision, hashMilliseconds);
 			hashes.push({ name: `etcd at ${endpoint}`, hash: hash.revision === revision ? hash : OVERTAKEN });

@@ -138,9 +138,9 @@ export class Driver {
 
 	/** Returns once a cutover is committed. */
 	async #follow(session: Session): Promise<void> {
-		const monitor = new Monitor(session);
 		const watching = new AbortController();
 		const follower = new Follower({ ...session, signal: AbortSignal.any([session.signal, watching.signal]) });
+		const monitor = new Monitor(session, follower);
 		const supervise = async (): Promise<void> => {
 			while (session.migration().phase !== 'sealing') {
 				await monitor.run();

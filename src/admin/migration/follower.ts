@@ -10,7 +10,7 @@ import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { encodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import { RecordBatches } from './record-batches.ts';
 import type { Session } from './session.ts';
-import { Diverged } from './source.ts';
+import { Diverged, type SourceClient } from './source.ts';
 
 /** The watch cannot supply the revisions that the store lacks. */
 export class NeedsSnapshot extends Error {}
@@ -22,6 +22,12 @@ const CHECK_MILLISECONDS = 250;
 const SILENCE_MILLISECONDS = 10_000;
 const ALL_KEYS = Uint8Array.of(0);
 
+/** The last event of one watch, or the last event that was accepted from any watch. */
+interface Position {
+	main: number;
+	sub: number;
+}
+
 export class Follower {
 	/** The source's revision at the last check, minus the store's revision at that time. */
 	lag = 0;
@@ -29,17 +35,18 @@ export class Follower {
 	readonly #batches: RecordBatches;
 	/** The store's revision when the watch began. */
 	readonly #start: number;
-	#main: number;
-	#sub = 0;
+	readonly #accepted: Position;
 	/** The revisions of the events at `#start` are only compared. Within that revision, the last event of each key must match the store. */
 	readonly #mismatches = new Set<string>();
 	#activeAt = performance.now();
 	#proposing: Promise<void> | null = null;
+	#isBlocked = false;
+	#fail: (error: unknown) => void = () => {};
 
 	constructor(session: Session) {
 		this.#session = session;
 		this.#start = session.local.revision;
-		this.#main = this.#start;
+		this.#accepted = { main: this.#start, sub: 0 };
 		this.#batches = new RecordBatches(this.#start, session);
 	}
 
@@ -47,23 +54,47 @@ export class Follower {
 	async run(): Promise<void> {
 		await this.#checkRevision();
 		await new Promise((_, fail) => {
-			this.#watch(fail).catch(fail);
+			this.#fail = fail;
+			// Before 3.4.34 and 3.5.16, a watch from the next revision would silently miss a deletion if the source was compacted at exactly that revision
+			// (etcd-io/etcd#18089). The watch therefore starts at a revision that the store already has.
+			this.#watch(this.#session.source, this.#start, this.#session.signal).catch(fail);
 			this.#monitor().catch(fail);
 		});
 	}
 
 	/**
-	 * The watch starts at a revision that the store already has. Before 3.4.34 and 3.5.16, a watch from the next revision would silently miss a deletion
-	 * if the source was compacted at exactly that revision (etcd-io/etcd#18089).
+	 * Runs `work`, during which the session's member may stop applying writes. In the meantime, a second watch on `standby` supplies the events. The
+	 * first watch stays open, because a new one from an earlier revision could be overtaken by a compaction.
 	 */
-	async #watch(fail: (error: unknown) => void): Promise<void> {
-		const { source, signal } = this.#session;
+	async whileBlocked<Result>(standby: SourceClient | null, work: () => Promise<Result>): Promise<Result> {
+		const finished = new AbortController();
+		this.#isBlocked = true;
+		if (standby !== null) {
+			// If this watch fails, the events only arrive later.
+			this.#watch(standby, 0, AbortSignal.any([this.#session.signal, finished.signal])).catch(() => {});
+		}
+		try {
+			return await work();
+		} finally {
+			this.#isBlocked = false;
+			finished.abort();
+		}
+	}
+
+	/** A `start` of 0 watches the revisions after the member's current one. */
+	async #watch(source: SourceClient, start: number, signal: AbortSignal): Promise<void> {
+		const { local, hashMilliseconds } = this.#session;
 		const call = await source.stream('Watch/Watch', signal);
-		const create = { key: ALL_KEYS, range_end: ALL_KEYS, start_revision: longFromNumber(this.#start), fragment: true };
+		const create = { key: ALL_KEYS, range_end: ALL_KEYS, start_revision: longFromNumber(start), fragment: true };
 		call.write(pb.WatchRequest.encode({ create_request: create }).finish());
+		const position = { main: start, sub: 0 };
 		for await (const bytes of call.messages) {
-			this.#receive(pb.WatchResponse.decode(bytes));
-			this.#proposing ??= this.#proposeAll().catch(fail);
+			const response = pb.WatchResponse.decode(bytes);
+			if (start === 0 && response.created) {
+				await local.until(() => local.revision >= (response.header?.revision?.toNumber() ?? 0), hashMilliseconds, signal);
+			}
+			this.#receive(response, position);
+			this.#proposing ??= this.#proposeAll().catch(this.#fail);
 			if (this.#batches.bytes > BUFFER_BYTES_MAX) {
 				await this.#proposing;
 			}
@@ -79,7 +110,7 @@ export class Follower {
 		this.#proposing = null;
 	}
 
-	#receive(response: ReturnType<typeof pb.WatchResponse.decode>): void {
+	#receive(response: ReturnType<typeof pb.WatchResponse.decode>, position: Position): void {
 		if (response.compact_revision.toNumber() > 0) {
 			throw new NeedsSnapshot(`etcd has compacted its history up to revision ${response.compact_revision.toNumber()}`);
 		}
@@ -89,15 +120,18 @@ export class Follower {
 			);
 		}
 		for (const event of response.events) {
-			this.#add(event);
+			this.#add(event, position);
 		}
 		if (!response.fragment) {
 			this.#checkOverlap();
-			this.#batches.complete();
+			// The other watch may be ahead, and in the middle of a revision.
+			if (position.main === this.#accepted.main) {
+				this.#batches.complete();
+			}
 		}
 	}
 
-	#add({ type, kv: given }: mvccpb.Event.$Properties): void {
+	#add({ type, kv: given }: mvccpb.Event.$Properties, position: Position): void {
 		const main = given?.mod_revision?.toNumber() ?? 0;
 		const tombstone = Boolean(type);
 		const kv = {
@@ -108,17 +142,21 @@ export class Follower {
 			value: given?.value ?? EMPTY_BYTES,
 			lease: tombstone ? 0n : bigintFromLong(given?.lease ?? longFromNumber(0)),
 		};
-		if (main === this.#start && this.#main === this.#start) {
+		if (main === this.#start && this.#accepted.main === this.#start) {
 			this.#compare({ main, sub: 0, tombstone, kv });
 			return;
 		}
 		this.#checkOverlap();
-		if ((main !== this.#main && main !== this.#main + 1) || kv.key.length === 0) {
-			throw new NeedsSnapshot(`etcd's watch went from revision ${this.#main} to ${main}`);
+		const accepted = this.#accepted;
+		if (main < position.main || main > accepted.main + 1 || kv.key.length === 0) {
+			throw new NeedsSnapshot(`etcd's watch went from revision ${position.main} to ${main}`);
 		}
-		this.#sub = main === this.#main ? this.#sub + 1 : 0;
-		this.#main = main;
-		this.#batches.add({ main, sub: this.#sub, tombstone, kv });
+		const sub = main === position.main ? position.sub + 1 : 0;
+		Object.assign(position, { main, sub });
+		if (main > accepted.main || (main === accepted.main && sub > accepted.sub)) {
+			Object.assign(accepted, position);
+			this.#batches.add({ main, sub, tombstone, kv });
+		}
 	}
 
 	#compare({ tombstone, kv }: NewRecord): void {
@@ -138,8 +176,10 @@ export class Follower {
 	async #monitor(): Promise<void> {
 		for (;;) {
 			await delay(CHECK_MILLISECONDS, undefined, { signal: this.#session.signal });
-			await this.#checkRevision();
-			if (this.lag === 0) {
+			if (!this.#isBlocked) {
+				await this.#checkRevision();
+			}
+			if (this.lag === 0 || this.#isBlocked) {
 				this.#activeAt = performance.now();
 			} else if (performance.now() - this.#activeAt > SILENCE_MILLISECONDS) {
 				throw new Error(`etcd's watch has delivered nothing for ${SILENCE_MILLISECONDS} ms`);

@@ -25,6 +25,8 @@ export interface SourceClients {
 	readonly admin: SourceClient;
 	/** Does not log in, for calls with the token of a client. */
 	readonly anonymous: SourceClient;
+	/** True if the clients begin with the endpoint of a detour (detour.ts). */
+	readonly isDetour: boolean;
 }
 
 export interface ForwarderPorts {
@@ -152,7 +154,9 @@ export class Forwarder implements Router {
 					return await this.#send(write, source);
 				}
 			} catch (error) {
-				if (!(error instanceof RpcError) || !(error.outcome === 'unsent' || TRANSIENT.has(error.message))) {
+				// A simple token expires on each member of etcd that it is not used on, so it may still be valid after the detour.
+				const isDetourExpired = source?.isDetour === true && isEtcdError(error, CODES.invalid_auth_token.text);
+				if (!(error instanceof RpcError) || !(error.outcome === 'unsent' || TRANSIENT.has(error.message) || isDetourExpired)) {
 					return failureOf(error);
 				}
 				code = CODE_OF_TEXT.get(error.message) ?? CODES.source_unavailable.code;

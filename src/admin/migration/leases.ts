@@ -77,6 +77,15 @@ async function guardLease({ source, local }: Session, id: bigint): Promise<numbe
 	return here !== null && here <= there.remaining + 1 ? request(true) : here;
 }
 
+/** In seconds. Infinite without leases. */
+export function shortestTtl(session: Session): number {
+	let shortest = Number.POSITIVE_INFINITY;
+	for (const ttl of localLeases(session).values()) {
+		shortest = Math.min(shortest, ttl);
+	}
+	return shortest;
+}
+
 /** Maps IDs to granted TTLs. */
 function localLeases({ local }: Session): Map<bigint, number> {
 	const leases = new Map<bigint, number>();

@@ -2,7 +2,9 @@
 import type { Report } from '../../state/migration/record.ts';
 import { syncAuth } from './access.ts';
 import { compareHashes, syncCompaction } from './comparison.ts';
+import { endDetour } from './detour.ts';
 import { clearFences } from './fence.ts';
+import type { Follower } from './follower.ts';
 import { syncLeases } from './leases.ts';
 import type { Session } from './session.ts';
 import { Diverged } from './source.ts';
@@ -24,10 +26,12 @@ const TICK_MILLISECONDS = 100;
 
 export class Monitor {
 	readonly #session: Session;
+	readonly #follower: Follower;
 	readonly #tasks: readonly Task[];
 
-	constructor(session: Session) {
+	constructor(session: Session, follower: Follower) {
 		this.#session = session;
+		this.#follower = follower;
 		this.#tasks = [
 			{ milliseconds: 500, factor: 10, run: () => syncCompaction(session), dueAt: 0 },
 			{ milliseconds: 1_000, factor: 10, run: () => syncAuth(session, false), dueAt: 0 },
@@ -74,7 +78,8 @@ export class Monitor {
 	/** Returns the cost for the source, or null if no comparison was possible. */
 	async compare(): Promise<number | null> {
 		const { migration, logger } = this.#session;
-		const found = await compareHashes(this.#session);
+		const found = await compareHashes(this.#session, this.#follower);
+		await endDetour(this.#session);
 		if (found === null) {
 			return null;
 		}

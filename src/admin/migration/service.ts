@@ -14,7 +14,7 @@ import { Forwarder, type SourceClients } from './forwarder.ts';
 import type { KeyFiles } from './key-files.ts';
 import { LocalError } from './local-store.ts';
 import type { MemberPorts } from './session.ts';
-import { SourceClient } from './source.ts';
+import { SourceClient, type SourceOptions } from './source.ts';
 import { checkSource } from './start.ts';
 
 export interface ServiceOptions {
@@ -44,7 +44,8 @@ export class MigrationService {
 	readonly #options: ServiceOptions;
 	readonly #ports: ServicePorts;
 	readonly #timer: NodeJS.Timeout;
-	#connection: { readonly keyId: string; readonly clients: SourceClients } | null = null;
+	/** `detours` has the clients for each endpoint that has been a detour. */
+	#connection: { readonly keyId: string; readonly clients: SourceClients; readonly detours: Map<string, SourceClients> } | null = null;
 	#driving: { readonly driver: Driver; readonly stop: AbortController; readonly keyId: string } | null = null;
 	#fetchKeyAt = 0;
 
@@ -52,7 +53,7 @@ export class MigrationService {
 		this.#options = options;
 		this.#ports = ports;
 		const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
-		this.forwarder = new Forwarder({ ...options, ids }, { ...ports, clients: () => this.#clients() });
+		this.forwarder = new Forwarder({ ...options, ids }, { ...ports, clients: () => this.#routedClients() });
 		this.#timer = setInterval(() => this.#tick(), TICK_MILLISECONDS).unref();
 	}
 
@@ -170,11 +171,28 @@ export class MigrationService {
 	}
 
 	#mustClients(): SourceClients {
-		const clients = this.#clients();
+		const clients = this.#routedClients();
 		if (clients === null) {
 			throw new LocalError(CODES.source_unavailable.code, NO_CREDENTIALS);
 		}
 		return clients;
+	}
+
+	#routedClients(): SourceClients | null {
+		const clients = this.#clients();
+		const detour = this.#ports.local.migration?.report.detour ?? '';
+		const detours = this.#connection?.detours;
+		if (clients === null || detours === undefined || detour === '') {
+			return clients;
+		}
+		const { options } = clients.admin;
+		if (!options.endpoints.includes(detour)) {
+			// A repeated start has replaced the endpoints.
+			return clients;
+		}
+		const routed = detours.get(detour) ?? openClients({ ...options, endpoints: [...new Set([detour, ...options.endpoints])] }, true);
+		detours.set(detour, routed);
+		return routed;
 	}
 
 	#clients(): SourceClients | null {
@@ -191,13 +209,9 @@ export class MigrationService {
 			if (source === undefined || key === null || encrypted === null) {
 				return null;
 			}
-			const credentials = decryptCredentials(key, encrypted);
-			const clients = {
-				admin: new SourceClient({ ...source, credentials }),
-				anonymous: new SourceClient({ ...source, credentials: { ...credentials, user: '' } }),
-			};
+			const clients = openClients({ ...source, credentials: decryptCredentials(key, encrypted) }, false);
 			this.#disconnect(this.#options.requestMilliseconds);
-			this.#connection = { keyId: source.keyId, clients };
+			this.#connection = { keyId: source.keyId, clients, detours: new Map() };
 			return clients;
 		} catch {
 			// A damaged key file is reported like a missing one.
@@ -207,11 +221,13 @@ export class MigrationService {
 
 	/** Calls in flight get `milliseconds` to finish. */
 	#disconnect(milliseconds: number): void {
-		const clients = this.#connection?.clients;
+		const all = this.#connection === null ? [] : [this.#connection.clients, ...this.#connection.detours.values()];
 		this.#connection = null;
 		const close = (): void => {
-			clients?.admin.close();
-			clients?.anonymous.close();
+			for (const { admin, anonymous } of all) {
+				admin.close();
+				anonymous.close();
+			}
 		};
 		if (milliseconds === 0) {
 			close();
@@ -219,4 +235,9 @@ export class MigrationService {
 			setTimeout(close, milliseconds).unref();
 		}
 	}
+}
+
+function openClients(options: SourceOptions, isDetour: boolean): SourceClients {
+	const anonymous = new SourceClient({ ...options, credentials: { ...options.credentials, user: '' } });
+	return { admin: new SourceClient(options), anonymous, isDetour };
 }

@@ -1,4 +1,4 @@
-/** One session of the driver. It lasts from a claim of the migration to the first error, and uses a single member of the source throughout. */
+/** One session of the driver. It lasts from a claim of the migration to the first error, and uses a single member of the source, except for a detour. */
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
 import type { Migration } from '../../state/migration/record.ts';

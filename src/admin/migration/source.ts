@@ -28,6 +28,12 @@ export interface SourceHash {
 	readonly compactRevision: number;
 }
 
+export interface SourceStatus {
+	/** The part of the member's database file that is in use. */
+	readonly bytesInUse: number;
+	readonly isLeader: boolean;
+}
+
 /** The source is not the cluster, or does not have the history, that this store was copied from. The migration cannot continue. */
 export class Diverged extends Error {}
 
@@ -77,9 +83,9 @@ export class SourceClient {
 	}
 
 	/** A linearizable read: afterward, the member has applied every write that was acknowledged before. Fails if `at` is compacted. */
-	async head(at = 0): Promise<Head> {
+	async head(at = 0, timeoutMs = CALL_MILLISECONDS): Promise<Head> {
 		const request = pb.RangeRequest.encode({ key: LOWEST_KEY, count_only: true, revision: longFromNumber(at) });
-		return headOf((await this.call('KV/Range', request, pb.RangeResponse)).header, this.options.clusterId);
+		return headOf((await this.call('KV/Range', request, pb.RangeResponse, timeoutMs)).header, this.options.clusterId);
 	}
 
 	/** Like `head`, and also returns the revision at which the key was last written, or 0 if it does not exist. */
@@ -117,6 +123,11 @@ export class SourceClient {
 		return (
 			await this.call('Lease/LeaseKeepAlive', pb.LeaseKeepAliveRequest.encode({ ID: longFromBigint(id) }), pb.LeaseKeepAliveResponse)
 		).TTL.toNumber();
+	}
+
+	async status(): Promise<SourceStatus> {
+		const { header, leader, dbSizeInUse } = await this.call('Maintenance/Status', pb.StatusRequest.encode({}), pb.StatusResponse);
+		return { bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === hexFromLong(header?.member_id ?? longFromNumber(0)) };
 	}
 
 	/** A `revision` of 0 means the member's current revision. */

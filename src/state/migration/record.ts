@@ -30,6 +30,8 @@ export interface Report {
 	readonly obstacles: readonly string[];
 	/** The number of watch streams that other clients have open on the source. */
 	readonly sourceWatchers: number;
+	/** The endpoint to which the members forward requests while other members of the source are hashed. Empty or absent at other times. */
+	readonly detour?: string;
 }
 
 export interface Migration {

@@ -10,6 +10,7 @@ const { ACTIVATE, DEACTIVATE } = pb.AlarmRequest.AlarmAction;
 
 export class EtcdModel {
 	revision = 1;
+	bytesInUse = 0;
 	readonly keys = new Map<string, NewRecord['kv']>();
 	readonly leases = new Map<bigint, number>();
 	/** The member IDs of the CORRUPT alarms. */
@@ -55,6 +56,8 @@ export class EtcdModel {
 		switch (method) {
 			case 'Range':
 				return pb.RangeResponse.encode({ header });
+			case 'Status':
+				return pb.StatusResponse.encode({ header, leader: longFromNumber(1), dbSizeInUse: longFromNumber(this.bytesInUse) });
 			case 'AuthStatus':
 				return pb.AuthStatusResponse.encode({ header });
 			case 'LeaseLeases':

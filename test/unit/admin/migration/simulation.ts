@@ -71,6 +71,8 @@ class Simulation {
 		this.#clock = clock;
 		this.#random = new SeededRandom(plan.seed);
 		this.#etcd.ignoresMemberId = plan.ignoresMemberId ?? false;
+		// With a large source, the driver opens a second watch during each comparison.
+		this.#etcd.bytesInUse = (plan.seed % 2) * 2 ** 30;
 	}
 
 	async run(): Promise<Outcome> {
@@ -230,9 +232,11 @@ class Simulation {
 		};
 		const stream = async (_: string, { signal }: { signal: AbortSignal }): Promise<unknown> => {
 			let sent = 0;
+			let created: Uint8Array;
 			const isUp = (): boolean => !signal.aborted && this.#clock.now >= (this.#downUntil.get(endpoint) ?? 0);
 			const pause = (): Promise<void> => new Promise((resolve) => this.#clock.after(1 + this.#random.below(40), resolve));
 			async function* messages(): AsyncGenerator<Uint8Array> {
+				yield created;
 				for (; isUp(); await pause()) {
 					if (etcd.revision > sent) {
 						const events = etcd.eventsAfter(sent);
@@ -242,7 +246,8 @@ class Simulation {
 				}
 			}
 			const write = (bytes: Uint8Array): void => {
-				sent = (pb.WatchRequest.decode(bytes).create_request?.start_revision?.toNumber() ?? 0) - 1;
+				sent = (pb.WatchRequest.decode(bytes).create_request?.start_revision?.toNumber() || etcd.revision + 1) - 1;
+				created = pb.WatchResponse.encode({ created: true, header: { revision: etcd.revision } }).finish();
 			};
 			return { write, messages: messages() };
 		};
