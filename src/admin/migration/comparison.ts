@@ -35,11 +35,17 @@ export async function syncCompaction({ source, local }: Session): Promise<void> 
 	await local.step({ kind: 'compact', revision: readable });
 }
 
-/** Leaves out members that do not respond, and a leader whose hash would endanger leases. Returns null if compactions interrupted every attempt. */
+/**
+ * Leaves out members that do not respond, and a leader whose hash would endanger leases. Returns null if that leaves no member of the source, or if
+ * compactions interrupted every attempt.
+ */
 export async function compareHashes(session: Session, follower: Follower): Promise<Comparison | null> {
 	const { local } = session;
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const reference = await hashReference(session, follower);
+		if (reference === null) {
+			return null;
+		}
 		await reach(session, reference.revision, REACH_MILLISECONDS);
 		if (reference.compactRevision > local.read(compactRevision)) {
 			await local.step({ kind: 'compact', revision: reference.compactRevision });

@@ -13,8 +13,9 @@ import { reach, type Session } from './session.ts';
 /** If the store needs longer to reach the source's revision, the pause of the writes would be too long. */
 const LAG_MILLISECONDS_MAX = 500;
 const LAG_CHECKS_MAX = 10;
-/** A comparison that a compaction has interrupted is repeated for this long. */
+/** A comparison without a result is repeated for this long. */
 const COMPARE_MILLISECONDS_MAX = 120_000;
+const COMPARE_RETRY_MILLISECONDS = 1_000;
 /** A cutover is rolled back if it holds the writes for longer. */
 const PAUSE_MILLISECONDS_MAX = 3_000;
 
@@ -41,8 +42,9 @@ async function prepare(session: Session, monitor: Monitor): Promise<string> {
 	const began = performance.now();
 	while ((await monitor.compare()) === null) {
 		if (performance.now() - began > COMPARE_MILLISECONDS_MAX) {
-			return `compactions interrupted every comparison of the hashes for ${COMPARE_MILLISECONDS_MAX} ms: compact less often`;
+			return `the hashes could not be compared for ${COMPARE_MILLISECONDS_MAX} ms: etcd compacts too often, or only its leader responds`;
 		}
+		await local.until(() => false, COMPARE_RETRY_MILLISECONDS, signal);
 	}
 	await syncLeases(session, true);
 	await syncAuth(session, true);

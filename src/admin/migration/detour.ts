@@ -20,8 +20,11 @@ export interface Reference extends SourceHash {
 	readonly milliseconds: number;
 }
 
-/** Hashes one member at its current revision: the session's own, if that is safe. All others may then be hashed until `endDetour` is called. */
-export async function hashReference(session: Session, follower: Follower): Promise<Reference> {
+/**
+ * Hashes one member at its current revision: the session's own, if that is safe. All others may then be hashed until `endDetour` is called. Returns
+ * null if no member can be hashed safely.
+ */
+export async function hashReference(session: Session, follower: Follower): Promise<Reference | null> {
 	const { source, hashMilliseconds } = session;
 	const status = await source.status();
 	if (status.bytesInUse < DETOUR_BYTES_MIN) {
@@ -31,7 +34,8 @@ export async function hashReference(session: Session, follower: Follower): Promi
 	try {
 		if (session.migration().source.endpoints.length > 1 && endangersLeases(session, status)) {
 			if (standby === null) {
-				throw new Error("only etcd's leader responds, and leases could expire while it computes a hash");
+				session.logger.log('warn', "migration: cannot compare the hashes: only etcd's leader responds, and its hash could make leases expire");
+				return null;
 			}
 			await takeDetour(session, source);
 			return await hashNow(session, standby);

@@ -111,8 +111,11 @@ export class Follower {
 	}
 
 	#receive(response: ReturnType<typeof pb.WatchResponse.decode>, position: Position): void {
-		if (response.compact_revision.toNumber() > 0) {
-			throw new NeedsSnapshot(`etcd has compacted its history up to revision ${response.compact_revision.toNumber()}`);
+		const compacted = response.compact_revision.toNumber();
+		if (compacted > 0) {
+			// If the other watch has supplied the compacted revisions, a new watch is enough.
+			const isSupplied = compacted <= this.#accepted.main && this.#accepted.main > this.#start;
+			throw new (isSupplied ? Error : NeedsSnapshot)(`etcd has compacted its history up to revision ${compacted}`);
 		}
 		if (response.canceled) {
 			throw new Error(

@@ -25,8 +25,8 @@ export interface SourceClients {
 	readonly admin: SourceClient;
 	/** Does not log in, for calls with the token of a client. */
 	readonly anonymous: SourceClient;
-	/** True if the clients begin with the endpoint of a detour (detour.ts). */
-	readonly isDetour: boolean;
+	/** Set during a detour (detour.ts): the clients that are used at other times. */
+	readonly usual?: SourceClients;
 }
 
 export interface ForwarderPorts {
@@ -151,12 +151,10 @@ export class Forwarder implements Router {
 			}
 			try {
 				if (source !== null) {
-					return await this.#send(write, source);
+					return await this.#sendWithFallback(write, source);
 				}
 			} catch (error) {
-				// A simple token expires on each member of etcd that it is not used on, so it may still be valid after the detour.
-				const isDetourExpired = source?.isDetour === true && isEtcdError(error, CODES.invalid_auth_token.text);
-				if (!(error instanceof RpcError) || !(error.outcome === 'unsent' || TRANSIENT.has(error.message) || isDetourExpired)) {
+				if (!(error instanceof RpcError) || !(error.outcome === 'unsent' || TRANSIENT.has(error.message))) {
 					return failureOf(error);
 				}
 				code = CODE_OF_TEXT.get(error.message) ?? CODES.source_unavailable.code;
@@ -164,6 +162,18 @@ export class Forwarder implements Router {
 			await local.until(isHeld, RETRY_MILLISECONDS);
 		}
 		return isWritable(local.migration) ? null : failure(code);
+	}
+
+	/** A simple token expires on each member of etcd that it is not used on, so the usual member may accept a token that the detour rejects. */
+	async #sendWithFallback(write: Write, source: SourceClients): Promise<Written> {
+		try {
+			return await this.#send(write, source);
+		} catch (error) {
+			if (source.usual === undefined || !isEtcdError(error, CODES.invalid_auth_token.text)) {
+				throw error;
+			}
+			return this.#send(write, source.usual);
+		}
 	}
 
 	/** A client with a certificate has no token for the source. It is authorized here, with the source's users and roles. */

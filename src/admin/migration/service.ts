@@ -44,8 +44,9 @@ export class MigrationService {
 	readonly #options: ServiceOptions;
 	readonly #ports: ServicePorts;
 	readonly #timer: NodeJS.Timeout;
-	/** `detours` has the clients for each endpoint that has been a detour. */
-	#connection: { readonly keyId: string; readonly clients: SourceClients; readonly detours: Map<string, SourceClients> } | null = null;
+	#connection: { readonly keyId: string; readonly clients: SourceClients } | null = null;
+	/** Each detour gets new clients, because a channel stays on another endpoint after a failover. */
+	#detour: { readonly endpoint: string; readonly clients: SourceClients } | null = null;
 	#driving: { readonly driver: Driver; readonly stop: AbortController; readonly keyId: string } | null = null;
 	#fetchKeyAt = 0;
 
@@ -179,20 +180,18 @@ export class MigrationService {
 	}
 
 	#routedClients(): SourceClients | null {
-		const clients = this.#clients();
-		const detour = this.#ports.local.migration?.report.detour ?? '';
-		const detours = this.#connection?.detours;
-		if (clients === null || detours === undefined || detour === '') {
-			return clients;
+		const usual = this.#clients();
+		const endpoint = this.#ports.local.migration?.report.detour ?? '';
+		if (this.#detour?.endpoint !== endpoint) {
+			this.#endDetour(this.#options.requestMilliseconds);
 		}
-		const { options } = clients.admin;
-		if (!options.endpoints.includes(detour)) {
-			// A repeated start has replaced the endpoints.
-			return clients;
+		// A repeated start may have replaced the endpoints.
+		if (usual === null || !usual.admin.options.endpoints.includes(endpoint)) {
+			return usual;
 		}
-		const routed = detours.get(detour) ?? openClients({ ...options, endpoints: [...new Set([detour, ...options.endpoints])] }, true);
-		detours.set(detour, routed);
-		return routed;
+		const { options } = usual.admin;
+		this.#detour ??= { endpoint, clients: { ...openClients({ ...options, endpoints: [...new Set([endpoint, ...options.endpoints])] }), usual } };
+		return this.#detour.clients;
 	}
 
 	#clients(): SourceClients | null {
@@ -209,9 +208,9 @@ export class MigrationService {
 			if (source === undefined || key === null || encrypted === null) {
 				return null;
 			}
-			const clients = openClients({ ...source, credentials: decryptCredentials(key, encrypted) }, false);
+			const clients = openClients({ ...source, credentials: decryptCredentials(key, encrypted) });
 			this.#disconnect(this.#options.requestMilliseconds);
-			this.#connection = { keyId: source.keyId, clients, detours: new Map() };
+			this.#connection = { keyId: source.keyId, clients };
 			return clients;
 		} catch {
 			// A damaged key file is reported like a missing one.
@@ -219,25 +218,31 @@ export class MigrationService {
 		}
 	}
 
-	/** Calls in flight get `milliseconds` to finish. */
 	#disconnect(milliseconds: number): void {
-		const all = this.#connection === null ? [] : [this.#connection.clients, ...this.#connection.detours.values()];
+		closeClients(this.#connection?.clients, milliseconds);
 		this.#connection = null;
-		const close = (): void => {
-			for (const { admin, anonymous } of all) {
-				admin.close();
-				anonymous.close();
-			}
-		};
-		if (milliseconds === 0) {
-			close();
-		} else {
-			setTimeout(close, milliseconds).unref();
-		}
+		this.#endDetour(milliseconds);
+	}
+
+	#endDetour(milliseconds: number): void {
+		closeClients(this.#detour?.clients, milliseconds);
+		this.#detour = null;
 	}
 }
 
-function openClients(options: SourceOptions, isDetour: boolean): SourceClients {
-	const anonymous = new SourceClient({ ...options, credentials: { ...options.credentials, user: '' } });
-	return { admin: new SourceClient(options), anonymous, isDetour };
+function openClients(options: SourceOptions): SourceClients {
+	return { admin: new SourceClient(options), anonymous: new SourceClient({ ...options, credentials: { ...options.credentials, user: '' } }) };
+}
+
+/** Calls in flight get `milliseconds` to finish. */
+function closeClients(clients: SourceClients | undefined, milliseconds: number): void {
+	const close = (): void => {
+		clients?.admin.close();
+		clients?.anonymous.close();
+	};
+	if (milliseconds === 0) {
+		close();
+	} else if (clients !== undefined) {
+		setTimeout(close, milliseconds).unref();
+	}
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareHashes } from '../../../../src/admin/migration/comparison.ts';
+import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { MigratingStore } from '../../state/migration/store.ts';
 
 const GIGABYTE = 1e9;
@@ -26,6 +27,7 @@ async function hashed({ bytesInUse = GIGABYTE, endpoints = 'abc', leader = 'a', 
 	});
 	const session = {
 		source: at('a'),
+		logger: SILENT,
 		local: { revision: 1, read: (work) => store.engine.read(work), until: async (condition) => condition() },
 		migration: () => ({ ...store.migration, source: { endpoints: [...endpoints] } }),
 		step: async (step) => store.drive(step),
@@ -41,12 +43,10 @@ const CASES = [
 	['a member that does not respond is no detour', { down: 'b' }, 'a>c c>a'],
 	["the leader is not hashed if a lease could expire, even if it is the session's member", { ttl: 10 }, 'b>a c>a'],
 	['the leader is not hashed if a lease could expire, but the followers are', { ttl: 10, leader: 'c' }, 'a>b b>a'],
+	['nothing is hashed if only the leader responds and a lease could expire', { ttl: 10, down: 'bc' }, ''],
 	['a single endpoint is always hashed', { ttl: 10, endpoints: 'a' }, 'a>a'],
 ] as const;
 
 for (const [name, options, expected] of CASES) {
 	test(`comparison: ${name}`, async () => assert.equal(await hashed(options), expected));
 }
-
-test('comparison: it fails if only the leader responds and a lease could expire', () =>
-	assert.rejects(hashed({ ttl: 10, down: 'bc' }), /only etcd's leader responds/));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, on } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { Follower } from '../../../../src/admin/migration/follower.ts';
+import { Follower, NeedsSnapshot } from '../../../../src/admin/migration/follower.ts';
 import { LocalStore } from '../../../../src/admin/migration/local-store.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { MigratingStore } from '../../state/migration/store.ts';
@@ -97,3 +97,17 @@ test('a compaction of the second watch does not require a snapshot', async () =>
 	});
 	assert.equal(keys, 'a2');
 });
+
+for (const [compacted, needsSnapshot] of [
+	[3, false],
+	[4, true],
+]) {
+	test(`with revision 3 from the second watch, a compaction of the first at ${compacted} ${needsSnapshot ? 'needs a' : 'needs no'} snapshot`, async () => {
+		const script = async (own, standby) => {
+			await standby.put(2, 'a');
+			await standby.put(3, 'b');
+			await own.send({ compact_revision: compacted, canceled: true });
+		};
+		await assert.rejects(keysAfter(script), (error) => /has compacted/.test(error.message) && error instanceof NeedsSnapshot === needsSnapshot);
+	});
+}

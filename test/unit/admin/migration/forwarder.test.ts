@@ -1,0 +1,41 @@
+/** A forwarded write whose token the member of a detour rejects. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Forwarder } from '../../../../src/admin/migration/forwarder.ts';
+import { hexToId } from '../../../../src/base/bytes.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
+import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
+import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { longFromHex } from '../../../../src/protocol/etcdpb/long-id.ts';
+import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
+import { MigratingStore, SOURCE } from '../../state/migration/store.ts';
+
+async function writeDuringDetour(isValidOnUsual: boolean) {
+	const calls: string[] = [];
+	const clientsOf = (name: string, isValid: boolean) => {
+		const unary = async () => {
+			calls.push(name);
+			if (!isValid) {
+				throw new RpcError(GRPC.unauthenticated, CODES.invalid_auth_token.text, 'refused');
+			}
+			return pb.PutResponse.encode({ header: { cluster_id: longFromHex(SOURCE.clusterId), revision: 1 } }).finish();
+		};
+		return { admin: { options: SOURCE }, anonymous: { channel: { unary } } };
+	};
+	const { engine } = new MigratingStore();
+	const local = { migration: { phase: 'following' }, revision: 1, read: (work) => engine.read(work), until: async () => true };
+	const clients = () => ({ ...clientsOf('detour', false), usual: clientsOf('usual', isValidOnUsual) });
+	const ids = makeHeaderIds(hexToId('1'), hexToId('2'));
+	const forwarder = new Forwarder({ ids, requestMilliseconds: 5_000 }, { local, clients, term: () => 1 });
+	const { code } = await forwarder.write({ kind: COMMAND_KIND.put, body: new Uint8Array(0), identity: { sourceToken: 'token' } });
+	return { code, calls };
+}
+
+test('a token that has expired only on the detour is used on the usual member', async () => {
+	assert.deepEqual(await writeDuringDetour(true), { code: CODES.ok.code, calls: ['detour', 'usual'] });
+});
+
+test('a token that has expired on both members is reported at once', async () => {
+	assert.deepEqual(await writeDuringDetour(false), { code: CODES.invalid_auth_token.code, calls: ['detour', 'usual'] });
+});
