@@ -47,7 +47,8 @@ async function measurePause(pair: MigrationPair, megabytes: number): Promise<str
 	const began = performance.now();
 	await pair.start();
 	const loadSeconds = (performance.now() - began) / 1_000;
-	await pair.awaitStatus('no blockers', ({ blockers }) => blockers.length === 0, 120_000);
+	// The first comparison may have to read each member's file from the disk.
+	await pair.awaitStatus('no blockers', ({ blockers }) => blockers.length === 0, 600_000);
 	const writer = await openClient(pair, pair.quorate);
 	const { promise: isWriting, resolve } = Promise.withResolvers();
 	const writes = writer.run({ mode: 'put', prefix: '/live/', keys: 1_000, valueBytes: 256, rate: 100, warmup: 1, seconds: 600 }, resolve);
