@@ -1,5 +1,5 @@
 /**
- * An etcd member applies no writes while it computes a hash, which takes about a second per gigabyte. During the comparison of a large source, the
+ * An etcd member applies no writes while it computes a hash, which takes at least a second per gigabyte. During the comparison of a large source, the
  * watch and the forwarded requests therefore use a member that is not being hashed: the detour.
  */
 import type { Follower } from './follower.ts';
@@ -11,8 +11,8 @@ import type { SourceClient, SourceHash, SourceStatus } from './source.ts';
 const DETOUR_BYTES_MIN = 16 * 2 ** 20;
 /** The time for the other members of this cluster to learn of a detour, and for their requests in flight to finish. */
 const SETTLE_MILLISECONDS = 250;
-/** A low estimate of etcd's speed, which depends on its disk and on the size of its values. */
-const HASH_BYTES_PER_SECOND = 200_000_000;
+/** etcd's speed if its file is not cached: it then reads one page at a time. */
+const HASH_BYTES_PER_SECOND = 30_000_000;
 
 /** The hash with which all others are compared, and the member that computed it. */
 export interface Reference extends SourceHash {
