@@ -20,7 +20,10 @@ for (const version of ETCD_VERSIONS) {
 			}
 			await load.start('etcd');
 			await load.advance(REQUESTS, ['etcd']);
+			// etcd's history must outlast the load of a snapshot, and the load generator keeps only a few seconds of it.
+			load.keepRevisions();
 			await pair.start();
+			load.releaseRevisions();
 			await load.start('quorate');
 			await load.advance(REQUESTS);
 			load.keepRevisions();

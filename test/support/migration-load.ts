@@ -75,6 +75,10 @@ export class MigrationLoad {
 		this.#compactionMax = this.#revision - 1;
 	}
 
+	releaseRevisions(): void {
+		this.#compactionMax = Number.POSITIVE_INFINITY;
+	}
+
 	async stop(): Promise<void> {
 		this.#isStopping = true;
 		await Promise.all(this.#tasks);
