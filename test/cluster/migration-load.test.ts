@@ -6,6 +6,8 @@ import { MigrationLoad } from '../support/migration-load.ts';
 import { startPair } from '../support/migration-pair.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 300);
+/** With more than 16, requests take a detour during each comparison of the hashes. */
+const MEGABYTES = Number(process.env['MEGABYTES'] ?? 0);
 
 for (const version of ETCD_VERSIONS) {
 	describe(`migration under load from etcd ${version}`, () => {
@@ -14,8 +16,7 @@ for (const version of ETCD_VERSIONS) {
 			const pair = await startPair({ version });
 			const load = new MigrationLoad(pair);
 			Object.assign(state, { pair, load });
-			// With this much data, requests take a detour during each comparison of the hashes.
-			for (let i = 0; i < 18; i++) {
+			for (let i = 0; i < MEGABYTES; i++) {
 				await pair.caller(pair.etcd[0]).put(`/ballast/${i}`, 'x'.repeat(2 ** 20));
 			}
 			await load.start('etcd');
@@ -40,7 +41,9 @@ for (const version of ETCD_VERSIONS) {
 		test('migration: load: no request through quorate fails', () => assert.deepEqual(state.load.errors, []));
 		test('migration: load: the history of both sides is linearizable', () => state.load.assertLinearizable());
 		test('migration: load: no lock has two holders', () => state.load.assertLocksExclude());
+		test('migration: load: every watcher sees every acknowledged write once', () => state.load.assertWatched());
 
+		// This test comes last, because it removes the fence. Leases then expire on etcd, under revisions that quorate has used for other writes.
 		test('migration: load: both clusters have the same hash at the last revision of etcd', async () => {
 			const { pair } = state;
 			const hashOf = (member, revision) => pair.caller(member).call('Maintenance/HashKV', { revision });
@@ -56,7 +59,5 @@ for (const version of ETCD_VERSIONS) {
 				[hash, hash, hash],
 			);
 		});
-
-		test('migration: load: every watcher sees every acknowledged write once', () => state.load.assertWatched());
 	});
 }

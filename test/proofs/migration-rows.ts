@@ -8,7 +8,7 @@ export const MIGRATION_ROWS = {
 		shows:
 			'etcd 3.4 to 3.7 are migrated with TLS and auth, step by step and under load on both sides: one linearizable history, and no failed request',
 		files: ['test/cluster/migration.test.ts', 'test/cluster/migration-load.test.ts'],
-		environment: { ETCD_VERSIONS, REQUESTS: '2000' },
+		environment: { ETCD_VERSIONS, REQUESTS: '2000', MEGABYTES: '18' },
 		inBothPlacements: true,
 		programs: [GO],
 	},
