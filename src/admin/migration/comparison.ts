@@ -104,13 +104,12 @@ async function peerHashes({ peerHashes: fetch, signal }: Session, { revision, co
 
 /** The members are hashed one after another, so that only one of them is busy at a time. */
 async function otherSourceHashes(session: Session, { revision, compactRevision: compacted, endpoint: hashed }: Reference): Promise<readonly Named[]> {
-	const { source, migration, hashMilliseconds } = session;
+	const { source, others, migration, hashMilliseconds } = session;
 	const hashes: Named[] = [];
-	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.options.endpoints[0] && each !== hashed)) {
-		const member = source.at(endpoint);
+	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.endpoint && each !== hashed)) {
+		const member = await others.reach(endpoint);
 		try {
-			await member.head();
-			if (endangersLeases(session, await member.status())) {
+			if (member === null || endangersLeases(session, await member.status())) {
 				continue;
 			}
 			// etcd cannot hash its compaction revision by number.
@@ -118,8 +117,6 @@ async function otherSourceHashes(session: Session, { revision, compactRevision: 
 			hashes.push({ name: `etcd at ${endpoint}`, hash: hash.revision === revision ? hash : OVERTAKEN });
 		} catch (error) {
 			hashes.push({ name: endpoint, hash: error instanceof Error && error.message === CODES.compacted.text ? OVERTAKEN : null });
-		} finally {
-			member.close();
 		}
 	}
 	return hashes;

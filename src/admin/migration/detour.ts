@@ -31,27 +31,23 @@ export async function hashReference(session: Session, follower: Follower): Promi
 		return hashNow(session, source);
 	}
 	const standby = await findStandby(session);
-	try {
-		if (session.migration().source.endpoints.length > 1 && endangersLeases(session, status)) {
-			if (standby === null) {
-				session.logger.log('warn', "migration: cannot compare the hashes: only etcd's leader responds, and its hash could make leases expire");
-				return null;
-			}
-			await takeDetour(session, source);
-			return await hashNow(session, standby);
+	if (session.migration().source.endpoints.length > 1 && endangersLeases(session, status)) {
+		if (standby === null) {
+			session.logger.log('warn', "migration: cannot compare the hashes: only etcd's leader responds, and its hash could make leases expire");
+			return null;
 		}
-		const found = await follower.whileBlocked(standby, async () => {
-			await takeDetour(session, standby ?? source);
-			const result = await hashNow(session, source);
-			// The member must first apply the writes that arrived during the hash.
-			await source.head(0, hashMilliseconds);
-			return result;
-		});
 		await takeDetour(session, source);
-		return found;
-	} finally {
-		standby?.close();
+		return hashNow(session, standby);
 	}
+	const found = await follower.whileBlocked(standby, async () => {
+		await takeDetour(session, standby ?? source);
+		const result = await hashNow(session, source);
+		// The member must first apply the writes that arrived during the hash.
+		await source.head(0, hashMilliseconds);
+		return result;
+	});
+	await takeDetour(session, source);
+	return found;
 }
 
 /** Before etcd 3.7, a leader renews no leases while it computes a hash. Clients renew after a third of the TTL, and another third is left as a margin. */
@@ -68,30 +64,30 @@ async function hashNow({ hashMilliseconds }: Session, member: SourceClient): Pro
 	await member.head();
 	const began = performance.now();
 	const found = await member.hash(0, hashMilliseconds);
-	return { ...found, endpoint: member.options.endpoints[0] ?? '', milliseconds: performance.now() - began };
+	return { ...found, endpoint: member.endpoint, milliseconds: performance.now() - began };
 }
 
 async function takeDetour(session: Session, member: SourceClient): Promise<void> {
-	await setDetour(session, member.options.endpoints[0] ?? '');
-	await session.local.until(() => false, SETTLE_MILLISECONDS, session.signal);
+	if (session.migration().report.detour !== member.endpoint) {
+		await setDetour(session, member.endpoint);
+		await session.local.until(() => false, SETTLE_MILLISECONDS, session.signal);
+	}
 }
 
-async function setDetour({ migration, step }: Session, detour: string): Promise<void> {
+async function setDetour({ migration, step, logger }: Session, detour: string): Promise<void> {
 	const { report } = migration();
 	if ((report.detour ?? '') !== detour) {
 		await step({ kind: 'report', report: { ...report, detour } });
+		logger.log('debug', 'migration: detour changed', { detour });
 	}
 }
 
 /** Returns a client for another member that responds, or null if there is none. */
-async function findStandby({ source, migration }: Session): Promise<SourceClient | null> {
-	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.options.endpoints[0])) {
-		const member = source.at(endpoint);
-		try {
-			await member.head();
+async function findStandby({ source, others, migration }: Session): Promise<SourceClient | null> {
+	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.endpoint)) {
+		const member = await others.reach(endpoint);
+		if (member !== null) {
 			return member;
-		} catch {
-			member.close();
 		}
 	}
 	return null;

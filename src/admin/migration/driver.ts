@@ -14,6 +14,7 @@ import { Follower, NeedsSnapshot } from './follower.ts';
 import { guardLeases } from './leases.ts';
 import { loadSnapshot } from './loader.ts';
 import { Monitor } from './monitor.ts';
+import { OtherMembers } from './other-members.ts';
 import type { MemberPorts, Session } from './session.ts';
 import { CALL_MILLISECONDS, Diverged, type SourceClient, WrongCluster } from './source.ts';
 
@@ -86,17 +87,22 @@ export class Driver {
 			return;
 		}
 		const source = connect(endpoints[this.#failures % endpoints.length] ?? '');
+		const others = new OtherMembers(source);
+		const close = (): void => {
+			source.close();
+			others.close();
+		};
 		const ended = new AbortController();
 		const signal = AbortSignal.any([outer, ended.signal]);
 		setMaxListeners(0, signal);
-		signal.addEventListener('abort', () => source.close());
+		signal.addEventListener('abort', close);
 		try {
 			outer.throwIfAborted();
-			await this.#work({ ...this.#ports, source, signal, migration, step });
+			await this.#work({ ...this.#ports, source, others, signal, migration, step });
 		} finally {
 			this.#follower = null;
 			ended.abort();
-			source.close();
+			close();
 		}
 	}
 

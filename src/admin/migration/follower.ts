@@ -8,6 +8,7 @@ import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { readLatestKeyValue } from '../../state/mvcc/range.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { encodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import { RecordBatches } from './record-batches.ts';
 import type { Session } from './session.ts';
 import { Diverged, type SourceClient } from './source.ts';
@@ -17,7 +18,7 @@ export class NeedsSnapshot extends Error {}
 
 /** The watch is not read while this much waits to be proposed. */
 const BUFFER_BYTES_MAX = 64 * 2 ** 20;
-const CHECK_MILLISECONDS = 250;
+const REVISION_CHECKS: PollSchedule = { milliseconds: 250, factor: 20, millisecondsMax: 2_000 };
 /** The session ends if the store is behind the source and the watch delivers nothing for this long. */
 const SILENCE_MILLISECONDS = 10_000;
 const ALL_KEYS = Uint8Array.of(0);
@@ -31,6 +32,8 @@ interface Position {
 export class Follower {
 	/** The source's revision at the last check, minus the store's revision at that time. */
 	lag = 0;
+	/** The duration of the last check, in milliseconds. It rises with the load on the source. */
+	readLatency = 0;
 	readonly #session: Session;
 	readonly #batches: RecordBatches;
 	/** The store's revision when the watch began. */
@@ -178,7 +181,7 @@ export class Follower {
 
 	async #monitor(): Promise<void> {
 		for (;;) {
-			await delay(CHECK_MILLISECONDS, undefined, { signal: this.#session.signal });
+			await delay(pauseOf(REVISION_CHECKS, 0, this.readLatency), undefined, { signal: this.#session.signal });
 			if (!this.#isBlocked) {
 				await this.#checkRevision();
 			}
@@ -193,7 +196,9 @@ export class Follower {
 	async #checkRevision(): Promise<void> {
 		const { local, source } = this.#session;
 		const copied = local.revision;
+		const began = performance.now();
 		const { revision } = await source.head();
+		this.readLatency = performance.now() - began;
 		if (revision < copied) {
 			throw new Diverged(`etcd is at revision ${revision}, but this store already has revision ${copied}: was etcd restored from a backup?`);
 		}

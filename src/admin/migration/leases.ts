@@ -78,11 +78,14 @@ async function guardLease({ source, local }: Session, id: bigint): Promise<numbe
 }
 
 /** In seconds. Infinite without leases. */
-export function shortestTtl(session: Session): number {
+export function shortestTtl({ local }: Session): number {
 	let shortest = Number.POSITIVE_INFINITY;
-	for (const ttl of localLeases(session).values()) {
-		shortest = Math.min(shortest, ttl);
-	}
+	local.read((view) =>
+		LEASES.scan(view, null, ({ ttl }) => {
+			shortest = Math.min(shortest, ttl);
+			return true;
+		}),
+	);
 	return shortest;
 }
 

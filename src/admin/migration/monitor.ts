@@ -6,20 +6,15 @@ import { endDetour } from './detour.ts';
 import { clearFences } from './fence.ts';
 import type { Follower } from './follower.ts';
 import { syncLeases } from './leases.ts';
+import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import type { Session } from './session.ts';
 import { Diverged } from './source.ts';
 import { surveyMetrics, v2Obstacles } from './survey.ts';
 
-interface Task {
-	/** The shortest pause between two runs. */
-	readonly milliseconds: number;
-	/** The pause is also at least this multiple of the last run's cost, which limits the load on the source. */
-	readonly factor: number;
-	/** The longest pause. Without it, one run that waited for an unresponsive member would leave the result stale for minutes. */
-	readonly millisecondsMax?: number;
+interface Task extends PollSchedule {
 	/** If the result is a number, it is the cost in milliseconds. Otherwise the cost is the duration. */
 	readonly run: () => Promise<unknown>;
-	dueAt: number;
+	last?: { readonly endedAt: number; readonly cost: number };
 }
 
 const TICK_MILLISECONDS = 100;
@@ -33,11 +28,11 @@ export class Monitor {
 		this.#session = session;
 		this.#follower = follower;
 		this.#tasks = [
-			{ milliseconds: 500, factor: 10, run: () => syncCompaction(session), dueAt: 0 },
-			{ milliseconds: 1_000, factor: 10, run: () => syncAuth(session, false), dueAt: 0 },
-			{ milliseconds: 1_000, factor: 10, run: () => syncLeases(session, false), dueAt: 0 },
-			{ milliseconds: 2_000, factor: 50, millisecondsMax: 15_000, run: () => this.survey(), dueAt: 0 },
-			{ milliseconds: 10_000, factor: 300, run: async () => (await this.compare()) ?? 0, dueAt: 0 },
+			{ milliseconds: 500, factor: 10, run: () => syncCompaction(session) },
+			{ milliseconds: 1_000, factor: 10, run: () => syncAuth(session, false) },
+			{ milliseconds: 1_000, factor: 10, run: () => syncLeases(session, false) },
+			{ milliseconds: 2_000, factor: 50, millisecondsMax: 15_000, run: () => this.survey() },
+			{ milliseconds: 10_000, factor: 300, run: async () => (await this.compare()) ?? 0 },
 		];
 	}
 
@@ -48,13 +43,13 @@ export class Monitor {
 		while (!isOver()) {
 			signal.throwIfAborted();
 			const began = performance.now();
-			const task = this.#tasks.find(({ dueAt }) => dueAt <= began);
+			const task = this.#tasks.find((each) => this.#dueAt(each) <= began);
 			if (task === undefined) {
 				await local.until(isOver, TICK_MILLISECONDS, signal);
 			} else {
 				const result = await task.run();
-				const cost = typeof result === 'number' ? result : performance.now() - began;
-				task.dueAt = performance.now() + Math.min(Math.max(task.milliseconds, task.factor * cost), task.millisecondsMax ?? Number.POSITIVE_INFINITY);
+				const endedAt = performance.now();
+				task.last = { endedAt, cost: typeof result === 'number' ? result : endedAt - began };
 			}
 		}
 	}
@@ -93,6 +88,10 @@ export class Monitor {
 				: { difference, equalSince: 0 },
 		);
 		return found.sourceMilliseconds;
+	}
+
+	#dueAt(task: Task): number {
+		return task.last === undefined ? 0 : task.last.endedAt + pauseOf(task, task.last.cost, this.#follower.readLatency);
 	}
 
 	async #report(change: Partial<Report>): Promise<void> {

@@ -4,6 +4,7 @@ import type { PeerHash } from '../../protocol/messages.ts';
 import type { Migration } from '../../state/migration/record.ts';
 import type { DriverStep } from '../../state/migration/steps.ts';
 import type { LocalStore } from './local-store.ts';
+import type { OtherMembers } from './other-members.ts';
 import type { SourceClient } from './source.ts';
 
 /** What the driver needs from its member. */
@@ -25,6 +26,8 @@ export interface MemberPorts {
 export interface Session extends MemberPorts {
 	/** A single member, so that a call sees everything that an earlier linearizable read has seen. */
 	readonly source: SourceClient;
+	/** For comparisons. */
+	readonly others: OtherMembers;
 	/** Aborts when the session ends. */
 	readonly signal: AbortSignal;
 	readonly migration: () => Migration;

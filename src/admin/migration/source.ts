@@ -1,14 +1,12 @@
 /** A typed client for the etcd cluster that is being migrated (the source). It uses only calls that etcd 3.4 has, unless a method says otherwise. */
-import { get as getHttp, type IncomingMessage } from 'node:http';
-import { get as getHttps } from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
 import { Channel } from '../../clients/library/channel.ts';
 import type { Call } from '../../clients/library/connection.ts';
 import { RpcError } from '../../clients/library/rpc-error.ts';
-import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { bigintFromLong, hexFromLong, longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { SourceCredentials } from '../../server/grpc/migration-control.ts';
+import { type Page, SourcePages } from './source-pages.ts';
 
 export interface SourceOptions {
 	readonly endpoints: readonly string[];
@@ -41,21 +39,27 @@ export class Diverged extends Error {}
 export class WrongCluster extends Error {}
 
 export const CALL_MILLISECONDS = 3_000;
-const PAGE_BYTES_MAX = 16 * 2 ** 20;
 const LOWEST_KEY = Uint8Array.of(0);
 
 export class SourceClient {
 	readonly options: SourceOptions;
 	readonly channel: Channel;
+	readonly #pages: SourcePages;
 
 	constructor(options: SourceOptions) {
 		const { user, password } = options.credentials;
 		this.options = options;
+		this.#pages = new SourcePages(tlsOf(options.credentials), CALL_MILLISECONDS);
 		this.channel = new Channel({
 			endpoints: options.endpoints,
 			tls: tlsOf(options.credentials),
 			...(user === '' ? {} : { user: { name: user, password } }),
 		});
+	}
+
+	/** The first endpoint, which is the only one of a client for one member. */
+	get endpoint(): string {
+		return this.options.endpoints[0] ?? '';
 	}
 
 	/** Returns a separate client for one member. */
@@ -65,6 +69,7 @@ export class SourceClient {
 
 	close(): void {
 		this.channel.close();
+		this.#pages.close();
 	}
 
 	/** `method` is a name such as KV/Range. */
@@ -141,29 +146,8 @@ export class SourceClient {
 		return { hash: found.hash, revision: revision || (found.header?.revision?.toNumber() ?? 0), compactRevision: found.compact_revision.toNumber() };
 	}
 
-	/** Fetches a page over HTTP/1.1. Returns null if the endpoint does not serve HTTP, or does not respond. */
-	async page(endpoint: string, path: string): Promise<{ readonly status: number; readonly text: string } | null> {
-		const { credentials } = this.options;
-		const options = { agent: false, signal: AbortSignal.timeout(CALL_MILLISECONDS) };
-		try {
-			const url = new URL(path, endpoint);
-			const response = await new Promise<IncomingMessage>((resolve, reject) => {
-				(url.protocol === 'https:'
-					? getHttps(url, { ...withSystemCas(tlsOf(credentials)), ...options }, resolve)
-					: getHttp(url, options, resolve)
-				).on('error', reject);
-			});
-			let text = '';
-			for await (const part of response.setEncoding('utf8')) {
-				text += part;
-				if (text.length > PAGE_BYTES_MAX) {
-					break;
-				}
-			}
-			return { status: response.statusCode ?? 0, text };
-		} catch {
-			return null;
-		}
+	page(endpoint: string, path: string): Promise<Page | null> {
+		return this.#pages.fetch(new URL(path, endpoint));
 	}
 }
 

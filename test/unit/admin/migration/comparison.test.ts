@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareHashes } from '../../../../src/admin/migration/comparison.ts';
+import { OtherMembers } from '../../../../src/admin/migration/other-members.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { MigratingStore } from '../../state/migration/store.ts';
 
@@ -16,7 +17,7 @@ async function hashed({ bytesInUse = GIGABYTE, endpoints = 'abc', leader = 'a', 
 	const calls: string[] = [];
 	const at = (endpoint: string) => ({
 		at,
-		options: { endpoints: [endpoint] },
+		endpoint,
 		close() {},
 		head: async () => assert.ok(!down.includes(endpoint)),
 		status: async () => ({ bytesInUse, isLeader: endpoint === leader }),
@@ -27,6 +28,7 @@ async function hashed({ bytesInUse = GIGABYTE, endpoints = 'abc', leader = 'a', 
 	});
 	const session = {
 		source: at('a'),
+		others: new OtherMembers(at('a')),
 		logger: SILENT,
 		local: { revision: 1, read: (work) => store.engine.read(work), until: async (condition) => condition() },
 		migration: () => ({ ...store.migration, source: { endpoints: [...endpoints] } }),

@@ -256,7 +256,8 @@ class Simulation {
 		};
 		return Object.assign(Object.create(SourceClient.prototype), {
 			options: { endpoints: [endpoint], clusterId: null },
-			channel: { unary, stream, close },
+			channel: { unary, stream },
+			close,
 			at: (other: string) => this.#connect(from, other),
 			page: async () => null,
 		});
