@@ -12,7 +12,9 @@ import type { Member } from '../support/member.ts';
 import { type MigrationPair, startPair } from '../support/migration-pair.ts';
 import { cleanEnvironment } from '../support/run.ts';
 
-const PHASES = ['loading', 'following', 'checking', 'fencing', 'sealing'];
+/** `detour` is the part of `checking` in which requests avoid the member that is hashed. It needs a source of more than 16 MiB. */
+const PHASES = ['loading', 'following', 'checking', 'fencing', 'sealing', 'detour'];
+const DETOUR_MEGABYTES = 18;
 const SWITCHED = ['switched', 'done'];
 /** Widens the short phases, each of which makes at least one call to etcd. */
 const RELAY_DELAY_MS = 80;
@@ -99,8 +101,24 @@ class Site {
 }
 
 function phaseChanges(member: Member): { phase: string; at: number }[] {
-	const entries = member.lines.filter((line) => line.includes('migration: phase changed')).map((line) => JSON.parse(line));
-	return entries.map(({ phase, ts }) => ({ phase, at: Date.parse(ts) }));
+	const changes = [];
+	let current = 'none';
+	for (const line of member.lines.filter((each) => /migration: (phase|detour) changed/.test(each))) {
+		const { phase = current, detour = '', ts } = JSON.parse(line);
+		current = phase;
+		changes.push({ phase: phase === 'checking' && detour !== '' ? 'detour' : phase, at: Date.parse(ts) });
+	}
+	return changes;
+}
+
+async function openSite(version: string, phase: string): Promise<Site> {
+	const pair = await startPair({ version, hasRelays: true, flags: phase === 'detour' ? { 'log-level': 'debug' } : {} });
+	const etcd = pair.caller(pair.etcd[0]);
+	// One key with many versions keeps the response with all keys small.
+	for (let i = 0; phase === 'detour' && i < DETOUR_MEGABYTES; i++) {
+		await etcd.put('/ballast', 'x'.repeat(2 ** 20));
+	}
+	return new Site(pair);
 }
 
 function launch(pair: MigrationPair, args: readonly string[]) {
@@ -130,7 +148,7 @@ async function inject(site: Site, phase: string, fault): Promise<string> {
 	const [leader, etcdLeader] = await Promise.all([quorateLeader(pair), pair.leaderOf(pair.etcd)]);
 	// A client of etcd makes the check refuse the cutover, so the pair can be used again.
 	const bystander = pair.etcd.find((member) => member !== etcdLeader);
-	const watch = phase === 'checking' ? await pair.caller(bystander).watch({ key: '/unused' }, () => {}) : null;
+	const watch = ['checking', 'detour'].includes(phase) ? await pair.caller(bystander).watch({ key: '/unused' }, () => {}) : null;
 	const seen = phaseChanges(leader).length;
 	const command = launch(pair, { loading: ['start', ...pair.sourceFlags], following: ['status'] }[phase] ?? ['cutover']);
 	const hasBegun = () => phase === 'following' || phaseChanges(leader).some((change, i) => i >= seen && change.phase === phase);
@@ -194,7 +212,7 @@ for (const version of ETCD_VERSIONS) {
 			site = null;
 		};
 		const attempt = async (phase: string, fault): Promise<{ hit: string; isSwitched: boolean }> => {
-			site ??= new Site(await startPair({ version, hasRelays: true }));
+			site ??= await openSite(version, phase);
 			try {
 				const hit = await inject(site, phase, fault);
 				const isSwitched = await settle(site, phase);

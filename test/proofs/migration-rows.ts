@@ -33,7 +33,7 @@ export const MIGRATION_ROWS = {
 	},
 	'migration-speed': {
 		shows: 'measures the pause of writes at a cutover with 10 MB and 1 GB, and the lag and the write latency of an etcd that is followed',
-		files: ['test/proofs/migration-speed.test.ts'],
+		files: ['test/proofs/migration-speed.test.ts', 'test/proofs/migration-following.test.ts'],
 		environment: { ETCD_VERSIONS },
 		inBothPlacements: true,
 		programs: [GO],
