@@ -79,6 +79,11 @@ interface Known {
 	readonly given: readonly FactsReport[];
 }
 
+/** A member with a stale report may be only busy. It is down if its peers also cannot reach it. */
+export function isReportedDown({ id, isStale }: MemberRow, { alerts }: ClusterState): boolean {
+	return isStale && alerts.some(({ name, member }) => name === MEMBER_DOWN && member === id);
+}
+
 /** Queries a member even if its peers report it as down, because it may still be running. Returns null if the member really is down. */
 async function queryEvenIfDown(
 	member: MemberRow,
@@ -86,7 +91,7 @@ async function queryEvenIfDown(
 	ports: ClusterPorts,
 ): Promise<(MemberResult & { readonly own?: MemberRow }) | null> {
 	const result = await queryMember(member, given, ports);
-	if (!member.isStale || !state.alerts.some((alert) => alert.name === MEMBER_DOWN && alert.member === member.id)) {
+	if (!isReportedDown(member, state)) {
 		return result;
 	}
 	// A member that never reached its cluster has published no client URL, and can be found only through --endpoints.
@@ -114,9 +119,9 @@ export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<W
 	for await (const event of events()) {
 		received = withEvent(received, event, performance.now());
 		count += 1;
-		// A busy member may be slow to report its state. Keep waiting as long as a peer is connected to that member.
+		// A busy member may be slow to report its state. Keep waiting if it is the member that sends the events, or if a peer is connected to it.
 		const connected = (received.state?.members ?? []).flatMap(({ state }) => state?.links.filter(({ isUp }) => isUp).map(({ id }) => id) ?? []);
-		const isComplete = event.members.every(({ id, state, isStale }) => state !== null || (isStale && !connected.includes(id)));
+		const isComplete = event.members.every(({ id, state, isSelf, isStale }) => state !== null || (isStale && !isSelf && !connected.includes(id)));
 		if (count >= EVENTS_MAX || (isComplete && count >= EVENTS_MIN)) {
 			break;
 		}

@@ -2,7 +2,7 @@
 import { PROTOCOL_VERSION, QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
 import { readFlags } from '../../../config/read-flags.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type ClusterPorts, watch } from '../cluster/examine.ts';
+import { type ClusterPorts, isReportedDown, watch } from '../cluster/examine.ts';
 import { alertToFinding, titleOf } from '../cluster/rules.ts';
 import { type Diagnosis, type Finding, sortedBySeverity, type Unchecked } from '../finding.ts';
 import { judgePause, judgeVersions, upgradeSteps } from './rules.ts';
@@ -19,9 +19,10 @@ const PROGRAM = /(?:^|\/)(?:main|launcher|quorate)(?:\.[jt]s)?$/;
 export async function checkClusterUpgrade(ports: Pick<ClusterPorts, 'events' | 'page'>): Promise<Diagnosis> {
 	const { state } = await watch(ports);
 	const { members, alerts } = state;
-	const flagResults = await Promise.all(members.filter(({ isStale }) => !isStale).map((member) => checkFlags(member, ports)));
+	const running = members.filter((member) => !isReportedDown(member, state));
+	const flagResults = await Promise.all(running.map((member) => checkFlags(member, ports)));
 	const critical = alerts.filter(({ severity }) => severity === 'critical').map((alert) => alertToFinding(alert, members));
-	const metrics = await Promise.all(members.filter(({ isStale }) => !isStale).map((member) => readMetrics(member, ports)));
+	const metrics = await Promise.all(running.map((member) => readMetrics(member, ports)));
 	const steps =
 		critical.length > 0 ? ['fix the critical findings first: restarting a member now could cost the cluster its quorum'] : upgradeSteps(state);
 	return {

@@ -49,3 +49,16 @@ test("doctor: cluster: a member's delayed first report is awaited only while som
 	};
 	assert.deepEqual([await eventsRead(true), await eventsRead(false)], [5, 3]);
 });
+
+test('doctor: cluster: the first report of the member that sends the events is awaited', async () => {
+	const { state } = await watch({
+		events: async function* () {
+			const own = { id: '1', isSelf: true, isStale: true, ageMs: 0, state: null };
+			for (let count = 1; ; count++) {
+				const members = [count < 5 ? own : { ...own, isStale: false, state: { version: '0.2.0', metrics: [], links: [] } }];
+				yield { members, alerts: [], causes: [] };
+			}
+		},
+	});
+	assert.equal(state.members[0].state?.version, '0.2.0');
+});

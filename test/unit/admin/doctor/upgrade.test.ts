@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { checkClusterUpgrade } from '../../../../src/admin/doctor/upgrade/cluster.ts';
 import { checkMemberUpgrade } from '../../../../src/admin/doctor/upgrade/member.ts';
 import { compareVersions, judgePause, judgeVersions, upgradeSteps } from '../../../../src/admin/doctor/upgrade/rules.ts';
 import type { ClusterState } from '../../../../src/protocol/interfaces/dashboard-state.ts';
@@ -77,4 +78,16 @@ test('upgrade: a member that reports no version counts as old only if another me
 		/^all members except m2 \(no version reported\) already run 1\.0\.0/,
 	);
 	assert.match(upgradeSteps(withSilent({ m1: '0.9.0', m2: '', m3: '1.0.0' }), '1.0.0')[1] ?? '', /^upgrade m2 and m1, one at a time/);
+});
+
+test('upgrade: the flags of a busy member are checked, but a member that is down is not queried', async () => {
+	const rowOf = (id: string) => ({ id, name: id, isStale: true, state: null, clientUrls: [`http://${id}.test:2379`] });
+	const alerts = [{ name: 'etcdMembersDown', severity: 'critical', member: 'down' }];
+	const diagnosis = await checkClusterUpgrade({
+		events: async function* () {
+			yield { members: ['busy', 'down', 'loaded'].map(rowOf), alerts, causes: [] };
+		},
+		page: async () => ({ status: 200, text: JSON.stringify({ cmdline: ['quorate', '--no-such-flag'] }) }),
+	});
+	assert.deepEqual(foundIn(diagnosis), ['critical etcdMembersDown down', 'critical optionRefused busy', 'critical optionRefused loaded']);
 });
