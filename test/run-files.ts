@@ -57,11 +57,13 @@ async function runGroup(files: readonly string[], seconds: number, environment: 
 	let passed = 0;
 	let output = '';
 	const failures: string[] = [];
+	let lastStarted = '';
+	const signal = AbortSignal.timeout(seconds * 1000);
 	const events = run({
 		files: [file],
 		concurrency: 1,
 		execArgv: ['--import', PROCESSOR_TIME],
-		signal: AbortSignal.timeout(seconds * 1000),
+		signal,
 		env: {
 			...process.env,
 			SAY_PROCESSOR_TIME: '1',
@@ -74,6 +76,8 @@ async function runGroup(files: readonly string[], seconds: number, environment: 
 		if (event.type === 'test:stdout' || event.type === 'test:stderr') {
 			output += event.data.message;
 			printProgress(event.data.message);
+		} else if (event.type === 'test:dequeue') {
+			lastStarted = event.data.name;
 		} else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
 			const isSkipped = event.data.skip !== undefined || event.data.todo !== undefined;
 			if (isSkipped || event.data.name.endsWith(file)) {
@@ -87,6 +91,9 @@ async function runGroup(files: readonly string[], seconds: number, environment: 
 	}
 	if (passed === 0 && failures.length === 0) {
 		failures.push(`${name}: no test ran`);
+	}
+	if (signal.aborted) {
+		output += `the last test that started before the timeout: ${lastStarted}\n`;
 	}
 	const time = ((performance.now() - started) / 1000).toFixed(1);
 	const processorSeconds = Number(/^processor: (.*)$/m.exec(output)?.[1] ?? 0);

@@ -1,6 +1,7 @@
 /**
  * Maps each variant to its simpler counterpart. A variant tests the same behavior as another file, under different conditions. `npm test` runs only
- * the counterpart. `npm run prove -- variants` runs the variants, and CI runs both. The tidy suite checks that each counterpart exists.
+ * the counterpart. `npm run prove -- variants` runs the variants, and CI runs each with one placement. The tidy suite checks that each
+ * counterpart exists.
  */
 const SIMPLER: Readonly<Record<string, string>> = {
 	'clients/classic-guide': 'clients/v2-etcdctl',

@@ -19,7 +19,7 @@ const pending = new Set<Wait>();
 const endsAt = process.env[ENDS_AT];
 if (endsAt !== undefined) {
 	for (const reserve of RESERVES_MS) {
-		setTimeout(failWaits, Math.max(0, Number(endsAt) - reserve - Date.now())).unref();
+		setTimeout(onDeadline, Math.max(0, Number(endsAt) - reserve - Date.now())).unref();
 	}
 }
 
@@ -30,6 +30,12 @@ export function waitingFor<T>(what: string, promise: Promise<T>): Promise<T> {
 		pending.add(wait);
 		promise.then(resolve, reject).finally(() => pending.delete(wait));
 	});
+}
+
+/** A file that times out without this output had a blocked event loop. */
+function onDeadline(): void {
+	console.log(`about to time out, with ${pending.size} tracked waits and these resources: ${process.getActiveResourcesInfo().join(', ')}`);
+	failWaits();
 }
 
 /** Rejects all pending waits. Each error lists all of them, oldest first. */
