@@ -9,11 +9,12 @@ import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
-import type { ClusterState } from '../../src/protocol/interfaces/dashboard-state.ts';
 import { GATEWAY_METHODS } from '../../src/server/gateway/methods.ts';
 import { AuthClient } from '../support/auth-client.ts';
 import { letterOf, RPC_ROWS } from '../support/auth-rows.ts';
+import { nextState } from '../support/dashboard-events.ts';
 import { DEAD_URL } from '../support/dead-urls.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Member, startMember } from '../support/member.ts';
 
 /** A call that stays open this long without a response counts as allowed. */
@@ -163,18 +164,9 @@ test('auth routes: HTTP: every route of the member allows and denies the expecte
 test('auth routes: dashboard: only root receives the slow requests, which contain key names', async () => {
 	const seesSlowRequests: boolean[] = [];
 	for (const token of callers.slice(-2)) {
-		const aborted = new AbortController();
-		const response = await fetch(`${member.clientUrl}/dashboard/events`, { headers: { authorization: `Bearer ${token}` }, signal: aborted.signal });
-		let text = '';
-		for await (const chunk of response.body ?? []) {
-			text += Buffer.from(chunk).toString();
-			if (text.includes('\n\n')) {
-				break;
-			}
-		}
-		aborted.abort();
-		const state = JSON.parse(text.split('\n\n')[0]?.replace(/^data: /, '') ?? '') as ClusterState;
-		seesSlowRequests.push(state.members.some((each) => (each.state?.slow.hour.length ?? 0) > 0));
+		const ownReport = async () => (await nextState(member, { authorization: `Bearer ${token}` })).members.find(({ isSelf }) => isSelf).state;
+		const { slow } = await eventually(ownReport, { what: "the member's report" });
+		seesSlowRequests.push(slow.hour.length > 0);
 	}
 	assert.deepEqual(seesSlowRequests, [false, true]);
 });

@@ -2,10 +2,10 @@
 import type { ClusterEvent, ClusterState } from '../../src/protocol/interfaces/dashboard-state.ts';
 import type { Member } from './member.ts';
 
-/** Returns the first state of a new event stream from the member. */
-export async function nextState(member: Member): Promise<ClusterState> {
+/** Returns the first state of a new event stream from the member. It lacks the report of a member that was slow to respond. */
+export async function nextState(member: Member, headers: Record<string, string> = {}): Promise<ClusterState> {
 	const stop = new AbortController();
-	const response = await fetch(`${member.clientUrl}/dashboard/events`, { signal: stop.signal });
+	const response = await fetch(`${member.clientUrl}/dashboard/events`, { headers, signal: stop.signal });
 	let text = '';
 	for await (const chunk of response.body ?? []) {
 		text += Buffer.from(chunk).toString('utf8');

@@ -6,7 +6,7 @@ import { Terminal } from '../terminal.ts';
 import { optionalArgument, wantsJson } from './arguments.ts';
 import { explainCall } from './call-report.ts';
 import { tableOf } from './columns.ts';
-import { clusterEvents, requestMember } from './member-routes.ts';
+import { clusterState, requestMember } from './member-routes.ts';
 import { STAGE_LEGEND } from './stages.ts';
 import { criticalOf, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
 import { SLOW_COLUMNS, slowCells } from './top-screen.ts';
@@ -25,7 +25,7 @@ export async function explain(context: Context): Promise<void> {
 	}
 	// Read /debug/slow first, because it fails if the user lacks permission. The cluster state would just omit the slow requests.
 	const own = await readSlowLists(context);
-	const state = await firstState(context);
+	const state = await clusterState(context.session);
 	const known = [...slowestOf(state, 'hour'), ...slowestOf(state, 'minute'), ...callsOf(own, state)];
 	const recent = uniqueOf(known).filter(({ at }) => state.at - at <= since);
 	const found = recent.filter((call) => wanted === '' || matches(call, wanted)).sort((a, b) => b.milliseconds - a.milliseconds);
@@ -80,16 +80,6 @@ async function show({ session, out }: Context, { wanted, found, problems }: Repo
 async function readSlowLists({ session }: Context): Promise<SlowLists> {
 	return (await json(await requestMember(session, { path: '/debug/slow' }))) as SlowLists;
 }
-
-async function firstState({ session }: Context): Promise<ClusterState> {
-	for await (const { isWhole, members, ...event } of clusterEvents(session)) {
-		const whole = members.map((row) => ({ ...row, state: row.state === null ? null : { elections: [], slow: NO_CALLS, ...row.state } }));
-		return { ...event, members: whole };
-	}
-	throw new Failure(EXIT.badConnection, 'the member closed the connection');
-}
-
-const NO_CALLS: SlowLists = { minute: [], hour: [] };
 
 function callsOf({ minute, hour }: SlowLists, { members }: ClusterState): readonly TopCall[] {
 	const self = members.find(({ isSelf }) => isSelf);

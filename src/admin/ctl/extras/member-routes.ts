@@ -5,7 +5,8 @@ import { request as requestHttps } from 'node:https';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { withSystemCas } from '../../../net/trust/system-cas.ts';
-import type { ClusterEvent } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { awaitReports } from '../../doctor/cluster/reports.ts';
 import { EXIT, Failure } from '../command.ts';
 import type { Session } from '../session.ts';
 
@@ -40,6 +41,15 @@ export async function* clusterEvents(session: Session): AsyncGenerator<ClusterEv
 	} finally {
 		response.destroy();
 	}
+}
+
+/** Returns the cluster state once every reachable member has reported. */
+export async function clusterState(session: Session): Promise<ClusterState> {
+	const reports = await awaitReports(clusterEvents(session));
+	if (reports === null) {
+		throw new Failure(EXIT.badConnection, 'the member closed the connection');
+	}
+	return reports.state;
 }
 
 export interface MemberRequest {

@@ -1,6 +1,5 @@
 /** The part of `quorate check latency` that describes a running cluster: the RTT matrix, the predicted write latencies and the recommended leader. */
 import { reasonOf } from '../../../base/reason.ts';
-import { EMPTY_STREAM_STATE, withEvent } from '../../../clients/dashboard/data/stream-state.ts';
 import { type Advice, adviceOf } from '../../../clients/dashboard/latency/advice.ts';
 import {
 	columnNames,
@@ -14,18 +13,16 @@ import {
 	statusOf,
 } from '../../../clients/dashboard/latency/placement.ts';
 import { showRoughly } from '../../../clients/dashboard/parts/format.ts';
-import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Session } from '../session.ts';
 import { tableOf } from './columns.ts';
-import { clusterEvents, memberPage } from './member-routes.ts';
+import { clusterState, memberPage } from './member-routes.ts';
 
 export type PlacementResult =
 	| { readonly placement: Placement; readonly advice: Advice; readonly problem: null }
 	| { readonly placement: null; readonly advice: null; readonly problem: string };
 
-const EVENTS_MAX = 4;
 const HEADER_CHARACTERS_MAX = 70;
 const BAR_COLUMNS = 16;
 /** The statuses with which a client port responds to a request for the dashboard. A peer port, etcd and the listener respond with others. */
@@ -39,7 +36,7 @@ export async function fetchPlacement(session: Session, endpoints: readonly strin
 		const member = session.at(endpoint);
 		try {
 			if (DASHBOARD_STATUSES.includes((await memberPage(member, endpoint, '/dashboard/')).status)) {
-				const placement = placementOf(await stateOf(member));
+				const placement = placementOf(await clusterState(member));
 				return placement === null ? { placement, advice: null, problem: NO_REPORTS } : { placement, advice: adviceOf(placement), problem: null };
 			}
 		} catch (error) {
@@ -49,22 +46,6 @@ export async function fetchPlacement(session: Session, endpoints: readonly strin
 		}
 	}
 	return { placement: null, advice: null, problem };
-}
-
-/** A distant member's report can miss the first event. */
-async function stateOf(member: Session): Promise<ClusterState> {
-	let received = EMPTY_STREAM_STATE;
-	let count = 0;
-	for await (const event of clusterEvents(member)) {
-		received = withEvent(received, event, performance.now());
-		if (++count >= EVENTS_MAX || event.members.every(({ state, isStale }) => state !== null || isStale)) {
-			break;
-		}
-	}
-	if (received.state === null) {
-		throw new Error('the member closed the connection');
-	}
-	return received.state;
 }
 
 export function placementLines({ placement, advice, problem }: PlacementResult): readonly string[] {

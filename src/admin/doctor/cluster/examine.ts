@@ -1,11 +1,11 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
 import { reasonOf } from '../../../base/reason.ts';
-import { EMPTY_STREAM_STATE, type StreamState as HeardEvents, withEvent } from '../../../clients/dashboard/data/stream-state.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Diagnosis, type Finding, sortedBySeverity, type Unchecked } from '../finding.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember } from '../member/rules.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
+import { awaitReports, type Reports } from './reports.ts';
 import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, titleOf } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 
@@ -24,7 +24,6 @@ export interface ClusterPorts {
 
 /** Several events are needed to detect a slow disk. */
 const EVENTS_MIN = 3;
-const EVENTS_MAX = 8;
 /** Larger stores would take seconds to hash. They are left to the leader's periodic corruption check (--corrupt-check-time). */
 const HASHED_BYTES_MAX = 64 * 2 ** 20;
 const OK = 200;
@@ -107,29 +106,13 @@ async function queryEvenIfDown(
 	return report === null ? (result.responds ? result : null) : { ...NOTHING, report, responds: true };
 }
 
-export interface Watched {
-	readonly state: ClusterState;
-	readonly samples: HeardEvents['scrapes'];
-}
-
 /** Follows the event stream until every reachable member has reported its state. */
-export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<Watched> {
-	let received: HeardEvents = EMPTY_STREAM_STATE;
-	let count = 0;
-	for await (const event of events()) {
-		received = withEvent(received, event, performance.now());
-		count += 1;
-		// A busy member may be slow to report its state. Keep waiting if it is the member that sends the events, or if a peer is connected to it.
-		const connected = (received.state?.members ?? []).flatMap(({ state }) => state?.links.filter(({ isUp }) => isUp).map(({ id }) => id) ?? []);
-		const isComplete = event.members.every(({ id, state, isSelf, isStale }) => state !== null || (isStale && !isSelf && !connected.includes(id)));
-		if (count >= EVENTS_MAX || (isComplete && count >= EVENTS_MIN)) {
-			break;
-		}
-	}
-	if (received.state === null) {
+export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<Reports> {
+	const reports = await awaitReports(events(), EVENTS_MIN);
+	if (reports === null) {
 		throw new Error('the member closed the connection');
 	}
-	return { state: received.state, samples: received.scrapes };
+	return reports;
 }
 
 interface MemberResult {

@@ -1,0 +1,30 @@
+/** Reads the dashboard's event stream until the members have reported. The first events lack the report of a busy or distant member. */
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/dashboard/data/stream-state.ts';
+import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
+
+export interface Reports {
+	readonly state: ClusterState;
+	readonly samples: StreamState['scrapes'];
+}
+
+const EVENTS_MAX = 8;
+
+/** Returns null if the stream ends without an event. */
+export async function awaitReports(events: AsyncIterable<ClusterEvent>, eventsMin = 1): Promise<Reports | null> {
+	let received = EMPTY_STREAM_STATE;
+	let count = 0;
+	for await (const event of events) {
+		received = withEvent(received, event, performance.now());
+		count += 1;
+		if (count >= EVENTS_MAX || (count >= eventsMin && isComplete(event))) {
+			break;
+		}
+	}
+	return received.state === null ? null : { state: received.state, samples: received.scrapes };
+}
+
+/** An overdue report is still expected from the member that sends the events, and from a member that a peer is connected to. */
+function isComplete({ members }: ClusterEvent): boolean {
+	const connected = members.flatMap(({ state }) => state?.links.filter(({ isUp }) => isUp).map(({ id }) => id) ?? []);
+	return members.every(({ id, state, isSelf, isStale }) => state !== null || (isStale && !isSelf && !connected.includes(id)));
+}
