@@ -40,6 +40,11 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { ROUNDS: '10' },
 		inBothPlacements: true,
 	},
+	'lmdb-addon': {
+		shows: "random workloads that fragment LMDB's free list fail no commit and lose no record",
+		files: ['test/unit/storage/lmdb/addon.test.ts'],
+		environment: { SEEDS: '200' },
+	},
 	defragment: {
 		shows:
 			'800 MB on three members, 80 % deleted and compacted, then defrag under load and with kills: the file shrinks, and nothing fails or is lost',

@@ -10,6 +10,7 @@ import { BackgroundBudget } from '../src/runtime/scheduling/background-budget.ts
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { disableFsync } from '../src/storage/fs/fsync.ts';
 import { withWalHeadroom } from '../src/storage/fs/full-disk.ts';
+import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
 import { openDaemonStore } from '../src/storage/store/daemon-store.ts';
 import { separateWalOf } from '../src/storage/wal/files/location.ts';
 
@@ -18,6 +19,9 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 		disableFsync();
 	}
 	const logger = openJsonLogger(config.logLevel, 'store', config.logging);
+	if (!hasFixedAddon()) {
+		logger.log('warn', 'the published LMDB binary is in use, which can corrupt a large store: compile the addon (docs/how-to/install.md)');
+	}
 	const ports = { executor, now: () => performance.now(), logger, offload };
 	// An in-memory LMDB lock table lets other threads read while the disk hangs. It has no benefit if all API workers share the store's thread.
 	const locksInMemory = !hasAllOf('api', config.apiLanes);

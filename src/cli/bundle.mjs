@@ -3,7 +3,7 @@
  * modules. The bundles are CommonJS, which Node loads with half the work of ES modules. Packages with native code or their own threads stay external.
  * The licenses of the bundled packages are written to dist/NOTICES.txt.
  */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,6 +36,7 @@ const ENTRIES = {
 	],
 	'src/cli/discovery': ['discover'],
 	'src/cli/etcdutl': ['main'],
+	'src/cli/packaging/lmdb-addon': ['main'],
 	'src/cli/statefulset': ['prepare'],
 	'src/admin/doctor': ['examination'],
 	'src/runtime': ['compiled-files'],
@@ -167,6 +168,7 @@ await Promise.all([
 		plugins: [lazyHttp2],
 	}),
 ]);
+copyFileSync(join(root, 'src/cli/packaging/lmdb-addon/merge-free-list.c'), join(outdir, 'src/cli/merge-free-list.c'));
 writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
 writeFileSync(join(outdir, 'NOTICES.txt'), noticesOf(root, inputs));
 

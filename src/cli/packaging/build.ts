@@ -46,7 +46,7 @@ interface Step {
 
 /** The previous content of packages/ is replaced only if the build succeeds. */
 export async function buildPackages(options: BuildOptions, ports: BuildPorts = {}): Promise<void> {
-	checkPrerequisites(ROOT, options.kinds);
+	checkPrerequisites(ROOT, options.kinds, options.kinds.some((kind) => kind in FOR_EACH_ARCHITECTURE) ? options.architectures : []);
 	// npm pack records the modes that the files have on disk.
 	process.umask(0o022);
 	const work = join(PACKAGES, WORK);

@@ -2,6 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { compilersFor } from './addon.ts';
+import type { Architecture } from './program.ts';
 
 interface Tool {
 	readonly program: string;
@@ -27,8 +29,11 @@ const TOOLS: readonly Tool[] = [
 	{ program: 'apt-get', version: /^apt/, description: 'apt-get', kind: 'image' },
 ];
 
-export function checkPrerequisites(root: string, kinds: readonly string[]): void {
-	const missing = TOOLS.filter(({ kind }) => kind === null || kinds.includes(kind))
+/** `architectures` are those for which native code is built. */
+export function checkPrerequisites(root: string, kinds: readonly string[], architectures: readonly Architecture[]): void {
+	const compilers = architectures.map(compilersFor).map(({ cxx }): Tool => ({ program: cxx, version: /g\+\+/, description: cxx, kind: null }));
+	const missing = [...TOOLS, ...compilers]
+		.filter(({ kind }) => kind === null || kinds.includes(kind))
 		.filter(({ program, version }) => !version.test(spawnSync(program, ['--version'], { encoding: 'utf8' }).stdout ?? ''))
 		.map(({ description }) => description);
 	if (missing.length > 0) {

@@ -1,6 +1,7 @@
 /** Stages the content that all packages share: the build of one commit, its dependencies for one architecture, and Node. */
 import { chmodSync, copyFileSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { stageAddon } from './addon.ts';
 import { run } from './tools.ts';
 
 export const ARCHITECTURES = ['x64', 'arm64'] as const;
@@ -38,7 +39,7 @@ export interface PackageOptions extends PortableOptions {
 const NOT_NEEDED = [
 	'**/*.{md,map,ts,cts,mts,gyp,gypi,cc,cpp,c,h,hh,inc,S,asm,def}',
 	'node_modules/**/.*',
-	'node_modules/@lmdb/*/*.{abi*,musl}.node',
+	'node_modules/@lmdb',
 	'node_modules/@msgpackr-extract/*/*.{abi*,musl}.node',
 	'node_modules/@koromix/*/musl_*',
 	'node_modules/bcrypt/{src,test*,node_modules,Dockerfile*,Makefile,*.sh}',
@@ -91,6 +92,7 @@ export function stageProgram({ checkout, directory, architecture }: StageOptions
 	if (!existsSync(node)) {
 		throw new Error(`npm ${run('npm', ['--version']).trim()} cannot install packages for another architecture: use npm 10 or later`);
 	}
+	stageAddon(join(directory, 'node_modules'), architecture);
 	renameSync(join(node, 'bin', 'node'), join(directory, 'node'));
 	chmodSync(join(directory, 'node'), 0o755);
 	copyFileSync(join(node, 'LICENSE'), join(directory, 'LICENSE.node'));

@@ -1,0 +1,40 @@
+/** The changes that quorate makes to mdb.c of lmdb-js. None of them affects the file format. */
+
+interface Change {
+	/** Must occur exactly once. */
+	readonly original: string;
+	readonly replacement: string;
+}
+
+/** The version for which the changes were reviewed. */
+export const LMDB_VERSION = '3.5.9';
+
+export const CHANGES: readonly Change[] = [
+	// When the depth of a tree changes, LMDB adjusts only the cursors that are registered with the transaction. The cursor that saves the free list was
+	// not registered. It then missed records that it had to delete, so pages in use were listed as free and were later overwritten.
+	{
+		original: 'if (!env->me_pghead && txn->mt_loose_pgs) {',
+		replacement: 'txn->mt_cursors[FREE_DBI] = &mc; if (!env->me_pghead && txn->mt_loose_pgs) {',
+	},
+	{ original: 'rc = mdb_freelist_save(txn);', replacement: 'rc = mdb_freelist_save(txn); txn->mt_cursors[FREE_DBI] = NULL;' },
+	// A leaf of the free list's own tree is briefly empty during a split, and while its only record is replaced. A search of the tree would then read
+	// garbage as a record, so an allocation at that time must not load further records.
+	{
+		original: 'if (mop_len > env->me_maxfreepgs_to_load) {',
+		replacement: 'if (mop_len > env->me_maxfreepgs_to_load || (mc->mc_dbi == FREE_DBI && mc->mc_snum && !NUMKEYS(mc->mc_pg[mc->mc_top]))) {',
+	},
+	// See merge-free-list.c.
+	{ original: '#include "midl.h"', replacement: '#define mdb_midl_xmerge quorate_merge_free_list\n#include "midl.h"' },
+	// Lets a member detect which binary it has loaded.
+	{ original: 'return MDB_VERSION_STRING;', replacement: 'return MDB_VERSION_STRING " for quorate";' },
+];
+
+export function withChanges(source: string): string {
+	return CHANGES.reduce((text, { original, replacement }) => {
+		const parts = text.split(original);
+		if (parts.length !== 2) {
+			throw new Error(`mdb.c must contain ${JSON.stringify(original)} once, found it ${parts.length - 1} times`);
+		}
+		return parts.join(replacement);
+	}, source);
+}
