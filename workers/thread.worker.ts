@@ -21,6 +21,8 @@ loaded.then(({ actors }) => actors.preload(roles)).catch(() => {});
 
 export default async function run(task: ThreadTask): Promise<void> {
 	const { actors, files } = await loaded;
+	const timer = setTimeout(files.saveCodeCache, files.CODE_CACHE_AT_MILLISECONDS).unref();
 	await actors.run(task);
+	clearTimeout(timer);
 	files.saveCodeCache();
 }

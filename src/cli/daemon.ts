@@ -15,9 +15,6 @@ import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
 import { takeTestPipe } from './test-variable.ts';
 
-/** The process uptime at which V8's code cache is saved. Saving blocks the thread for several milliseconds, so it waits until after startup. */
-const CODE_CACHE_AT_MILLISECONDS = 4_000;
-
 /** True if a join option is set, or if the member originally joined with a token. */
 function mayJoin({ config, settings }: Configured): boolean {
 	return (
@@ -36,7 +33,7 @@ async function resolveMembership(configured: Configured): Promise<Configured> {
 
 /** Called only once the member is serving. A cache saved after a failed startup would lack most of the code. */
 async function scheduleCodeCacheSave(): Promise<void> {
-	const { saveCodeCache } = await import('../runtime/compiled-files.ts');
+	const { CODE_CACHE_AT_MILLISECONDS, saveCodeCache } = await import('../runtime/compiled-files.ts');
 	const save = (): void => {
 		module.flushCompileCache?.();
 		saveCodeCache();

@@ -16,6 +16,12 @@ interface Loaded {
 	readonly checksum: number;
 }
 
+/**
+ * How long after its start a thread saves the cache. Saving blocks the thread for several milliseconds, so it waits until after startup. It cannot
+ * wait until shutdown, because V8 discards the compiled code of functions that have not run for a while, which includes all startup code.
+ */
+export const CODE_CACHE_AT_MILLISECONDS = 4_000;
+
 const CACHED_BUNDLES = ['daemon.js', 'daemon-with-actors.js', 'actors.js', 'undici.js'];
 /** A cache file starts with two CRC-32s: of the source, and of the cached data. */
 const CHECKSUMS_BYTES = 8;
