@@ -92,6 +92,7 @@ export const PLACEMENT_INDEPENDENT: ReadonlySet<string> = new Set(
 		'cluster/memory-limit',
 		'cluster/pprof',
 		'cluster/stalled-disk',
+		'cluster/startup-files',
 		'cluster/testing-library',
 		'cluster/threaded-starts',
 		// These test what happens before the actors start: discovery, imports, recovery, stored formats.

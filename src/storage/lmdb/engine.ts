@@ -59,8 +59,8 @@ const READERS_MAX = 1_024;
  * Disables caching of the free-page list between commits. lmdb-js writes only the changed part of a cached list. After a few hundred thousand commits
  * it occasionally gets that part wrong, and the commit fails. Both options are missing from lmdb-js's typings.
  *
- * `maxFreeSpaceToLoad` limits the entries that a search for consecutive pages loads. Loading takes quadratic time: up to a second with the default of
- * 50,000. With a much lower limit, values of several pages would miss the free space, and the file would keep growing.
+ * `maxFreeSpaceToLoad` limits the entries that a search for consecutive pages loads. The commit must write all of them back.
+ * With a much lower limit, values of several pages would miss the free space, and the file would keep growing.
  */
 const FREE_LIST = { maxFreeSpaceToRetain: 0, maxFreeSpaceToLoad: 16_000 } as const;
 

@@ -17,12 +17,21 @@ export const CHANGES: readonly Change[] = [
 		replacement: 'txn->mt_cursors[FREE_DBI] = &mc; if (!env->me_pghead && txn->mt_loose_pgs) {',
 	},
 	{ original: 'rc = mdb_freelist_save(txn);', replacement: 'rc = mdb_freelist_save(txn); txn->mt_cursors[FREE_DBI] = NULL;' },
-	// A leaf of the free list's own tree is briefly empty during a split, and while its only record is replaced. A search of the tree would then read
-	// garbage as a record, so an allocation at that time must not load further records.
+	// The free list's own tree is inconsistent during a split, and while the only record of a leaf is replaced. A search would then skip records or
+	// read garbage, so an allocation at those times must not load further records.
+	{ original: 'unsigned int me_maxfreepgs_to_load;', replacement: 'unsigned int me_maxfreepgs_to_load; int me_splitting;' },
+	{
+		original: 'rc = mdb_page_split(mc, key, rdata, P_INVALID, nflags);',
+		replacement: 'env->me_splitting = 1; rc = mdb_page_split(mc, key, rdata, P_INVALID, nflags); env->me_splitting = 0;',
+	},
 	{
 		original: 'if (mop_len > env->me_maxfreepgs_to_load) {',
-		replacement: 'if (mop_len > env->me_maxfreepgs_to_load || (mc->mc_dbi == FREE_DBI && mc->mc_snum && !NUMKEYS(mc->mc_pg[mc->mc_top]))) {',
+		replacement: `if (mop_len > env->me_maxfreepgs_to_load ||
+			(mc->mc_dbi == FREE_DBI && (env->me_splitting || (mc->mc_snum && !NUMKEYS(mc->mc_pg[mc->mc_top]))))) {`,
 	},
+	// After MDB_NOTFOUND, these two places read an uninitialized variable, which an optimizing compiler need not preserve.
+	{ original: 'else {\n\t\t\t\tmdb_cassert(&m2, key.mv_size > 0);', replacement: 'else if (!rc) {\nmdb_cassert(&m2, key.mv_size > 0);' },
+	{ original: 'MDB_SET_KEY);\n\t\tif (data.mv_size == 0) {', replacement: 'MDB_SET_KEY);\nif (!rc && data.mv_size == 0) {' },
 	// See merge-free-list.c.
 	{ original: '#include "midl.h"', replacement: '#define mdb_midl_xmerge quorate_merge_free_list\n#include "midl.h"' },
 	// Lets a member detect which binary it has loaded.

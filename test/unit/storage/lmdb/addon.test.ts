@@ -16,7 +16,7 @@ const ENVIRONMENTS = { fixed: {}, published: { PREBUILDS_ONLY: '1' } };
 async function churn(binary, directory, { pageBytes, seed, changes }): Promise<void> {
 	const args = [CHURN, directory, pageBytes, seed, changes].map(String);
 	const { stdout, stderr } = await run(process.execPath, args, { env: ENVIRONMENTS[binary] });
-	assert.equal(stdout, `${binary}\n`, `seed ${seed}: ${stdout}${stderr}`);
+	assert.equal(stdout, `${binary}\n`, stdout === 'published\n' ? 'run npm run addon' : `seed ${seed}: ${stderr}`);
 }
 
 test('lmdb: addon: no commit fails and no record is lost while the free list grows and shrinks', async () => {
