@@ -6,6 +6,9 @@ import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import { startMember } from '../support/member.ts';
 
+// Only the built program has a code cache.
+process.env['QUORATE_DIST'] = '1';
+
 test('cluster: startup: only a member with the published LMDB binary warns of it', async () => {
 	const warned = [];
 	for (const env of [{}, { PREBUILDS_ONLY: '1' }]) {
