@@ -46,7 +46,8 @@ interface Step {
 
 /** The previous content of packages/ is replaced only if the build succeeds. */
 export async function buildPackages(options: BuildOptions, ports: BuildPorts = {}): Promise<void> {
-	checkPrerequisites(ROOT, options.kinds, options.kinds.some((kind) => kind in FOR_EACH_ARCHITECTURE) ? options.architectures : []);
+	const architectures = options.kinds.some((kind) => kind in FOR_EACH_ARCHITECTURE) ? options.architectures : [];
+	checkPrerequisites(ROOT, options.kinds, architectures);
 	// npm pack records the modes that the files have on disk.
 	process.umask(0o022);
 	const work = join(PACKAGES, WORK);
@@ -55,7 +56,7 @@ export async function buildPackages(options: BuildOptions, ports: BuildPorts = {
 	rmSync(work, { recursive: true, force: true });
 	mkdirSync(output, { recursive: true });
 	try {
-		await runSteps(stepsOf(options, { release, checkout: join(work, 'checkout'), work, output }));
+		await runSteps(stepsOf({ ...options, architectures }, { release, checkout: join(work, 'checkout'), work, output }));
 		const listing = writeChecksums(output);
 		ports.onBuilt?.();
 		for (const name of readdirSync(PACKAGES).filter((each) => each !== WORK)) {
@@ -93,7 +94,7 @@ function stepsOf({ architectures, kinds }: BuildOptions, context: PortableOption
 	return [
 		{ title: `build of quorate ${release.version}`, run: () => buildProgram({ root: ROOT, commit: release.commit, checkout }) },
 		...chosen(PORTABLE).map(([kind, build]) => ({ title: `${kind} package`, run: () => build({ ...context, work: emptyDirectory(kind) }) })),
-		...(chosen(FOR_EACH_ARCHITECTURE).length === 0 ? [] : architectures.flatMap(stepsFor)),
+		...architectures.flatMap(stepsFor),
 	];
 }
 
