@@ -2,7 +2,7 @@
  * Encodes messages between threads as MessagePack. A frame holds all messages that one actor sends to another in one iteration of its loop, as
  * `[version, [tag, field, ...], ...]`. The input is trusted, because bytes from peers and clients are never decoded as frames.
  */
-import { Packr, Unpackr } from 'msgpackr';
+import { Packr, RESET_BUFFER_MODE, Unpackr } from 'msgpackr';
 import { assert } from '../base/assert.ts';
 import { ACTOR_FRAME_BYTES_MAX } from '../base/limits.ts';
 import type { AnyMessage, Kind } from './routes.ts';
@@ -43,7 +43,8 @@ export function encodeFrame(messages: readonly AnyMessage[]): Uint8Array {
 		}
 		rows.push(row);
 	}
-	const packed = packr.pack(rows);
+	// By default, msgpackr fills one large buffer after another, and only a full garbage collection frees them.
+	const packed = packr.pack(rows, RESET_BUFFER_MODE);
 	assert(packed.length <= ACTOR_FRAME_BYTES_MAX, () => `frame is too large: ${packed.length} bytes`);
 	return packed;
 }

@@ -76,3 +76,8 @@ test('frame: version: a frame of another version is rejected', () => {
 	frame[at] = 99;
 	assert.throws(() => decodeFrame(frame), /version/);
 });
+
+test('frame: the encoder reuses one buffer', () => {
+	const message = { kind: 'send', frames: [[2, 1, false, new Uint8Array(2 ** 20)]] } as unknown as AnyMessage;
+	assert.equal(new Set(Array.from({ length: 200 }, () => encodeFrame([message]).buffer)).size, 1);
+});
