@@ -12,11 +12,11 @@ import { crc32, crc32OfView, NATIVE_CRC_BYTES_MIN } from '../../base/crc32.ts';
 import { peek, type ReadView, type WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, setUint48, writeUint32 } from '../../base/uint48.ts';
-import { decompressBody, dictionaryIdOf, originalSize } from './compression/compressed-body.ts';
+import { type Allocate, decompressBody, dictionaryIdOf, originalSize } from './compression/compressed-body.ts';
 import { releaseDictionary } from './compression/dictionaries.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
-import { scratchBuffer } from './scratch.ts';
+import { scratchBuffer, scratchBytes } from './scratch.ts';
 import type { CompressionTotals } from './store-state.ts';
 import { type KeyValue, keyValueSize, locateKey, writeKeyValue } from './stored-key-value.ts';
 
@@ -212,9 +212,14 @@ export function headerOf(record: Uint8Array): HistoryHeader {
 }
 
 /** Verifies both checksums and returns the key-value, which may be a view of `record`. */
-export function readBody(view: ReadView, main: number, sub: number, record: Uint8Array): Uint8Array {
+export function readBody(view: ReadView, main: number, sub: number, record: Uint8Array, allocate?: Allocate): Uint8Array {
 	const body = record.subarray(verifyRecord(main, sub, record, 0, record.length));
-	return isCompressedAt(record, 0) ? (decompressBody(view, body, 0) ?? failDamaged(main, sub)) : body;
+	return isCompressedAt(record, 0) ? (decompressBody(view, body, 0, allocate) ?? failDamaged(main, sub)) : body;
+}
+
+/** Like readBody, but decompresses into the thread's scratch buffer. The result must be copied before the next read or write. */
+export function peekBody(view: ReadView, main: number, sub: number, record: Uint8Array): Uint8Array {
+	return readBody(view, main, sub, record, scratchBytes);
 }
 
 /** Returns the key of a verified record, as a view of `record`. */

@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { mustGetHistory, mustPeekHistory, readBody } from './history.ts';
+import { mustGetHistory, mustPeekHistory, peekBody, readBody } from './history.ts';
 import type { CountTask, KeyCounts } from './key-counts.ts';
 import { toKeyRange } from './key-range.ts';
 import type { LatestRecord } from './latest-record.ts';
@@ -199,7 +199,7 @@ export class RangeReader {
 			take(this.#encodeKeyOnly(row));
 			return 1;
 		}
-		const body = row.body ?? readBody(view, row.main, row.sub, mustPeekHistory(view, row.main, row.sub, MISSING_REASON));
+		const body = row.body ?? peekBody(view, row.main, row.sub, mustPeekHistory(view, row.main, row.sub, MISSING_REASON));
 		take(body);
 		return costOf(body);
 	}

@@ -12,6 +12,7 @@ import {
 	headerOf,
 	isCompressedAt,
 	isTombstoneAt,
+	peekBody,
 	readBody,
 	readHeader,
 	readMainAt,
@@ -149,7 +150,10 @@ class EventCollector {
 	}
 }
 
-/** Returns the key-value as of the previous revision, as etcd does, or null if the key did not exist or that record was compacted. */
+/**
+ * Returns the key-value as of the previous revision, as etcd does, or null if the key did not exist or that record was compacted. The result is valid
+ * until the next read.
+ */
 function readPrevious(view: ReadView, get: GetRecord, main: number, header: HistoryHeader): Uint8Array | null {
 	let { previousIsTombstone, previousMain, previousSub } = header;
 	for (let step = 0; step < STEPS_MAX; step++) {
@@ -162,7 +166,7 @@ function readPrevious(view: ReadView, get: GetRecord, main: number, header: Hist
 			return null;
 		}
 		if (previousMain < main) {
-			return readBody(view, previousMain, previousSub, record);
+			return peekBody(view, previousMain, previousSub, record);
 		}
 		({ previousIsTombstone, previousMain, previousSub } = readHeader(previousMain, previousSub, record));
 	}

@@ -14,6 +14,8 @@ import { type FrameCoder, zstd } from '../../../base/zstd.ts';
 import { locateKey } from '../stored-key-value.ts';
 import { readDictionary } from './dictionaries.ts';
 
+export type Allocate = (size: number) => Uint8Array;
+
 export const TRAILER_BYTES = 14;
 const CRC_FROM_END = 10;
 const DICTIONARY_FROM_END = 6;
@@ -23,6 +25,7 @@ const DECOMPRESSORS_MAX = 64;
 /** Keyed by dictionary ID, in the order of creation. */
 const decompressors = new Map<number, FrameCoder>();
 const arena = new ByteArena(2 ** 16);
+const fromArena: Allocate = (size) => arena.takeToFill(size);
 
 /** Writes the trailer for the key-value `kv` at offset `at`, and returns the end offset. */
 export function writeTrailer(output: Uint8Array, at: number, kv: Uint8Array, dictionaryId: number): number {
@@ -47,7 +50,7 @@ export function dictionaryIdOf(bytes: Uint8Array, hi: number): number {
 }
 
 /** Returns `headroom` unset bytes followed by the key-value, or null if the result does not match the trailer. `stored` may come from `peek`. */
-export function decompressBody(view: ReadView, stored: Uint8Array, headroom: number): Uint8Array | null {
+export function decompressBody(view: ReadView, stored: Uint8Array, headroom: number, allocate: Allocate = fromArena): Uint8Array | null {
 	const id = dictionaryIdOf(stored, stored.length);
 	const cached = decompressors.get(id);
 	// Reading the dictionary invalidates peeked bytes.
@@ -55,7 +58,7 @@ export function decompressBody(view: ReadView, stored: Uint8Array, headroom: num
 	const decompressor = cached ?? loadDecompressor(view, id);
 	const frameAt = locateKey(body).hi;
 	const end = headroom + originalSize(body, body.length);
-	const output = arena.takeToFill(end + 1);
+	const output = allocate(end + 1);
 	output.set(body.subarray(0, frameAt), headroom);
 	const isWhole = decompressor.run(body.subarray(frameAt, body.length - TRAILER_BYTES), output, headroom + frameAt) === end;
 	return isWhole && crc32c(output, 0, headroom, end) === originalCrc(body, body.length) ? output.subarray(0, end) : null;
