@@ -2,14 +2,13 @@
  * A read view of one LMDB commit that parses the data file's pages directly. It speeds up full scans of large trees, for which lmdb-js would call
  * into C++ for every record. The caller must hold a read transaction at this commit or an earlier one, so that LMDB does not reuse the pages.
  */
-import fs from 'node:fs';
 import { assert, must } from '../../base/assert.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, Tree, Visit } from '../../base/engine.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 import { type MetaPage, readNewerMetaPage, treeRecordsOf } from './meta-page.ts';
-import { PageDamage, PageFile, TreePage, type TreeRecord } from './page.ts';
-import { PAGE_BYTES } from './views.ts';
+import { PageDamage, type PageFile, TreePage, type TreeRecord } from './page.ts';
+import { ReadAheadFile } from './read-ahead.ts';
 
 /** The key starts at keys[keyAt], and the value is values[lo, hi). Both are valid only during the call. Returning false stops the scan. */
 type VisitInPlace = (keys: Uint8Array, keyAt: number, values: Uint8Array, lo: number, hi: number) => boolean;
@@ -27,9 +26,6 @@ interface Walk {
 }
 
 const ALL: Range = { lo: EMPTY_BYTES, hi: null, isBack: false };
-/** The read-ahead cache holds RUNS runs, each of RUN_PAGES consecutive pages (1 MiB in total). */
-const RUN_PAGES = 16;
-const RUNS = 16;
 /** Limit on attempts to get two identical reads of the meta page. Reads differ only if a commit happens between them. */
 const READ_ATTEMPTS_MAX = 1_000;
 
@@ -126,30 +122,6 @@ export class LmdbFileView implements ReadView {
 /** Stands in for a tree that is missing because an older quorate release wrote the file. */
 function emptyTree(name: string): TreeRecord {
 	return { name, flags: 0, depth: 0, branchPages: 0, leafPages: 0, overflowPages: 0, entries: 0, root: null };
-}
-
-/** Reads ahead, because pages that were written together are adjacent and tend to be read together. */
-class ReadAheadFile extends PageFile {
-	readonly #runs = Array.from({ length: RUNS }, () => ({ first: -1, bytes: Buffer.allocUnsafe(0), count: 0 }));
-
-	override read(page: number, into: Buffer): void {
-		const first = page - (page % RUN_PAGES);
-		const run = this.#runs[(first / RUN_PAGES) % RUNS];
-		if (run === undefined || into.length > PAGE_BYTES) {
-			super.read(page, into);
-			return;
-		}
-		if (run.first !== first) {
-			run.bytes = run.first < 0 ? Buffer.allocUnsafe(RUN_PAGES * PAGE_BYTES) : run.bytes;
-			run.count = fs.readSync(this.descriptor, run.bytes, 0, run.bytes.length, first * PAGE_BYTES);
-			run.first = first;
-		}
-		const at = (page - first) * PAGE_BYTES;
-		if (at + PAGE_BYTES > run.count) {
-			throw new PageDamage(`page ${page}: unexpected end of file`);
-		}
-		into.set(run.bytes.subarray(at, at + PAGE_BYTES));
-	}
 }
 
 /** Reads the newer meta page until two reads agree, because a concurrent commit can cause a torn read. */

@@ -93,6 +93,8 @@ export class TreePage {
 	/** The page as a plain Uint8Array, which is faster than a Buffer for reading records. */
 	readonly array = new Uint8Array(PAGE_BYTES);
 	readonly bytes = Buffer.from(this.array.buffer);
+	/** Holds the large value that was read last. */
+	#overflow = Buffer.allocUnsafe(0);
 	#number = 0;
 	#isLeaf = false;
 	#count = 0;
@@ -191,7 +193,7 @@ export class TreePage {
 		return joinHalves(this.bytes.readUInt32LE(at), uint16(this.bytes, at + 4));
 	}
 
-	/** Returns a leaf node's value as a view of the page. A large value is read from its overflow pages, which are reported to `onOverflow`. */
+	/** Returns a leaf node's value, which is valid until the next call. The overflow pages of a large value are reported to `onOverflow`. */
 	value(i: number, file: PageFile, onOverflow: (first: number, pages: number) => void): Buffer {
 		const at = this.#nodeAt(i);
 		const dataAt = at + NODE_HEADER_BYTES + this.#keyBytes(at);
@@ -208,7 +210,10 @@ export class TreePage {
 		const needed = Math.floor((PAGE_HEADER_BYTES - 1 + size) / PAGE_BYTES) + 1;
 		this.#check(pages >= needed, `node ${i} of ${size} bytes needs ${needed} overflow pages but has ${pages}`);
 		onOverflow(first, pages);
-		const bytes = Buffer.allocUnsafe(needed * PAGE_BYTES);
+		if (this.#overflow.length < needed * PAGE_BYTES) {
+			this.#overflow = Buffer.allocUnsafe(needed * PAGE_BYTES);
+		}
+		const bytes = this.#overflow.subarray(0, needed * PAGE_BYTES);
 		file.read(first, bytes);
 		checkHeader(file, bytes, first);
 		const [flags, counted] = [bytes.readUInt16LE(18), bytes.readUInt32LE(20)];
