@@ -12,6 +12,8 @@ import type { Replica } from './replica.ts';
 const EXTRA_WEIGHT_MAX = 2_048;
 /** The same threshold for a single-member cluster (4 MiB). It is lower to keep the WAL small, since no follower needs the entries. */
 const EXTRA_WEIGHT_ALONE_MAX = 512;
+/** Pacing (catch-up-pace.ts) ends at this fraction of snapshotHoldBytes, so that it does not make another snapshot necessary. */
+const PACED_HOLD_SHARE_MAX = 1 / 2;
 
 export function onCheckpointed(replica: Replica, index: Index): void {
 	const { log, config, state, ledger } = replica;
@@ -55,8 +57,11 @@ function maybeEndCatchUp({ log, config, timing }: Replica, progress: Progress, a
 	}
 	const hasCaughtUp = progress.state.mode === 'replicate' && progress.match >= at.usual;
 	const isGone = !progress.isActive(at.now, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX * timing.electionTicks);
-	const isTooLarge = log.appendedBytes - progress.catchUpBeganAt > (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES);
-	if (hasCaughtUp || isGone || isTooLarge) {
+	const heldShare = (log.appendedBytes - progress.catchUpBeganAt) / (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES);
+	if (heldShare > PACED_HOLD_SHARE_MAX) {
+		progress.pace = null;
+	}
+	if (hasCaughtUp || isGone || heldShare > 1) {
 		progress.catchUpBeganAt = null;
 	}
 }
@@ -78,12 +83,13 @@ export function evictEntries(replica: Replica): void {
 	log.evict(config.tailBytesMax, log.persisted);
 }
 
-/** Returns the last index that the WAL, the store and all active followers have. */
+/** Returns the last index that the WAL, the store and all active followers have, except those that will be served from disk anyway. */
 function settledTo({ log, state, timing }: Replica): Index {
 	let index = Math.min(log.dispatched, log.persisted) as Index;
 	if (state.role === 'leader') {
 		for (const progress of state.progress.values()) {
-			if (progress.match < index && progress.isActive(state.now, timing.electionTicks)) {
+			const isFarBehind = progress.state.mode === 'snapshot' || progress.pace?.isActive(state.now) === true;
+			if (progress.match < index && !isFarBehind && progress.isActive(state.now, timing.electionTicks)) {
 				index = progress.match;
 			}
 		}

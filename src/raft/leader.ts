@@ -4,9 +4,9 @@ import { EMPTY_BYTES } from '../base/bytes.ts';
 import { maybeSendTimeoutNow, stepDownNow, tickTransfer } from './leadership-transfer.ts';
 import type { AppendRejected } from './message.ts';
 import type { Progress } from './progress.ts';
-import { quorumReached } from './quorum.ts';
+import { isVoter, quorumReached } from './quorum.ts';
 import type { Replica } from './replica.ts';
-import { replicateTo, sendHeartbeat } from './replication.ts';
+import { maybePaceCatchUp, replicateTo, sendHeartbeat } from './replication.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND } from './state.ts';
 import { becomeFollower, refuseRead } from './transitions.ts';
@@ -55,7 +55,8 @@ export function endLeaderIteration(replica: Replica, state: LeaderState): void {
 		confirmReads(replica, state);
 	}
 	for (const [member, progress] of state.progress) {
-		if (read > 0) {
+		// A learner's reply would not count toward the quorum.
+		if (read > 0 && isVoter(replica.membership, member)) {
 			sendHeartbeat(replica, member, progress, read);
 		}
 		replicateTo(replica, state, member, progress);
@@ -122,6 +123,7 @@ export function onAppendAccepted(replica: Replica, state: LeaderState, from: Slo
 	const hasAdvanced = progress.accepted(match);
 	const isCurrent = hasAdvanced || match === progress.match;
 	if (isCurrent && (progress.state.mode === 'probe' || (progress.state.mode === 'snapshot' && match >= replica.log.before.index))) {
+		maybePaceCatchUp(replica, state, progress);
 		progress.becomeReplicate();
 	}
 	if (hasAdvanced) {
