@@ -22,6 +22,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import { CpuThrottle } from '../fs/cpu-throttle.ts';
 import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { PacedFsync } from '../fs/paced-fsync.ts';
@@ -374,10 +375,12 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		const { executor, logger, now } = this.#ports;
 		const report = logProgress(logger, 'still installing a snapshot', expected.index, now);
 		const fsyncs = new PacedFsync(() => next.fsync());
+		const throttle = new CpuThrottle();
 		let loadedBytes = 0;
 		const loaded = async (bytes: number, totalBytes: number): Promise<void> => {
 			await runOnExecutor(executor, () => next.engine.commit());
 			await fsyncs.wrote(bytes - loadedBytes);
+			await throttle.giveWay();
 			loadedBytes = bytes;
 			report(bytes, totalBytes);
 		};

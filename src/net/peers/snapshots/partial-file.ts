@@ -1,6 +1,8 @@
 /** The file of a snapshot that is being received, possibly in several requests. It keeps the length and CRC-32 of what has been written. */
 import { type FileHandle, open } from 'node:fs/promises';
+import { freeBytes } from '../../../base/large-bytes.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
+import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { PacedFsync } from '../../../storage/fs/paced-fsync.ts';
 import type { ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { SNAPSHOT_CHECKSUM_BYTES } from './sender.ts';
@@ -27,7 +29,10 @@ export class PartialFile {
 		return this.#written;
 	}
 
-	/** `body` is the rest of the file, followed by the checksum of the whole file. Throws on a disk error, after which the file is unusable. */
+	/**
+	 * `body` is the rest of the file, followed by the checksum of the whole file. Its chunks are freed as they are consumed. Throws on a disk error,
+	 * after which the file is unusable.
+	 */
 	async append(body: AsyncIterable<Uint8Array>): Promise<Appended> {
 		const handle = await open(this.path, 'a', 0o600);
 		const fsyncs = new PacedFsync(() => handle.datasync());
@@ -46,6 +51,7 @@ export class PartialFile {
 
 	async #copy(body: AsyncIterable<Uint8Array>, handle: FileHandle, fsyncs: PacedFsync): Promise<Appended> {
 		const buffer = Buffer.allocUnsafe(WRITE_BYTES);
+		const cache = new DropBehind(handle.fd);
 		let filled = 0;
 		const flush = async (): Promise<void> => {
 			const bytes = buffer.subarray(0, filled);
@@ -55,6 +61,7 @@ export class PartialFile {
 			this.#written += bytes.length;
 			this.#report(this.#written, this.#size);
 			await fsyncs.wrote(bytes.length);
+			await cache.reached(this.#written);
 		};
 		const trailer: number[] = [];
 		const failure: { error?: unknown } = {};
@@ -70,6 +77,7 @@ export class PartialFile {
 					await flush();
 				}
 			}
+			freeBytes(chunk);
 		}
 		await flush();
 		if (trailer.length < SNAPSHOT_CHECKSUM_BYTES) {

@@ -12,7 +12,9 @@ import { copyBytes } from '../../../base/bytes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
+import { CpuThrottle } from '../../../storage/fs/cpu-throttle.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
+import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { logProgress, type ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { fetchText, type PeerRefusal, type PeerRequest, postStream } from '../http-client.ts';
 import { SNAPSHOT_OFFSET_PATH } from '../server.ts';
@@ -157,7 +159,10 @@ class OutgoingTransfer {
 		// A new buffer for each chunk would cause a full garbage collection for about every ten chunks.
 		const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - offset));
 		const pacer = new SendPacer(this.#ports.bytesPerSecond);
+		const cache = new DropBehind(handle.fd);
+		const throttle = new CpuThrottle();
 		for (let at = offset; at < size; ) {
+			await throttle.giveWay();
 			const milliseconds = pacer.delayOf(CHUNK_BYTES, performance.now());
 			if (milliseconds > 0) {
 				await sleep(milliseconds);
@@ -171,6 +176,7 @@ class OutgoingTransfer {
 				this.#checksummed = at + bytesRead;
 			}
 			at += bytesRead;
+			await cache.reached(at);
 			this.#report(at, size);
 			// The HTTP client does not wait until a short chunk is written, so such a chunk must not be overwritten.
 			yield bytesRead === CHUNK_BYTES ? chunk : copyBytes(chunk.subarray(0, bytesRead));
