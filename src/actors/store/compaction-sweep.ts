@@ -15,6 +15,9 @@ import type { StoreMeter } from './metrics.ts';
 export interface CompactionSweepPorts {
 	readonly environment: StoreEnvironment;
 	readonly executor: Executor;
+	/** Like `executor`, but pauses while the CPUs are saturated. */
+	readonly throttled: Executor;
+	readonly isSpaceLow: () => boolean;
 	readonly slice: WorkSlice;
 	readonly meter: StoreMeter;
 	/** False while a snapshot is being installed. */
@@ -34,6 +37,9 @@ export class CompactionSweep {
 	readonly #ports: CompactionSweepPorts;
 	readonly #pins = new Map<number, Pin>();
 	#pending = false;
+	#compactRevision = -1;
+	/** True if a compaction arrived before the previous one was swept, or with little space left. The sweep then ignores the CPU load. */
+	#isUrgent = false;
 	/** True while a pin prevents further progress. */
 	#isBlocked = false;
 	#scheduled = false;
@@ -46,6 +52,10 @@ export class CompactionSweep {
 
 	/** Called after each batch. */
 	executed(state: StoreState, deferred: readonly DeferredResponse[]): void {
+		if (state.compactRevision > this.#compactRevision) {
+			this.#compactRevision = state.compactRevision;
+			this.#isUrgent = this.#pending || this.#ports.isSpaceLow();
+		}
 		this.#pending = isSweepPending(state);
 		if (deferred.length > 0) {
 			this.#deferred = [...this.#deferred, ...deferred];
@@ -55,6 +65,8 @@ export class CompactionSweep {
 	/** Called when the store was opened or replaced. Deferred responses of the previous store are dropped. */
 	reopen(state: StoreState): void {
 		this.#pending = isSweepPending(state);
+		this.#compactRevision = state.compactRevision;
+		this.#isUrgent = this.#pending && this.#ports.isSpaceLow();
 		this.#isBlocked = false;
 		this.#deferred = [];
 	}
@@ -81,7 +93,7 @@ export class CompactionSweep {
 	schedule(): void {
 		if (this.#pending && !this.#isBlocked && !this.#scheduled && !this.#ports.environment.sweepMustWait) {
 			this.#scheduled = true;
-			this.#ports.executor.run(() => {
+			(this.#isUrgent ? this.#ports.executor : this.#ports.throttled).run(() => {
 				this.#scheduled = false;
 				this.#run();
 			});

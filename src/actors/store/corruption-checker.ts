@@ -78,6 +78,7 @@ export class CorruptionChecker {
 	#term: Term | null = null;
 	#check: Check | null = null;
 	#periodicAt = 0;
+	#isPostponed = false;
 	/** Unlike #periodicAt, an election does not reset this. */
 	#backoffUntil = 0;
 	#nextPollAt = 0;
@@ -112,12 +113,24 @@ export class CorruptionChecker {
 			this.#maybeCompare(this.#check, position);
 		} else if (this.#options.periodTicks > 0 && this.#now >= Math.max(this.#periodicAt, this.#backoffUntil)) {
 			this.#periodicAt = this.#now + this.#options.periodTicks;
+			this.#isPostponed = false;
 			this.#begin(this.#term, null);
 		} else if (this.#options.compactionTicks > 0 && this.#now >= this.#nextPollAt) {
 			this.#nextPollAt = this.#now + this.#options.compactionTicks;
 			if (position.compactRevision > this.#agreed) {
 				this.#begin(this.#term, position.compactRevision);
 			}
+		}
+	}
+
+	/**
+	 * Restarts the period when a member needs a snapshot. A check during the transfer would read the whole store a second time, and could not include
+	 * that member. Each check is postponed at most once.
+	 */
+	postpone(): void {
+		if (!this.#isPostponed) {
+			this.#isPostponed = true;
+			this.#periodicAt = this.#now + this.#options.periodTicks;
 		}
 	}
 

@@ -75,3 +75,8 @@ export class QuotaMonitor {
 		return (quotaBytes < 0 || usedBytes < CLEARED_BELOW * quotaBytes) && (this.#freeBytes() ?? RECOVERED_AT_BYTES) >= RECOVERED_AT_BYTES;
 	}
 }
+
+/** True if the quota or the disk would not allow the store to double. */
+export function isSpaceLow({ quotaBytes, freeBytes }: QuotaMonitorOptions, usedBytes: number): boolean {
+	return (quotaBytes > 0 && 2 * usedBytes > quotaBytes) || usedBytes > (freeBytes() ?? usedBytes);
+}

@@ -41,6 +41,7 @@ import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
 import { prefixMetrics } from './prefix-metrics.ts';
+import { isSpaceLow } from './quota-monitor.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
 export interface StoreOptions {
@@ -69,6 +70,8 @@ export interface StorePorts {
 	readonly executor: Executor;
 	/** Runs low-priority work such as hashes. Its `writeHeavy` runs the sweep. Both default to `executor`. */
 	readonly background?: Executor & { readonly writeHeavy: Executor };
+	/** Runs a sweep that is not urgent. Defaults to `executor`. */
+	readonly throttled?: Executor;
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
 	/** Defaults to a clock that never advances. */
@@ -134,6 +137,8 @@ export class StoreActor implements Actor<'store'> {
 		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds)(PIN_MILLISECONDS_MAX), {
 			...ports,
 			executor: ports.background?.writeHeavy ?? ports.executor,
+			throttled: ports.throttled ?? ports.executor,
+			isSpaceLow: () => isSpaceLow(options.maintenance.quota, ports.environment.usedBytes()),
 			meter: this.#meter,
 			mayWrite: () => this.#mayRunBackgroundWork() && !ports.environment.mustWait,
 			release: (deferred) => this.#release(deferred),
@@ -172,6 +177,7 @@ export class StoreActor implements Actor<'store'> {
 				break;
 			case 'spool_snapshot':
 				this.#snapshots.requested(message.to);
+				this.#maintenance.corruption.postpone();
 				break;
 			case 'role_changed':
 				this.#commands.roleChanged(message);

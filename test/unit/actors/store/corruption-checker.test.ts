@@ -245,3 +245,14 @@ test('corruption check: a large store compares the hashes that the compaction st
 	subject.respond({ b2: stored, d4: other(stored) });
 	assert.deepEqual([subject.queries.map(({ topic }) => topic), subject.raised()], [['compaction_hashes'], ['d4']]);
 });
+
+test('corruption check: snapshots postpone the periodic check by one period, however many there are', () => {
+	const subject = querying();
+	subject.respond({ b2: subject.healthy(), d4: subject.healthy() });
+	const counts = Array.from({ length: 3 }, () => {
+		subject.run(PERIOD_TICKS / 2);
+		subject.checker.postpone();
+		return subject.queries.length;
+	});
+	assert.deepEqual(counts, [1, 1, 2]);
+});
