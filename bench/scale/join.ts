@@ -1,22 +1,22 @@
 /** The cases `join` and `hash`. They share a learner, because the initial corruption check needs a peer. */
-import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '../load/systems.ts';
+import { Driver } from '../suite/driver.ts';
 import { Member } from './member.ts';
 import type { Run } from './run.ts';
 import type { Store } from './store.ts';
 
-interface Proxy {
+interface ProxyStatus {
 	/** The bytes in both directions so far. */
-	bytes: number;
-	isCut: boolean;
-	close(): void;
+	readonly bytes: number;
+	readonly isCut: boolean;
 }
 
 /** Requests per second. */
 const RATE = 500;
+/** Frequent status requests would add load that the baseline does not have. */
+const POLL_MS = 1_000;
 
 export async function measureHash(run: Run): Promise<void> {
 	for (let round = 0; round < run.options.runs; round++) {
@@ -68,14 +68,16 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 	const before = await member.status();
 	// etcd sends its whole file, and quorate only the data in use.
 	const snapshotBytes = Math.min(member.diskSpace().storeFile, Number(system === 'etcd' ? before.dbSize : before.dbSizeInUse));
-	const proxy = await startProxy({ port: proxyPort, targetPort: peerPort, cutAtBytes: snapshotBytes / 2 });
+	const proxy = new Driver(1, null);
 	try {
+		await proxy.run({ mode: 'proxy', endpoints: [`127.0.0.1:${proxyPort}`, `127.0.0.1:${peerPort}`], bytes: Math.round(snapshotBytes / 2) });
 		const during = await store.mixDuring('a join', RATE, () => addLearner(member, learner));
 		run.recordSample(`${system} write p99 during join, ms`, during.sample, 'writeP99');
 		run.record(`${system} learner caught up, s`, during.seconds);
-		run.record(`${system} bytes through the proxy, GB`, proxy.bytes / 1e9);
-		run.record(`${system} transfer cut at, GB`, proxy.isCut ? snapshotBytes / 2e9 : Number.NaN);
-		run.judge(`${system} cuts of the transfer`, Number(proxy.isCut), { atLeast: 1 });
+		const { bytes, isCut } = await proxy.run<ProxyStatus>({ mode: 'proxy-status' });
+		run.record(`${system} bytes through the proxy, GB`, bytes / 1e9);
+		run.record(`${system} transfer cut at, GB`, isCut ? snapshotBytes / 2e9 : Number.NaN);
+		run.judge(`${system} cuts of the transfer`, Number(isCut), { atLeast: 1 });
 		run.judge(`${system} elections during join`, Number((await member.status()).raftTerm) - Number(before.raftTerm), { atMost: 0 });
 		if (run.options.cases.includes('hash')) {
 			await learner.until('caught up', () => hasCaughtUp(learner, member));
@@ -93,7 +95,7 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 async function addLearner(member: Member, learner: Member): Promise<void> {
 	await member.call('cluster/member/add', { peerURLs: [learner.options.peerUrl], isLearner: true });
 	await learner.launch();
-	await learner.until('caught up', () => hasCaughtUp(learner, member));
+	await learner.until('caught up', () => hasCaughtUp(learner, member), POLL_MS);
 }
 
 /** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
@@ -112,38 +114,4 @@ async function resetMembership(member: Member): Promise<void> {
 		await member.call('cluster/member/remove', { ID });
 	}
 	await member.call('cluster/member/update', { ID: own, peerURLs: [member.options.peerUrl] });
-}
-
-/** Forwards TCP connections, and closes all of them once, when `cutAtBytes` have passed. */
-async function startProxy(options: { readonly port: number; readonly targetPort: number; readonly cutAtBytes: number }): Promise<Proxy> {
-	const sockets = new Set<Socket>();
-	const cut = (): void => {
-		for (const socket of sockets) {
-			socket.destroy();
-		}
-	};
-	const forward = (from: Socket, to: Socket): void => {
-		sockets.add(from);
-		from.pipe(to);
-		from.on('error', () => to.destroy()).on('close', () => sockets.delete(from));
-		from.on('data', ({ length }) => {
-			proxy.bytes += length;
-			if (!proxy.isCut && proxy.bytes >= options.cutAtBytes) {
-				proxy.isCut = true;
-				cut();
-			}
-		});
-	};
-	const server = createServer({ noDelay: true }, (incoming) => {
-		const outgoing = connect({ host: '127.0.0.1', port: options.targetPort, noDelay: true });
-		forward(incoming, outgoing);
-		forward(outgoing, incoming);
-	});
-	const close = (): void => {
-		server.close();
-		cut();
-	};
-	const proxy: Proxy = { bytes: 0, isCut: false, close };
-	await once(server.listen(options.port, '127.0.0.1'), 'listening');
-	return proxy;
 }

@@ -104,13 +104,13 @@ export class Member implements StartedSystem {
 	}
 
 	/** Polls while the server runs. An attempt that throws is repeated. */
-	async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
+	async until(what: string, isDone: () => Promise<boolean>, pollMs: number = POLL_MS): Promise<void> {
 		const deadline = Date.now() + WAIT_SECONDS_MAX * 1_000;
 		while (!(await isDone().catch(() => false))) {
 			if (this.#child?.exitCode !== null || this.#child.signalCode !== null || Date.now() > deadline) {
 				throw new Error(`${this.options.system} exited or timed out before it was ${what}: see ${join(this.options.directory, 'log')}`);
 			}
-			await pause(POLL_MS);
+			await pause(pollMs);
 		}
 	}
 

@@ -23,7 +23,8 @@ import (
 
 type command struct {
 	// connect, compact, fill-mix, mix, pod-updates, fill, put or get; or route, drain, watch or history (record.go);
-	// or corpus or sample (corpus.go); or fill-corpus, fill-leases, recover, lease-updates or secret-puts (scale.go).
+	// or corpus or sample (corpus.go); or fill-corpus, fill-leases, recover, lease-updates or secret-puts (scale.go);
+	// or proxy or proxy-status (proxy.go).
 	Mode string `json:"mode"`
 	// For connect: the connections are spread over these, beginning with the leader.
 	Endpoints   []string `json:"endpoints"`
@@ -61,6 +62,7 @@ type driver struct {
 	seed     uint64
 	stop     chan struct{}
 	recorder *recorder
+	proxy    *proxy
 }
 
 // Without this ballast, the live heap is so small that the garbage collector would run constantly, on cores that the
@@ -136,6 +138,10 @@ func (d *driver) execute(c command) any {
 		return d.runLeaseUpdates(c)
 	case "secret-puts":
 		return d.runSecretPuts(c)
+	case "proxy":
+		d.proxy = startProxy(c)
+	case "proxy-status":
+		return d.proxy.status()
 	case "route":
 		d.recorder.route(c)
 	case "drain":

@@ -27,6 +27,8 @@ export interface Command {
 		| 'drain'
 		| 'watch'
 		| 'history'
+		| 'proxy'
+		| 'proxy-status'
 		| CorpusMode;
 	readonly endpoints?: readonly string[];
 	readonly connections?: number;
