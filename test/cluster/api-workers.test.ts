@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { NAME_LIMIT } from '../../src/server/auth/failure-limits.ts';
 import { AuthClient } from '../support/auth-client.ts';
+import { eventually } from '../support/eventually.ts';
 import { type Member, startMember } from '../support/member.ts';
 
 const WORKERS = 3;
@@ -30,9 +31,13 @@ test('cluster: api workers: the slow request list covers all workers', async () 
 	for (const key of keys) {
 		await send('POST', '/v3/kv/put', JSON.stringify({ key: btoa(key) }));
 	}
-	const { hour } = JSON.parse(await send('GET', '/debug/slow')) as { hour: { key: string }[] };
-	const missing = keys.filter((key) => !hour.some((call) => call.key === key));
-	assert.deepEqual(missing, []);
+	// A write is listed after its response, once its latency breakdown has arrived from the raft actor.
+	const listsAll = async (): Promise<void> => {
+		const { hour } = JSON.parse(await send('GET', '/debug/slow')) as { hour: { key: string }[] };
+		const missing = keys.filter((key) => !hour.some((call) => call.key === key));
+		assert.deepEqual(missing, []);
+	};
+	await eventually(listsAll, { what: 'all writes to be listed' });
 });
 
 test('cluster: api workers: a non-quorum read sees a write that another worker acknowledged', async () => {
