@@ -145,10 +145,10 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	dashboard = opened;
 	const backups = await openBackupRoutes(config, { backupManager, actor, workers });
 	const otherRoutes = [slow.route, openVars(self, actor), openFacts(config, self, readers), logLevelRoute(setLogLevel), ...backups, ...v2];
+	const options = { ...frontEndOptions(config, self, workerId), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: tls };
 	const accept = async (): Promise<void> => {
 		periodicTasks.begin();
 		migration.refresh();
-		const options = { ...frontEndOptions(config, self, workerId), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: tls };
 		const routes = [...opened.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(requestProfile)] : [])];
 		const ports = { worker: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes, workers, clock: processClock };
 		await claimSharedPorts(config, workerId);

@@ -46,7 +46,7 @@ export interface OpenedActor {
 	/** See AttachOptions in host.ts. */
 	readonly isUrgent?: boolean;
 	readonly tickMilliseconds?: number;
-	/** Starts listening for clients. Called after the actor has started. */
+	/** Starts listening for clients. Called on API workers, after all actors of the member have started. */
 	readonly accept: (() => Promise<void>) | null;
 	readonly stopAccepting: (() => void) | null;
 	/** See the `leave` request in control.ts. */
@@ -127,6 +127,9 @@ class ActorThread {
 		switch (request.kind) {
 			case 'open':
 				return this.#open(request.address, request.facts);
+			case 'accept':
+				await this.#opened.get(addressKey(request.address))?.accept?.();
+				return null;
 			case 'stop_accepting':
 				this.#opened.get(addressKey(request.address))?.stopAccepting?.();
 				return null;
@@ -180,11 +183,13 @@ class ActorThread {
 			offload: (job) => this.#requestFromMain<OffloadResult>((id) => ({ kind: 'offload', id, job })),
 			scrape: (scope) => this.#requestFromMain<string>((id) => ({ kind: 'scrape', id, scope })),
 		});
-		this.#opened.set(addressKey(address), opened);
+		const accept = async (): Promise<void> => {
+			await opened.accept?.();
+			isAccepting = true;
+			maybeAnnounce();
+		};
+		this.#opened.set(addressKey(address), { ...opened, accept });
 		await new Promise<void>((attached) => this.#host.attach(address, opened.actor, { ...opened, attached }));
-		await opened.accept?.();
-		isAccepting = true;
-		maybeAnnounce();
 		return opened.facts;
 	}
 

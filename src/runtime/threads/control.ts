@@ -49,6 +49,8 @@ export interface ThreadTask {
 
 export type ControlRequest =
 	| { readonly kind: 'open'; readonly address: Address; readonly facts: Facts }
+	/** Starts listening for clients. */
+	| { readonly kind: 'accept'; readonly address: Address }
 	| { readonly kind: 'stop_accepting'; readonly address: Address }
 	/** Removes the member from its cluster, if its pod is stopping because the StatefulSet was scaled down. */
 	| { readonly kind: 'leave'; readonly address: Address }

@@ -45,6 +45,8 @@ export interface SupervisorOptions {
 
 /** Storage opens first, because the other actors depend on its state. The API workers, which accept clients, open last. */
 const OPEN_ORDER: readonly Role[] = ['log', 'store', 'watch', 'peer', 'raft', 'api'];
+/** Worker 0 goes first: it checks the store before the other API workers open, and the client ports before they listen. */
+const WORKER_ORDER: readonly ((workerId: number) => boolean)[] = [(workerId) => workerId === 0, (workerId) => workerId > 0];
 const CLOSE_ORDER: readonly Role[] = ['raft', 'peer', 'log', 'store', 'watch', 'api'];
 /** Shutdown timeouts for transferring leadership and for draining requests. With a fast disk, the whole shutdown takes at most 5 s. */
 const LEADER_TRANSFER_MILLISECONDS = 1_500;
@@ -91,12 +93,15 @@ export class Supervisor {
 		}
 		let facts: Facts = { isLogEmpty: false, generation: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };
 		for (const role of OPEN_ORDER) {
-			// Worker 0 opens first. It checks the store and binds the client ports before any other API worker listens.
-			for (const isDue of [(workerId: number) => workerId === 0, (workerId: number) => workerId > 0]) {
+			for (const isDue of WORKER_ORDER) {
 				for (const done of await this.#each(role, (address) => ({ kind: 'open', address, facts }), isDue)) {
 					facts = { ...facts, ...done.facts };
 				}
 			}
+		}
+		// No worker listens before all have opened. Otherwise the member could serve requests, and then exit because another worker fails to open.
+		for (const isDue of WORKER_ORDER) {
+			await this.#each('api', (address) => ({ kind: 'accept', address }), isDue);
 		}
 	}
 
