@@ -16,11 +16,15 @@ async function load() {
 }
 
 /** Starts loading immediately, while the main thread is still checking the network ports and the data directory. */
-const loaded = load();
-loaded.then(({ actors }) => actors.preload(roles)).catch(() => {});
+const modules = load();
+const preloaded = modules.then(({ actors }) => actors.preload(roles)).catch(() => {});
+
+export function loaded(): Promise<void> {
+	return preloaded;
+}
 
 export default async function run(task: ThreadTask): Promise<void> {
-	const { actors, files } = await loaded;
+	const { actors, files } = await modules;
 	const timer = setTimeout(files.saveCodeCache, files.CODE_CACHE_AT_MILLISECONDS).unref();
 	await actors.run(task);
 	clearTimeout(timer);

@@ -17,7 +17,8 @@ export interface ThreadPoolOptions {
 export interface ThreadPool {
 	/** True if tasks run on the caller's thread, without being copied. */
 	readonly isMainThread?: boolean;
-	run(task: unknown, options?: { readonly transferList?: readonly TransferListItem[] }): Promise<unknown>;
+	/** `name` selects an export of the entry point other than the default. */
+	run(task: unknown, options?: { readonly name?: string; readonly transferList?: readonly TransferListItem[] }): Promise<unknown>;
 	on(event: 'error', listener: (error: unknown) => void): unknown;
 	/** Waits for running tasks, then closes the pool. */
 	close(): Promise<void>;
