@@ -6,6 +6,7 @@
 import { accessSync, constants, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
+import type { NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 
@@ -21,6 +22,8 @@ interface Loaded {
  * wait until shutdown, because V8 discards the compiled code of functions that have not run for a while, which includes all startup code.
  */
 export const CODE_CACHE_AT_MILLISECONDS = 4_000;
+/** V8 discards unused code after six full garbage collections, which a busy thread reaches within a second. The cache is saved before that. */
+const CODE_CACHE_AT_COLLECTIONS = 4;
 
 const CACHED_BUNDLES = ['daemon.js', 'daemon-with-actors.js', 'actors.js', 'undici.js'];
 /** A cache file starts with two CRC-32s: of the source, and of the cached data. */
@@ -28,6 +31,8 @@ const CHECKSUMS_BYTES = 8;
 
 /** Scripts that were loaded without a usable cache. */
 const uncached: Loaded[] = [];
+/** Exists only while `uncached` is not empty. */
+let collections: PerformanceObserver | null = null;
 
 /** Enables the cache for all later `require` calls on this thread. `profile` separates the caches of threads that run different code. */
 export function useCodeCache(profile: string): void {
@@ -48,6 +53,8 @@ export function useCodeCache(profile: string): void {
 
 /** Writes any missing or outdated cache files. Does nothing if the cache directory is not writable. */
 export function saveCodeCache(): void {
+	collections?.disconnect();
+	collections = null;
 	for (const { script, cacheFile, checksum } of uncached.splice(0)) {
 		if (mayWriteTo(dirname(cacheFile))) {
 			const compiled = script.createCachedData();
@@ -57,6 +64,21 @@ export function saveCodeCache(): void {
 			replace(cacheFile, Buffer.concat([checksums, compiled]));
 		}
 	}
+}
+
+function saveBeforeCodeIsDiscarded(): PerformanceObserver {
+	// Loaded here, because a start with a cache does not need it.
+	const hooks = process.getBuiltinModule('node:perf_hooks');
+	let count = 0;
+	const observer = new hooks.PerformanceObserver((list) => {
+		const entries = list.getEntries() as readonly { readonly detail?: NodeGCPerformanceDetail }[];
+		count += entries.filter(({ detail }) => detail?.kind === hooks.constants.NODE_PERFORMANCE_GC_MAJOR).length;
+		if (count >= CODE_CACHE_AT_COLLECTIONS) {
+			saveCodeCache();
+		}
+	});
+	observer.observe({ type: 'gc' });
+	return observer;
 }
 
 function mayWriteTo(folder: string): boolean {
@@ -89,6 +111,7 @@ function run(module: NodeJS.Module, file: string, cacheFile: string): void {
 	const script = new Script(text, { filename: file, ...(cachedData === null ? {} : { cachedData }) });
 	if (cachedData === null || script.cachedDataRejected === true) {
 		uncached.push({ script, cacheFile, checksum });
+		collections ??= saveBeforeCodeIsDiscarded();
 	}
 	script.runInThisContext()(module.exports, createRequire(file), module, file, dirname(file));
 }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { queryObjects } from 'node:v8';
 import { saveCodeCache, useCodeCache } from '../../../src/runtime/compiled-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-compiled-'));
@@ -44,4 +46,17 @@ test('runtime: code cache: a corrupt cache is ignored, and the source is recompi
 	bytes.fill(0xff, bytes.length / 2);
 	writeFileSync(path, bytes);
 	assert.equal(run('module.exports = () => 3;'), 3);
+});
+
+test('runtime: code cache: it is saved before the sixth full garbage collection', async () => {
+	saveCodeCache();
+	rmSync(cacheDirectory, { recursive: true });
+	run('module.exports = () => 4;');
+	for (let collection = 0; collection < 5; collection++) {
+		// This runs a full garbage collection, which is reported two event loop iterations later.
+		queryObjects(WeakRef);
+		await setImmediate();
+		await setImmediate();
+	}
+	assert.ok(existsSync(cacheDirectory));
 });
