@@ -11,6 +11,7 @@ import { assert } from '../base/assert.ts';
 import { ByteArena } from '../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { crc32 } from '../base/crc32.ts';
+import { largeBytes, releaseBytes } from '../base/large-bytes.ts';
 import { PEER_FRAME_BYTES_MAX } from '../base/limits.ts';
 import { readUint32, writeUint32 } from '../base/uint48.ts';
 
@@ -100,8 +101,10 @@ export class PeerFrameReader {
 	#append(bytes: Uint8Array): void {
 		const size = this.#held + bytes.length;
 		if (size > this.#buffer.length) {
-			const grown = new Uint8Array(Math.max(size, Math.min(this.#wanted, 2 * this.#buffer.length)));
+			const grown = largeBytes(Math.max(size, Math.min(this.#wanted, 2 * this.#buffer.length)));
 			grown.set(this.#buffer.subarray(0, this.#held));
+			// No body refers to this buffer, because `push` replaces it when a frame is complete.
+			releaseBytes(this.#buffer);
 			this.#buffer = grown;
 		}
 		this.#buffer.set(bytes, this.#held);

@@ -1,6 +1,6 @@
 /** The file of a snapshot that is being received, possibly in several requests. It keeps the length and CRC-32 of what has been written. */
 import { type FileHandle, open } from 'node:fs/promises';
-import { freeBytes } from '../../../base/large-bytes.ts';
+import { releaseBytes } from '../../../base/large-bytes.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
 import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { PacedFsync } from '../../../storage/fs/paced-fsync.ts';
@@ -77,7 +77,7 @@ export class PartialFile {
 					await flush();
 				}
 			}
-			freeBytes(chunk);
+			releaseBytes(chunk);
 		}
 		await flush();
 		if (trailer.length < SNAPSHOT_CHECKSUM_BYTES) {
