@@ -38,7 +38,7 @@ export class CompactionSweep {
 	readonly #pins = new Map<number, Pin>();
 	#pending = false;
 	#compactRevision = -1;
-	/** True if a compaction arrived before the previous one was swept, or with little space left. The sweep then ignores the CPU load. */
+	/** True if a compaction arrived before the previous one was swept, or once space is low. The sweep then ignores the CPU load. */
 	#isUrgent = false;
 	/** True while a pin prevents further progress. */
 	#isBlocked = false;
@@ -82,6 +82,7 @@ export class CompactionSweep {
 	}
 
 	tick(): void {
+		this.#isUrgent ||= this.#pending && this.#ports.mayWrite() && this.#ports.isSpaceLow();
 		for (const [workerId, pin] of this.#pins) {
 			pin.ticks++;
 			if (pin.ticks > this.#pinTicksMax) {

@@ -29,6 +29,8 @@ export interface QuotaMonitorPorts {
 
 /** The fraction of the quota below which the alarm is cleared. */
 const CLEARED_BELOW = 0.9;
+/** The fraction of the available space above which space counts as low. */
+const LOW_ABOVE = 0.75;
 /** Consecutive checks that must find enough space. */
 const CHECKS_REQUIRED = 3;
 
@@ -76,7 +78,8 @@ export class QuotaMonitor {
 	}
 }
 
-/** True if the quota or the disk would not allow the store to double. */
+/** True if the store is close to its quota, or to filling the disk. */
 export function isSpaceLow({ quotaBytes, freeBytes }: QuotaMonitorOptions, usedBytes: number): boolean {
-	return (quotaBytes > 0 && 2 * usedBytes > quotaBytes) || usedBytes > (freeBytes() ?? usedBytes);
+	const diskBytes = usedBytes + (freeBytes() ?? Number.POSITIVE_INFINITY);
+	return usedBytes > LOW_ABOVE * (quotaBytes > 0 ? Math.min(quotaBytes, diskBytes) : diskBytes);
 }

@@ -7,14 +7,14 @@ import { CountedSlice } from '../../../support/counted-slice.ts';
 import { StoreHarness } from './store-harness.ts';
 
 /** Returns the executors on which a slice is scheduled after these states, each a swept revision and a compaction revision. */
-function executorsAfter(states: readonly (readonly [number, number])[], isLow = false): string[] {
+function executorsAfter(states: readonly (readonly [number, number])[], isLow = () => false): string[] {
 	const { environment } = StoreHarness.bootstrapped();
 	const used: string[] = [];
 	const sweep = new CompactionSweep(1, {
 		environment,
 		executor: { run: () => used.push('urgent') },
 		throttled: { run: () => used.push('throttled') },
-		isSpaceLow: () => isLow,
+		isSpaceLow: isLow,
 		slice: new CountedSlice(1),
 		meter: null as never,
 		mayWrite: () => true,
@@ -23,6 +23,7 @@ function executorsAfter(states: readonly (readonly [number, number])[], isLow = 
 	for (const [sweptRevision, compactRevision] of states) {
 		sweep.executed({ ...environment.engine.read(readStoreState), sweptRevision, compactRevision }, []);
 	}
+	sweep.tick();
 	sweep.schedule();
 	return used;
 }
@@ -43,10 +44,21 @@ test('sweep: it is throttled again once it has caught up', () => {
 });
 
 test('sweep: it is urgent if space is low', () => {
-	assert.deepEqual(executorsAfter([FIRST], true), ['urgent']);
+	assert.deepEqual(
+		executorsAfter([FIRST], () => true),
+		['urgent'],
+	);
 });
 
-test('sweep: space is low if the quota or the disk would not allow the store to double', () => {
-	const isLow = (quotaBytes: number, free: number | null): boolean => isSpaceLow({ quotaBytes, checkIntervalTicks: 1, freeBytes: () => free }, 50);
-	assert.deepEqual([isLow(100, 50), isLow(99, 50), isLow(100, 49), isLow(-1, null)], [false, true, true, false]);
+test('sweep: it becomes urgent if space gets low while it runs', () => {
+	let checks = 0;
+	assert.deepEqual(
+		executorsAfter([FIRST], () => checks++ > 0),
+		['urgent'],
+	);
+});
+
+test('sweep: space is low above three quarters of the quota or of the available disk space', () => {
+	const isLow = (quotaBytes: number, free: number | null): boolean => isSpaceLow({ quotaBytes, checkIntervalTicks: 1, freeBytes: () => free }, 75);
+	assert.deepEqual([isLow(100, 25), isLow(99, 25), isLow(100, 24), isLow(-1, null)], [false, true, true, false]);
 });
