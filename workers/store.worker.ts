@@ -8,7 +8,7 @@ import { maintenanceOptions } from '../src/runtime/maintenance-options.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { BackgroundBudget } from '../src/runtime/scheduling/background-budget.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
-import { CpuThrottle } from '../src/storage/fs/cpu-throttle.ts';
+import { throttleExecutor } from '../src/storage/fs/cpu-throttle.ts';
 import { disableFsync } from '../src/storage/fs/fsync.ts';
 import { withWalHeadroom } from '../src/storage/fs/full-disk.ts';
 import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
@@ -30,8 +30,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
 	const walDirectory = separateWalOf(config.dataDir)?.path ?? null;
 	const background = new BackgroundBudget(executor);
-	const throttle = new CpuThrottle();
-	const throttled = { run: (work: () => void): void => void throttle.giveWay().then(() => background.writeHeavy.run(work)) };
+	const throttled = throttleExecutor(background.writeHeavy);
 	const actor = new StoreActor(
 		{
 			selfId: self.memberId,

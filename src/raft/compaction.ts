@@ -7,6 +7,7 @@ import type { Index } from '../base/brand.ts';
 import { SNAPSHOT_HOLD_BYTES, SNAPSHOT_HOLD_ENTRIES_MAX, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX } from '../base/limits.ts';
 import type { Progress } from './progress.ts';
 import type { Replica } from './replica.ts';
+import { sendLimit } from './replication.ts';
 
 /** Compact early once the large entries that could be dropped total 16 MiB. The value is in units of 8 KiB (large-entries.ts). */
 const EXTRA_WEIGHT_MAX = 2_048;
@@ -84,11 +85,12 @@ export function evictEntries(replica: Replica): void {
 }
 
 /** Returns the last index that the WAL, the store and all active followers have, except those that will be served from disk anyway. */
-function settledTo({ log, state, timing }: Replica): Index {
+function settledTo(replica: Replica): Index {
+	const { log, state, timing } = replica;
 	let index = Math.min(log.dispatched, log.persisted) as Index;
 	if (state.role === 'leader') {
-		for (const progress of state.progress.values()) {
-			const isFarBehind = progress.state.mode === 'snapshot' || progress.pace?.isActive(state.now) === true;
+		for (const [member, progress] of state.progress) {
+			const isFarBehind = progress.state.mode === 'snapshot' || sendLimit(replica, state, member, progress) < log.last;
 			if (progress.match < index && !isFarBehind && progress.isActive(state.now, timing.electionTicks)) {
 				index = progress.match;
 			}

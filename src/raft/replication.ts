@@ -98,7 +98,7 @@ export function maybePaceCatchUp({ log, config }: Replica, { now }: LeaderState,
 }
 
 /** Returns the last index that may be sent now. Voters are never paced, because the quorum may depend on them. */
-function sendLimit({ log, membership }: Replica, state: LeaderState, member: Slot, { pace }: Progress): Index {
+export function sendLimit({ log, membership }: Replica, state: LeaderState, member: Slot, { pace }: Progress): Index {
 	return pace === null || isVoter(membership, member) ? log.last : pace.limit(log.last, state.now);
 }
 
@@ -112,11 +112,12 @@ function sendNext(replica: Replica, state: LeaderState, member: Slot, progress: 
 		needSnapshot(replica, state, member, progress);
 		return false;
 	}
-	const hi = (Math.max(progress.next, sendLimit(replica, state, member, progress)) + 1) as Index;
+	const limit = sendLimit(replica, state, member, progress);
+	const hi = (Math.max(progress.next, limit) + 1) as Index;
 	const entries = log.slice(progress.next, hi, config.appendBytesMax);
 	if (entries === null) {
 		progress.fetching = progress.next;
-		draft.fetch({ member, lo: progress.next, hi: Math.min(hi, log.memoryFirst) as Index });
+		draft.fetch({ member, lo: progress.next, hi: Math.min(hi, log.memoryFirst) as Index, ...(limit < log.last && { isPaced: true }) });
 		return false;
 	}
 	sendEntries(replica, member, progress, entries);

@@ -10,6 +10,7 @@ import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
 import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { LogOpened, MembersChanged, QueryResults, ReadGranted, Received, Refused, StoreOpened } from '../../protocol/messages.ts';
 import { decodeEnvelope } from '../../protocol/peer-codec.ts';
@@ -17,6 +18,7 @@ import { isPlacementReport } from '../../protocol/placement-codec.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { RaftConfig } from '../../raft/config.ts';
 import { RaftCore } from '../../raft/core.ts';
+import type { FetchPurpose } from '../../raft/input.ts';
 import type { RaftRole } from '../../raft/output.ts';
 import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
@@ -53,6 +55,8 @@ export interface RaftActorPorts {
 	readonly clock?: Clock;
 	/** Runs a task after a short delay, and returns a cancel function. If omitted, followers are sent each new commit index immediately. */
 	readonly defer?: Defer;
+	/** Runs work that pauses while the CPUs are saturated. If omitted, nothing is paused. */
+	readonly throttled?: Executor;
 	/** If set, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread too. */
 	readonly storage?: { readonly probe: DiskProbe | null };
 }
@@ -67,6 +71,7 @@ export class RaftActor implements Actor<'raft'> {
 	readonly #placement: RaftPlacement;
 	readonly #stages: WriteStages;
 	readonly #defer: Defer | null;
+	readonly #throttled: Executor | null;
 	readonly #storage: StallDetector | null;
 	/** Cancels the scheduled message that sends followers the new commit index (the commit notice). Null if none is scheduled. */
 	#cancelCommitNotice: (() => void) | null = null;
@@ -86,6 +91,7 @@ export class RaftActor implements Actor<'raft'> {
 		this.#outbox = ports.outbox;
 		this.#random = ports.random;
 		this.#defer = ports.defer ?? null;
+		this.#throttled = ports.throttled ?? null;
 		this.#logger = ports.logger;
 		this.#stages = new WriteStages(ports.clock ?? STOPPED_CLOCK);
 		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
@@ -152,7 +158,6 @@ export class RaftActor implements Actor<'raft'> {
 		this.#placement.announceTransfer(core);
 		const output = core.takeOutput();
 		const outbox = this.#outbox;
-		const { config } = this.#options;
 		if (output.persist !== null) {
 			outbox.post('log', toAppend(output.persist, this.#isLeader && output.send.length > 0));
 			const last = output.persist.entries.at(-1);
@@ -164,8 +169,8 @@ export class RaftActor implements Actor<'raft'> {
 		if (output.send.length > 0) {
 			outbox.post('peer', { kind: 'send', frames: output.send.map(toFrame) });
 		}
-		for (const { member, lo, hi } of output.fetch) {
-			outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax: member === NO_MEMBER ? config.applyBytesMax : config.appendBytesMax });
+		for (const purpose of output.fetch) {
+			this.#fetch(purpose);
 		}
 		if (output.apply.length > 0) {
 			this.#postApply(output.apply, core.synced);
@@ -222,6 +227,18 @@ export class RaftActor implements Actor<'raft'> {
 
 	isDrained(): boolean {
 		return this.#core?.status().isTransferring !== true && this.#synced >= this.#dispatched;
+	}
+
+	/** The log may change before a throttled fetch runs. That is safe, because the core validates fetched entries against the current log. */
+	#fetch({ member, lo, hi, isPaced }: FetchPurpose): void {
+		const { applyBytesMax, appendBytesMax } = this.#options.config;
+		const bytesMax = member === NO_MEMBER ? applyBytesMax : appendBytesMax;
+		const post = (): void => this.#outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax });
+		if (isPaced === true && this.#throttled !== null) {
+			this.#throttled.run(post);
+		} else {
+			post();
+		}
 	}
 
 	#postApply(entries: readonly Entry[], synced: Index): void {

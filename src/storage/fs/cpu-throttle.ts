@@ -2,10 +2,11 @@
  * Pauses bulk work, such as a snapshot or a compaction, while the machine's CPUs are saturated. A low thread priority is not enough: much of the
  * work runs in the kernel and on shared threads. The signal is Linux's pressure stall information (PSI). Without it, nothing is paused.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { LeakyBucket } from '../../base/leaky-bucket.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
 
 /** All times are in milliseconds. */
 export interface CpuThrottlePorts {
@@ -25,13 +26,14 @@ const BURST_MILLISECONDS = 300;
 /** After this long without a step, the next step begins a new job. */
 const JOB_GAP_MILLISECONDS = 1_000;
 
-const MACHINE: CpuThrottlePorts = { now: () => performance.now(), sleep, stalled: readStalled };
+const PRESSURE_PATH = '/proc/pressure/cpu';
+const MACHINE: CpuThrottlePorts = { now: () => performance.now(), sleep, stalled: existsSync(PRESSURE_PATH) ? readStalled : () => null };
 
 export class CpuThrottle {
 	readonly #ports: CpuThrottlePorts;
 	readonly #paused = new LeakyBucket({ max: Number.POSITIVE_INFINITY, perSecond: PAUSED_SHARE_MAX * MILLISECONDS_PER_SECOND });
 	#sampledAt = Number.NEGATIVE_INFINITY;
-	#stalled: number | null = 0;
+	#stalled: number | null = null;
 
 	constructor(ports: CpuThrottlePorts = MACHINE) {
 		this.#ports = ports;
@@ -58,15 +60,21 @@ export class CpuThrottle {
 
 	#samplePressure(now: number): number {
 		const [before, milliseconds] = [this.#stalled, now - this.#sampledAt];
-		this.#stalled = before === null ? null : this.#ports.stalled();
+		this.#stalled = this.#ports.stalled();
 		this.#sampledAt = now;
 		return before === null || this.#stalled === null ? 0 : (this.#stalled - before) / milliseconds;
 	}
 }
 
+/** Returns an executor that treats each task as one step of bulk work. */
+export function throttleExecutor(executor: Executor): Executor {
+	const throttle = new CpuThrottle();
+	return { run: (work) => void throttle.giveWay().then(() => executor.run(work)) };
+}
+
 function readStalled(): number | null {
 	try {
-		const microseconds = /^some .* total=(\d+)/.exec(readFileSync('/proc/pressure/cpu', 'latin1'))?.[1];
+		const microseconds = /^some .* total=(\d+)/.exec(readFileSync(PRESSURE_PATH, 'latin1'))?.[1];
 		return microseconds === undefined ? null : Number(microseconds) / 1_000;
 	} catch {
 		return null;

@@ -4,9 +4,12 @@
  */
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CpuThrottle } from './cpu-throttle.ts';
 import { fdatasyncAsync } from './fsync.ts';
 
 const STEP_BYTES = 4 * 2 ** 20;
+/** After each step, the disk is left to others for this multiple of the step's duration. */
+const PAUSE_FACTOR = 3;
 
 /** Resolves once the name is gone. The space is freed in the background. The file may be missing, but must not be open or mapped elsewhere. */
 export async function removeGradually(file: string): Promise<void> {
@@ -22,13 +25,14 @@ export async function removeGradually(file: string): Promise<void> {
 async function shrinkAndClose(handle: FileHandle): Promise<void> {
 	try {
 		const { size, nlink } = await handle.stat();
+		const throttle = new CpuThrottle();
 		// A file that still has a name, such as a hard link in a copy of the data directory, must stay intact.
 		for (let left = size - STEP_BYTES; left > 0 && nlink === 0; left -= STEP_BYTES) {
 			const began = performance.now();
 			await handle.truncate(left);
 			await fdatasyncAsync(handle.fd);
-			// Leave the disk to others for as long as the step took.
-			await sleep(performance.now() - began);
+			await sleep(PAUSE_FACTOR * (performance.now() - began));
+			await throttle.giveWay();
 		}
 	} finally {
 		await handle.close();

@@ -17,8 +17,8 @@ function write(leader: LoneMember, entries: number): void {
 	leader.step({ kind: 'applied', upTo: leader.log.length as Index, membership: null });
 }
 
-/** The joiner has installed a snapshot at index 4. That took 40 ticks, in which the log grew to index 516. */
-function afterSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> = {}): LoneMember {
+/** The joiner is being sent a snapshot at index 4. That has taken 40 ticks, in which the log grew to index 516. */
+function duringSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> = {}): LoneMember {
 	const leader = new LoneMember({ membership, config: { inflightBytesMax: 100, ...config } }).lead();
 	write(leader, 1);
 	write(leader, 1);
@@ -27,6 +27,11 @@ function afterSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> = 
 	deepEqual(leader.receive(JOINER, 2, { kind: 'heartbeat_reply', read: 0 }).snapshotTo, [JOINER]);
 	write(leader, 512);
 	leader.tick(40);
+	return leader;
+}
+
+function afterSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> = {}): LoneMember {
+	const leader = duringSnapshot(membership, config);
 	leader.receive(JOINER, 2, accepted(4));
 	return leader;
 }
@@ -79,7 +84,12 @@ test('raft: catch-up: pacing ends before the leader would drop the entries that 
 
 test('raft: catch-up: the backlog of a paced learner is read from the log, and not kept in memory', () => {
 	const leader = afterSnapshot(WITH_LEARNER, { tailSettledBytesMax: 0 });
-	deepEqual(leader.tick(3).fetch, [{ member: JOINER, lo: 5, hi: 65 }]);
+	deepEqual(leader.tick(3).fetch, [{ member: JOINER, lo: 5, hi: 65, isPaced: true }]);
+});
+
+test('raft: catch-up: the log reads for a voter are not marked as paced', () => {
+	const leader = duringSnapshot(ALL_VOTERS, { tailSettledBytesMax: 0 });
+	deepEqual(leader.receive(JOINER, 2, accepted(4)).fetch, [{ member: JOINER, lo: 5, hi: 517 }]);
 });
 
 test('raft: reads: the heartbeats of a ReadIndex round go only to voters', () => {

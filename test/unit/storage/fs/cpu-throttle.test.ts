@@ -31,6 +31,11 @@ test('CPU throttle: the work pauses for a whole burst', async () => {
 	assert.deepEqual(starts.slice(-4), [1_000, 1_510, 1_520, 1_530]);
 });
 
+test('CPU throttle: one failed read of the pressure does not disable it', async () => {
+	const starts = await run(104, (now) => (now === 500 ? null : Math.min(Math.max(0, now - 1_000), 500)));
+	assert.deepEqual(starts.slice(-4), [1_000, 1_510, 1_520, 1_530]);
+});
+
 for (const steps of [5, 1_000]) {
 	test(`CPU throttle: ${steps} steps take three times as long on a machine that is always saturated`, async () => {
 		const took = (await run(steps + 1, (now) => now)).at(-1) ?? 0;
