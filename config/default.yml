@@ -144,7 +144,7 @@ snapshot-catchup-entries: 5000
 
 # Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth
 # for requests. 0 means no limit. From 0 to 1000000 MB/s.
-snapshot-send-rate: 50
+snapshot-send-rate: 100
 
 # ---- Limits ----
 

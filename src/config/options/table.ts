@@ -157,7 +157,7 @@ export const OPTIONS = {
 		unit: 'MB/s',
 		min: 0,
 		max: 1_000_000,
-		default: 50,
+		default: 100,
 		help: 'Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth for requests. 0 means no limit.',
 	},
 	...SPACE_OPTIONS,
