@@ -1,6 +1,7 @@
 /** The cases `join` and `hash`. They share a learner, because the initial corruption check needs a peer. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../load/systems.ts';
 import { Driver } from '../suite/driver.ts';
 import { Member } from './member.ts';
@@ -62,6 +63,8 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 		await resetMembership(member);
 	};
 	await removeLearner();
+	console.log(`${system}: pausing for ${run.options.pauseSeconds} s`);
+	await sleep(run.options.pauseSeconds * 1_000);
 	// Without a warm-up, the JIT compiler would raise the latency that the join is compared with.
 	await store.mix(null, run.options.seconds);
 	run.recordSample(`${system} write p99 before join, ms`, await store.mix(RATE, run.options.seconds), 'writeP99');
@@ -102,7 +105,7 @@ async function addLearner(member: Member, learner: Member): Promise<void> {
 async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
 	await learner.status();
 	const target = Number((await leader.status()).raftAppliedIndex);
-	await new Promise((resume) => setTimeout(resume, 100));
+	await sleep(100);
 	return Number((await learner.status()).raftAppliedIndex) >= target;
 }
 

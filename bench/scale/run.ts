@@ -12,6 +12,7 @@ export interface RunOptions {
 	readonly largeGigabytes: number;
 	readonly seconds: number;
 	readonly runs: number;
+	readonly pauseSeconds: number;
 	readonly dataRoot: string;
 	readonly corpus: string;
 	/** The path of the result file. */

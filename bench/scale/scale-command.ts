@@ -33,6 +33,7 @@ const HELP = `npm run bench -- scale [options]
   --gigabytes N          the keys and values written by the fill, at least ${GIGABYTES_MIN} (${GIGABYTES}; ${LARGE_GIGABYTES} for large)
   --seconds S            measured time of each load (10)
   --runs N               alternating runs in space and hash (3)
+  --pause S              idle time before each system's join, for a machine that is still busy with earlier I/O (0)
   --data-root DIR        parent of the data directories, which are kept and reused (.prove/bench)
   --kube-apiserver PATH  the binary that makes the corpus, if it is not cached (the one of the tests)
   --sample FILE          only write the first ${SAMPLE_WRITES} keys and values of a fill to a file
@@ -45,6 +46,7 @@ const OPTIONS = {
 	gigabytes: { type: 'string' },
 	seconds: { type: 'string', default: '10' },
 	runs: { type: 'string', default: '3' },
+	pause: { type: 'string', default: '0' },
 	'data-root': { type: 'string', default: '.prove/bench' },
 	'kube-apiserver': { type: 'string' },
 	sample: { type: 'string' },
@@ -63,7 +65,11 @@ export async function benchScale(args: readonly string[]): Promise<void> {
 	const systems = select<SystemName>('--systems', values.systems.split(','), SYSTEMS);
 	const size = values.gigabytes === undefined ? null : numberAtLeast('--gigabytes', values.gigabytes, GIGABYTES_MIN);
 	const sizes = { gigabytes: size ?? GIGABYTES, largeGigabytes: size ?? LARGE_GIGABYTES };
-	const timing = { seconds: numberAtLeast('--seconds', values.seconds, 1), runs: numberAtLeast('--runs', values.runs, 1) };
+	const timing = {
+		seconds: numberAtLeast('--seconds', values.seconds, 1),
+		runs: numberAtLeast('--runs', values.runs, 1),
+		pauseSeconds: numberAtLeast('--pause', values.pause, 0),
+	};
 	const corpus = await ensureCorpus(values['kube-apiserver'] ?? null);
 	if (values.sample !== undefined) {
 		const driver = new Driver(1, null);
