@@ -8,6 +8,7 @@ import { type Term, toIndex, workerIdOf } from '../../base/brand.ts';
 import type { ReadView } from '../../base/engine.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { AwaitStore } from '../../protocol/messages.ts';
+import type { OriginalRecords } from '../../state/mvcc/compression/original-records.ts';
 import { getHistory, HEADER_BYTES, keyValueSizeAt, toUncompressed } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { type ReadPoint, readLatestKeyValue } from '../../state/mvcc/range.ts';
@@ -22,6 +23,8 @@ export interface CommitsOptions {
 export interface CommitsPorts {
 	readonly outbox: Outbox<'store'>;
 	readonly environment: StoreEnvironment;
+	/** Absent if values are not compressed. */
+	readonly originals?: OriginalRecords | undefined;
 }
 
 /** The store actor commits after serving this many gets, so that the API workers can serve further reads directly from LMDB. */
@@ -66,6 +69,7 @@ export class StoreCommits {
 		if (isUrgent || responses.needsCommit || !this.#sendRecords(from)) {
 			this.#ports.environment.engine.commit();
 		}
+		this.#ports.originals?.reset(this.#subscribers.size === 0 ? 0 : RECORDS_BYTES_MAX);
 		// API workers retry their lost proposals as soon as they see a new term.
 		this.#report(responses, isUrgent || isNewTerm);
 	}
@@ -144,7 +148,7 @@ export class StoreCommits {
 		if (this.#subscribers.size === 0 || from > revision || !engine.hasUncommitted) {
 			return true;
 		}
-		const records = engine.read((view) => readRecords(view, from, revision));
+		const records = engine.read((view) => readRecords(view, from, revision, this.#ports.originals));
 		if (records === null) {
 			return false;
 		}
@@ -198,10 +202,10 @@ function getAll(view: ReadView, keys: readonly Uint8Array[]): (Uint8Array | null
 }
 
 /**
- * Returns null if the records are too large. The records of a revision are numbered consecutively from 0. They are decompressed here, because a
+ * Returns null if the records are too large. The records of a revision are numbered consecutively from 0. They are uncompressed, because a
  * dictionary may be uncommitted too, or be deleted before a watch worker reads the records.
  */
-function readRecords(view: ReadView, from: number, upTo: number): Uint8Array[][] | null {
+function readRecords(view: ReadView, from: number, upTo: number, originals?: OriginalRecords): Uint8Array[][] | null {
 	const revisions: Uint8Array[][] = [];
 	let bytes = 0;
 	for (let main = from; main <= upTo; main++) {
@@ -211,7 +215,7 @@ function readRecords(view: ReadView, from: number, upTo: number): Uint8Array[][]
 			if (bytes > RECORDS_BYTES_MAX) {
 				return null;
 			}
-			records.push(toUncompressed(view, main, records.length, record));
+			records.push(toUncompressed(view, main, records.length, record, originals));
 		}
 		revisions.push(records);
 	}

@@ -112,10 +112,10 @@ export class StoreActor implements Actor<'store'> {
 		this.#ports = ports;
 		const background = { ...ports, executor: ports.background ?? ports.executor };
 		this.#notifier = new StoreNotifier(options, ports);
-		this.#commits = new StoreCommits(options, ports);
+		const compressor = options.compressesValues === true ? new ValueCompressor() : undefined;
+		this.#commits = new StoreCommits(options, { ...ports, originals: compressor?.originals });
 		this.#checkpoints = new StoreCheckpoints(ports);
 		this.#meter = new StoreMeter(ports.clock ?? STOPPED_CLOCK);
-		const compressor = options.compressesValues === true ? new ValueCompressor() : undefined;
 		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter, compressor);
 		this.#commands = new LeaderCommands({
 			boot: options.boot,

@@ -14,6 +14,7 @@ import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, setUint48, writeUint32 } from '../../base/uint48.ts';
 import { type Allocate, decompressBody, dictionaryIdOf, originalSize } from './compression/compressed-body.ts';
 import { releaseDictionary } from './compression/dictionaries.ts';
+import type { OriginalRecords } from './compression/original-records.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
 import { damagedRecord, missingRecord } from './damage.ts';
 import { scratchBuffer, scratchBytes } from './scratch.ts';
@@ -102,6 +103,7 @@ export function putHistory(
 	assert(end === bytes.length, () => `history record has ${end} bytes, expected ${bytes.length}`);
 	const compressed = compression?.compressor.compress(view, kv.key, bytes, HEADER_BYTES) ?? null;
 	if (compression !== null && compressed !== null) {
+		compression.compressor.originals.keep(main, sub, bytes);
 		compression.totals.compressedRecords += 1;
 		compression.totals.savedBytes += bytes.length - compressed.length;
 		view.put(TREE.history, fillRevision(main, sub), withHeaderOf(bytes, { main, sub, record: compressed }, true));
@@ -148,12 +150,13 @@ function releaseCompressed(view: WriteView, record: Uint8Array, totals: Compress
 }
 
 /** Returns the record as it would be stored without compression. The result can be read without the store's dictionaries. */
-export function toUncompressed(view: ReadView, main: number, sub: number, record: Uint8Array): Uint8Array {
+export function toUncompressed(view: ReadView, main: number, sub: number, record: Uint8Array, originals?: OriginalRecords): Uint8Array {
 	if (!isCompressedAt(record, 0)) {
 		return record;
 	}
 	const body = record.subarray(verifyRecord(main, sub, record, 0, record.length));
-	return withHeaderOf(record, { main, sub, record: decompressBody(view, body, HEADER_BYTES) ?? failDamaged(main, sub) }, false);
+	const original = originals?.get(main, sub) ?? decompressBody(view, body, HEADER_BYTES) ?? failDamaged(main, sub);
+	return withHeaderOf(record, { main, sub, record: original }, false);
 }
 
 /** Returns the whole record without verifying it, or null if it does not exist. */

@@ -21,8 +21,16 @@ interface StreamInternals {
 
 type Options = zlib.ZstdOptions & { readonly dictionary?: Uint8Array };
 
-/** With a dictionary, lower levels are no faster on Kubernetes objects. */
-const LEVEL = 3;
+/**
+ * Level 3 with smaller match tables, which stay in the CPU cache. On Kubernetes objects, this is as fast as level 1, and its frames are 1% larger
+ * than those of plain level 3.
+ */
+const PARAMETERS: Readonly<Record<number, number>> = {
+	[zlib.constants.ZSTD_c_compressionLevel]: 3,
+	[zlib.constants.ZSTD_c_hashLog]: 14,
+	[zlib.constants.ZSTD_c_chainLog]: 14,
+	[zlib.constants.ZSTD_c_minMatch]: 5,
+};
 
 export const REUSED_CONTEXTS: Zstd = {
 	compressor: (dictionary) => new ReusedContext(() => zlib.createZstdCompress(compressorOptions(dictionary))),
@@ -74,7 +82,7 @@ function optionsFor(dictionary: Uint8Array): Options {
 }
 
 function compressorOptions(dictionary: Uint8Array): Options {
-	return { ...optionsFor(dictionary), params: { [zlib.constants.ZSTD_c_compressionLevel]: LEVEL } };
+	return { ...optionsFor(dictionary), params: PARAMETERS };
 }
 
 class ReusedContext implements FrameCoder {

@@ -10,6 +10,7 @@ import { locateKey } from '../stored-key-value.ts';
 import { TRAILER_BYTES, writeTrailer } from './compressed-body.ts';
 import { type Dictionary, NO_DICTIONARY, retainDictionary } from './dictionaries.ts';
 import { DictionaryBuilder } from './dictionary-builder.ts';
+import { OriginalRecords } from './original-records.ts';
 
 /** Smaller key-values are stored as they are. They are the most frequent writes, and compressing them saves little space. */
 export const COMPRESSED_BYTES_MIN = 1_024;
@@ -47,6 +48,7 @@ interface Group {
 }
 
 export class ValueCompressor {
+	readonly originals: OriginalRecords = new OriginalRecords();
 	/** Keyed by the checksum of the prefix. */
 	readonly #groups = new Map<number, Group>();
 	#overflow: Group | null = null;

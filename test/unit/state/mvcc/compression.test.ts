@@ -7,6 +7,7 @@ import { TREE } from '../../../../src/base/store-trees.ts';
 import { findCompactionHash } from '../../../../src/state/mvcc/compaction-hash.ts';
 import { decompressPage, HISTORY_START } from '../../../../src/state/mvcc/compression/decompression.ts';
 import { ValueCompressor } from '../../../../src/state/mvcc/compression/value-compressor.ts';
+import { getHistory, toUncompressed } from '../../../../src/state/mvcc/history.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
 import { similarValue } from '../../../support/similar-values.ts';
 import { Subject } from './subject.ts';
@@ -161,4 +162,25 @@ test('mvcc: compression: a missing dictionary is reported as damage', () => {
 	const [[key]] = dictionariesOf(subject);
 	subject.write((view) => view.remove(TREE.meta, Buffer.from(key, 'latin1')));
 	assert.throws(() => subject.raw(putOf('/registry/pods/99', '', true)), /tree meta.*missing, although a compressed value uses this dictionary/);
+});
+
+test('compression: a kept original becomes the same record as a decompressed one', () => {
+	const subject = compressing();
+	const { originals } = subject.compressor;
+	fill(subject, '/registry/pods/', 0, 200);
+	originals.reset(2 ** 20);
+	fill(subject, '/registry/pods/', 0, 1);
+	const main = subject.state().revision;
+	const read = (kept) => subject.engine.read((view) => toUncompressed(view, main, 0, getHistory(view, main, 0), kept));
+	assert.equal(read(originals), originals.get(main, 0));
+	assert.deepEqual(read(originals), read(undefined));
+});
+
+test('compression: an original that was overwritten beyond the limit is not returned', () => {
+	const { originals } = new ValueCompressor();
+	originals.reset(3);
+	originals.keep(7, 0, Uint8Array.of(1, 1));
+	assert.deepEqual(originals.get(7, 0), Uint8Array.of(1, 1));
+	originals.keep(7, 0, Uint8Array.of(2, 2));
+	assert.equal(originals.get(7, 0), null);
 });
