@@ -6,7 +6,7 @@ import type { Index } from '../base/brand.ts';
 import type { RaftConfig } from './config.ts';
 
 /** The backlog is spread over this fraction of the time in which it was written. */
-const DURATION_SHARE = 1 / 2;
+const DURATION_SHARE = 1 / 4;
 /** The lowest rate, in full appends, so that a slow transfer with few writes is not followed by a long wait. */
 const APPENDS_PER_ELECTION_TIMEOUT_MIN = 2;
 /** Entries are released in batches, because each append costs a log read and an fsync. */

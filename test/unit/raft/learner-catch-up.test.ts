@@ -17,7 +17,7 @@ function write(leader: LoneMember, entries: number): void {
 	leader.step({ kind: 'applied', upTo: leader.log.length as Index, membership: null });
 }
 
-/** The joiner is being sent a snapshot at index 4. That has taken 40 ticks, in which the log grew to index 516. */
+/** The joiner is being sent a snapshot at index 4. That has taken 80 ticks, in which the log grew to index 516. */
 function duringSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> = {}): LoneMember {
 	const leader = new LoneMember({ membership, config: { inflightBytesMax: 100, ...config } }).lead();
 	write(leader, 1);
@@ -26,7 +26,7 @@ function duringSnapshot(membership = WITH_LEARNER, config: Partial<RaftConfig> =
 	leader.step({ kind: 'checkpointed', index: 3 as Index, term: 2 as Term });
 	deepEqual(leader.receive(JOINER, 2, { kind: 'heartbeat_reply', read: 0 }).snapshotTo, [JOINER]);
 	write(leader, 512);
-	leader.tick(40);
+	leader.tick(80);
 	return leader;
 }
 
@@ -55,7 +55,7 @@ function reachedEveryFiveTicks(leader: LoneMember, newEntries: number): number[]
 	});
 }
 
-test('raft: catch-up: a learner gets its backlog evenly, in half of the time that its snapshot took', () => {
+test('raft: catch-up: a learner gets its backlog evenly, in a quarter of the time that its snapshot took', () => {
 	deepEqual(reachedEveryFiveTicks(afterSnapshot(), 1), [128, 256, 384, 520]);
 });
 
