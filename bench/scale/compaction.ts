@@ -4,8 +4,8 @@ import type { Run } from './run.ts';
 export async function measureCompaction(run: Run): Promise<void> {
 	const { seconds } = run.options;
 	let etcdRate: number | null = null;
-	for (const system of run.compared) {
-		const store = await run.store(system);
+	for await (const store of run.storesInTurn()) {
+		const { system } = store.options;
 		const full = await store.mix(null, seconds);
 		run.recordSample(`${system} highest rate, requests/s`, full, 'throughput');
 		const rate = (full.figures.throughput ?? 0) / 2;

@@ -39,8 +39,8 @@ export async function measureHash(run: Run): Promise<void> {
 }
 
 export async function measureJoin(run: Run): Promise<void> {
-	for (const system of run.compared) {
-		await withLearner(run, await run.store(system));
+	for await (const store of run.storesInTurn()) {
+		await withLearner(run, store);
 	}
 	for (const system of run.quorates) {
 		run.compare({ of: `${system} write p99 during join, ms`, to: `${system} write p99 before join, ms` }, { atMost: 2 });

@@ -47,7 +47,7 @@ export class Run {
 		this.quorates = this.compared.filter((system) => system !== 'etcd');
 	}
 
-	/** Opens the system's filled store, which stays open until `closeStores`. */
+	/** Opens the system's filled store, unless it is already open. */
 	async store(system: SystemName): Promise<Store> {
 		let store = this.#stores.get(system);
 		if (store === undefined) {
@@ -56,6 +56,22 @@ export class Run {
 			await store.open();
 		}
 		return store;
+	}
+
+	/**
+	 * Yields the store of each compared system, after closing the previous one and evicting it from the page cache. A virtual machine may otherwise
+	 * reclaim those idle pages minutes later, which stalls the disk during the next system's measurement.
+	 */
+	async *storesInTurn(): AsyncGenerator<Store> {
+		for (const system of this.compared) {
+			const store = await this.store(system);
+			yield store;
+			if (system !== this.compared.at(-1)) {
+				this.#stores.delete(system);
+				await store.close();
+				store.evictFromCache();
+			}
+		}
 	}
 
 	async closeStores(): Promise<void> {

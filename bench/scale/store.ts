@@ -72,8 +72,8 @@ export class Store {
 			rmSync(member.options.directory, { recursive: true, force: true });
 		}
 		// Pages that an earlier process has cached would not count against the cgroup's limit.
-		for (const path of isFilled && options.cgroup !== null ? member.files() : []) {
-			execFileSync('dd', [`if=${path}`, 'iflag=nocache', 'count=0', 'status=none']);
+		if (isFilled && options.cgroup !== null) {
+			this.evictFromCache();
 		}
 		await member.start();
 		await (isFilled ? this.#refill() : this.#fill());
@@ -83,6 +83,13 @@ export class Store {
 	async close(): Promise<void> {
 		this.#session?.driver.close();
 		await this.member.stop();
+	}
+
+	/** The member must be stopped, because mapped pages cannot be evicted. */
+	evictFromCache(): void {
+		for (const path of this.member.files()) {
+			execFileSync('dd', [`if=${path}`, 'iflag=nocache', 'count=0', 'status=none']);
+		}
 	}
 
 	/** Runs the mix without compactions: at a fixed rate, or at full load if `rate` is null. */
