@@ -50,6 +50,11 @@ export class CompactionSweep {
 		this.#ports = ports;
 	}
 
+	/** True while a sweep is pending and not urgent. Latency then comes before its speed: its slices are short, and checkpoints are small. */
+	get isThrottled(): boolean {
+		return this.#pending && !this.#isUrgent;
+	}
+
 	/** Called after each batch. */
 	executed(state: StoreState, deferred: readonly DeferredResponse[]): void {
 		if (state.compactRevision > this.#compactRevision) {
@@ -106,7 +111,7 @@ export class CompactionSweep {
 		if (!this.#pending || !mayWrite() || environment.sweepMustWait) {
 			return;
 		}
-		slice.begin();
+		slice.begin(this.isThrottled);
 		const began = meter.now();
 		const heldAt = Math.min(Number.MAX_SAFE_INTEGER, ...[...this.#pins.values()].map(({ oldest }) => oldest));
 		const state = environment.engine.write((view) => {

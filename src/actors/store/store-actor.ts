@@ -241,7 +241,7 @@ export class StoreActor implements Actor<'store'> {
 	}
 
 	#maybeCheckpoint(): void {
-		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue()) {
+		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue(this.#sweep.isThrottled)) {
 			this.#commits.commit();
 			this.#checkpoints.start(this.#applied);
 		}

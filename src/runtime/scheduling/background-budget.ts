@@ -30,6 +30,7 @@ const SHARE = 1 / 3;
 const SLICE_MILLISECONDS_MIN = 0.5;
 const SLICE_MILLISECONDS_IDLE = 1;
 const SLICE_MILLISECONDS_MAX = 10;
+const SLICE_MILLISECONDS_MAX_SHORT = 1;
 /** The thread counts as idle if it was busy for less than this between slices. The scheduler's own overhead is below this value. */
 const IDLE_MILLISECONDS = 0.25;
 
@@ -57,12 +58,13 @@ export class BackgroundBudget implements Executor, WorkSlice {
 		this.#enqueue({ work, isWriteHeavy: false });
 	}
 
-	begin(): void {
+	begin(isShort = false): void {
 		const now = this.#clock.now();
 		const worked = this.#clock.worked() - this.#workedBefore;
 		const isIdle = worked < IDLE_MILLISECONDS;
 		this.#load += ((isIdle ? 0 : worked / Math.max(worked, now - this.#pausedAt)) - this.#load) / LOAD_PAUSES;
-		this.#endsAt = now + Math.min(Math.max(isIdle ? SLICE_MILLISECONDS_IDLE : SLICE_MILLISECONDS_MIN, SHARE * worked), SLICE_MILLISECONDS_MAX);
+		const longest = isShort ? SLICE_MILLISECONDS_MAX_SHORT : SLICE_MILLISECONDS_MAX;
+		this.#endsAt = now + Math.min(Math.max(isIdle ? SLICE_MILLISECONDS_IDLE : SLICE_MILLISECONDS_MIN, SHARE * worked), longest);
 	}
 
 	isSpent(): boolean {

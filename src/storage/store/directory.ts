@@ -159,10 +159,10 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return [...engineMetrics(this.#current.engine), ...this.#saves.metrics()];
 	}
 
-	isCheckpointDue(): boolean {
+	isCheckpointDue(isScattered = false): boolean {
 		// A finished copy waits for a moment without a running checkpoint.
 		const isSwitchDue = this.#defragment?.isReady === true && this.#spooling === null;
-		return !isSwitchDue && this.#current.isCheckpointDue();
+		return !isSwitchDue && this.#current.isCheckpointDue(isScattered);
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate?: CheckpointGate): boolean {

@@ -161,12 +161,12 @@ export class StoreGeneration {
 		return this.#running !== null && this.#dirtiedSince() > BEYOND_CHECKPOINT_BYTES_MAX / 4;
 	}
 
-	isCheckpointDue(): boolean {
+	isCheckpointDue(isScattered = false): boolean {
 		if (this.#running !== null) {
 			return false;
 		}
 		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
-		const bytesMax = this.#options.defersCommits ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES;
+		const bytesMax = this.#options.defersCommits && !isScattered ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES;
 		const interval = dirtied >= bytesMax ? CHECKPOINT_MILLISECONDS_MIN : CHECKPOINT_MILLISECONDS;
 		return dirtied > 0 && this.#options.now() - this.#begunAt >= interval;
 	}

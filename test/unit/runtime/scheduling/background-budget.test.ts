@@ -78,3 +78,14 @@ for (const [isWriteHeavy, expected] of [
 		assert.deepEqual([false, true, false].map(pauseAfter), expected);
 	});
 }
+
+test('background budget: a short slice ends after 1 ms on a saturated thread', () => {
+	const thread = new Thread();
+	thread.pause(12, true);
+	thread.budget.begin(true);
+	const isSpent = [0.75, 0.25].map((milliseconds) => {
+		thread.now += milliseconds;
+		return thread.budget.isSpent();
+	});
+	assert.deepEqual(isSpent, [false, true]);
+});
