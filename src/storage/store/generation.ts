@@ -52,13 +52,15 @@ export interface GenerationOptions {
 
 /**
  * A checkpoint is due every CHECKPOINT_MILLISECONDS. Once CHECKPOINT_BYTES of pages are dirty, the interval drops to CHECKPOINT_MILLISECONDS_MIN.
- * CHECKPOINT_BYTES is low because a large checkpoint delays WAL fsyncs on the same disk. CHECKPOINT_BYTES_DEFERRED applies with `defersCommits`. It
- * is higher because repeated writes to a page are all counted, although the page is synced only once. If BEYOND_CHECKPOINT_BYTES_MAX are dirtied
- * while a checkpoint runs, the store stops applying entries until the checkpoint finishes (backpressure).
+ * CHECKPOINT_BYTES is low because a large checkpoint delays WAL fsyncs on the same disk. CHECKPOINT_BYTES_DEFERRED applies with `defersCommits`, for
+ * the first CHECKPOINT_MILLISECONDS_DEFERRED, and so only at high write rates. It is higher because repeated writes to a page are all counted,
+ * although the page is synced only once. If BEYOND_CHECKPOINT_BYTES_MAX are dirtied while a checkpoint runs, the store stops applying entries until
+ * the checkpoint finishes (backpressure).
  */
 const CHECKPOINT_MILLISECONDS = 1_000;
 const CHECKPOINT_BYTES = 4 * 2 ** 20;
 const CHECKPOINT_BYTES_DEFERRED = 16 * 2 ** 20;
+const CHECKPOINT_MILLISECONDS_DEFERRED = 150;
 const CHECKPOINT_MILLISECONDS_MIN = 40;
 const BEYOND_CHECKPOINT_BYTES_MAX = 256 * 2 ** 20;
 
@@ -166,9 +168,10 @@ export class StoreGeneration {
 			return false;
 		}
 		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
-		const bytesMax = this.#options.defersCommits && !isScattered ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES;
-		const interval = dirtied >= bytesMax ? CHECKPOINT_MILLISECONDS_MIN : CHECKPOINT_MILLISECONDS;
-		return dirtied > 0 && this.#options.now() - this.#begunAt >= interval;
+		const elapsed = this.#options.now() - this.#begunAt;
+		const mayGrow = this.#options.defersCommits && !isScattered && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
+		const interval = dirtied >= (mayGrow ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES) ? CHECKPOINT_MILLISECONDS_MIN : CHECKPOINT_MILLISECONDS;
+		return dirtied > 0 && elapsed >= interval;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate: CheckpointGate = (proceed) => proceed()): boolean {
