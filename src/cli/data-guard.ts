@@ -1,6 +1,6 @@
 /**
  * Schedules the integrity checks that run in child processes (data-check.ts). After an unclean shutdown, the log and the store are checked before
- * they are opened. A store that is too large to scan at startup is scanned in the background, right after startup and then daily.
+ * they are opened. A store that is too large to scan at startup is scanned in the background, shortly after startup and then daily.
  *
  * A corrupt page can crash the member before the background scan reports it. In a crash loop, startup therefore checks the whole store.
  */
@@ -24,6 +24,8 @@ export interface DataGuardOptions {
 /** A crash loop is this many restarts after a crash, each of which crashed again within STABLE_MILLISECONDS. */
 const CRASH_LOOP_STARTS = 3;
 const STABLE_MILLISECONDS = 60_000;
+/** The first scan waits this long, because its process would compete for the CPU and the disk with the replay of the log. */
+const FIRST_SCAN_MILLISECONDS = 2_000;
 
 export class DataGuard {
 	readonly #options: DataGuardOptions;
@@ -59,7 +61,7 @@ export class DataGuard {
 	/** Starts the daily scans. Must be called after the member has started. */
 	scanInBackground(): void {
 		setTimeout(() => this.#hasStopped || clearScanNeeded(this.#options.directory), STABLE_MILLISECONDS).unref();
-		this.#scanDaily();
+		this.#timer = setTimeout(() => this.#scanDaily(), FIRST_SCAN_MILLISECONDS).unref();
 	}
 
 	#scanDaily(): void {
