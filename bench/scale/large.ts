@@ -7,10 +7,12 @@ import { Store } from './store.ts';
 
 const MEMORY_BYTES_MAX = 8e9;
 const ETCD_READY = 'etcd ready after SIGKILL, s';
+/** One restart time varies by a quarter. A fourth crash in a row could count as a crash loop, after which startup checks the whole store. */
+const CRASHES = 3;
 
 export async function measureLarge(run: Run): Promise<void> {
 	if (run.compared.includes('etcd')) {
-		run.record(ETCD_READY, await (await run.store('etcd')).crash(run.options.seconds));
+		await measureRestarts(run, await run.store('etcd'), ETCD_READY);
 	}
 	for (const system of run.quorates) {
 		await withMemoryLimit(async (cgroup) => {
@@ -41,8 +43,14 @@ async function measureLimited(run: Run, store: Store): Promise<void> {
 	run.recordSample(`${name} at half of its rate, write p99 during compaction, ms`, during.sample, 'writeP99');
 	run.record(`${name} compaction, s`, during.seconds);
 	run.judge(`${name} failed requests`, errorsOf(full) + errorsOf(during.sample), { atMost: 0 });
-	run.record(`${name} ready after SIGKILL, s`, await store.crash(seconds));
+	await measureRestarts(run, store, `${name} ready after SIGKILL, s`);
 	run.compare({ of: `${name} ready after SIGKILL, s`, to: ETCD_READY }, { atMost: 0.1 });
+}
+
+async function measureRestarts(run: Run, store: Store, name: string): Promise<void> {
+	for (let crash = 0; crash < CRASHES; crash++) {
+		run.record(name, await store.crash(run.options.seconds));
+	}
 }
 
 /** Creates a child of this process's memory cgroup, so that the limits of this process also apply to the member. */
