@@ -29,7 +29,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'origin, term, identity: sender',
 		replace: 'origin, term: 0, identity: sender',
 		seedsMax: 600,
-		caughtBy: 77,
+		caughtBy: 399,
 		focus: null,
 	},
 	{
