@@ -127,7 +127,7 @@ function withHeaderOf(source: Uint8Array, { main, sub, record }: HistoryRecord, 
 
 /** Returns true if the record existed. */
 export function removeHistory(view: WriteView, main: number, sub: number, totals: CompressionTotals): boolean {
-	const record = totals.compressedRecords === 0 ? null : peek(view, TREE.history, fillRevision(main, sub));
+	const record = totals.compressedRecords === 0 ? null : peekHistory(view, main, sub);
 	if (record !== null && isCompressedAt(record, 0)) {
 		verifyRecord(main, sub, record, 0, record.length);
 		releaseCompressed(view, record, totals);
@@ -164,6 +164,11 @@ export function getHistory(view: ReadView, main: number, sub: number): Uint8Arra
 	return view.get(TREE.history, fillRevision(main, sub));
 }
 
+/** Like getHistory, but does not copy the record. The bytes are valid only until this thread's next read from the store. */
+export function peekHistory(view: ReadView, main: number, sub: number): Uint8Array | null {
+	return peek(view, TREE.history, fillRevision(main, sub));
+}
+
 /** Returns the last change of a revision, or null if that revision has no records. */
 export function lastChangeAt(view: ReadView, main: number): { readonly key: Uint8Array; readonly tombstone: boolean } | null {
 	let change: ReturnType<typeof lastChangeAt> = null;
@@ -186,12 +191,12 @@ export function mustGetHistory(view: ReadView, main: number, sub: number, why: s
 
 /** Like mustGetHistory, but does not copy the record. The bytes are valid only until this thread's next read from the store. */
 export function mustPeekHistory(view: ReadView, main: number, sub: number, why: string): Uint8Array {
-	return peek(view, TREE.history, fillRevision(main, sub)) ?? mustGetHistory(view, main, sub, why);
+	return peekHistory(view, main, sub) ?? mustGetHistory(view, main, sub, why);
 }
 
 /** Reads only the header, without copying the possibly large value. Returns null if the record does not exist. */
 export function getHeader(view: ReadView, main: number, sub: number): HistoryHeader | null {
-	const record = peek(view, TREE.history, fillRevision(main, sub));
+	const record = peekHistory(view, main, sub);
 	return record === null ? null : readHeader(main, sub, record);
 }
 

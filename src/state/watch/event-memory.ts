@@ -1,6 +1,6 @@
 /**
  * An arena for the encoded events of one slice (batch) of history. The events are copied into responses before the next slice overwrites them.
- * Allocating each event separately would create a lot of garbage when a watcher reads a long history.
+ * Allocating each event separately would create a lot of garbage when a watcher reads a long history. RecentHistory has its own instance.
  */
 
 const BLOCK_BYTES = 64 * 2 ** 10;
@@ -36,6 +36,16 @@ export class EventMemory {
 		const lo = this.#used;
 		this.#used += size;
 		return { bytes: this.#block, lo, hi: this.#used };
+	}
+
+	/** Copies `source` into a block, unless it is too large for one. */
+	keep(source: Uint8Array): EventBytes {
+		if (source.length > BLOCK_BYTES / 2) {
+			return { bytes: source, lo: 0, hi: source.length };
+		}
+		const copy = this.take(source.length);
+		copy.bytes.set(source, copy.lo);
+		return copy;
 	}
 
 	free(): void {

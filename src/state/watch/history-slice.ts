@@ -13,6 +13,7 @@ import {
 	isCompressedAt,
 	isTombstoneAt,
 	peekBody,
+	peekHistory,
 	readBody,
 	readHeader,
 	readMainAt,
@@ -58,7 +59,7 @@ export function readSlice(view: ReadView, index: WatchIndex, request: SliceReque
 	releaseEvents();
 	const { recent } = request;
 	const get: GetRecord = (main, sub) => (main >= recent.first ? recent.get(main, sub) : getHistory(view, main, sub));
-	const collector = new EventCollector(view, get, index);
+	const collector = new EventCollector(view, recent, index);
 	if (request.from >= recent.first || (request.isWhole && request.upTo - request.from < POINT_LOOKUPS_MAX)) {
 		return lookUp(get, collector, request);
 	}
@@ -101,7 +102,7 @@ class EventCollector {
 	/** Total size of the encoded events. */
 	bytes = 0;
 	readonly #view: ReadView;
-	readonly #get: GetRecord;
+	readonly #recent: RecentHistory;
 	readonly #index: WatchIndex;
 	/** The first `#hitCount` elements are the interests that match the current record. */
 	readonly #hits: Interest[] = [];
@@ -110,9 +111,9 @@ class EventCollector {
 		this.#hits[this.#hitCount++] = interest;
 	};
 
-	constructor(view: ReadView, get: GetRecord, index: WatchIndex) {
+	constructor(view: ReadView, recent: RecentHistory, index: WatchIndex) {
 		this.#view = view;
-		this.#get = get;
+		this.#recent = recent;
 		this.#index = index;
 	}
 
@@ -143,7 +144,7 @@ class EventCollector {
 		}
 		const isDelete = isTombstoneAt(record, 0);
 		const withoutPrevious = wantsWithoutPrevious ? encodeEvent({ revision: main, isDelete, kv, previous: null }) : null;
-		const previous = wantsPrevious ? readPrevious(this.#view, this.#get, main, headerOf(record)) : null;
+		const previous = wantsPrevious ? readPrevious(this.#view, this.#recent, main, headerOf(record)) : null;
 		const withPrevious = wantsPrevious ? encodeEvent({ revision: main, isDelete, kv, previous }) : null;
 		this.bytes += lengthOf(withoutPrevious) + lengthOf(withPrevious);
 		return { revision: main, isDelete, withoutPrevious, withPrevious };
@@ -154,14 +155,14 @@ class EventCollector {
  * Returns the key-value as of the previous revision, as etcd does, or null if the key did not exist or that record was compacted. The result is valid
  * until the next read.
  */
-function readPrevious(view: ReadView, get: GetRecord, main: number, header: HistoryHeader): Uint8Array | null {
+function readPrevious(view: ReadView, recent: RecentHistory, main: number, header: HistoryHeader): Uint8Array | null {
 	let { previousIsTombstone, previousMain, previousSub } = header;
 	for (let step = 0; step < STEPS_MAX; step++) {
 		// A put after a deletion creates the key, even if the deletion is in the same revision.
 		if (previousMain === 0 || previousIsTombstone) {
 			return null;
 		}
-		const record = get(previousMain, previousSub);
+		const record = previousMain >= recent.first ? recent.get(previousMain, previousSub) : peekHistory(view, previousMain, previousSub);
 		if (record === null) {
 			return null;
 		}
