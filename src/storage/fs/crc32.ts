@@ -1,12 +1,9 @@
-/** Native CRC-32 and CRC-32C checksums. Long inputs use the @node-rs/crc32 package, which is three times as fast as zlib. */
+/** Native CRC-32 and CRC-32C checksums. Long inputs use the @node-rs/crc32 package, which is up to three times as fast as zlib. */
 
 import { crc32 as crcOfZlib } from 'node:zlib';
 import { crc32c as crc32cOfPackage, crc32 as crc32OfPackage } from '@node-rs/crc32';
 import { type Crc32, crc32 as crcInPlace, NATIVE_CRC_BYTES_MIN, useNativeCrc32 } from '../../base/crc32.ts';
 import { crc32cInJs, useNativeCrc32c } from '../../base/crc32c.ts';
-
-/** The minimum input length for which crc32() uses the package. */
-const LONG_BYTES = 2 ** 10;
 
 let nativeCrc32: Crc32 | null = null;
 let nativeCrc32c: Crc32 | null = null;
@@ -19,8 +16,8 @@ export function useNativeChecksums(): void {
 
 /** `seed` is the checksum of the preceding bytes. */
 export function crc32(bytes: Uint8Array, seed = 0): number {
-	if (bytes.length < LONG_BYTES) {
-		return bytes.length < NATIVE_CRC_BYTES_MIN ? crcInPlace(bytes, seed) : crcOfZlib(bytes, seed);
+	if (bytes.length < NATIVE_CRC_BYTES_MIN) {
+		return crcInPlace(bytes, seed);
 	}
 	nativeCrc32 ??= loadOr(() => crc32OfPackage, crcOfZlib);
 	return nativeCrc32(bytes, seed);
