@@ -168,7 +168,9 @@ await Promise.all([
 		plugins: [lazyHttp2],
 	}),
 ]);
-copyFileSync(join(root, 'src/cli/packaging/lmdb-addon/merge-free-list.c'), join(outdir, 'src/cli/merge-free-list.c'));
+for (const name of ['merge-free-list.c', 'allocate-in-runs.h']) {
+	copyFileSync(join(root, 'src/cli/packaging/lmdb-addon', name), join(outdir, 'src/cli', name));
+}
 writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
 writeFileSync(join(outdir, 'NOTICES.txt'), noticesOf(root, inputs));
 

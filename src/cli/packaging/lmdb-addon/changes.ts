@@ -34,6 +34,31 @@ export const CHANGES: readonly Change[] = [
 	{ original: 'MDB_SET_KEY);\n\t\tif (data.mv_size == 0) {', replacement: 'MDB_SET_KEY);\nif (!rc && data.mv_size == 0) {' },
 	// See merge-free-list.c.
 	{ original: '#include "midl.h"', replacement: '#define mdb_midl_xmerge quorate_merge_free_list\n#include "midl.h"' },
+	// See allocate-in-runs.h.
+	{
+		original: 'int me_splitting;',
+		replacement: `int me_splitting, me_copying;
+			struct Runs {
+				txnid_t txnid; /* The transaction that the other fields describe. */
+				pgno_t copied, added;
+				pgno_t wanted; /* The shortest acceptable run, or 0 if the policy is off. */
+				unsigned at; pgno_t next; /* The current run's element in the free list, and its next page. */
+				int is_loaded, is_complete, is_growing;
+			} me_runs;`,
+	},
+	{ original: 'static int\nmdb_page_alloc(', replacement: '#include "allocate-in-runs.h"\nstatic int\nmdb_page_alloc(' },
+	{
+		original: '(rc = mdb_page_alloc(mc, 1, &np))',
+		replacement: '(txn->mt_env->me_copying = 1, rc = mdb_page_alloc(mc, 1, &np), txn->mt_env->me_copying = 0, rc)',
+	},
+	{ original: 'unsigned empty_entries = 0;', replacement: 'unsigned empty_entries = 0; int uses_runs = runs_begin_allocation(mc, num);' },
+	{ original: 'best_fit_size = -1;', replacement: 'best_fit_size = -1; if (uses_runs) { if (runs_must_load(env)) goto load_more; break; }' },
+	{
+		original: 'continue_best_fit:',
+		replacement: `if (uses_runs && (pgno = runs_allocate(txn))) { i = 1; goto search_done; }
+			if (uses_runs && !env->me_runs.wanted) return mdb_page_alloc(mc, num, mp);
+			continue_best_fit:`,
+	},
 	// Lets a member detect which binary it has loaded.
 	{ original: 'return MDB_VERSION_STRING;', replacement: 'return MDB_VERSION_STRING " for quorate";' },
 ];

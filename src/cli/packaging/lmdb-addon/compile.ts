@@ -30,6 +30,7 @@ const LIBRARY = 'dependencies/lmdb/libraries/liblmdb';
 const LZ4 = 'dependencies/lz4/lib';
 const BINDINGS = ['lmdb-js', 'writer', 'env', 'compression', 'ordered-binary', 'misc', 'txn', 'dbi', 'cursor', 'v8-functions'];
 const MERGE = fileURLToPath(new URL('./merge-free-list.c', import.meta.url));
+const RUNS = fileURLToPath(new URL('./allocate-in-runs.h', import.meta.url));
 /** The definitions are those of the published Node-API build. Assertions stay enabled. */
 const DEFINITIONS = ['MDB_MAXKEYSIZE=0', 'MDB_USE_ROBUST', 'NAPI_DISABLE_CPP_EXCEPTIONS', 'BUILDING_NODE_EXTENSION', 'NODE_GYP_MODULE_NAME=lmdb'];
 const FLAGS = ['-O2', '-w', '-fPIC', '-pthread', '-fvisibility=hidden', '-fno-strict-aliasing', '-fwrapv', ...DEFINITIONS.map((each) => `-D${each}`)];
@@ -37,7 +38,7 @@ const LINK_FLAGS = process.platform === 'darwin' ? ['-bundle', '-undefined', 'dy
 
 /** The name depends on the build's inputs, so an existing file is current. */
 export function addonPath(lmdb: string): string {
-	const inputs = JSON.stringify([LMDB_VERSION, FLAGS, CHANGES, readFileSync(MERGE, 'utf8')]);
+	const inputs = JSON.stringify([LMDB_VERSION, FLAGS, CHANGES, readFileSync(MERGE, 'utf8'), readFileSync(RUNS, 'utf8')]);
 	return join(lmdb, 'build', 'Release', `quorate-${createHash('sha256').update(inputs).digest('hex').slice(0, 12)}.node`);
 }
 
@@ -58,6 +59,7 @@ export function compileAddon({ lmdb, nodeHeaders, compilers, verify }: AddonOpti
 		run(compiler, [...FLAGS, ...includes.map((each) => `-I${each}`), ...args], { cwd: work });
 	try {
 		writeFileSync(join(work, 'mdb.c'), withChanges(readFileSync(join(lmdb, LIBRARY, 'mdb.c'), 'utf8')));
+		writeFileSync(join(work, 'allocate-in-runs.h'), readFileSync(RUNS));
 		// One translation unit parses Node's large headers only once.
 		writeFileSync(join(work, 'bindings.cpp'), BINDINGS.map((name) => `#include "../src/${name}.cpp"\n`).join(''));
 		compile(compilers.c, '-c', '-std=gnu17', 'mdb.c', MERGE, `../${LIBRARY}/midl.c`, `../${LIBRARY}/chacha8.c`);

@@ -1,13 +1,14 @@
 /**
  * A program that fragments LMDB's free list as the store does: it appends records, deletes random ones, and pins old commits. It exits with an error
  * if a commit fails or a record is wrong. It runs in its own process, because LMDB can abort. Arguments: DIRECTORY PAGE_BYTES SEED CHANGES.
+ * With a fifth argument, most commits also overwrite up to that many random records.
  */
 import assert from 'node:assert/strict';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { hasFixedAddon, open } from '../../../../src/storage/lmdb/library.ts';
 
 const [path, ...numbers] = process.argv.slice(2);
-const [pageSize, seed, changes] = numbers.map(Number);
+const [pageSize, seed, changes, overwritesMax = 0] = numbers.map(Number);
 const random = new SeededRandom(seed);
 const pick = (...choices) => choices[random.below(choices.length)];
 /** The sizes are in proportion to a page, so small pages make the free list's tree deep without much data. */
@@ -36,6 +37,14 @@ for (let done = 0; done < changes; ) {
 	root.transactionSync(() => {
 		for (const end = done + 1 + random.below(commitChangesMax); done < end; done++) {
 			change();
+		}
+		for (let left = overwritesMax === 0 || random.below(5) === 0 ? 0 : random.below(overwritesMax); left > 0 && live.length > 0; left--) {
+			const key = live[random.below(live.length)];
+			assert.ok(recordOf(key).equals(tree.get(key)), `record ${key} was changed`);
+			// Large records would mostly add pages instead of copying them.
+			if (recordOf(key).length < pageSize / 3) {
+				tree.putSync(key, recordOf(key));
+			}
 		}
 	});
 	root.resetReadTxn();
