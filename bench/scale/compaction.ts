@@ -6,6 +6,7 @@ export async function measureCompaction(run: Run): Promise<void> {
 	let etcdRate: number | null = null;
 	for await (const store of run.storesInTurn()) {
 		const { system } = store.options;
+		await run.pause();
 		const full = await store.mix(null, seconds);
 		run.recordSample(`${system} highest rate, requests/s`, full, 'throughput');
 		const rate = (full.figures.throughput ?? 0) / 2;

@@ -63,8 +63,7 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 		await resetMembership(member);
 	};
 	await removeLearner();
-	console.log(`${system}: pausing for ${run.options.pauseSeconds} s`);
-	await sleep(run.options.pauseSeconds * 1_000);
+	await run.pause();
 	// Without a warm-up, the JIT compiler would raise the latency that the join is compared with.
 	await store.mix(null, run.options.seconds);
 	run.recordSample(`${system} write p99 before join, ms`, await store.mix(RATE, run.options.seconds), 'writeP99');

@@ -1,5 +1,6 @@
 /** The state that the cases of one invocation share: the options, the open stores, and the results so far. */
 import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { spread } from '../load/report.ts';
 import { type Sample, showNumber } from '../suite/sample.ts';
 import type { SystemName } from './member.ts';
@@ -59,17 +60,28 @@ export class Run {
 	}
 
 	/**
-	 * Yields the store of each compared system, after closing the previous one and evicting it from the page cache. A virtual machine may otherwise
-	 * reclaim those idle pages minutes later, which stalls the disk during the next system's measurement.
+	 * Closes the system's store if it is open, and evicts it from the page cache. A virtual machine may otherwise reclaim those idle pages minutes
+	 * later, which stalls the disk during another measurement.
 	 */
+	async release(system: SystemName): Promise<void> {
+		const store = this.#stores.get(system);
+		this.#stores.delete(system);
+		await store?.close();
+		store?.evictFromCache();
+	}
+
+	/** Gives a virtual machine time to return freed memory to its host. */
+	async pause(): Promise<void> {
+		console.log(`pausing for ${this.options.pauseSeconds} s`);
+		await sleep(this.options.pauseSeconds * 1_000);
+	}
+
+	/** Yields the store of each compared system, after releasing the previous one. */
 	async *storesInTurn(): AsyncGenerator<Store> {
 		for (const system of this.compared) {
-			const store = await this.store(system);
-			yield store;
+			yield await this.store(system);
 			if (system !== this.compared.at(-1)) {
-				this.#stores.delete(system);
-				await store.close();
-				store.evictFromCache();
+				await this.release(system);
 			}
 		}
 	}

@@ -33,7 +33,7 @@ const HELP = `npm run bench -- scale [options]
   --gigabytes N          the keys and values written by the fill, at least ${GIGABYTES_MIN} (${GIGABYTES}; ${LARGE_GIGABYTES} for large)
   --seconds S            measured time of each load (10)
   --runs N               alternating runs in space and hash (3)
-  --pause S              idle time before each system's join, for a machine that is still busy with earlier I/O (0)
+  --pause S              idle time before the loads of join, space and compaction, for a machine that is still busy with earlier I/O (0)
   --data-root DIR        parent of the data directories, which are kept and reused (.prove/bench)
   --kube-apiserver PATH  the binary that makes the corpus, if it is not cached (the one of the tests)
   --sample FILE          only write the first ${SAMPLE_WRITES} keys and values of a fill to a file

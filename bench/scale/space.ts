@@ -9,7 +9,7 @@ export const GIGABYTES_MIN = 0.2;
 const PAIR = ['own', 'off'] as const;
 
 export async function measureSpace(run: Run): Promise<void> {
-	const { systems, runs, seconds } = run.options;
+	const { systems } = run.options;
 	for (const system of systems) {
 		const { space } = (await run.store(system)).filled;
 		run.record(`${system} data directory, GB`, space.directory / 1e9);
@@ -20,16 +20,39 @@ export async function measureSpace(run: Run): Promise<void> {
 			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` }, { atMost: 0.35 });
 		}
 	}
-	if (!PAIR.every((system) => systems.includes(system))) {
-		return;
+	if (PAIR.every((system) => systems.includes(system))) {
+		await measureMix(run);
+		await measureSecrets(run);
 	}
-	for (let round = 0; round < runs; round++) {
-		for (const system of PAIR) {
-			run.recordSample(`${system} mix, requests/s`, await (await run.store(system)).mix(null, seconds), 'throughput');
+}
+
+/**
+ * Each run starts with its store fully cached. Otherwise, the result depends on which store has been idle for longer and has lost more of its
+ * cached pages. This also denies compression its advantage of needing less cache.
+ */
+async function measureMix(run: Run): Promise<void> {
+	const { runs, seconds } = run.options;
+	await run.release('etcd');
+	await run.release('single');
+	await run.pause();
+	// Round -1 is a warm-up.
+	for (let round = -1; round < runs; round++) {
+		for (const system of orderFor(round, PAIR)) {
+			const store = await run.store(system);
+			store.loadIntoCache();
+			const sample = await store.mix(null, seconds);
+			run.recordSample(`${system} ${round < 0 ? 'warm-up' : 'mix'}, requests/s`, sample, 'throughput');
 		}
 	}
 	run.compare({ of: 'own mix, requests/s', to: 'off mix, requests/s' }, { atLeast: 0.9 });
-	await measureSecrets(run);
+	for (const system of PAIR) {
+		await run.release(system);
+	}
+}
+
+/** Reverses the order in every other round, so that a drift in the machine's speed favors neither system. */
+function orderFor<T>(round: number, pair: readonly T[]): readonly T[] {
+	return round % 2 === 0 ? pair : pair.toReversed();
 }
 
 /** Uses small stores of its own, because these puts would add gigabytes to the stores that are kept. */
@@ -43,8 +66,9 @@ async function measureSecrets(run: Run): Promise<void> {
 			stores.push(await Store.create({ ...run.options, system, dataRoot, gigabytes: GIGABYTES_MIN, cgroup: null }));
 			await stores.at(-1)?.open();
 		}
+		await run.pause();
 		for (let round = 0; round < runs; round++) {
-			for (const store of stores) {
+			for (const store of orderFor(round, stores)) {
 				run.recordSample(`${store.options.system} secrets, puts/s`, await store.measure('secret-puts@full', command), 'throughput');
 			}
 		}

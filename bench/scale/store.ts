@@ -92,6 +92,13 @@ export class Store {
 		}
 	}
 
+	/** Reads quorate's store file into the page cache. */
+	loadIntoCache(): void {
+		for (const path of this.member.files().filter((each) => each.endsWith('data.mdb'))) {
+			execFileSync('dd', [`if=${path}`, 'of=/dev/null', 'bs=1M', 'status=none']);
+		}
+	}
+
 	/** Runs the mix without compactions: at a fixed rate, or at full load if `rate` is null. */
 	mix(rate: number | null, seconds: number): Promise<Sample> {
 		return this.measure(...mixLoad(rate, seconds));
