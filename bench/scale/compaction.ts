@@ -2,7 +2,7 @@
 import type { Run } from './run.ts';
 
 export async function measureCompaction(run: Run): Promise<void> {
-	const { seconds } = run.options;
+	const { seconds, runs } = run.options;
 	let etcdRate: number | null = null;
 	for await (const store of run.storesInTurn()) {
 		const { system } = store.options;
@@ -18,10 +18,13 @@ export async function measureCompaction(run: Run): Promise<void> {
 		}
 		for (const [step, stepRate] of steps) {
 			const [quiet, busy] = [`${step}, write p99, ms`, `${step}, write p99 during compaction, ms`];
-			run.recordSample(quiet, await store.mix(stepRate, seconds), 'writeP99');
-			const during = await store.mixDuringCompaction(stepRate, 0.5);
-			run.recordSample(busy, during.sample, 'writeP99');
-			run.record(`${step}, compaction, s`, during.seconds);
+			// The machine's speed drifts within minutes, so each part of the compaction has its own baseline.
+			for (let round = 0; round < runs; round++) {
+				run.recordSample(quiet, await store.mix(stepRate, seconds), 'writeP99');
+				const during = await store.mixDuringCompaction(stepRate, 0.5 / runs);
+				run.recordSample(busy, during.sample, 'writeP99');
+				run.record(`${step}, compaction, s`, during.seconds);
+			}
 			if (system !== 'etcd') {
 				run.compare({ of: busy, to: quiet }, { atMost: 2 });
 				run.compare({ of: busy, to: 'etcd at half of its rate, write p99 during compaction, ms' }, { atMost: 0.3 });

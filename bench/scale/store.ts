@@ -177,7 +177,8 @@ export class Store {
 
 	/** Replaces the history if compactions have used up half of it. */
 	async #refill(): Promise<void> {
-		if (this.filled.history.compacted >= 0.5) {
+		// The sum of the shares has rounding errors.
+		if (this.filled.history.compacted > 0.499) {
 			await this.member.put();
 			await this.member.call('kv/compaction', { revision: await this.member.revision(), physical: true });
 			const { history } = await this.#write(this.options.gigabytes / 2, 1);
