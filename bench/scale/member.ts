@@ -160,10 +160,14 @@ export class Member implements StartedSystem {
 		return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
 	}
 
+	/** etcd's bbolt file, or quorate's LMDB files. */
+	storeFiles(): readonly string[] {
+		return this.files().filter((path) => /\/(snap\/db|store\/[^/]+\/data\.mdb)$/.test(path));
+	}
+
 	diskSpace(): DiskSpace {
 		const bytesOf = (paths: readonly string[]): number =>
 			paths.reduce((sum, path) => sum + 512 * (statSync(path, { throwIfNoEntry: false })?.blocks ?? 0), 0);
-		const files = this.files();
-		return { directory: bytesOf(files), storeFile: bytesOf(files.filter((path) => /\/(snap\/db|store\/[^/]+\/data\.mdb)$/.test(path))) };
+		return { directory: bytesOf(this.files()), storeFile: bytesOf(this.storeFiles()) };
 	}
 }

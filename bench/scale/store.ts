@@ -92,9 +92,9 @@ export class Store {
 		}
 	}
 
-	/** Reads quorate's store file into the page cache. */
+	/** Reads the store file into the page cache. */
 	loadIntoCache(): void {
-		for (const path of this.member.files().filter((each) => each.endsWith('data.mdb'))) {
+		for (const path of this.member.storeFiles()) {
 			execFileSync('dd', [`if=${path}`, 'of=/dev/null', 'bs=1M', 'status=none']);
 		}
 	}
