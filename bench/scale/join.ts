@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { spread } from '../load/report.ts';
 import { freePorts } from '../load/systems.ts';
 import { Driver } from '../suite/driver.ts';
 import { Member } from './member.ts';
@@ -64,9 +65,7 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 	};
 	await removeLearner();
 	await run.pause();
-	// Without a warm-up, the JIT compiler would raise the latency that the join is compared with.
-	await store.mix(null, run.options.seconds);
-	run.recordSample(`${system} write p99 before join, ms`, await store.mix(RATE, run.options.seconds), 'writeP99');
+	await measureBaseline(run, store);
 	const before = await member.status();
 	// etcd sends its whole file, and quorate only the data in use.
 	const snapshotBytes = Math.min(member.diskSpace().storeFile, Number(system === 'etcd' ? before.dbSize : before.dbSizeInUse));
@@ -92,6 +91,21 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 		await removeLearner();
 	}
 	await store.settle();
+}
+
+/** Records the median of several runs, because one stall in a single baseline would let any join pass. */
+async function measureBaseline(run: Run, store: Store): Promise<void> {
+	const { seconds, runs } = run.options;
+	const name = `${store.options.system} write p99 before join`;
+	// Without a warm-up, the JIT compiler would raise the latency that the join is compared with.
+	await store.mix(null, seconds);
+	const latencies: number[] = [];
+	for (let round = 0; round < runs; round++) {
+		const sample = await store.mix(RATE, seconds);
+		run.recordSample(`${name}, one run, ms`, sample, 'writeP99');
+		latencies.push(sample.figures.writeP99 ?? Number.NaN);
+	}
+	run.record(`${name}, ms`, spread(latencies).median);
 }
 
 async function addLearner(member: Member, learner: Member): Promise<void> {

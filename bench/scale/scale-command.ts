@@ -32,7 +32,7 @@ const HELP = `npm run bench -- scale [options]
   --systems LIST         etcd, own, single, or off, which is own without compression and only runs in space (etcd,own,off)
   --gigabytes N          the keys and values written by the fill, at least ${GIGABYTES_MIN} (${GIGABYTES}; ${LARGE_GIGABYTES} for large)
   --seconds S            measured time of each load (10)
-  --runs N               alternating runs in space, hash and compaction (3)
+  --runs N               alternating runs in space, hash and compaction, and baseline runs in join (3)
   --pause S              idle time before the loads of join, space and compaction, for a machine that is still busy with earlier I/O (0)
   --data-root DIR        parent of the data directories, which are kept and reused (.prove/bench)
   --kube-apiserver PATH  the binary that makes the corpus, if it is not cached (the one of the tests)
