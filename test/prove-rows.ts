@@ -1,4 +1,7 @@
+import { BACKUP_ROWS } from './proofs/backup-rows.ts';
 import { MIGRATION_ROWS } from './proofs/migration-rows.ts';
+import { NETWORK_ROWS } from './proofs/network-rows.ts';
+import { PACKAGE_ROWS } from './proofs/package-rows.ts';
 import { GO, type NeededProgram } from './setup.ts';
 import { VARIANTS } from './variants.ts';
 
@@ -39,11 +42,6 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/failover.test.ts', 'test/compat/failover.test.ts'],
 		environment: { ROUNDS: '10' },
 		inBothPlacements: true,
-	},
-	'lmdb-addon': {
-		shows: "random workloads that fragment LMDB's free list fail no commit and lose no record",
-		files: ['test/unit/storage/lmdb/addon.test.ts'],
-		environment: { SEEDS: '200' },
 	},
 	defragment: {
 		shows:
@@ -110,13 +108,6 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { PAUSE_MS: '5000', PUTS_PER_SECOND: '0' },
 		inBothPlacements: true,
 	},
-	partitions: {
-		shows:
-			'the leader is partitioned from the others 20 times, in both directions or in one: no stale linearizable read, no lost write, and hashes match',
-		files: ['test/cluster/partitions.test.ts'],
-		environment: { ROUNDS: '10', PUTS_PER_SECOND: '0' },
-		inBothPlacements: true,
-	},
 	'take-over': {
 		shows:
 			'three-member clusters of etcd 3.4, 3.5, 3.6 and 3.7 are killed under load, and quorate takes over their data: no acknowledged write is lost, hashes match, and etcd can start again',
@@ -125,6 +116,9 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		programs: [GO],
 	},
 	...MIGRATION_ROWS,
+	...BACKUP_ROWS,
+	...NETWORK_ROWS,
+	...PACKAGE_ROWS,
 	'etcd-restores': {
 		shows:
 			'etcd 3.4, 3.5, 3.6 and 3.7 each restore a snapshot, serve the same keys and are taken over again; each fails to start on a quorate data directory',
@@ -139,12 +133,6 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		environment: { WRITES: '50000' },
 		inBothPlacements: true,
 	},
-	moments: {
-		shows:
-			'PITR: 12 recovery points between backups, with the archiving member killed repeatedly, are restored by revision and by time: hashes match',
-		files: ['test/cluster/pitr.test.ts'],
-		environment: { ROUNDS: '12', WRITES: '500', INTERVAL: '5s' },
-	},
 	membership: {
 		shows:
 			"members, including the leader, are added, promoted, moved, removed and swapped under load: no acknowledged write is lost, and errors match etcd's",
@@ -156,18 +144,6 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'quorate/client, in Node and in Chromium, watches 10,000 writes while members are killed: every event arrives once, in order',
 		files: ['test/cluster/client-watch.test.ts'],
 		environment: { EVENTS: '10000', MEMBERS: '3', CHROMIUM: '1' },
-	},
-	backups: {
-		shows:
-			'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',
-		files: ['test/cluster/backup*.test.ts', 'test/unit/admin/backups/*.test.ts'],
-		environment: { INTERVAL_MS: '60000', PERIODS: '50', PERIODS_A_KILL: '5', SIZE_MIB: '4096' },
-	},
-	restores: {
-		shows:
-			'following docs/how-to/backups.md, three members with --placement own and over 32 MiB of data are restored from the latest backup and to a point in time, from S3 and from a directory, with and without encryption: hash, users, leases and tenants match; their mirror converges or stops with an error',
-		files: ['test/clients/restore-pages.test.ts'],
-		environment: {},
 	},
 	'member-replace': {
 		shows:
@@ -189,17 +165,6 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/robustness/validators/*.test.ts', 'test/cluster/watch-guarantees.test.ts'],
 		environment: { ROUNDS: '6' },
 		inBothPlacements: true,
-	},
-	tls: {
-		shows:
-			'every listener rejects invalid connections and reports why; the CA of three members is rotated three times under load without a failed request; plaintext members migrate to TLS; members renew their certificates',
-		files: [
-			'test/cluster/tls.test.ts',
-			'test/cluster/ca-rotation.test.ts',
-			'test/cluster/plain-to-tls.test.ts',
-			'test/cluster/certificate-renewal.test.ts',
-		],
-		environment: { ROUNDS: '3', PUTS: '1000' },
 	},
 	'v2-long-polls': {
 		shows: "10,000 long polls on one key: the time from a write until the last poll returns, and the member's memory per poll",
@@ -549,49 +514,5 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'transcripts, paper tests and the simulator together cover at least 95 % of the lines of src/raft; lists the uncovered lines',
 		files: ['test/coverage/raft-coverage.test.ts'],
 		environment: { COVERAGE_SEEDS: '150' },
-	},
-	packages: {
-		shows:
-			'the output of npm run package: the archive runs without Node; three members from the image form a cluster as configured in compose.yml and in the StatefulSet; the Debian package passes lintian, and is installed, upgraded and purged beside etcd; two builds are identical',
-		files: ['test/packages/*.test.ts'],
-		environment: {},
-		programs: ['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program })),
-	},
-	'npm-install': {
-		shows:
-			'with npm 10 and 11, installations from a Git URL (global and into a project) and from the tarball (with and without install scripts) serve a put and a watch',
-		files: ['test/proofs/npm-install.test.ts'],
-		environment: {},
-	},
-	'client-package': {
-		shows:
-			"quorate-client, installed alone, takes less than 2 MB and has no native code; its README's examples run in Node and in Chromium, also with TLS and auth",
-		files: ['test/proofs/client-package.test.ts'],
-		environment: {},
-	},
-	'helm-chart': {
-		shows:
-			'helm lint and a real kube-apiserver accept the chart with each example of values; invalid values are rejected; upgrades keep the certificates',
-		files: ['test/helm/chart.test.ts'],
-		environment: {},
-	},
-	'helm-pods': {
-		shows:
-			"the chart's pods run from the image under a real StatefulSet controller and under load: scaling, restarts and lost volumes lose no acknowledged write; without a quorum the pods wait for the documented recovery",
-		files: ['test/helm/pods.test.ts'],
-		environment: {},
-		inBothPlacements: true,
-	},
-	'drop-in': {
-		shows:
-			"the drop-in image runs kubeadm's static pod and etcd-operator's command line under a real API server, also on etcd's data; the procedures of docs/how-to/kubeadm.md work",
-		files: ['test/packages/drop-in/drop-in.test.ts'],
-		environment: {},
-		programs: [GO],
-	},
-	'fresh-clone': {
-		shows: 'in a fresh clone with only npm installed, both README commands work; reports time to ready and idle memory',
-		files: ['test/fresh-clone/fresh-clone.test.ts'],
-		environment: {},
 	},
 };
