@@ -142,10 +142,6 @@ snapshot-count: 10000
 # once toward this number: once more per 8 KiB. A single-member cluster keeps none. From 0 to 1000000000 entries.
 snapshot-catchup-entries: 5000
 
-# Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth
-# for requests. 0 means no limit. From 0 to 1000000 MB/s.
-snapshot-send-rate: 100
-
 # ---- Limits ----
 
 # Maximum size of a client request. From 1024 to 33554432 bytes.
@@ -168,10 +164,6 @@ watch-progress-notify-interval: "10m0s"
 # Maximum size of the store in bytes, counting only pages in use, after compression. Above this size, puts fail with
 # NOSPACE. 0 means 2 GiB, and a negative value disables the quota.
 quota-backend-bytes: 0
-
-# Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
-# zstd, off.
-value-compression: "zstd"
 
 # Unit of --auto-compaction-retention: time (periodic) or revisions (revision). One of periodic, revision.
 auto-compaction-mode: "periodic"
@@ -375,6 +367,14 @@ dns-servers: ""
 # How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to
 # the leader. One of redirect, forward.
 v2-write-routing: "redirect"
+
+# Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth
+# for requests. 0 means no limit. From 0 to 1000000 MB/s.
+snapshot-send-rate: 100
+
+# Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
+# zstd, off.
+value-compression: "zstd"
 
 # Report the sizes of this many of the largest key prefixes in /metrics. 0 reports none. Any client that can read the
 # metrics can see these prefixes. From 0 to 100 prefixes.

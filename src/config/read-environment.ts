@@ -1,7 +1,7 @@
 /** Reads options from ETCD_* environment variables, and quorate's own options from QUORATE_*. An empty variable counts as unset, as in etcd. */
 import { type Environment, variableName, variablesWith } from '../base/arguments/variables.ts';
 import { foreignOption, foreignOptionNames } from './options/foreign.ts';
-import { ALIASES, environmentName, OPTION_NAMES, type OptionName, optionSpec } from './options/table.ts';
+import { ALIASES, environmentName, FORMERLY_ETCD, OPTION_NAMES, type OptionName, optionSpec } from './options/table.ts';
 import type { ForeignSetting, Setting, Settings } from './setting.ts';
 
 export type { Environment };
@@ -9,6 +9,7 @@ export type { Environment };
 const OPTION_BY_VARIABLE: ReadonlyMap<string, OptionName> = new Map([
 	...OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true).map((name) => [environmentName(name), name] as const),
 	...[...ALIASES].map(([older, name]) => [variableOf(older), name] as const),
+	...FORMERLY_ETCD.map((name) => [variableOf(name), name] as const),
 ]);
 /** ETCD_CONFIG_FILE is read by loadConfig. ETCD_UNSUPPORTED_ARCH is an etcd startup switch with no meaning here. */
 const NOT_OPTIONS: ReadonlySet<string> = new Set(['ETCD_CONFIG_FILE', 'ETCD_UNSUPPORTED_ARCH']);
@@ -22,7 +23,8 @@ export function readEnvironment(environment: Environment): Settings {
 	const own: Setting[] = [];
 	const foreign: ForeignSetting[] = [];
 	const unknown: string[] = [];
-	for (const [variable, text] of variablesWith(['ETCD_', 'QUORATE_'], environment)) {
+	// The last setting of an option counts, so its QUORATE_ variable overrides its ETCD_ variable.
+	for (const [variable, text] of ['ETCD_', 'QUORATE_'].flatMap((prefix) => variablesWith([prefix], environment))) {
 		if (NOT_OPTIONS.has(variable)) {
 			continue;
 		}

@@ -16,7 +16,7 @@ export const SPACE_OPTIONS = {
 		help: 'Maximum size of the store in bytes, counting only pages in use, after compression. Above this size, puts fail with NOSPACE. 0 means 2 GiB, and a negative value disables the quota.',
 	},
 	'value-compression': {
-		group: 'space',
+		group: 'quorate',
 		type: 'choice',
 		choices: ['zstd', 'off'],
 		default: 'zstd',

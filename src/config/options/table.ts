@@ -152,7 +152,7 @@ export const OPTIONS = {
 		help: 'Number of entries kept after a Raft log compaction, so that slow followers can catch up. Large entries count more than once toward this number: once more per 8 KiB. A single-member cluster keeps none.',
 	},
 	'snapshot-send-rate': {
-		group: 'timing',
+		group: 'quorate',
 		type: 'integer',
 		unit: 'MB/s',
 		min: 0,
@@ -312,6 +312,9 @@ export const ALIASES: ReadonlyMap<string, OptionName> = new Map<string, OptionNa
 	...Object.entries(TRACING_ALIASES),
 	...Object.entries(EXPERIMENTAL_ALIASES),
 ]);
+
+/** quorate's own options that were released like etcd's. Their ETCD_ variables still work, and a number out of range is still fitted. */
+export const FORMERLY_ETCD: readonly OptionName[] = ['snapshot-send-rate', 'value-compression'];
 
 /** Resolves an alias. Returns any other name unchanged. */
 export function currentName(name: string): string {

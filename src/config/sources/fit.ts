@@ -4,7 +4,7 @@
  */
 import { parseSignedDuration, parseWholeNumber } from '../../base/arguments/scalars.ts';
 import { showDuration } from '../duration.ts';
-import { type OptionName, optionSpec } from '../options/table.ts';
+import { FORMERLY_ETCD, type OptionName, optionSpec } from '../options/table.ts';
 import { fitRetention } from '../retention.ts';
 import type { Setting } from '../setting.ts';
 import { quoteShort } from '../values.ts';
@@ -101,7 +101,8 @@ function fitLogLevel(text: string): Fit {
 
 function fitNumber(name: OptionName, text: string): Fit | null {
 	const spec = optionSpec(name);
-	if ((spec.type !== 'integer' && spec.type !== 'duration') || spec.group === 'quorate' || STRICT.includes(name)) {
+	const isStrict = spec.group === 'quorate' ? !FORMERLY_ETCD.includes(name) : STRICT.includes(name);
+	if ((spec.type !== 'integer' && spec.type !== 'duration') || isStrict) {
 		return null;
 	}
 	const isTime = spec.type === 'duration';

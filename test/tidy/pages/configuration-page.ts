@@ -2,7 +2,15 @@
 import { showDuration } from '../../../src/config/duration.ts';
 import { foreignOption, foreignOptionNames } from '../../../src/config/options/foreign.ts';
 import { GROUPS, type Group } from '../../../src/config/options/spec.ts';
-import { ALIASES, environmentName, OPTION_NAMES, type OptionName, optionSpec, shownDefault } from '../../../src/config/options/table.ts';
+import {
+	ALIASES,
+	environmentName,
+	FORMERLY_ETCD,
+	OPTION_NAMES,
+	type OptionName,
+	optionSpec,
+	shownDefault,
+} from '../../../src/config/options/table.ts';
 import { cell, code, generatedFrom, table } from './markdown.ts';
 
 /** etcd's default where it differs from quorate's, according to `etcd --help` of 3.7, or of 3.4 if only that version differs. */
@@ -110,7 +118,8 @@ function optionTable(group: Group): string {
 }
 
 function nameCell(name: OptionName): string {
-	return optionSpec(name).flagOnly === true ? `\`${name}\` (flag only)` : `\`${name}\`<br>\`${environmentName(name)}\``;
+	const former = FORMERLY_ETCD.includes(name) ? `<br>(or ${code(environmentName(name).replace('QUORATE_', 'ETCD_'))})` : '';
+	return optionSpec(name).flagOnly === true ? `\`${name}\` (flag only)` : `\`${name}\`<br>\`${environmentName(name)}\`${former}`;
 }
 
 function defaultCell(name: OptionName): string {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { QUORATE_VERSION } from '../../../src/base/version.ts';
 import { type Loaded, loadConfig, type ReadFile } from '../../../src/config/load.ts';
+import { environmentName, OPTION_NAMES } from '../../../src/config/options/table.ts';
 
 const NO_FILE: ReadFile = () => ({ ok: false, problem: 'no such file' });
 
@@ -73,6 +75,25 @@ test('config: help and version: they take precedence over invalid options', () =
 test("config: environment: etcd's options use ETCD_, quorate's use QUORATE_, and empty means unset", () => {
 	const { config } = served(load([], { ETCD_NAME: 'e', QUORATE_API_LANES: '2', ETCD_DATA_DIR: '', HOME: '/root' }));
 	assert.deepEqual([config.name, config.apiLanes, config.dataDir], ['e', 2, 'e.quorate']);
+});
+
+test('config: environment: an option has an ETCD_ variable exactly if etcd has the option', () => {
+	const ofEtcd = new Set([...readFileSync(new URL('./etcd-flags.txt', import.meta.url), 'utf8').split('\n'), 'help']);
+	assert.deepEqual(
+		OPTION_NAMES.filter((name) => environmentName(name).startsWith('ETCD_') !== ofEtcd.has(name)),
+		[],
+	);
+});
+
+test("config: environment: the released ETCD_ variables of quorate's options still work, unless the QUORATE_ variable is set", () => {
+	const valuesWith = (environment: Record<string, string>): unknown => {
+		const { config } = served(load([], environment));
+		return [config.snapshotSendRate, config.valueCompression];
+	};
+	const former = { ETCD_SNAPSHOT_SEND_RATE: '2000000', ETCD_VALUE_COMPRESSION: 'off' };
+	assert.deepEqual(valuesWith(former), valuesWith({ QUORATE_SNAPSHOT_SEND_RATE: '1000000', QUORATE_VALUE_COMPRESSION: 'off' }));
+	assert.notDeepEqual(valuesWith(former), valuesWith({}));
+	assert.deepEqual(valuesWith({ QUORATE_SNAPSHOT_SEND_RATE: '100', QUORATE_VALUE_COMPRESSION: 'zstd', ...former }), valuesWith({}));
 });
 
 test('config: environment: an unknown variable only causes a warning', () => {
