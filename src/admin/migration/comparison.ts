@@ -1,25 +1,39 @@
 /** Repeats the source's compactions, and compares the hashes of all members of both clusters. Hashes are comparable only at equal compactions. */
 import { setTimeout as delay, setImmediate as nextIteration } from 'node:timers/promises';
-import { CODES } from '../../base/error-codes.ts';
+import { CODES, codeRow } from '../../base/error-codes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { PeerHash } from '../../protocol/messages.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';
+import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { compactRevision } from '../../state/mvcc/store-state.ts';
 import { endangersLeases, hashReference, type Reference } from './detour.ts';
 import type { Follower } from './follower.ts';
-import { reach, type Session } from './session.ts';
+import { findBumpRevision } from './loader.ts';
+import { reach, type Session, updateReport } from './session.ts';
 import type { SourceHash } from './source.ts';
 
 export interface Comparison {
 	readonly revision: number;
-	/** Empty if all hashes are equal. */
+	/** Empty if all hashes are equal, and no member has failed to compute its hash. */
 	readonly difference: string;
 	/** The time for which the comparison kept a member of the source busy. */
 	readonly sourceMilliseconds: number;
 }
 
+type Hash = { readonly kind: 'hash' } & Omit<SourceHash, 'revision'>;
+/** A member that is `skipped` is only reported. One that has `failed` responds but returned no hash, and blocks the cutover. */
+type Result = Hash | { readonly kind: 'skipped'; readonly reason: string } | { readonly kind: 'failed'; readonly reason: string };
+type Named = Result & { readonly name: string };
+
+/** A hash with a compaction revision that matches no other, for a member that has compacted the revision in the meantime. */
+const OVERTAKEN: Hash = { kind: 'hash', hash: 0, compactRevision: Number.POSITIVE_INFINITY };
+const SILENT: Result = { kind: 'skipped', reason: 'does not respond' };
+const SPARED: Result = { kind: 'skipped', reason: 'is the leader, and its hash could make leases expire' };
+const LEADER = 'the leader of this cluster';
 const REACH_MILLISECONDS = 30_000;
 const ATTEMPTS_MAX = 5;
 const RECORDS_PER_ITERATION = 128;
-const PEER_RETRY_MILLISECONDS = 200;
+const PEER_RETRY_MILLISECONDS = [200, 1_000, 3_000];
 
 /** etcd has no cheap call that returns its compaction revision, so this searches for the oldest readable revision, up to the store's own. */
 export async function syncCompaction({ source, local }: Session): Promise<void> {
@@ -36,11 +50,11 @@ export async function syncCompaction({ source, local }: Session): Promise<void> 
 }
 
 /**
- * Leaves out members that do not respond, and a leader whose hash would endanger leases. Returns null if that leaves no member of the source, or if
- * compactions interrupted every attempt.
+ * Members that do not respond or lag, and a leader whose hash would endanger leases, are left out and listed in the report. Returns null if that
+ * leaves no member of the source, or if compactions interrupted every attempt.
  */
 export async function compareHashes(session: Session, follower: Follower): Promise<Comparison | null> {
-	const { local } = session;
+	const { local, migration } = session;
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const reference = await hashReference(session, follower);
 		if (reference === null) {
@@ -50,74 +64,119 @@ export async function compareHashes(session: Session, follower: Follower): Promi
 		if (reference.compactRevision > local.read(compactRevision)) {
 			await local.step({ kind: 'compact', revision: reference.compactRevision });
 		}
-		const [own, peers, others] = await Promise.all([
-			ownHash(session, reference.revision),
-			peerHashes(session, reference),
-			otherSourceHashes(session, reference),
-		]);
-		const all = [{ name: 'the leader of this cluster', hash: own }, ...peers, ...others];
+		const [own, others] = await Promise.all([clusterHashes(session, reference), otherSourceHashes(session, reference)]);
+		const all = [...own, ...others];
 		// etcd 3.4 reports 0 instead of -1 in some cases if it was never compacted.
 		const isComparable = (hash: Hash): boolean => Math.max(0, hash.compactRevision) === Math.max(0, reference.compactRevision);
-		const differing = all.filter(({ hash }) => hash !== null && isComparable(hash) && hash.hash !== reference.hash);
-		if (differing.length > 0 || (own !== null && all.every(({ hash }) => hash === null || isComparable(hash)))) {
-			const hashes = differing.map(({ name, hash }) => `${name} has ${hash?.hash}`).join(', ');
-			const difference = `the data differs at revision ${reference.revision}: etcd at ${reference.endpoint} has the hash ${reference.hash}, but ${hashes}`;
-			return { revision: reference.revision, difference: differing.length === 0 ? '' : difference, sourceMilliseconds: reference.milliseconds };
+		const differing = all.flatMap((each) =>
+			each.kind === 'hash' && isComparable(each) && each.hash !== reference.hash ? [`${each.name} has ${each.hash}`] : [],
+		);
+		if (differing.length > 0 && migration().report.bumpRevision === undefined) {
+			// An earlier release has loaded the snapshot.
+			await updateReport(session, { bumpRevision: await findBumpRevision(session) });
+			continue;
+		}
+		if (differing.length > 0 || all.every((each) => each.kind !== 'hash' || isComparable(each))) {
+			const uncompared = all.flatMap((each) => (each.kind === 'skipped' ? [`${each.name} ${each.reason}`] : []));
+			if (uncompared.join() !== (migration().report.uncompared ?? []).join()) {
+				await updateReport(session, { uncompared });
+			}
+			const { revision, endpoint, hash, milliseconds } = reference;
+			const difference =
+				differing.length > 0
+					? `the data differs at revision ${revision}: etcd at ${endpoint} has the hash ${hash}, but ${differing.join(', ')}`
+					: all.flatMap((each) => (each.kind === 'failed' ? [`${each.name} cannot compute its hash: ${each.reason}`] : [])).join('; ');
+			return { revision, difference, sourceMilliseconds: milliseconds };
 		}
 	}
 	return null;
 }
 
-type Hash = Omit<SourceHash, 'revision'>;
-type Named = { readonly name: string; readonly hash: Hash | null };
+/** Returns the hashes of this cluster's members in etcd's terms: only the leader can include the record that --bump-revision has left in etcd. */
+async function clusterHashes(session: Session, reference: Reference): Promise<readonly Named[]> {
+	const { bumpRevision = 0 } = session.migration().report;
+	const [own, peers] = await Promise.all([ownHash(session, reference.revision, 0), peerHashes(session, reference)]);
+	const bumped = bumpRevision === 0 ? own : await ownHash(session, reference.revision, bumpRevision);
+	if (own.compactRevision !== bumped.compactRevision) {
+		return [{ name: LEADER, ...OVERTAKEN }];
+	}
+	return [
+		{ name: LEADER, ...bumped },
+		...peers.map((peer) => (peer.kind === 'hash' && peer.hash === own.hash ? { ...peer, hash: bumped.hash } : peer)),
+	];
+}
 
-/** A hash with a compaction revision that matches no other, for a member that has compacted the revision in the meantime. */
-const OVERTAKEN: Hash = { hash: 0, compactRevision: Number.POSITIVE_INFINITY };
-
-async function ownHash({ local, signal }: Session, revision: number): Promise<Hash | null> {
-	const work = new HashKv(revision);
+async function ownHash({ local, signal }: Session, revision: number, bumpRevision: number): Promise<Hash> {
+	const work = new HashKv(revision, LATEST, bumpRevision);
 	for (;;) {
 		const outcome = local.read((view) => work.step(view, RECORDS_PER_ITERATION));
 		if (outcome.kind !== 'more') {
-			return outcome.kind === 'hash_kv' ? outcome : null;
+			return outcome.kind === 'hash_kv' ? { kind: 'hash', hash: outcome.hash, compactRevision: outcome.compactRevision } : OVERTAKEN;
 		}
 		await nextIteration(undefined, { signal });
 	}
 }
 
-/** A follower may not have applied the revision or the compaction yet, so it gets a second chance. */
+/** A follower may not have applied the revision or the compaction yet, or may be busy with other hashes, so the request is repeated. */
 async function peerHashes({ peerHashes: fetch, signal }: Session, { revision, compactRevision: compacted }: SourceHash): Promise<readonly Named[]> {
+	const isEarly = (hash: PeerHash | null): boolean =>
+		hash !== null &&
+		(hash.code === CODES.future_revision.code ||
+			hash.code === CODES.too_many_requests.code ||
+			(hash.code === CODES.ok.code && hash.compactRevision < compacted));
 	let found = await fetch(revision);
-	if (
-		found.some(
-			({ hash }) => hash !== null && (hash.code === CODES.future_revision.code || (hash.code === CODES.ok.code && hash.compactRevision < compacted)),
-		)
-	) {
-		await delay(PEER_RETRY_MILLISECONDS, undefined, { signal });
-		found = await fetch(revision);
+	for (const milliseconds of PEER_RETRY_MILLISECONDS) {
+		if (found.some(({ hash }) => isEarly(hash))) {
+			await delay(milliseconds, undefined, { signal });
+			found = await fetch(revision);
+		}
 	}
-	return found.map(({ name, hash }) => ({
-		name: `the member ${name}`,
-		hash: hash?.code === CODES.ok.code ? hash : hash?.code === CODES.compacted.code ? OVERTAKEN : null,
-	}));
+	return found.map(({ name, hash }) => ({ name: `the member ${name}`, ...peerResult(hash) }));
+}
+
+function peerResult(found: PeerHash | null): Result {
+	switch (found?.code) {
+		case undefined:
+			return SILENT;
+		case CODES.ok.code:
+			return { kind: 'hash', hash: found.hash, compactRevision: found.compactRevision };
+		case CODES.compacted.code:
+			return OVERTAKEN;
+		case CODES.future_revision.code:
+			return { kind: 'skipped', reason: 'is still catching up' };
+		default:
+			return { kind: 'failed', reason: codeRow(found?.code ?? 0)?.text ?? `error ${found?.code}` };
+	}
 }
 
 /** The members are hashed one after another, so that only one of them is busy at a time. */
-async function otherSourceHashes(session: Session, { revision, compactRevision: compacted, endpoint: hashed }: Reference): Promise<readonly Named[]> {
-	const { source, others, migration, hashMilliseconds } = session;
+async function otherSourceHashes(session: Session, reference: Reference): Promise<readonly Named[]> {
+	const { source, migration } = session;
 	const hashes: Named[] = [];
-	for (const endpoint of migration().source.endpoints.filter((each) => each !== source.endpoint && each !== hashed)) {
-		const member = await others.reach(endpoint);
-		try {
-			if (member === null || endangersLeases(session, await member.status())) {
-				continue;
-			}
-			// etcd cannot hash its compaction revision by number.
-			const hash = await member.hash(revision === compacted ? 0 : revision, hashMilliseconds);
-			hashes.push({ name: `etcd at ${endpoint}`, hash: hash.revision === revision ? hash : OVERTAKEN });
-		} catch (error) {
-			hashes.push({ name: endpoint, hash: error instanceof Error && error.message === CODES.compacted.text ? OVERTAKEN : null });
-		}
+	for (const endpoint of migration().source.endpoints.filter((each) => each !== reference.endpoint)) {
+		// The session's own member is the reference, unless its hash would endanger leases.
+		hashes.push({ name: `etcd at ${endpoint}`, ...(endpoint === source.endpoint ? SPARED : await sourceResult(session, endpoint, reference)) });
 	}
 	return hashes;
+}
+
+async function sourceResult(session: Session, endpoint: string, { revision, compactRevision: compacted }: Reference): Promise<Result> {
+	const { others, hashMilliseconds } = session;
+	const member = await others.reach(endpoint);
+	if (member === null) {
+		return SILENT;
+	}
+	try {
+		if (endangersLeases(session, await member.status())) {
+			return SPARED;
+		}
+		// etcd cannot hash its compaction revision by number.
+		const found = await member.hash(revision === compacted ? 0 : revision, hashMilliseconds);
+		return found.revision === revision ? { kind: 'hash', hash: found.hash, compactRevision: found.compactRevision } : OVERTAKEN;
+	} catch (error) {
+		if (reasonOf(error) === CODES.compacted.text) {
+			return OVERTAKEN;
+		}
+		return (await others.reach(endpoint)) === null ? SILENT : { kind: 'failed', reason: reasonOf(error) };
+	}
 }

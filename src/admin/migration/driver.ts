@@ -11,6 +11,7 @@ import { revokeRoles } from './access.ts';
 import { cutOver } from './cutover.ts';
 import { clearFences } from './fence.ts';
 import { Follower, NeedsSnapshot } from './follower.ts';
+import { Lag } from './lag.ts';
 import { guardLeases } from './leases.ts';
 import { loadSnapshot } from './loader.ts';
 import { Monitor } from './monitor.ts';
@@ -32,7 +33,8 @@ const RETIRED_MILLISECONDS = 60_000;
 
 export class Driver {
 	readonly #ports: DriverPorts;
-	#follower: Follower | null = null;
+	readonly #lag = new Lag();
+	#isFollowing = false;
 	#failures = 0;
 	/** The number of consecutive sessions whose endpoint belonged to another cluster. */
 	#wrongClusters = 0;
@@ -47,7 +49,7 @@ export class Driver {
 
 	/** In revisions. Null while the driver does not follow the source. */
 	get lag(): number | null {
-		return this.#follower?.lag ?? null;
+		return this.#isFollowing ? this.#lag.revisions : null;
 	}
 
 	/** Runs until the migration ends or the signal aborts. Never rejects. */
@@ -98,12 +100,16 @@ export class Driver {
 		signal.addEventListener('abort', close);
 		try {
 			outer.throwIfAborted();
-			await this.#work({ ...this.#ports, source, others, signal, migration, step });
+			await this.#work({ ...this.#ports, obstacles: () => this.#obstacles(), source, others, signal, migration, step });
 		} finally {
-			this.#follower = null;
+			this.#isFollowing = false;
 			ended.abort();
 			close();
 		}
+	}
+
+	#obstacles(): readonly string[] {
+		return [...this.#ports.obstacles(), ...this.#lag.obstacles({ store: this.#ports.local.revision, now: performance.now() })];
 	}
 
 	/** Takes the steps that need no connection to the source, so that held writes continue even if the source is unreachable. */
@@ -145,7 +151,7 @@ export class Driver {
 	/** Returns once a cutover is committed. */
 	async #follow(session: Session): Promise<void> {
 		const watching = new AbortController();
-		const follower = new Follower({ ...session, signal: AbortSignal.any([session.signal, watching.signal]) });
+		const follower = new Follower({ ...session, signal: AbortSignal.any([session.signal, watching.signal]) }, this.#lag);
 		const monitor = new Monitor(session, follower);
 		const supervise = async (): Promise<void> => {
 			while (session.migration().phase !== 'sealing') {
@@ -153,9 +159,9 @@ export class Driver {
 				await cutOver(session, monitor);
 			}
 		};
-		this.#follower = follower;
+		this.#isFollowing = true;
 		await Promise.race([follower.run(), supervise()]).finally(() => watching.abort());
-		this.#follower = null;
+		this.#isFollowing = false;
 	}
 
 	async #retire(session: Session): Promise<void> {

@@ -8,10 +8,12 @@ import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { readLatestKeyValue } from '../../state/mvcc/range.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { encodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
+import type { Lag } from './lag.ts';
 import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import { RecordBatches } from './record-batches.ts';
 import type { Session } from './session.ts';
-import { Diverged, type SourceClient } from './source.ts';
+import { Diverged, isEtcdError, type SourceClient } from './source.ts';
+import { type Fragment, fragmentsOf } from './watch-fragments.ts';
 
 /** The watch cannot supply the revisions that the store lacks. */
 export class NeedsSnapshot extends Error {}
@@ -30,11 +32,10 @@ interface Position {
 }
 
 export class Follower {
-	/** The source's revision at the last check, minus the store's revision at that time. */
-	lag = 0;
 	/** The duration of the last check, in milliseconds. It rises with the load on the source. */
 	readLatency = 0;
 	readonly #session: Session;
+	readonly #lag: Lag;
 	readonly #batches: RecordBatches;
 	/** The store's revision when the watch began. */
 	readonly #start: number;
@@ -46,8 +47,9 @@ export class Follower {
 	#isBlocked = false;
 	#fail: (error: unknown) => void = () => {};
 
-	constructor(session: Session) {
+	constructor(session: Session, lag: Lag) {
 		this.#session = session;
+		this.#lag = lag;
 		this.#start = session.local.revision;
 		this.#accepted = { main: this.#start, sub: 0 };
 		this.#batches = new RecordBatches(this.#start, session);
@@ -60,7 +62,10 @@ export class Follower {
 			this.#fail = fail;
 			// Before 3.4.34 and 3.5.16, a watch from the next revision would silently miss a deletion if the source was compacted at exactly that revision
 			// (etcd-io/etcd#18089). The watch therefore starts at a revision that the store already has.
-			this.#watch(this.#session.source, this.#start, this.#session.signal).catch(fail);
+			this.#watch(this.#session.source, this.#start, this.#session.signal).catch((error: unknown) =>
+				// etcd sends up to 1,000 revisions in one response, and gRPC limits a response to 2 GiB.
+				fail(isEtcdError(error, 'message larger than max') ? new NeedsSnapshot("etcd's next revisions are too large for a watch") : error),
+			);
 			this.#monitor().catch(fail);
 		});
 	}
@@ -87,12 +92,11 @@ export class Follower {
 	/** A `start` of 0 watches the revisions after the member's current one. */
 	async #watch(source: SourceClient, start: number, signal: AbortSignal): Promise<void> {
 		const { local, hashMilliseconds } = this.#session;
-		const call = await source.stream('Watch/Watch', signal);
-		const create = { key: ALL_KEYS, range_end: ALL_KEYS, start_revision: longFromNumber(start), fragment: true };
+		const call = await source.stream('Watch/Watch', signal, true);
+		const create = { key: ALL_KEYS, range_end: ALL_KEYS, start_revision: longFromNumber(start) };
 		call.write(pb.WatchRequest.encode({ create_request: create }).finish());
 		const position = { main: start, sub: 0 };
-		for await (const bytes of call.messages) {
-			const response = pb.WatchResponse.decode(bytes);
+		for await (const response of fragmentsOf(call.messages)) {
 			if (start === 0 && response.created) {
 				await local.until(() => local.revision >= (response.header?.revision?.toNumber() ?? 0), hashMilliseconds, signal);
 			}
@@ -113,7 +117,7 @@ export class Follower {
 		this.#proposing = null;
 	}
 
-	#receive(response: ReturnType<typeof pb.WatchResponse.decode>, position: Position): void {
+	#receive(response: Fragment, position: Position): void {
 		const compacted = response.compact_revision.toNumber();
 		if (compacted > 0) {
 			// If the other watch has supplied the compacted revisions, a new watch is enough.
@@ -185,10 +189,11 @@ export class Follower {
 			if (!this.#isBlocked) {
 				await this.#checkRevision();
 			}
-			if (this.lag === 0 || this.#isBlocked) {
+			if (this.#lag.revisions === 0 || this.#isBlocked) {
 				this.#activeAt = performance.now();
 			} else if (performance.now() - this.#activeAt > SILENCE_MILLISECONDS) {
-				throw new Error(`etcd's watch has delivered nothing for ${SILENCE_MILLISECONDS} ms`);
+				const isHopeless = this.#lag.countSilence(this.#session.local.revision);
+				throw new (isHopeless ? NeedsSnapshot : Error)(`etcd's watch has delivered nothing for ${SILENCE_MILLISECONDS} ms`);
 			}
 		}
 	}
@@ -202,6 +207,6 @@ export class Follower {
 		if (revision < copied) {
 			throw new Diverged(`etcd is at revision ${revision}, but this store already has revision ${copied}: was etcd restored from a backup?`);
 		}
-		this.lag = Math.max(0, revision - local.revision);
+		this.#lag.observe({ source: revision, store: local.revision }, performance.now());
 	}
 }

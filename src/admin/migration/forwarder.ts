@@ -13,7 +13,7 @@ import { ProtoWriter } from '../../protocol/etcdpb/proto-writer.ts';
 import { type HeaderIds, writeHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { MigrationResult } from '../../server/grpc/migration-control.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
-import { isUnusable, isWritable } from '../../state/migration/record.ts';
+import { isUnusable, isWritable, type Migration, needsSource } from '../../state/migration/record.ts';
 import { lastChangeAt } from '../../state/mvcc/history.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
 import { isEtcdError, type SourceClient } from './source.ts';
@@ -96,7 +96,7 @@ export class Forwarder implements Router {
 				// A fenced source still renews leases. If the cutover has already happened, only a renewal in this cluster counts.
 				await this.#ports.local.catchUp();
 				return times;
-			});
+			}, hasEnded);
 			const { remaining = 0, granted = 0 } = found?.value ?? {};
 			return found === null ? null : { code: found.code, remaining: Math.max(0, remaining), granted };
 		});
@@ -230,11 +230,11 @@ export class Forwarder implements Router {
 		return local.revision >= revision && !isUnusable(local.migration);
 	}
 
-	/** Retries a call that is safe to repeat. Returns null as soon as the cutover has happened, even if the source does not respond. */
-	async #query<Value>(call: (source: SourceClient) => Promise<Value>): Promise<Outcome<Value>> {
+	/** Retries a call that is safe to repeat, unless `isRefused`. Returns null as soon as the cutover has happened, even if the source does not respond. */
+	async #query<Value>(call: (source: SourceClient) => Promise<Value>, isRefused = isUnusable): Promise<Outcome<Value>> {
 		const { local, clients } = this.#ports;
 		const deadline = performance.now() + this.#requestMilliseconds;
-		const isOver = (): boolean => isWritable(local.migration) || isUnusable(local.migration);
+		const isOver = (): boolean => isWritable(local.migration) || isRefused(local.migration);
 		let code = CODES.source_unavailable.code;
 		while (!isOver() && performance.now() < deadline) {
 			const source = clients()?.admin;
@@ -254,6 +254,11 @@ export class Forwarder implements Router {
 		}
 		return isWritable(local.migration) ? null : { code: isOver() ? CODES.migration_incomplete.code : code, value: null };
 	}
+}
+
+/** Lease requests need no keys, so they continue while a snapshot is loaded. Otherwise a load that outlasts a TTL would end the lease. */
+function hasEnded(migration: Migration | null): boolean {
+	return !needsSource(migration);
 }
 
 function failure(code: number): Written {

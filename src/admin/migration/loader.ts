@@ -17,7 +17,7 @@ import { toBumpedRevision, toCompactRevision, toLease, toRecord } from '../../st
 import { copyAuthOf } from './access.ts';
 import { proposeLeases } from './leases.ts';
 import { RecordBatches, STEP_BYTES } from './record-batches.ts';
-import type { Session } from './session.ts';
+import { type Session, updateReport } from './session.ts';
 import { withSnapshot } from './snapshot.ts';
 import { Diverged } from './source.ts';
 
@@ -27,37 +27,51 @@ interface Kept {
 	readonly subs: number[];
 }
 
+interface Survey {
+	readonly newest: number;
+	readonly bumpRevision: number;
+	readonly kept: Kept;
+}
+
 const RECORDS_PER_ITERATION = 500;
 
 export function loadSnapshot(session: Session): Promise<void> {
-	return withSnapshot(session, async (reader) => {
-		const { local, logger, step } = session;
-		const from = local.revision;
-		const finished = toCompactRevision(find(reader, 'meta', ETCD_META.finishedCompact));
-		const compactRevision = Math.max(finished, toCompactRevision(find(reader, 'meta', ETCD_META.scheduledCompact)));
-		const { newest, kept } = await survey(session, reader, finished >= from);
-		const revision = Math.max(1, newest, compactRevision);
-		if (revision < from) {
-			throw new Diverged(`etcd is at revision ${revision}, but this store already has revision ${from}: was etcd restored from a backup?`);
+	return withSnapshot(session, (reader) => load(session, reader), true);
+}
+
+/** Returns the revision of the last empty record that --bump-revision has left in the source, or 0. etcd compacts the earlier ones. */
+export function findBumpRevision(session: Session): Promise<number> {
+	return withSnapshot(session, async (reader) => (await survey(session, reader, false)).bumpRevision);
+}
+
+async function load(session: Session, reader: BboltFileReader): Promise<void> {
+	const { local, logger, step } = session;
+	const from = local.revision;
+	const finished = toCompactRevision(find(reader, 'meta', ETCD_META.finishedCompact));
+	const compactRevision = Math.max(finished, toCompactRevision(find(reader, 'meta', ETCD_META.scheduledCompact)));
+	const { newest, bumpRevision, kept } = await survey(session, reader, finished >= from);
+	const revision = Math.max(1, newest, compactRevision);
+	if (revision < from) {
+		throw new Diverged(`etcd is at revision ${revision}, but this store already has revision ${from}: was etcd restored from a backup?`);
+	}
+	logger.log('info', "migration: loading etcd's snapshot", { 'from-revision': from, revision, bytes: reader.bytes });
+	await step({ kind: 'load', revision, compactRevision });
+	await updateReport(session, { obstacles: [], bumpRevision });
+	// Users come first, so that no key is ever readable without a login.
+	await copyAuthOf(session, reader);
+	const granted = [...reader.entries('lease')].map((entry) => toLease(entry));
+	await proposeLeases(session, { granted, removed: [], revision: from });
+	await forgetMissing(session, kept, compactRevision > from);
+	const batches = new RecordBatches(from, session);
+	for await (const record of recordsOf(session, reader)) {
+		if (typeof record !== 'number' && record.main > from) {
+			batches.add(record);
+			while (batches.bytes >= STEP_BYTES && (await batches.propose())) {}
 		}
-		logger.log('info', "migration: loading etcd's snapshot", { 'from-revision': from, revision, bytes: reader.bytes });
-		await step({ kind: 'load', revision, compactRevision });
-		// Users come first, so that no key is ever readable without a login.
-		await copyAuthOf(session, reader);
-		const granted = [...reader.entries('lease')].map((entry) => toLease(entry));
-		await proposeLeases(session, { granted, removed: [], revision: from });
-		await forgetMissing(session, kept, compactRevision > from);
-		const batches = new RecordBatches(from, session);
-		for await (const record of recordsOf(session, reader)) {
-			if (typeof record !== 'number' && record.main > from) {
-				batches.add(record);
-				while (batches.bytes >= STEP_BYTES && (await batches.propose())) {}
-			}
-		}
-		batches.complete();
-		while (await batches.propose()) {}
-		await step({ kind: 'loaded', revision, compactRevision });
-	});
+	}
+	batches.complete();
+	while (await batches.propose()) {}
+	await step({ kind: 'loaded', revision, compactRevision });
 }
 
 /** Yields a number for a record that only raises the revision. */
@@ -75,11 +89,12 @@ async function* recordsOf({ signal }: Session, reader: BboltFileReader): AsyncGe
 }
 
 /** If the source has finished a compaction at or after the store's revision, each older record that it kept must be a current value of the store. */
-async function survey(session: Session, reader: BboltFileReader, isCompacted: boolean): Promise<{ readonly newest: number; readonly kept: Kept }> {
+async function survey(session: Session, reader: BboltFileReader, isCompacted: boolean): Promise<Survey> {
 	const { local } = session;
 	const from = local.revision;
 	const kept: Kept = { mains: [], subs: [] };
 	let newest = 0;
+	let bumpRevision = 0;
 	const isCurrent = ({ kv }: NewRecord): boolean =>
 		local.read((view) => {
 			const latest = LATEST.get(view, kv.key);
@@ -87,7 +102,9 @@ async function survey(session: Session, reader: BboltFileReader, isCompacted: bo
 		});
 	for await (const record of recordsOf(session, reader)) {
 		newest = Math.max(newest, typeof record === 'number' ? record : record.main);
-		if (typeof record !== 'number' && record.main <= from) {
+		if (typeof record === 'number') {
+			bumpRevision = record;
+		} else if (record.main <= from) {
 			if (isCompacted && !record.tombstone && !isCurrent(record)) {
 				throw new Diverged(`etcd's revision ${record.main} differs from the one in this store: was etcd restored from a backup?`);
 			}
@@ -95,7 +112,7 @@ async function survey(session: Session, reader: BboltFileReader, isCompacted: bo
 			kept.subs.push(record.sub);
 		}
 	}
-	return { newest, kept };
+	return { newest, bumpRevision, kept };
 }
 
 /** Deletes the keys whose current version the snapshot lacks. The source has since changed or deleted them, and then compacted that version. */

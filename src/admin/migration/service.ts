@@ -36,6 +36,8 @@ export interface ServicePorts extends MemberPorts {
 
 const TICK_MILLISECONDS = 50;
 const KEY_RETRY_MILLISECONDS = 500;
+/** How long a new driver waits for the key before it reports that no member has it. During a cutover, it waits only for KEY_RETRY_MILLISECONDS. */
+const KEY_WAIT_MILLISECONDS = 10_000;
 const MIGRATION_ID_BYTES = 5;
 const NO_CREDENTIALS = 'no reachable member has the key for the credentials of etcd: run quorate migrate start again';
 
@@ -147,10 +149,18 @@ export class MigrationService {
 			const driver = new Driver({ ...this.#ports, connect: (endpoint) => this.#mustClients().admin.at(endpoint) });
 			const stop = new AbortController();
 			this.#driving = { driver, stop, keyId };
-			// A follower usually has the key within milliseconds of the start, so wait briefly instead of reporting a problem.
-			void local
-				.until(() => this.#clients() !== null, this.#clients() === null ? KEY_RETRY_MILLISECONDS : 0, stop.signal)
-				.then(() => driver.run(stop.signal));
+			void this.#awaitKey(stop.signal).then(() => driver.run(stop.signal));
+		}
+	}
+
+	/** The member that received the start has the key, and the leader must first fetch it. */
+	async #awaitKey(signal: AbortSignal): Promise<void> {
+		const { local } = this.#ports;
+		const began = performance.now();
+		const limit = (): number =>
+			local.migration?.phase === 'loading' || local.migration?.phase === 'following' ? KEY_WAIT_MILLISECONDS : KEY_RETRY_MILLISECONDS;
+		while (!signal.aborted && this.#clients() === null && performance.now() - began < limit()) {
+			await local.until(() => false, TICK_MILLISECONDS, signal);
 		}
 	}
 

@@ -1,7 +1,7 @@
 /** One session of the driver. It lasts from a claim of the migration to the first error, and uses a single member of the source, except for a detour. */
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
-import type { Migration } from '../../state/migration/record.ts';
+import type { Migration, Report } from '../../state/migration/record.ts';
 import type { DriverStep } from '../../state/migration/steps.ts';
 import type { LocalStore } from './local-store.ts';
 import type { OtherMembers } from './other-members.ts';
@@ -33,6 +33,11 @@ export interface Session extends MemberPorts {
 	readonly migration: () => Migration;
 	/** Proposes a step under this session's claim. */
 	readonly step: (step: DriverStep, payload?: Uint8Array) => Promise<void>;
+}
+
+/** Changes some fields of the report, and clears the problem of the last session. */
+export function updateReport({ step, migration }: Session, change: Partial<Report>): Promise<void> {
+	return step({ kind: 'report', report: { ...migration().report, ...change } });
 }
 
 /** Waits until the store has the revision, and throws if that takes longer than `milliseconds`. */

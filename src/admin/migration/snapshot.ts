@@ -6,14 +6,18 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
 import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
-import type { Session } from './session.ts';
+import { type Session, updateReport } from './session.ts';
 
 const SUFFIX = '.db';
 const DIGEST_BYTES = 32;
-const PROGRESS_MILLISECONDS = 5_000;
+const PROGRESS_MILLISECONDS = 2_000;
+const MEBIBYTE = 2 ** 20;
 
-/** The snapshot has every write that the source acknowledged before the call. The file is deleted when `use` has finished. */
-export async function withSnapshot<Result>(session: Session, use: (reader: BboltFileReader) => Promise<Result>): Promise<Result> {
+/**
+ * The snapshot has every write that the source acknowledged before the call. The file is deleted when `use` has finished. With `isReported`, the
+ * progress replaces the obstacles in the status, and the caller must remove it.
+ */
+export async function withSnapshot<Result>(session: Session, use: (reader: BboltFileReader) => Promise<Result>, isReported = false): Promise<Result> {
 	const { directory } = session;
 	await mkdir(directory, { recursive: true, mode: 0o700 });
 	for (const name of (await readdir(directory)).filter((each) => each.endsWith(SUFFIX))) {
@@ -21,7 +25,7 @@ export async function withSnapshot<Result>(session: Session, use: (reader: Bbolt
 	}
 	const path = join(directory, randomUUID() + SUFFIX);
 	try {
-		await download(session, path);
+		await download(session, path, isReported);
 		const file = new EtcdSnapshotFile(path);
 		try {
 			return await use(new BboltFileReader(file));
@@ -33,7 +37,8 @@ export async function withSnapshot<Result>(session: Session, use: (reader: Bbolt
 	}
 }
 
-async function download({ source, signal, logger, isDiskShort }: Session, path: string): Promise<void> {
+async function download(session: Session, path: string, isReported: boolean): Promise<void> {
+	const { source, signal, logger, isDiskShort } = session;
 	await source.head();
 	const file = await open(path, 'wx', 0o600);
 	try {
@@ -58,6 +63,10 @@ async function download({ source, signal, logger, isDiskShort }: Session, path: 
 			if (performance.now() - loggedAt >= PROGRESS_MILLISECONDS) {
 				loggedAt = performance.now();
 				logger.log('info', "migration: downloading etcd's snapshot", { bytes, 'remaining-bytes': remaining.toNumber() });
+				if (isReported) {
+					const [done, total] = [bytes, bytes + remaining.toNumber()].map((each) => (each / MEBIBYTE).toFixed(1));
+					await updateReport(session, { obstacles: [`downloading etcd's snapshot: ${done} of ${total} MiB`] });
+				}
 			}
 		}
 		if (!hash.digest().equals(tail)) {

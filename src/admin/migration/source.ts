@@ -83,8 +83,8 @@ export class SourceClient {
 	}
 
 	/** A member without a leader ends the stream. */
-	stream(method: string, signal: AbortSignal): Promise<Call> {
-		return this.channel.stream(`/etcdserverpb.${method}`, { signal, metadata: { hasleader: 'true' } });
+	stream(method: string, signal: AbortSignal, isRaw = false): Promise<Call> {
+		return this.channel.stream(`/etcdserverpb.${method}`, { signal, isRaw, metadata: { hasleader: 'true' } });
 	}
 
 	/** A linearizable read: afterward, the member has applied every write that was acknowledged before. Fails if `at` is compacted. */

@@ -22,6 +22,8 @@ export interface CallOptions {
 	readonly timeoutMs?: number;
 	/** gRPC metadata, with names in lower case. */
 	readonly metadata?: Readonly<Record<string, string>>;
+	/** If true, a streaming call yields its bytes as they arrive, with the gRPC prefixes, instead of whole messages. */
+	readonly isRaw?: boolean;
 }
 
 /** A bidirectional streaming call. */
@@ -134,7 +136,7 @@ export class Connection {
 			drained: () =>
 				stream.writableNeedDrain ? Promise.race([closed, new Promise<void>((resolve) => stream.once('drain', resolve))]) : Promise.resolve(),
 			end: () => void stream.end(),
-			messages: messagesOf(stream, closed, ending),
+			messages: messagesOf(stream, closed, ending, options.isRaw === true),
 			cancel,
 		};
 	}
@@ -303,10 +305,19 @@ class CallEnd {
 	}
 }
 
-async function* messagesOf(stream: ClientHttp2Stream, closed: Promise<void>, ending: CallEnd): AsyncGenerator<Uint8Array, void, undefined> {
+async function* messagesOf(
+	stream: ClientHttp2Stream,
+	closed: Promise<void>,
+	ending: CallEnd,
+	isRaw: boolean,
+): AsyncGenerator<Uint8Array, void, undefined> {
 	const parts = new MessageReader();
 	try {
 		for await (const part of stream as AsyncIterable<Buffer>) {
+			if (isRaw) {
+				yield part;
+				continue;
+			}
 			parts.add(part);
 			for (let message = parts.next(); message !== null; message = parts.next()) {
 				yield message;

@@ -32,6 +32,10 @@ export interface Report {
 	readonly sourceWatchers: number;
 	/** The endpoint to which the members forward requests while other members of the source are hashed. Empty or absent at other times. */
 	readonly detour?: string;
+	/** The revision of the empty record that a restore with --bump-revision left in the source, or 0. Absent until a snapshot has been searched. */
+	readonly bumpRevision?: number;
+	/** The members that the last comparison left out, each with the reason. */
+	readonly uncompared?: readonly string[];
 }
 
 export interface Migration {

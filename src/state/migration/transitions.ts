@@ -30,7 +30,7 @@ const PHASES_OF: { readonly [Kind in DriverStep['kind']]: readonly Phase[] } = {
 	records: COPIES,
 	leases: COPIES,
 	auth: COPIES,
-	report: FOLLOWS,
+	report: COPIES,
 	fence: ['checking'],
 	refuse: ['checking', 'fencing'],
 	unfenced: ['unfencing'],

@@ -8,7 +8,7 @@ import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { BUCKET_HASH, hashRecord } from './hash-record.ts';
+import { BUCKET_HASH, hashEmptyRecord, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, keyOf, readMainAt, readRevisionKey, readSubAt, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { checkRevision } from './range.ts';
@@ -37,6 +37,8 @@ type Phase = 'begin' | 'keeping' | 'hashing';
 export class HashKv {
 	readonly #requestedRevision: number;
 	readonly #latest: LatestTree;
+	readonly #bumpRevision: number;
+	#isBumpDue = false;
 	#phase: Phase = 'begin';
 	#restarts = 0;
 	#revision = 0;
@@ -48,8 +50,12 @@ export class HashKv {
 	/** True if any key exists at the hashed revision. The 'keeping' phase only determines this flag, which #survives needs. */
 	#hasLiveKey = false;
 
-	/** A `revision` of 0 means the current revision. As in etcd, a negative revision yields the hash of the bucket name alone. */
-	constructor(revision: number, latest: LatestTree = LATEST) {
+	/**
+	 * A `revision` of 0 means the current revision. As in etcd, a negative revision yields the hash of the bucket name alone. With a `bumpRevision`, the
+	 * result is that of an etcd whose last restore with --bump-revision left an empty record there. etcd treats it as a key that is never deleted.
+	 */
+	constructor(revision: number, latest: LatestTree = LATEST, bumpRevision = 0) {
+		this.#bumpRevision = bumpRevision;
 		this.#requestedRevision = revision;
 		this.#latest = latest;
 	}
@@ -87,7 +93,8 @@ export class HashKv {
 		this.#compactRevision = state.compactRevision;
 		this.#crc = BUCKET_HASH;
 		this.#next = EMPTY_BYTES;
-		this.#hasLiveKey = false;
+		this.#isBumpDue = this.#bumpRevision > 0 && this.#bumpRevision <= this.#hashRevision;
+		this.#hasLiveKey = this.#isBumpDue;
 		return code;
 	}
 
@@ -119,6 +126,7 @@ export class HashKv {
 			const main = readMainAt(key, 0);
 			const sub = readSubAt(key, 0);
 			verifyRecord(main, sub, bytes, 0, bytes.length);
+			this.#maybeHashBump(main);
 			if (main > this.#compactRevision || (!isTombstoneAt(bytes, 0) && this.#survives(view, main, sub, keyOf(bytes)))) {
 				this.#crc = hashRecord(this.#crc, main, sub, bytes);
 			}
@@ -131,6 +139,7 @@ export class HashKv {
 			this.#next = revisionKey(main, sub + 1);
 			return MORE;
 		}
+		this.#maybeHashBump(this.#hashRevision);
 		return {
 			kind: 'hash_kv',
 			revision: this.#revision,
@@ -138,6 +147,13 @@ export class HashKv {
 			compactRevision: this.#compactRevision,
 			hashRevision: this.#hashRevision,
 		};
+	}
+
+	#maybeHashBump(reached: number): void {
+		if (this.#isBumpDue && reached >= this.#bumpRevision) {
+			this.#crc = hashEmptyRecord(this.#crc, this.#bumpRevision);
+			this.#isBumpDue = false;
+		}
 	}
 
 	/**

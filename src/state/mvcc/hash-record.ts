@@ -24,6 +24,13 @@ export function hashRecord(seed: number, main: number, sub: number, record: Uint
 	return isCompressedAt(record, 0) ? joinCrc32c(withKey, originalCrc(record, end), originalSize(record, end)) : crc32c(record, withKey, HEADER_BYTES);
 }
 
+/** Adds the empty record that `etcdutl snapshot restore --bump-revision` writes. */
+export function hashEmptyRecord(seed: number, main: number): number {
+	writeUint48(scratch, 2, main);
+	writeUint32(scratch, 13, 0);
+	return crc32c(scratch, seed, 0, KEY_BYTES);
+}
+
 /** The number of bytes that hashRecord hashes for this record. */
 export function hashedBytes(record: Uint8Array): number {
 	return keyBytes(record) + keyValueSizeAt(record, 0, record.length);

@@ -181,7 +181,11 @@ async function poll(
 	}
 }
 
-function progressOf({ phase, revision, load_revision: target, source_revision: sourceRevision }: Status): string {
+function progressOf({ phase, revision, load_revision: target, source_revision: sourceRevision, blockers }: Status): string {
+	const download = blockers.find((text) => text.startsWith("downloading etcd's snapshot"));
+	if (download !== undefined) {
+		return download.replace('d', 'D');
+	}
 	if (phase === 'following') {
 		return `Catching up with etcd: revision ${revision} of ${sourceRevision}`;
 	}

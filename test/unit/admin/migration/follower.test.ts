@@ -1,18 +1,27 @@
-/** The follower with two watches, whose responses the test delivers one by one. */
+/** The follower with watches whose responses the test delivers one by one. */
 import assert from 'node:assert/strict';
 import { EventEmitter, on } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { Follower, NeedsSnapshot } from '../../../../src/admin/migration/follower.ts';
+import { Lag } from '../../../../src/admin/migration/lag.ts';
 import { LocalStore } from '../../../../src/admin/migration/local-store.ts';
+import { FRAGMENT_BYTES } from '../../../../src/admin/migration/watch-fragments.ts';
+import { framed } from '../../../../src/clients/library/connection.ts';
+import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { MigratingStore } from '../../state/migration/store.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
 function fakeMember() {
 	const responses = new EventEmitter();
-	const send = async (response) => {
-		responses.emit('data', pb.WatchResponse.encode(response).finish());
-		await nextIteration();
+	const requests = [];
+	const sendBytes = async (bytes: Uint8Array) => {
+		responses.emit('data', bytes);
+		// The follower pauses after each fragment.
+		for (let i = 0; i <= bytes.length / FRAGMENT_BYTES + 1; i++) {
+			await nextIteration();
+		}
 	};
 	const messagesOf = async function* (all) {
 		for await (const [bytes] of all) {
@@ -21,19 +30,25 @@ function fakeMember() {
 	};
 	return {
 		head: async () => ({ revision: Number.MAX_SAFE_INTEGER }),
-		stream: async (_, signal) => ({ write() {}, messages: messagesOf(on(responses, 'data', { signal })) }),
-		send,
-		/** Each letter is a key that the revision puts. */
-		put: (revision: number, keys: string, fragment = false) =>
-			send({
-				fragment,
-				events: [...keys].map((key) => ({ kv: { key: Buffer.from(key), mod_revision: revision, create_revision: revision, version: 1 } })),
-			}),
+		stream: async (_, signal) => ({
+			write: (bytes) => requests.push(pb.WatchRequest.decode(bytes)),
+			messages: messagesOf(on(responses, 'data', { signal })),
+		}),
+		requests,
+		fail: (error: Error) => responses.emit('error', error),
+		send: (response) => sendBytes(framed(pb.WatchResponse.encode(response).finish())),
+		/** Each letter is a key that the revision puts, in a fragment of its own. The `held` last keys arrive when the returned function is called. */
+		async put(revision: number, keys: string, held = 0) {
+			const kv = { value: Buffer.alloc(FRAGMENT_BYTES), mod_revision: revision, create_revision: revision, version: 1 };
+			const bytes = framed(pb.WatchResponse.encode({ events: [...keys].map((key) => ({ kv: { ...kv, key: Buffer.from(key) } })) }).finish());
+			const end = bytes.length - held * FRAGMENT_BYTES;
+			await sendBytes(bytes.subarray(0, end));
+			return () => sendBytes(bytes.subarray(end));
+		},
 	};
 }
 
-/** Returns each key of the store with its revision, after `script` has run with both watches open. */
-async function keysAfter(script): Promise<string> {
+function emptyCopy() {
 	const store = new MigratingStore();
 	store.drive({ kind: 'load', revision: 1, compactRevision: -1 });
 	store.drive({ kind: 'loaded', revision: 1, compactRevision: -1 });
@@ -47,8 +62,14 @@ async function keysAfter(script): Promise<string> {
 		store.drive(each, payload);
 		local.refresh();
 	};
+	return { store, session: { local, step, hashMilliseconds: 60_000, isDiskShort: () => false } };
+}
+
+/** Returns each key of the store with its revision, after `script` has run with both watches open. */
+async function keysAfter(script): Promise<string> {
+	const { store, session } = emptyCopy();
 	const [own, standby, stop] = [fakeMember(), fakeMember(), new AbortController()];
-	const follower = new Follower({ local, step, source: own, signal: stop.signal, hashMilliseconds: 60_000, isDiskShort: () => false });
+	const follower = new Follower({ ...session, source: own, signal: stop.signal }, new Lag());
 	const work = async () => {
 		await nextIteration();
 		await script(own, standby);
@@ -72,10 +93,9 @@ test('the second watch waits for the revisions before its start', async () => {
 
 test('events that both watches deliver are applied once, however they are fragmented', async () => {
 	const keys = await keysAfter(async (own, standby) => {
-		await standby.put(2, 'ab', true);
-		await own.put(2, 'a', true);
-		await own.put(2, 'bc');
-		await standby.put(2, 'c');
+		const finishStandby = await standby.put(2, 'abc', 1);
+		await (await own.put(2, 'abc', 2))();
+		await finishStandby();
 		await own.put(3, 'd');
 	});
 	assert.equal(keys, 'a2 b2 c2 d3');
@@ -84,7 +104,7 @@ test('events that both watches deliver are applied once, however they are fragme
 test('the end of a response of the slower watch does not complete a revision of the faster one', async () => {
 	const keys = await keysAfter(async (own, standby) => {
 		await standby.put(2, 'a');
-		await standby.put(3, 'b', true);
+		await standby.put(3, 'bc', 1);
 		await own.put(2, 'a');
 	});
 	assert.equal(keys, 'a2');
@@ -111,3 +131,44 @@ for (const [compacted, needsSnapshot] of [
 		await assert.rejects(keysAfter(script), (error) => /has compacted/.test(error.message) && error instanceof NeedsSnapshot === needsSnapshot);
 	});
 }
+
+test('the watch does not request fragments, whose cost for etcd is quadratic', async () => {
+	await keysAfter((own) => assert.equal(own.requests[0].create_request.fragment, false));
+});
+
+test('a response that is too large for etcd to send needs a snapshot', async () => {
+	const error = new RpcError(GRPC.resourceExhausted, 'trying to send message larger than max (2200000000 vs. 2147483647)');
+	await assert.rejects(
+		keysAfter((own) => (own.fail(error) ? nextIteration() : null)),
+		NeedsSnapshot,
+	);
+});
+
+/** Runs sessions whose watch delivers nothing although etcd is ahead. Returns how each one ended, and the obstacles afterward. */
+async function silentSessions(count: number) {
+	const [{ session }, lag, clock] = [emptyCopy(), new Lag(), new VirtualClock()];
+	const restore = clock.install();
+	const errors: Error[] = [];
+	for (let i = 0; i < count; i++) {
+		const stop = new AbortController();
+		new Follower({ ...session, source: fakeMember(), signal: stop.signal }, lag).run().catch((error) => errors.push(error));
+		await nextIteration();
+		while (errors.length === i) {
+			await clock.advance();
+		}
+		stop.abort();
+	}
+	restore();
+	return { errors, obstacles: lag.obstacles({ store: 1, now: clock.now }) };
+}
+
+test('the third silent watch at one revision needs a snapshot', async () => {
+	assert.deepEqual(
+		(await silentSessions(3)).errors.map((error) => error instanceof NeedsSnapshot),
+		[false, false, true],
+	);
+});
+
+test('a silent watch is an obstacle after its session has ended', async () => {
+	assert.match((await silentSessions(1)).obstacles.join(), /behind etcd: it is at revision 1$/);
+});

@@ -1,7 +1,8 @@
-/** A forwarded write whose token the member of a detour rejects. */
+/** A forwarded write whose token the member of a detour rejects, and lease renewals while the store serves no keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Forwarder } from '../../../../src/admin/migration/forwarder.ts';
+import { LocalStore } from '../../../../src/admin/migration/local-store.ts';
 import { hexToId } from '../../../../src/base/bytes.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
@@ -39,3 +40,14 @@ test('a token that has expired only on the detour is used on the usual member', 
 test('a token that has expired on both members is reported at once', async () => {
 	assert.deepEqual(await writeDuringDetour(false), { code: CODES.invalid_auth_token.code, calls: ['detour', 'usual'] });
 });
+
+for (const [phase, code] of [
+	['loading', CODES.ok.code],
+	['failed', CODES.migration_incomplete.code],
+]) {
+	test(`a lease renewal in the phase ${phase} is ${code === CODES.ok.code ? 'forwarded' : 'rejected'}`, async () => {
+		const local = Object.assign(new LocalStore({ awaitLinearizable: (done) => done(CODES.ok.code) }), { migration: { phase } });
+		const ports = { local, clients: () => ({ admin: { renew: async () => 10 } }), term: () => 1 };
+		assert.equal((await new Forwarder({ requestMilliseconds: 5_000 }, ports).lease(7n, true)).code, code);
+	});
+}

@@ -6,6 +6,7 @@ import { CALL_MILLISECONDS, SourceClient } from '../../../../src/admin/migration
 import { must } from '../../../../src/base/assert.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
+import { framed } from '../../../../src/clients/library/connection.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { isWritable, needsSource, type Phase } from '../../../../src/state/migration/record.ts';
@@ -236,12 +237,12 @@ class Simulation {
 			const isUp = (): boolean => !signal.aborted && this.#clock.now >= (this.#downUntil.get(endpoint) ?? 0);
 			const pause = (): Promise<void> => new Promise((resolve) => this.#clock.after(1 + this.#random.below(40), resolve));
 			async function* messages(): AsyncGenerator<Uint8Array> {
-				yield created;
+				yield framed(created);
 				for (; isUp(); await pause()) {
 					if (etcd.revision > sent) {
 						const events = etcd.eventsAfter(sent);
 						sent = etcd.revision;
-						yield events;
+						yield framed(events);
 					}
 				}
 			}
