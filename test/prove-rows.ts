@@ -39,7 +39,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 	failover: {
 		shows:
 			'the leader is killed and paused ten times each, also with TLS and auth, and leaders of earlier releases are killed: no write, read or lease renewal through a follower fails, and no write is applied twice',
-		files: ['test/cluster/failover.test.ts', 'test/compat/failover.test.ts'],
+		files: ['test/cluster/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/abandoned-writes.test.ts'],
 		environment: { ROUNDS: '10' },
 		inBothPlacements: true,
 	},

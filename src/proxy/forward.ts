@@ -94,7 +94,10 @@ export class Cluster {
 	}
 
 	async #send(path: RpcPath, request: Uint8Array, call: RpcCall): Promise<Uint8Array> {
-		const fast = this.#fastPath.tryUnary(path, request, call);
+		// The member must learn that a write was canceled, or it would retry the write after a failover. A canceled range is left to finish, because the
+		// member limits the stream resets of a connection, and all clients share this one.
+		const cancelable = path === '/etcdserverpb.KV/Range' ? null : call;
+		const fast = this.#fastPath.tryUnary(path, request, call, cancelable);
 		if (fast !== null) {
 			try {
 				return await fast;
@@ -109,7 +112,12 @@ export class Cluster {
 				}
 			}
 		}
-		return this.channel.unary(path, request, { metadata: metadataOf(call), ...timeoutOf(call) });
+		const canceled = new AbortController();
+		cancelable?.onCanceled?.(() => canceled.abort());
+		if (call.isOver) {
+			canceled.abort();
+		}
+		return this.channel.unary(path, request, { signal: canceled.signal, metadata: metadataOf(call), ...timeoutOf(call) });
 	}
 }
 

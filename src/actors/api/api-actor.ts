@@ -15,6 +15,7 @@ import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../.
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
+import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -33,7 +34,7 @@ import { LeaderLogger } from './leader-logger.ts';
 import { type LeaseDone, LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
 import type { ApiActorOptions, ApiActorPorts } from './options.ts';
-import { type NewProposal, PendingProposals, type ProposalDone } from './proposals.ts';
+import { type NewProposal, PendingProposals } from './proposals.ts';
 import { type NewRead, PendingReads } from './reads.ts';
 import { RevisionPins } from './revision-pins.ts';
 import { WriteStages } from './stages.ts';

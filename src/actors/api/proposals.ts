@@ -10,6 +10,7 @@
  *
  * Each attempt is bound to a term: the store ignores the command if its log entry has any other term. Terms never decrease along the log. Once the
  * store has applied an entry of a later term without returning a result, the attempt can therefore never take effect, and the proposal is sent again.
+ * A proposal whose client has given up is dropped instead (protocol/interfaces/proposal-done.ts).
  */
 
 import { Arrivals, type Arriving, NOT_ARRIVED } from '../../base/arrivals.ts';
@@ -19,12 +20,11 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import { type CommandKind, entryKindOf } from '../../protocol/command.ts';
+import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import { RESPONSE_FOLLOWS } from '../../protocol/messages.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { Admission } from './admission.ts';
-
-export type ProposalDone = (code: number, response: Uint8Array) => void;
 
 export interface ProposalPorts {
 	/** Sends a proposal that is bound to `term` under a new request ID, and returns that ID. */
@@ -128,8 +128,7 @@ export class PendingProposals {
 			this.#executed.set(requestId, entry);
 		} else if (code === CODES.leader_changed.code) {
 			// The entry was appended in another term, so the store ignored it.
-			this.retried += 1;
-			this.#park(entry, requestId);
+			this.#lost(entry, requestId);
 		} else {
 			this.#finish(entry, code, response);
 		}
@@ -143,8 +142,7 @@ export class PendingProposals {
 		this.#appliedTerm = term;
 		for (const entry of this.#open.all()) {
 			if (entry.requestId !== null && entry.term !== ANY_TERM && entry.term < term) {
-				this.retried += 1;
-				this.#park(entry, entry.requestId);
+				this.#lost(entry, entry.requestId);
 			}
 		}
 	}
@@ -200,6 +198,10 @@ export class PendingProposals {
 	}
 
 	#attempt(entry: Proposal): void {
+		if (entry.done.clientCall?.isOver === true) {
+			this.#fail(entry, CODES.timeout.code);
+			return;
+		}
 		// A member replacement has no result until a later entry ends the joint configuration, so a missing result would prove nothing.
 		const isMembership = entryKindOf(entry.kind) === ENTRY_KIND.membership;
 		entry.term = isMembership ? ANY_TERM : (Math.max(this.#ports.term(), this.#appliedTerm) as Term);
@@ -207,6 +209,11 @@ export class PendingProposals {
 		assert(!this.#sent.has(requestId), () => `request ID ${requestId} is already in use`);
 		entry.requestId = requestId;
 		this.#sent.set(requestId, entry);
+	}
+
+	#lost(entry: Proposal, requestId: RequestId): void {
+		this.retried += entry.done.clientCall?.isOver === true ? 0 : 1;
+		this.#park(entry, requestId);
 	}
 
 	#park(entry: Proposal, requestId: RequestId): void {

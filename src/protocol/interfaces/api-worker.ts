@@ -12,6 +12,7 @@ import type { Identity } from '../../state/auth/identity.ts';
 import type { KeyCounts } from '../../state/mvcc/key-counts.ts';
 import type { CommandKind } from '../command.ts';
 import type { QueryResults, RaftStatus } from '../messages.ts';
+import type { ProposalDone } from './proposal-done.ts';
 import type { V2Watches } from './v2-watches.ts';
 import type { Watches } from './watches.ts';
 
@@ -45,12 +46,12 @@ export interface ApiWorker {
 	/**
 	 * Proposes a validated command. If the command was applied, `done` receives code 0 and the encoded response. Any other code (base/error-codes.ts)
 	 * means a timeout, or a rejection by the store or by Raft. After a timeout, the command may still be applied. If there is no leader, the proposal
-	 * is retried until the request times out. Every member checks the permissions of `identity` at apply time (actors/store/command-execution.ts). The
-	 * default identity, ANONYMOUS, has no permissions once authentication is enabled.
+	 * is retried until the request times out or `done.clientCall` is over. Every member checks the permissions of `identity` at apply time
+	 * (actors/store/command-execution.ts). The default identity, ANONYMOUS, has no permissions once authentication is enabled.
 	 */
-	propose(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void, identity?: Identity): void;
+	propose(kind: CommandKind, body: Uint8Array, done: ProposalDone, identity?: Identity): void;
 	/** Like propose(), but faster: `done` may run before the write is committed to LMDB. For callers that only relay the response. */
-	proposeEarlyAck(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void, identity?: Identity): void;
+	proposeEarlyAck(kind: CommandKind, body: Uint8Array, done: ProposalDone, identity?: Identity): void;
 	/**
 	 * Waits until all writes that the cluster acknowledged before the call are readable. Concurrent reads share a ReadIndex round. Pass `key` if only
 	 * that key's current value is needed, so that the store actor can return the value directly.

@@ -24,6 +24,8 @@ export interface RpcCall extends RpcPeer {
 	succeedInChunks(chunks: readonly Uint8Array[]): void;
 	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. Not all transports support this. */
 	onSent?(done: () => void): void;
+	/** Sets the listener for a cancellation, a closed connection or a missed deadline. Not all transports support this. */
+	onCanceled?(listener: () => void): void;
 	fail(status: number, message: string): void;
 	/** True if the client has canceled or the deadline has passed. Long-running work can then stop. */
 	readonly isOver: boolean;

@@ -17,6 +17,9 @@ import { HeaderAssembly } from '../../net/http2/header-assembly.ts';
 import { HpackDecoder } from '../../net/http2/hpack-decoder.ts';
 import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../net/http2/peer-settings.ts';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
+import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
+
+export type Cancelable = Pick<RpcCall, 'onCanceled'>;
 
 export interface FastLinkEvents {
 	/** Called once, when the connection closes or stops accepting calls. */
@@ -105,7 +108,7 @@ export class FastLink implements FrameSink {
 	}
 
 	/** Returns null if the call cannot be sent now. `head` is an HPACK block. On failure, RpcError.outcome shows whether a retry is safe. */
-	tryUnary(head: Uint8Array, request: Uint8Array): Promise<Uint8Array> | null {
+	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null = null): Promise<Uint8Array> | null {
 		const bytes = PREFIX_BYTES + request.length;
 		const isFull = this.#calls.size >= this.#streamsMax || bytes > this.#window || bytes > this.#settings.initialWindowBytes;
 		if (!this.#isReady || this.#isRetired || isFull || bytes > FRAME_BYTES_MAX || head.length > FRAME_BYTES_MAX) {
@@ -125,6 +128,7 @@ export class FastLink implements FrameSink {
 		if (id >= STREAM_ID_LAST) {
 			this.#retire();
 		}
+		cancelable?.onCanceled?.(() => this.#cancel(id));
 		return new Promise((resolve, reject) => this.#calls.set(id, new PendingCall(resolve, reject)));
 	}
 
@@ -282,6 +286,17 @@ export class FastLink implements FrameSink {
 			}
 		}
 		this.#closeIfDrained();
+	}
+
+	#cancel(streamId: number): void {
+		const call = this.#calls.get(streamId);
+		if (call !== undefined) {
+			this.#calls.delete(streamId);
+			this.#writer.reset(streamId, H2_ERROR.cancel);
+			this.#flushSoon();
+			call.reject(new RpcError(GRPC.cancelled, 'the call was canceled'));
+			this.#closeIfDrained();
+		}
 	}
 
 	#fail(streamId: number, why: string, isUnsent: boolean): void {

@@ -1,7 +1,7 @@
 /** Maintains a fast-path connection (fast-link.ts) to a reachable member. Whenever the connection closes, the next endpoint is tried. */
 import type { ConnectionOptions } from 'node:tls';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
-import { FastLink } from './fast-link.ts';
+import { type Cancelable, FastLink } from './fast-link.ts';
 import { HeaderBlocks } from './header-blocks.ts';
 
 const RETRY_MILLISECONDS_MIN = 50;
@@ -25,13 +25,13 @@ export class FastPath {
 		this.#names = names;
 	}
 
-	/** Returns null if the call must use the regular channel. */
-	tryUnary(path: string, request: Uint8Array, caller: RpcPeer): Promise<Uint8Array> | null {
+	/** Returns null if the call must use the regular channel. If `cancelable` is canceled, so is the call. */
+	tryUnary(path: string, request: Uint8Array, caller: RpcPeer, cancelable: Cancelable | null): Promise<Uint8Array> | null {
 		if (this.#link === null || this.#heads === null) {
 			this.#open();
 			return null;
 		}
-		const response = this.#link.tryUnary(this.#heads.of(path, caller), request);
+		const response = this.#link.tryUnary(this.#heads.of(path, caller), request, cancelable);
 		this.#wait = response === null ? this.#wait : RETRY_MILLISECONDS_MIN;
 		return response;
 	}

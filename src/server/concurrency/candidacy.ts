@@ -152,10 +152,9 @@ export class Candidacy {
 		}
 	}
 
-	/** Deletes the key and ignores the result, because the call has ended. If the delete fails, the key expires with its lease. */
 	#leave(): void {
 		if (this.#entry !== null) {
-			this.#queue.leave(this.#entry, () => {});
+			this.#queue.cleanUp(this.#entry);
 		}
 	}
 }

@@ -9,6 +9,7 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeDeleteRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeLeaseGrant } from '../../protocol/etcdpb/lease-codec.ts';
 import { checkDelete, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
+import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import type { RangeOperation, RangeResult } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
@@ -24,11 +25,18 @@ const SESSION_SECONDS = 60;
 export class LocalKv {
 	readonly #context: ServiceContext;
 	readonly #caller: Caller;
+	readonly #call: ClientCall | undefined;
 
-	/** Operations run with the permissions of `caller`, whose credentials are checked again for every read and write. */
-	constructor(context: ServiceContext, caller: Caller) {
+	/** Operations run with the permissions of `caller`, whose credentials are checked again for every read and write. Writes end with `call`. */
+	constructor(context: ServiceContext, caller: Caller, call?: ClientCall) {
 		this.#context = context;
 		this.#caller = caller;
+		this.#call = call;
+	}
+
+	/** Returns a client for the same caller, whose writes end with another call. */
+	withCall(call: ClientCall): LocalKv {
+		return new LocalKv(this.#context, this.#caller, call);
 	}
 
 	txn(request: etcdserverpb.TxnRequest.$Properties, done: Done<ReturnType<typeof TxnResponse.decode>>): void {
@@ -98,7 +106,7 @@ export class LocalKv {
 			done(refusedWith(CODES.request_too_large.code));
 		} else {
 			const respond = (code: number, response: Uint8Array): void => done(code === CODES.ok.code ? ok(decode(response)) : refusedWith(code));
-			this.#context.worker.propose(kind, body, respond, identity);
+			this.#context.worker.propose(kind, body, forCall(this.#call, respond), identity);
 		}
 	}
 }

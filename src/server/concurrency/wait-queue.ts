@@ -120,10 +120,25 @@ export class WaitQueue {
 
 	/** Deletes the key if it still exists. */
 	leave(entry: QueueKey, done: Done<Header>): void {
-		const remove = { request_delete_range: { key: entry.key } };
-		this.#keys.txn({ compare: [createdAt(entry)], success: [remove] }, (outcome) => {
+		this.#keys.txn(removalOf(entry), (outcome) => {
 			done(outcome.ok ? ok(outcome.value.header ?? {}) : outcome);
 		});
+	}
+
+	/**
+	 * Deletes the key of a call that has ended. If the first attempt fails, the client may have repeated the call on another member and got the lock
+	 * with this key. Later attempts therefore spare a key that is first in the queue. A key that is not deleted expires with its lease.
+	 */
+	cleanUp(entry: QueueKey): void {
+		const firstAttempt = { isOver: false };
+		this.#keys.withCall(firstAttempt).txn(removalOf(entry), (outcome) => {
+			if (!outcome.ok) {
+				const all = { key: this.prefix, range_end: this.#rangeEnd, target: COMPARE_TARGET.create };
+				const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
+				this.#keys.withCall({ isOver: false }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
+			}
+		});
+		firstAttempt.isOver = true;
 	}
 
 	/** Passes `done` the oldest key (null if the queue is empty) and the revision of the read. */
@@ -150,6 +165,10 @@ export class WaitQueue {
 		const all = { ...rangeOf(this.prefix, this.#rangeEnd), keysOnly: true, maxCreateRevision: revision - 1 };
 		return { ...all, limit: 1, sortTarget: SORT_TARGET.create, sortOrder: SORT_ORDER.descend };
 	}
+}
+
+function removalOf(entry: QueueKey): etcdserverpb.TxnRequest.$Properties {
+	return { compare: [createdAt(entry)], success: [{ request_delete_range: { key: entry.key } }] };
 }
 
 function createdAt({ key, revision }: QueueKey): Compare {

@@ -3,6 +3,7 @@
 import { hexToId } from '../../base/bytes.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { hexFromLong, longFromHex } from '../../protocol/etcdpb/long-id.ts';
+import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
@@ -15,7 +16,7 @@ const { MemberAddRequest, MemberAddResponse, MemberListRequest, MemberListRespon
 	etcdserverpb;
 
 export function clusterMethods(context: ServiceContext, changes: MemberChanges): Served<'etcdserverpb.Cluster'> {
-	const respond = (call: RpcCall) => (code: number) => respondWithMembers(context, code, call);
+	const respond = (call: RpcCall) => forCall(call, (code: number) => respondWithMembers(context, code, call));
 	return {
 		'/etcdserverpb.Cluster/MemberList': { shape: 'unary', handle: (request, call) => memberList(context, request, call) },
 		'/etcdserverpb.Cluster/MemberAdd': {
@@ -87,7 +88,7 @@ function memberAdd(context: ServiceContext, changes: MemberChanges, { request, i
 		const response = { header: headerMessage(context, 0), member: member === undefined ? null : toMessage(member), members: members.map(toMessage) };
 		call.succeed(MemberAddResponse.encode(response).finish());
 	};
-	changes.add({ peerUrls: parsed.peerURLs, learner: parsed.isLearner }, respond, identity);
+	changes.add({ peerUrls: parsed.peerURLs, learner: parsed.isLearner }, forCall(call, respond), identity);
 }
 
 /** Serves every method but MemberAdd, because their responses share one wire format: the header is field 1 and the members are field 2. */

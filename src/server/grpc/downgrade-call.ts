@@ -8,6 +8,7 @@ import { CODES, GRPC } from '../../base/error-codes.ts';
 import { ETCD_CLUSTER_VERSION, PROTOCOL_VERSION, releaseOf } from '../../base/version.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
+import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { COMPRESSION_VERSION } from '../../protocol/versions/data-format.ts';
 import { obstaclesTo } from '../../protocol/versions/features.ts';
@@ -89,7 +90,8 @@ function spaceObstacles({ worker, options: { quotaBytes }, storeSizes }: Service
 
 /** server/auth/gate.ts has already checked that the caller is root. */
 function propose(context: ServiceContext, target: number | null, call: RpcCall): void {
-	context.worker.propose(COMMAND_KIND.publish, encodeDowngrade(target), (code) => respond(context, code, call), MEMBER_IDENTITY);
+	const done = forCall(call, (code: number) => respond(context, code, call));
+	context.worker.propose(COMMAND_KIND.publish, encodeDowngrade(target), done, MEMBER_IDENTITY);
 }
 
 function respond(context: ServiceContext, code: number, call: RpcCall): void {

@@ -42,7 +42,7 @@ function campaign(context: ElectionContext, bytes: Uint8Array, call: LongCall, c
 		return NOTHING;
 	}
 	const { name, value } = request;
-	const keys = new LocalKv(context, caller);
+	const keys = new LocalKv(context, caller, call);
 	return context.waiters.enqueue(call, {
 		keys,
 		queue: new WaitQueue(name, keys, context.worker.watches),
@@ -67,7 +67,7 @@ function proclaim(context: ElectionContext, bytes: Uint8Array, call: RpcCall, id
 		return;
 	}
 	const { name, entry, lease } = parseLeaderKey(request.leader);
-	const keys = new LocalKv(context, callerOf(identity));
+	const keys = new LocalKv(context, callerOf(identity), call);
 	keys.session(lease, (session) => {
 		if (!session.ok) {
 			fail(call, session.failure);
@@ -90,7 +90,7 @@ function leader(context: ElectionContext, bytes: Uint8Array, call: RpcCall, iden
 	if (request === null) {
 		return;
 	}
-	queueOf(context, request.name, identity).first((outcome) => {
+	queueOf(context, request.name, identity, call).first((outcome) => {
 		if (!outcome.ok) {
 			fail(call, outcome.failure);
 		} else if (outcome.value.kv === null) {
@@ -113,7 +113,7 @@ function resign(context: ElectionContext, bytes: Uint8Array, call: RpcCall, iden
 		return;
 	}
 	const { name, entry } = parseLeaderKey(request.leader);
-	queueOf(context, name, identity).leave(entry, (outcome) => {
+	queueOf(context, name, identity, call).leave(entry, (outcome) => {
 		if (outcome.ok) {
 			call.succeed(ResignResponse.encode({ header: outcome.value }).finish());
 		} else {
@@ -122,8 +122,8 @@ function resign(context: ElectionContext, bytes: Uint8Array, call: RpcCall, iden
 	});
 }
 
-function queueOf(context: ElectionContext, name: Uint8Array, identity: Identity): WaitQueue {
-	return new WaitQueue(name, new LocalKv(context, callerOf(identity)), context.worker.watches);
+function queueOf(context: ElectionContext, name: Uint8Array, identity: Identity, call: RpcCall): WaitQueue {
+	return new WaitQueue(name, new LocalKv(context, callerOf(identity), call), context.worker.watches);
 }
 
 function parseLeaderKey(leader: v3electionpb.LeaderKey.$Properties): { readonly name: Uint8Array; readonly entry: QueueKey; readonly lease: bigint } {

@@ -12,6 +12,7 @@ import { encodeTxnResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import { checkCompact, checkDelete, checkPut, checkRange, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { putCost, txnCost } from '../../state/alarms/cost.ts';
 import { checkTxn as checkRights } from '../../state/auth/check.ts';
@@ -222,7 +223,7 @@ function propose(context: KvContext, { kind, cost, identity, key, operation }: P
 			admission.release();
 			context.writes.leave(caller);
 		};
-		proposeWrite(context, kind, request, done, identity);
+		proposeWrite(context, kind, request, forCall(call, done), identity);
 	};
 	if (!context.writes.run(queueNameOf(context, { identity, key }, call), { call, bytes: request.length, begin })) {
 		failWithCode(call, CODES.too_many_requests.code);

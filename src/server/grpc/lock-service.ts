@@ -33,7 +33,7 @@ function lock(context: LockContext, bytes: Uint8Array, call: LongCall, caller: C
 	if (request === null) {
 		return NOTHING;
 	}
-	const keys = new LocalKv(context, caller);
+	const keys = new LocalKv(context, caller, call);
 	return context.waiters.enqueue(call, {
 		keys,
 		queue: new WaitQueue(request.name, keys, context.worker.watches),
@@ -53,7 +53,7 @@ function unlock(context: LockContext, bytes: Uint8Array, call: RpcCall, identity
 	if (request === null) {
 		return;
 	}
-	new LocalKv(context, callerOf(identity)).delete(request.key, (outcome) => {
+	new LocalKv(context, callerOf(identity), call).delete(request.key, (outcome) => {
 		if (outcome.ok) {
 			call.succeed(UnlockResponse.encode({ header: outcome.value.header ?? null }).finish());
 		} else {

@@ -2,13 +2,15 @@
  * Adapts a unary method that may block indefinitely, such as Lock. The method is implemented as a stream, because only stream handlers are notified
  * of cancellation. On the wire it is an ordinary unary call.
  */
+
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { GRPC } from '../../base/error-codes.ts';
+import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Caller, ServedStream } from '../auth/gate.ts';
 
 /** Call exactly one of these methods, once. */
-export interface LongCall {
+export interface LongCall extends ClientCall {
 	succeed(response: Uint8Array): void;
 	fail(status: number, message: string): void;
 }
@@ -23,7 +25,11 @@ export function longMethod(handle: HandleLong): ServedStream {
 function openLong(stream: RpcStream, caller: Caller, handle: HandleLong): RpcStreamEvents {
 	let request: Uint8Array | null = null;
 	let abandon: (() => void) | null = null;
+	let isCanceled = false;
 	const call: LongCall = {
+		get isOver(): boolean {
+			return isCanceled;
+		},
 		succeed: (response) => {
 			caller.audit(request ?? EMPTY_BYTES, '');
 			stream.send(response);
@@ -50,6 +56,9 @@ function openLong(stream: RpcStream, caller: Caller, handle: HandleLong): RpcStr
 			}
 		},
 		drained: () => {},
-		canceled: () => abandon?.(),
+		canceled: () => {
+			isCanceled = true;
+			abandon?.();
+		},
 	};
 }

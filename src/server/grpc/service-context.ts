@@ -5,6 +5,7 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { encodeHeader, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
+import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
@@ -67,8 +68,8 @@ export function failWithDetail(call: RpcCall, code: number, detail: string): voi
 }
 
 /** Returns a proposal callback that sends the response or the error to the client. */
-export function responderFor(call: RpcCall): (code: number, response: Uint8Array) => void {
-	return (code, response) => {
+export function responderFor(call: RpcCall): ProposalDone {
+	return forCall<ProposalDone>(call, (code, response) => {
 		if (code === CODES.ok.code) {
 			call.succeed(response);
 		} else if (code === CODES.cluster_too_old.code || code === CODES.source_refused.code) {
@@ -76,7 +77,7 @@ export function responderFor(call: RpcCall): (code: number, response: Uint8Array
 		} else {
 			failWithCode(call, code);
 		}
-	};
+	});
 }
 
 /** Ends the stream with the gRPC status and text of an error code. */

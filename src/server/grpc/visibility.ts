@@ -2,6 +2,7 @@
 
 import { CODES } from '../../base/error-codes.ts';
 import type { CommandKind } from '../../protocol/command.ts';
+import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { QuotaGate } from './quota-gate.ts';
@@ -12,7 +13,7 @@ export function proposeWrite(
 	{ worker, quota }: ServiceContext & { readonly quota: QuotaGate },
 	kind: CommandKind,
 	body: Uint8Array,
-	done: (code: number, response: Uint8Array) => void,
+	done: ProposalDone,
 	identity: Identity,
 ): void {
 	if (quota.isTight) {

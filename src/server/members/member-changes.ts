@@ -6,6 +6,7 @@
 import { idToHex } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
+import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
@@ -39,7 +40,8 @@ interface Proposal {
 	readonly identity: Identity;
 }
 
-type Done = (code: number) => void;
+type Done = ((code: number) => void) & Pick<ProposalDone, 'clientCall'>;
+type Added = ((code: number, id: string) => void) & Pick<ProposalDone, 'clientCall'>;
 
 export class MemberChanges {
 	readonly #options: MemberChangeOptions;
@@ -54,11 +56,7 @@ export class MemberChanges {
 	}
 
 	/** `done` receives the result code and the new member's ID. While auth is enabled, `identity` must have the root role. */
-	add(
-		request: { readonly peerUrls: readonly string[]; readonly learner: boolean },
-		done: (code: number, id: string) => void,
-		identity: Identity = ANONYMOUS,
-	): void {
+	add(request: { readonly peerUrls: readonly string[]; readonly learner: boolean }, done: Added, identity: Identity = ANONYMOUS): void {
 		const parsed = parsePeerUrls(request.peerUrls);
 		if (!parsed.ok) {
 			done(CODES.bad_member_urls.code, '');
@@ -69,7 +67,7 @@ export class MemberChanges {
 		const id = this.#newId(peerUrls);
 		const body = encodeAddMember({ id, peerUrls, learner: request.learner, learnersMax });
 		const mayAdd = strictReconfigCheck && !request.learner ? mayAddVoter : null;
-		this.#proposeIf(mayAdd, { kind: COMMAND_KIND.add_member, body, removedId: null, identity }, (code) => done(code, id));
+		this.#proposeIf(mayAdd, { kind: COMMAND_KIND.add_member, body, removedId: null, identity }, withId(done, id));
 	}
 
 	remove(id: string, done: Done, identity: Identity = ANONYMOUS): void {
@@ -96,11 +94,7 @@ export class MemberChanges {
 	}
 
 	/** Replaces a voter with a new member or a promoted learner in one step. `done` gets the ID of the incoming member. */
-	replace(
-		request: { readonly incoming: IncomingMember; readonly replaces: string },
-		done: (code: number, id: string) => void,
-		identity: Identity = ANONYMOUS,
-	): void {
+	replace(request: { readonly incoming: IncomingMember; readonly replaces: string }, done: Added, identity: Identity = ANONYMOUS): void {
 		const { incoming, replaces } = request;
 		const isLearner = 'promotes' in incoming;
 		const peerUrls = isLearner ? [] : incoming.peerUrls;
@@ -110,7 +104,7 @@ export class MemberChanges {
 			return code === CODES.ok.code && this.#options.strictReconfigCheck ? mayReplace(known, { replaces, promotes: isLearner ? id : null }) : code;
 		};
 		const proposal = { kind: COMMAND_KIND.replace_member, body: encodeReplaceMember({ id, peerUrls, replaces }), removedId: replaces, identity };
-		this.#proposeIf(isLearner || this.#options.strictReconfigCheck ? check : null, proposal, (code) => done(code, id));
+		this.#proposeIf(isLearner || this.#options.strictReconfigCheck ? check : null, proposal, withId(done, id));
 	}
 
 	#newId(peerUrls: readonly string[]): string {
@@ -126,7 +120,7 @@ export class MemberChanges {
 			done(refusal);
 			return;
 		}
-		const propose = (): void => worker.propose(proposal.kind, proposal.body, (code) => done(code), proposal.identity);
+		const propose = (): void => worker.propose(proposal.kind, proposal.body, done, proposal.identity);
 		const proceed = (): void => {
 			const slot = proposal.removedId === null ? undefined : worker.reader.read(list).find(({ id }) => id === proposal.removedId)?.slot;
 			if (slot === undefined) {
@@ -148,4 +142,8 @@ export class MemberChanges {
 			}
 		});
 	}
+}
+
+function withId(done: Added, id: string): Done {
+	return forCall(done.clientCall, (code: number) => done(code, id));
 }

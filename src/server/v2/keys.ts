@@ -25,7 +25,7 @@ import { readClusterId } from './cluster-view.ts';
 import { parseForm } from './form.ts';
 import { LargeListing, LISTING_CHARACTERS_AT_ONCE } from './large-listing.ts';
 import { type Parameters, parseParameters, toMutation } from './parameters.ts';
-import { beginListing, type ReplyTarget, refuseKeys, sendKeyError, sendRaftError, sendTreeResult } from './reply.ts';
+import { beginListing, forResponse, type ReplyTarget, refuseKeys, sendKeyError, sendRaftError, sendTreeResult } from './reply.ts';
 import type { ReadCounts } from './stats.ts';
 import { watchKeys } from './watch.ts';
 import { acceptOrRedirect } from './write-routing.ts';
@@ -243,12 +243,13 @@ function mutate(exchange: Admitted): void {
 			sendRaftError(exchange, CODES.disk_short.code);
 			return;
 		}
-		exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, (code, result) => {
+		const done = (code: number, result: Uint8Array): void => {
 			if (code === CODES.ok.code) {
 				sendTreeResult(exchange, result);
 			} else {
 				sendRaftError(exchange, code);
 			}
-		});
+		};
+		exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2, body, forResponse(exchange.response, done));
 	}
 }

@@ -12,7 +12,7 @@ import type { MemberChanges } from '../members/member-changes.ts';
 import type { V2Authorizer } from './auth/authorizer.ts';
 import { readCluster } from './cluster-view.ts';
 import { type MemberRequest, parseMemberId, parseMemberRequest } from './member-request.ts';
-import { type ReplyTarget, refuseMessage, send, sendJson, sendKeyError, sendMessage, TEXT_TYPE } from './reply.ts';
+import { forResponse, type ReplyTarget, refuseMessage, send, sendJson, sendKeyError, sendMessage, TEXT_TYPE } from './reply.ts';
 
 const METHODS = ['GET', 'POST', 'DELETE', 'PUT'];
 const READ_METHODS = ['GET', 'HEAD'];
@@ -130,9 +130,11 @@ function memberJson(member: MemberRecord): object {
 function postMember(exchange: Change): void {
 	readRequest(exchange, (parsed) => {
 		if (parsed.kind === 'peer_urls') {
-			exchange.changes.add({ peerUrls: parsed.peerUrls, learner: false }, (code, id) => sendAdded(exchange, code, id), exchange.identity);
+			const done = forResponse(exchange.response, (code: number, id: string) => sendAdded(exchange, code, id));
+			exchange.changes.add({ peerUrls: parsed.peerUrls, learner: false }, done, exchange.identity);
 		} else {
-			exchange.changes.replace(parsed, (code, id) => sendReplaced(exchange, code, { id, replaces: parsed.replaces }), exchange.identity);
+			const done = forResponse(exchange.response, (code: number, id: string) => sendReplaced(exchange, code, { id, replaces: parsed.replaces }));
+			exchange.changes.replace(parsed, done, exchange.identity);
 		}
 	});
 }
@@ -161,7 +163,7 @@ function putMember(exchange: Change): void {
 	withId(exchange, (id) =>
 		readRequest(exchange, (parsed) => {
 			if (parsed.kind === 'peer_urls') {
-				exchange.changes.update(id, parsed.peerUrls, (code) => sendResult(exchange, code, id), exchange.identity);
+				exchange.changes.update(id, parsed.peerUrls, responderFor(exchange, id), exchange.identity);
 			} else {
 				sendMessage(exchange, 400, '"replaces" and "promotes" require POST');
 			}
@@ -170,7 +172,11 @@ function putMember(exchange: Change): void {
 }
 
 function deleteMember(exchange: Change): void {
-	withId(exchange, (id) => exchange.changes.remove(id, (code) => sendResult(exchange, code, id), exchange.identity));
+	withId(exchange, (id) => exchange.changes.remove(id, responderFor(exchange, id), exchange.identity));
+}
+
+function responderFor(exchange: Change, id: string): (code: number) => void {
+	return forResponse(exchange.response, (code: number) => sendResult(exchange, code, id));
 }
 
 function withId(exchange: Change, work: (id: string) => void): void {

@@ -3,11 +3,13 @@
  * Because v2 writes ignore the NOSPACE alarm, these clients could otherwise fill the quota and block v3 writes. The limit is checked before a write
  * is proposed, not when it is applied, so that members on different releases cannot diverge.
  */
+
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
+import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import { list } from '../../state/members/table.ts';
 import { decodeV2AuthCommand } from '../../state/v2/auth/changes.ts';
 import { splitPath } from '../../state/v2/path.ts';
@@ -69,7 +71,7 @@ export class V2QuotaShare implements V2Writer {
 	}
 
 	/** Accepts v2 and v2_auth commands. Deletes are always admitted. */
-	propose(kind: CommandKind, body: Uint8Array, done: (code: number, response: Uint8Array) => void): void {
+	propose(kind: CommandKind, body: Uint8Array, done: ProposalDone): void {
 		const demand = kind === COMMAND_KIND.v2 ? this.reader.read((view) => demandOfKey(view, body)) : demandOfAuth(body);
 		if (demand !== null && this.#pendingBytes + demand.bytes > this.#allowance(demand.share)) {
 			done(CODES.v2_share_exceeded.code, EMPTY_BYTES);
@@ -77,10 +79,11 @@ export class V2QuotaShare implements V2Writer {
 		}
 		const bytes = demand?.bytes ?? 0;
 		this.#pendingBytes += bytes;
-		this.#worker.propose(kind, body, (code, response) => {
+		const release: ProposalDone = (code, response) => {
 			this.#pendingBytes -= bytes;
 			done(code, response);
-		});
+		};
+		this.#worker.propose(kind, body, forCall(done.clientCall, release));
 	}
 
 	/** Returns the bytes that this worker may still admit. Workers do not coordinate, so the remaining share is split evenly across the cluster. */

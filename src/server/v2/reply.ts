@@ -1,6 +1,8 @@
 /** Writes the HTTP responses of the v2 API, except for watches (watch.ts). For HEAD requests, node:http omits the body. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES, codeRow } from '../../base/error-codes.ts';
+import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import { V2_ERRORS, type V2ErrorName } from '../../state/v2/errors.ts';
 import { failureJson } from '../../state/v2/event-json.ts';
 import { goJsonString } from '../../state/v2/go-json.ts';
@@ -103,4 +105,15 @@ export function refuseMessage(target: ReplyTarget & { readonly request: Incoming
 		// As in etcd, this response has no cluster ID.
 		send(target.response, 401, { 'Content-Type': JSON_TYPE }, `{"message":"${INSUFFICIENT}"}`);
 	}
+}
+
+/** Links a proposal's callback to an HTTP request. The socket is checked too, because a pipelined response is not destroyed with its connection. */
+export function forResponse<Done extends object>(response: ServerResponse, done: Done): Done {
+	const { socket } = response.req;
+	const call = {
+		get isOver(): boolean {
+			return response.destroyed || socket.destroyed;
+		},
+	};
+	return forCall(call, done);
 }

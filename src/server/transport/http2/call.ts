@@ -66,6 +66,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Chunks that have not been pushed to `response` yet. */
 	#chunks: ResponseChunks | null = null;
 	#whenSent: (() => void) | null = null;
+	#whenCanceled: (() => void) | null = null;
 
 	constructor(options: CallOptions, fields: readonly HeaderField[], ports: StreamPorts) {
 		this.streamId = options.streamId;
@@ -150,6 +151,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#whenSent = done;
 	}
 
+	onCanceled(listener: () => void): void {
+		this.#whenCanceled = listener;
+	}
+
 	fail(status: number, message: string): void {
 		this.end(status, message);
 	}
@@ -222,7 +227,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
-	/** Called when the deadline or the read timeout expires. A proposal in flight is not canceled. */
+	/** Called when the deadline or the read timeout expires. A proposal in flight may still be applied. */
 	expire(): void {
 		this.#abort(GRPC.deadlineExceeded, 'context deadline exceeded');
 	}
@@ -247,6 +252,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.response.drop();
 		this.closed();
 		if (!hadResponded) {
+			this.#whenCanceled?.();
 			this.#events?.canceled();
 		}
 	}
@@ -364,6 +370,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#abort(status: number, message: string): void {
 		if (!this.isOver) {
 			this.end(status, message);
+			this.#whenCanceled?.();
 			this.#events?.canceled();
 		}
 	}

@@ -16,7 +16,7 @@ import { isTooLongToHash } from '../../auth/credentials.ts';
 import { readByteString } from '../../http/body.ts';
 import { allowOnly, sendNotFound } from '../../http/router.ts';
 import { readClusterId } from '../cluster-view.ts';
-import { type ReplyTarget, refuseMessage, send, sendMessage } from '../reply.ts';
+import { forResponse, type ReplyTarget, refuseMessage, send, sendMessage } from '../reply.ts';
 import { parseRoleBody, parseUserBody } from './auth-body.ts';
 import type { V2Authorizer, V2Passwords } from './authorizer.ts';
 
@@ -169,7 +169,7 @@ function propose(exchange: AdmittedRequest, change: V2AuthChange): void {
 	const { worker, response, clusterId, user } = exchange;
 	assert(user.length <= V2_AUTH_NAME_BYTES_MAX, 'name of an admitted user exceeds the length limit');
 	const body = encodeV2AuthCommand({ by: Buffer.from(user).toString('latin1'), change });
-	exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2_auth, body, (code, result) => {
+	const done = (code: number, result: Uint8Array): void => {
 		if (code === CODES.ok.code) {
 			const { status, body: json } = decodeV2Response(result);
 			send(response, status, headersOf(clusterId), json);
@@ -177,7 +177,8 @@ function propose(exchange: AdmittedRequest, change: V2AuthChange): void {
 			// etcd also returns 500 for server-side errors, but omits the reason.
 			sendMessage(exchange, 500, codeRow(code)?.text ?? 'Internal Server Error');
 		}
-	});
+	};
+	exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2_auth, body, forResponse(response, done));
 }
 
 function sendQueryResult({ response, clusterId }: AdmittedRequest, { status, json }: AuthQueryResponse): void {

@@ -13,8 +13,9 @@ import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import { timerBound } from '../../../base/timer-bound.ts';
 import type { ApiWorker } from '../../../protocol/interfaces/api-worker.ts';
+import { forCall } from '../../../protocol/interfaces/proposal-done.ts';
 import type { V2Response } from '../../../state/v2/response-codec.ts';
-import { findByValue, type LockEntry, type LockQueue, type QueueView } from './lock-queue.ts';
+import { type ChangeCallback, findByValue, type LockEntry, type LockQueue, type QueueView } from './lock-queue.ts';
 
 export interface AcquisitionOptions {
 	/** If empty, a new entry is always created. */
@@ -59,6 +60,10 @@ export class Acquisition {
 		this.#done = done;
 	}
 
+	get isOver(): boolean {
+		return this.#state === 'over';
+	}
+
 	begin(): void {
 		const { timeoutSeconds } = this.#options;
 		if (timeoutSeconds !== null && timeoutSeconds > 0) {
@@ -90,7 +95,7 @@ export class Acquisition {
 
 	#join(): void {
 		const { value, ttlSeconds } = this.#options;
-		this.#queue.join(value.length === 0 ? NO_VALUE : value, ttlSeconds, (code, response) => {
+		const joined: ChangeCallback = (code, response) => {
 			if (response === null || response.status >= 400) {
 				this.#fail(response === null ? { kind: 'refused', code } : { kind: 'store_error', response });
 				return;
@@ -104,7 +109,8 @@ export class Acquisition {
 			} else {
 				this.#startWaiting(entry);
 			}
-		});
+		};
+		this.#queue.join(value.length === 0 ? NO_VALUE : value, ttlSeconds, forCall(this, joined));
 	}
 
 	#startWaiting(entry: Entry): void {
@@ -159,7 +165,7 @@ export class Acquisition {
 			return;
 		}
 		this.#isRenewing = true;
-		this.#queue.refresh(entry.path, this.#options.ttlSeconds, (_code, response) => {
+		this.#refresh(entry, (_code, response) => {
 			this.#isRenewing = false;
 			this.#recordWrite(response);
 			if (response !== null && response.status >= 400) {
@@ -170,7 +176,7 @@ export class Acquisition {
 
 	#confirm(entry: Entry): void {
 		this.#state = 'confirming';
-		this.#queue.refresh(entry.path, this.#options.ttlSeconds, (code, response) => {
+		this.#refresh(entry, (code, response) => {
 			if (this.#state === 'over') {
 				return;
 			}
@@ -182,6 +188,10 @@ export class Acquisition {
 				this.#end({ kind: 'won', index: entry.index, at: response.index });
 			}
 		});
+	}
+
+	#refresh({ path }: Entry, done: ChangeCallback): void {
+		this.#queue.refresh(path, this.#options.ttlSeconds, forCall(this, done));
 	}
 
 	#recordWrite(response: V2Response | null): void {

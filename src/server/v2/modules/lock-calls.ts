@@ -1,9 +1,9 @@
 /** The HTTP handlers of the etcd 0.4 lock module, and of the leader module, which is a lock whose value is the leader's name. */
 import { CODES } from '../../../base/error-codes.ts';
-import { sendKeyError, sendRaftError } from '../reply.ts';
+import { forResponse, sendKeyError, sendRaftError } from '../reply.ts';
 import { acceptOrRedirect } from '../write-routing.ts';
 import { Acquisition } from './acquisition.ts';
-import { findByValue, type LockEntry, LockQueue, type QueueView } from './lock-queue.ts';
+import { type ChangeCallback, findByValue, type LockEntry, LockQueue, type QueueView } from './lock-queue.ts';
 import { type ModuleCall, readSeconds, sendAcquireFailure, sendChangeResult, sendModuleText, sendTreeFailure } from './module-call.ts';
 
 const INDEX = /^[0-9]{1,20}$/;
@@ -50,9 +50,9 @@ export function renew(call: ModuleCall): void {
 	} else if (acceptOrRedirect(call)) {
 		withEntry(call, { index, value, cause: 'Renew' }, (queue, path) => {
 			if (index !== '' && value !== '') {
-				queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, (code, result) => sendChangeResult(call, code, result));
+				queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, responderFor(call));
 			} else {
-				queue.refresh(path, ttlSeconds, (code, result) => sendChangeResult(call, code, result));
+				queue.refresh(path, ttlSeconds, responderFor(call));
 			}
 		});
 	}
@@ -67,9 +67,7 @@ export function release(call: ModuleCall): void {
 	} else if (index !== '' && value !== '') {
 		sendKeyError(call, { error: 'index_and_value', cause: 'Release' });
 	} else if (acceptOrRedirect(call)) {
-		withEntry(call, { index, value, cause: 'Release' }, (queue, path) =>
-			queue.leave(path, 0, (code, result) => sendChangeResult(call, code, result)),
-		);
+		withEntry(call, { index, value, cause: 'Release' }, (queue, path) => queue.leave(path, 0, responderFor(call)));
 	}
 }
 
@@ -88,6 +86,10 @@ export function getHolder(call: ModuleCall): void {
 			sendModuleText(call, field === 'index' ? String(holder.index) : holder.value, view.index);
 		}
 	});
+}
+
+function responderFor(call: ModuleCall): ChangeCallback {
+	return forResponse<ChangeCallback>(call.response, (code, result) => sendChangeResult(call, code, result));
 }
 
 interface EntrySelector {

@@ -2,11 +2,13 @@
  * The wait queue of an etcd 0.4 lock: the keys in /_etcd/mod/lock/<name>, each named after the index at which it was created. The key with the lowest
  * index holds the lock. These are ordinary v2 keys, which are read and written through the API worker.
  */
+
 import { assert } from '../../../base/assert.ts';
 import { concatBytes, EMPTY_BYTES, equalBytes } from '../../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
+import { forCall, type ProposalDone } from '../../../protocol/interfaces/proposal-done.ts';
 import type { V2Failure } from '../../../state/v2/event.ts';
 import { childrenOf, readState } from '../../../state/v2/nodes.ts';
 import { splitPath } from '../../../state/v2/path.ts';
@@ -34,7 +36,7 @@ export interface QueueView {
 }
 
 /** `code` is from base/error-codes.ts. If it is 0, `response` is the v2 store's response, which may itself be an error. */
-export type ChangeCallback = (code: number, response: V2Response | null) => void;
+export type ChangeCallback = ((code: number, response: V2Response | null) => void) & Pick<ProposalDone, 'clientCall'>;
 
 export class LockQueue {
 	readonly #writer: V2Writer;
@@ -97,9 +99,8 @@ export class LockQueue {
 
 	#propose(request: Pick<V2Request, 'operation' | 'path' | 'now' | 'expiration'> & Partial<V2Request>, done: ChangeCallback): void {
 		const defaults = { directory: false, recursive: false, value: EMPTY_BYTES, prevValue: EMPTY_BYTES, prevIndex: 0n, quiet: false, refresh: false };
-		this.#writer.propose(COMMAND_KIND.v2, encodeV2Request({ ...defaults, ...request, user: this.#user }), (code, response) =>
-			done(code, code === 0 ? decodeV2Response(response) : null),
-		);
+		const decode: ProposalDone = (code, response) => done(code, code === 0 ? decodeV2Response(response) : null);
+		this.#writer.propose(COMMAND_KIND.v2, encodeV2Request({ ...defaults, ...request, user: this.#user }), forCall(done.clientCall, decode));
 	}
 }
 

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { RequestId, Slot, Term } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind, decodeCommand } from '../../../../src/protocol/command.ts';
+import { forCall } from '../../../../src/protocol/interfaces/proposal-done.ts';
 import { RESPONSE_FOLLOWS } from '../../../../src/protocol/messages.ts';
 import { ApiHarness, bytes, NO_MEMBER, REQUEST_TICKS, storeAt, text } from './api-harness.ts';
 
@@ -205,3 +206,34 @@ test('api: retries: a read that the leader change rejected is sent to the new le
 	worker.granted(worker.takeRead(), 1);
 	assert.deepEqual(codes, [0]);
 });
+
+const SECOND_ATTEMPTS: Readonly<Record<string, (worker: Worker, requestId: RequestId) => void>> = {
+	'was lost with its term': (worker) => worker.applyTerm(2, [[worker.first, 0, '']]),
+	'was ignored by the store': (worker, requestId) =>
+		worker.applyTerm(2, [
+			[worker.first, 0, ''],
+			[requestId, CODES.leader_changed.code, ''],
+		]),
+	'was rejected for lack of a leader': (worker, requestId) => {
+		worker.actor.receive({ kind: 'refused', requestId, code: CODES.no_leader.code });
+		worker.ticks(1);
+	},
+};
+
+for (const [reason, lose] of Object.entries(SECOND_ATTEMPTS)) {
+	test(`api: retries: a proposal that ${reason} is dropped if its client has given up`, () => {
+		const worker = new Worker();
+		const call = { isOver: false };
+		const codes: number[] = [];
+		worker.actor.propose(
+			COMMAND_KIND.put,
+			bytes('b'),
+			forCall(call, (code: number) => codes.push(code)),
+		);
+		const { requestId } = worker.takeProposal();
+		call.isOver = true;
+		worker.leader(NEW, 2);
+		lose(worker, requestId);
+		assert.deepEqual([worker.takeAttempts(), codes], [[], [CODES.timeout.code]]);
+	});
+}
