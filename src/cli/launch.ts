@@ -1,13 +1,13 @@
 /**
- * Starts the daemon and the commands that share its entry point. If Node is recent enough, this file imports main.ts. Otherwise it runs main.ts in a
+ * Starts the daemon and the commands that share its entry point. If this Node is supported, this file imports main.ts. Otherwise it runs main.ts in a
  * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
 import { fileURLToPath } from 'node:url';
 import { endProcess } from './fatal-exit.ts';
-import { findNode, isNodeNewEnough } from './pinned-node.ts';
+import { findNode, isNodeSupported } from './pinned-node.ts';
 import { reexec } from './reexec.ts';
 
-if (isNodeNewEnough(process.versions.node)) {
+if (isNodeSupported(process.versions.node)) {
 	void import('./main.ts');
 } else {
 	const node = findNode();

@@ -5,7 +5,8 @@
  */
 import zlib from 'node:zlib';
 import { equalBytes } from '../../base/bytes.ts';
-import { type FrameCoder, useZstd, type Zstd } from '../../base/zstd.ts';
+import { FatalError } from '../../base/exit-codes.ts';
+import { type FrameCoder, SUPPORTED_NODE, useZstd, type Zstd } from '../../base/zstd.ts';
 
 interface NativeContext {
 	onerror: () => void;
@@ -44,26 +45,35 @@ export const CONTEXT_PER_FRAME: Zstd = {
 
 let chosen: Zstd | null = null;
 
+const PROBE_BYTES = 200;
+
 /** Must be called on each thread that reads or writes a store. */
 export function useNodeZstd(): void {
-	useZstd({ compressor: (dictionary) => choose().compressor(dictionary), decompressor: (dictionary) => choose().decompressor(dictionary) });
+	chosen ??= firstWorking([REUSED_CONTEXTS, CONTEXT_PER_FRAME]);
+	useZstd(chosen);
 }
 
-function choose(): Zstd {
-	chosen ??= isWorking(REUSED_CONTEXTS) ? REUSED_CONTEXTS : CONTEXT_PER_FRAME;
-	return chosen;
+/** Throws if none works, because intact records would then appear to be corrupt. */
+export function firstWorking(candidates: readonly Zstd[]): Zstd {
+	const found = candidates.find(isWorking);
+	if (found === undefined) {
+		const problem = `zstd dictionaries do not work in Node ${process.versions.node} (${process.execPath}), so it cannot read a store`;
+		throw new FatalError('bad_config', `${problem}: use ${SUPPORTED_NODE}`);
+	}
+	return found;
 }
 
-/** Runs two frames through each context. */
+/** Runs two frames through each context. No byte of the value repeats, so the frame is small only if the dictionary is used. */
 export function isWorking(candidate: Zstd): boolean {
-	const dictionary = Buffer.from('a dictionary that contains the whole value');
-	const [frame, result] = [new Uint8Array(256), new Uint8Array(256)];
+	const dictionary = Uint8Array.from({ length: PROBE_BYTES }, (_, i) => i);
+	const [frame, result] = [new Uint8Array(2 * PROBE_BYTES), new Uint8Array(2 * PROBE_BYTES)];
 	try {
 		const [compressor, decompressor] = [candidate.compressor(dictionary), candidate.decompressor(dictionary)];
 		const roundTrip = (): boolean => {
 			const end = compressor.run(dictionary, frame.fill(0), 0);
 			return (
 				end !== null &&
+				end < PROBE_BYTES / 4 &&
 				decompressor.run(frame.subarray(0, end), result.fill(0), 0) === dictionary.length &&
 				equalBytes(result.subarray(0, dictionary.length), dictionary)
 			);

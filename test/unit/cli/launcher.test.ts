@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { findPinnedNode, isNodeNewEnough, tryNode } from '../../../src/cli/pinned-node.ts';
+import { findPinnedNode, isNodeSupported, tryNode } from '../../../src/cli/pinned-node.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 interface Launched {
@@ -62,8 +62,9 @@ test('cli: launcher: the child exits when the launcher is killed with SIGKILL', 
 	assert.match(errors(), /^quorate: the launcher is gone$/m);
 });
 
-test("cli: pinned Node: the system's Node is used from 22.19 on", () => {
-	assert.deepEqual(['18.20.0', '20.20.2', '22.18.9', '22.19.0', '23.0.0', '24.21.0'].map(isNodeNewEnough), [false, false, false, true, true, true]);
+test("cli: pinned Node: the system's Node is used only if it has zstd dictionaries", () => {
+	const versions = ['18.20.0', '20.20.2', '22.18.9', '22.19.0', '23.0.0', '23.11.1', '24.5.0', '24.6.0', '24.21.0', '25.0.0'];
+	assert.deepEqual(versions.filter(isNodeSupported), ['22.19.0', '24.6.0', '24.21.0', '25.0.0']);
 });
 
 test('cli: pinned Node: the package that package.json names is found', () => {
