@@ -5,7 +5,7 @@ export interface DefragmentFailure {
 	readonly text: string;
 }
 
-/** A defragmentation has moved the unchanged data to a new generation. Sent to all API and watch workers, which reply with `store_move_seen`. */
+/** A defragmentation or an announced snapshot has made a new generation. Sent to all API and watch workers, which reply with `store_move_seen`. */
 export interface StoreMoved {
 	readonly kind: 'store_moved';
 	readonly generation: number;

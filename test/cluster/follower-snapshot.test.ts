@@ -3,8 +3,11 @@
  * of puts that it misses.
  */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { withCluster } from '../support/cluster.ts';
+import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/log-start.ts';
 import { PutWorkload } from '../support/put-workload.ts';
@@ -38,5 +41,7 @@ test('cluster: follower snapshot: a follower that lags behind the compacted log 
 		await workload.stop();
 		await cluster.assertEqualStores();
 		assert.deepEqual(await workload.missingAt(follower.client), [], `acknowledged puts missing on ${follower.name}`);
+		const generations = (): readonly string[] => readdirSync(join(follower.dataDir, 'store')).filter((name) => /^\d+$/.test(name));
+		await eventually(() => generations().length === 1, { what: 'the store that the snapshot replaced to be deleted' });
 	});
 });

@@ -41,8 +41,11 @@ export class WorkerStore {
 		this.keyCounts = new KeyCounts();
 	}
 
-	/** Switches to a generation with the same data. Long reads finish on the old one. */
+	/** Switches to a generation with the same data. Long reads finish on the old one. After a snapshot, `settled` has already switched. */
 	moved(generation: number): void {
+		if (generation <= this.#generation) {
+			return;
+		}
 		const former = this.reader;
 		(former.closeWhenUnpinned ?? former.close).call(former);
 		this.#reader = this.#readers.openGeneration(generation);

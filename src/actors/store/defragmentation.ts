@@ -10,12 +10,14 @@ import type { Defragmenter, StoreEnvironment } from '../../protocol/interfaces/s
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { Outbox } from '../actor.ts';
+import type { ReaderMoves } from './reader-moves.ts';
 
 export interface DefragmentationPorts {
 	readonly outbox: Outbox<'store'>;
 	readonly environment: StoreEnvironment;
 	/** Without it, requests succeed and have no effect. */
 	readonly defragmenter?: Defragmenter;
+	readonly moves: ReaderMoves;
 	readonly executor: Executor;
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
@@ -26,16 +28,13 @@ export interface DefragmentationPorts {
 }
 
 export class StoreDefragmentation {
-	readonly #workers: { readonly apiWorkers: number; readonly watchWorkers: number };
 	readonly #ports: DefragmentationPorts;
 	/** The requests that the running defragmentation will answer. Each API worker limits its own number. */
 	#requests: RequestId[] = [];
 	/** While the copy has not begun: the compaction whose sweep must end first, or the copy would include the compacted history. */
 	#awaitedCompaction: number | null = null;
-	#unconfirmed = 0;
 
-	constructor(workers: { readonly apiWorkers: number; readonly watchWorkers: number }, ports: DefragmentationPorts) {
-		this.#workers = workers;
+	constructor(ports: DefragmentationPorts) {
 		this.#ports = ports;
 	}
 
@@ -61,16 +60,8 @@ export class StoreDefragmentation {
 		}
 	}
 
-	/** Called for each worker that has opened the new generation. */
-	confirmed(): void {
-		this.#unconfirmed -= 1;
-		if (this.#unconfirmed === 0) {
-			this.#ports.defragmenter?.retireFormer(() => this.#finish(null));
-		}
-	}
-
 	#schedule(defragmenter: Defragmenter): void {
-		const { executor, slice, mayRun } = this.#ports;
+		const { executor, slice, mayRun, moves, announce } = this.#ports;
 		executor.run(() => {
 			if (!mayRun()) {
 				return;
@@ -80,26 +71,11 @@ export class StoreDefragmentation {
 			if (state === 'copying') {
 				this.#schedule(defragmenter);
 			} else if (state === 'switched') {
-				this.#moveReaders();
+				moves.toCopy(announce, () => defragmenter.retireFormer(() => this.#finish(null)));
 			} else {
 				this.#finish(state);
 			}
 		});
-	}
-
-	#moveReaders(): void {
-		const { outbox, environment, announce } = this.#ports;
-		const { apiWorkers, watchWorkers } = this.#workers;
-		const message = { kind: 'store_moved', generation: environment.generation } as const;
-		this.#unconfirmed = apiWorkers + watchWorkers;
-		// An API worker that first saw the generation in a `settled` message would take it for a snapshot, and give up its proposals.
-		for (let workerId = 0; workerId < apiWorkers; workerId++) {
-			outbox.post('api', message, workerId);
-		}
-		announce();
-		for (let workerId = 0; workerId < watchWorkers; workerId++) {
-			outbox.post('watch', message, workerId);
-		}
 	}
 
 	#finish(failure: DefragmentFailure | null): void {

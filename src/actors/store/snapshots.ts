@@ -10,10 +10,12 @@ import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/s
 import type { Restore } from '../../protocol/messages.ts';
 import type { Membership } from '../../raft/state.ts';
 import type { Outbox } from '../actor.ts';
+import type { ReaderMoves } from './reader-moves.ts';
 
 export interface StoreSnapshotsPorts {
 	readonly outbox: Outbox<'store'>;
 	readonly environment: StoreEnvironment;
+	readonly moves: ReaderMoves;
 	readonly logger: Logger;
 	/** Reloads the actor's state from the installed store. */
 	readonly reopen: () => { readonly applied: AppliedPoint; readonly membership: Membership };
@@ -67,9 +69,8 @@ export class StoreSnapshots {
 		}
 		this.#restore.begun = true;
 		const { index, term, path } = this.#restore.message;
-		const { environment, outbox, logger, reopen, announce } = this.#ports;
+		const { environment, outbox, logger, reopen, announce, moves } = this.#ports;
 		logger.log('info', 'installing a snapshot', { index, term, path });
-		environment.dropOlderGenerations();
 		environment.install(path, { index, term }, (ok) => {
 			this.#restore = null;
 			if (!ok) {
@@ -84,6 +85,7 @@ export class StoreSnapshots {
 			environment.discardFile(path);
 			outbox.post('raft', { kind: 'restored', index, term, membership });
 			announce();
+			moves.toSnapshot();
 		});
 	}
 

@@ -42,6 +42,7 @@ import { StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
 import { prefixMetrics } from './prefix-metrics.ts';
 import { isSpaceLow } from './quota-monitor.ts';
+import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
 export interface StoreOptions {
@@ -97,6 +98,7 @@ export class StoreActor implements Actor<'store'> {
 	readonly #notifier: StoreNotifier;
 	readonly #commits: StoreCommits;
 	readonly #checkpoints: StoreCheckpoints;
+	readonly #moves: ReaderMoves;
 	readonly #snapshots: StoreSnapshots;
 	readonly #defragmentation: StoreDefragmentation;
 	#applied: AppliedPoint = { index: 0 as Index, term: 0 as Term };
@@ -126,8 +128,10 @@ export class StoreActor implements Actor<'store'> {
 				(!FEATURES.has(kind) || ports.environment.engine.read((view) => refusalOf(view, kind)) === null),
 		});
 		this.#lessor = this.#makeLessor();
+		this.#moves = new ReaderMoves(options, ports);
 		this.#snapshots = new StoreSnapshots({
 			...ports,
+			moves: this.#moves,
 			reopen: () => {
 				const membership = this.#readTables();
 				return { applied: this.#applied, membership };
@@ -143,7 +147,12 @@ export class StoreActor implements Actor<'store'> {
 			mayWrite: () => this.#mayRunBackgroundWork() && !ports.environment.mustWait,
 			release: (deferred) => this.#release(deferred),
 		});
-		this.#defragmentation = new StoreDefragmentation(options, { ...background, mayRun: () => !this.#draining, announce: () => this.#release([]) });
+		this.#defragmentation = new StoreDefragmentation({
+			...background,
+			moves: this.#moves,
+			mayRun: () => !this.#draining,
+			announce: () => this.#release([]),
+		});
 		this.#maintenance = new StoreMaintenance(options.selfId, options.maintenance, {
 			...background,
 			proposer: this.#commands,
@@ -207,7 +216,7 @@ export class StoreActor implements Actor<'store'> {
 				this.#commits.unsubscribe(message.workerId);
 				break;
 			case 'store_move_seen':
-				this.#defragmentation.confirmed();
+				this.#moves.confirmed();
 				break;
 			case 'query':
 				this.#handleQuery(message);

@@ -69,8 +69,9 @@ export class DefragmentRun {
 		options.logger.log('info', 'defragmenting', { 'current-db-size-bytes': fileBytes, 'current-db-size-in-use-bytes': usedBytes });
 	}
 
-	get formerNumber(): number {
-		return this.#former.number;
+	/** The generation that this run will delete, or null if the run has been given up. */
+	get formerNumber(): number | null {
+		return this.#phase === 'interrupted' ? null : this.#former.number;
 	}
 
 	/** The former generation for as long as a restart would open it instead of the copy that is in use. Otherwise null. */

@@ -222,7 +222,6 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 
 	retireFormer(done: () => void): void {
 		must(this.#defragment, 'a running defragmentation').retire(() => {
-			this.dropOlderGenerations();
 			this.#defragment = null;
 			done();
 		});
@@ -289,8 +288,8 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 
 	dropOlderGenerations(): void {
 		// A defragmentation deletes its former generation itself, once recovery no longer needs it.
-		const kept = this.#defragment?.formerNumber ?? this.#generation;
-		for (const generation of this.#currentFile.list().filter((each) => each < kept)) {
+		const kept = this.#defragment?.formerNumber ?? null;
+		for (const generation of this.#currentFile.list().filter((each) => each < this.#generation && each !== kept)) {
 			removeInBackground(this.#currentFile.pathOf(generation), this.#ports.logger);
 		}
 	}

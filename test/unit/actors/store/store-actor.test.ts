@@ -339,6 +339,9 @@ test('store: restore: an installed snapshot is announced to Raft, to all workers
 			['raft', 0, 'members_changed'],
 			['api', 0, 'member_status_changed'],
 			['api', 1, 'member_status_changed'],
+			['api', 0, 'store_moved'],
+			['api', 1, 'store_moved'],
+			['watch', 0, 'store_moved'],
 		],
 	);
 	assert.deepEqual(
@@ -352,6 +355,18 @@ test('store: restore: the file of an installed snapshot is deleted', () => {
 	harness.actor.start();
 	installedFrom(withVersions(8), harness, 9);
 	assert.deepEqual(harness.environment.discarded, ['/tmp/snapshot']);
+});
+
+test('store: restore: the old generation is deleted once the last worker has confirmed the new one', () => {
+	const harness = new StoreHarness(2);
+	harness.actor.start();
+	harness.environment.dropped = 0;
+	installedFrom(withVersions(8), harness, 9);
+	const dropped = [0, 1, 0].map((workerId) => {
+		harness.actor.receive({ kind: 'store_move_seen', workerId });
+		return harness.environment.dropped;
+	});
+	assert.deepEqual(dropped, [0, 0, 1]);
 });
 
 test('store: restore: entries after the snapshot are executed on the new generation', () => {
