@@ -420,6 +420,10 @@ lane-address-connections-max: 12288
 # displayed. If false, the dashboard is read-only.
 dashboard-writes: false
 
+# DANGER. Start even if quorate's patched LMDB addon is missing. The member then runs the published LMDB binary, which
+# can corrupt the store.
+unsafe-allow-unpatched-lmdb: false
+
 # Comma-separated client URLs of a running cluster to join. Requires --join-token, which quorate member add prints when
 # run with --join. Options that are not set locally are inherited from the cluster.
 join: ""

@@ -2,6 +2,7 @@
 
 import { StoreActor } from '../src/actors/store/store-actor.ts';
 import { storeMapBytes } from '../src/base/limits.ts';
+import { gauge } from '../src/base/metric.ts';
 import { electionTicks } from '../src/config/ticks.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { maintenanceOptions } from '../src/runtime/maintenance-options.ts';
@@ -15,14 +16,13 @@ import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
 import { openDaemonStore } from '../src/storage/store/daemon-store.ts';
 import { separateWalOf } from '../src/storage/wal/files/location.ts';
 
+const ADDON_HELP = '1 if the member runs the patched LMDB addon, or 0 if it runs the published binary, which can corrupt the store.';
+
 export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, executor, hasAllOf, offload }) => {
 	if (config.unsafeNoFsync) {
 		disableFsync();
 	}
 	const logger = openJsonLogger(config.logLevel, 'store', config.logging);
-	if (!hasFixedAddon()) {
-		logger.log('warn', 'the published LMDB binary is in use, which can corrupt a large store: compile the addon (docs/how-to/install.md)');
-	}
 	const ports = { executor, now: () => performance.now(), logger, offload };
 	// An in-memory LMDB lock table lets other threads read while the disk hangs. It has no benefit if all API workers share the store's thread.
 	const locksInMemory = !hasAllOf('api', config.apiLanes);
@@ -50,6 +50,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 		actor.close();
 		environment.close();
 	};
-	const metrics = () => [...actor.metrics(), ...environment.metrics()];
+	const addon = gauge('quorate_lmdb_addon_patched', ADDON_HELP, hasFixedAddon() ? 1 : 0);
+	const metrics = () => [...actor.metrics(), ...environment.metrics(), addon];
 	return { actor, facts: { generation: environment.generation }, metrics, afterIteration: null, accept: null, stopAccepting: null, close };
 };

@@ -3,7 +3,7 @@
  * modules. The bundles are CommonJS, which Node loads with half the work of ES modules. Packages with native code or their own threads stay external.
  * The licenses of the bundled packages are written to dist/NOTICES.txt.
  */
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -168,9 +168,8 @@ await Promise.all([
 		plugins: [lazyHttp2],
 	}),
 ]);
-for (const name of ['merge-free-list.c', 'allocate-in-runs.h']) {
-	copyFileSync(join(root, 'src/cli/packaging/lmdb-addon', name), join(outdir, 'src/cli', name));
-}
+rmSync(join(outdir, 'lmdb-patches'), { recursive: true, force: true });
+cpSync(join(root, 'src/storage/lmdb/addon/patches'), join(outdir, 'lmdb-patches'), { recursive: true });
 writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
 writeFileSync(join(outdir, 'NOTICES.txt'), noticesOf(root, inputs));
 

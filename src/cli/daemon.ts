@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
 import { hasData } from '../admin/preflight/has-data.ts';
+import { checkLmdbAddon } from '../admin/preflight/lmdb-addon.ts';
 import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
@@ -61,7 +62,10 @@ async function main(): Promise<void> {
 		case 'error':
 			return endWithCode(loaded.exitCode, loaded.line);
 		case 'serve': {
-			const configured = await resolveMembership(programName() === 'etcd' ? becomeEtcd(loaded) : loaded);
+			const given = programName() === 'etcd' ? becomeEtcd(loaded) : loaded;
+			// A member that cannot run must not use up its join token or be added to a cluster.
+			const warnings = [...given.warnings, ...checkLmdbAddon(given.config)];
+			const configured = await resolveMembership({ ...given, warnings });
 			if (configured.config.unsafeNoFsync) {
 				disableFsync();
 			}

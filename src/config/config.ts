@@ -74,6 +74,7 @@ const WITH_FIELD = [
 	'enable-pprof',
 	'force-new-cluster',
 	'unsafe-no-fsync',
+	'unsafe-allow-unpatched-lmdb',
 	'placement',
 	'api-lanes',
 	'watch-lanes',

@@ -1,6 +1,7 @@
 /** Compiles LMDB's addon for the packages of one architecture. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { addonFolder } from '../../storage/lmdb/addon/status.ts';
 import { type Compilers, compileAddon } from './lmdb-addon/compile.ts';
 
 const TRIPLETS = { x64: 'x86_64-linux-gnu', arm64: 'aarch64-linux-gnu' } as const;
@@ -12,10 +13,17 @@ export function compilersFor(architecture: keyof typeof TRIPLETS): Compilers {
 	return { c: `${TRIPLETS[architecture]}-gcc`, cxx: `${TRIPLETS[architecture]}-g++` };
 }
 
-/** `modules` is a node_modules directory for that architecture. */
-export function stageAddon(modules: string, architecture: keyof typeof TRIPLETS): void {
-	const nodeHeaders = join(modules, `node-linux-${architecture}`, 'include', 'node');
-	compileAddon({ lmdb: join(modules, 'lmdb'), nodeHeaders, compilers: compilersFor(architecture), verify: checkSymbolVersions });
+/** Adds the addon to the dist directory of a built checkout. */
+export function stageAddon(checkout: string, architecture: keyof typeof TRIPLETS): void {
+	compileAddon({
+		lmdb: join(checkout, 'node_modules', 'lmdb'),
+		patches: join(checkout, 'dist', 'lmdb-patches'),
+		// The headers are the same for all architectures.
+		nodeHeaders: join(checkout, 'node_modules', `node-linux-${process.arch}`, 'include', 'node'),
+		compilers: compilersFor(architecture),
+		folder: addonFolder(join(checkout, 'dist'), `linux-${architecture}`),
+		verify: checkSymbolVersions,
+	});
 }
 
 function checkSymbolVersions(file: string): void {

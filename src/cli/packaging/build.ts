@@ -7,12 +7,13 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { stageAddon } from './addon.ts';
 import { buildArchive } from './archive.ts';
 import { buildClientPackage } from './client-package.ts';
 import { buildDebian } from './debian.ts';
 import { buildImage } from './image.ts';
 import { checkPrerequisites } from './prerequisites.ts';
-import { type Architecture, buildProgram, type PortableOptions, readRelease, stageProgram } from './program.ts';
+import { ARCHITECTURES, type Architecture, buildProgram, type PortableOptions, readRelease, stageProgram } from './program.ts';
 import { writeSbom } from './sbom.ts';
 import { buildChart, buildNpmPackage } from './tarballs.ts';
 
@@ -47,7 +48,8 @@ interface Step {
 /** The previous content of packages/ is replaced only if the build succeeds. */
 export async function buildPackages(options: BuildOptions, ports: BuildPorts = {}): Promise<void> {
 	const architectures = options.kinds.some((kind) => kind in FOR_EACH_ARCHITECTURE) ? options.architectures : [];
-	checkPrerequisites(ROOT, options.kinds, architectures);
+	const addons = options.kinds.includes('npm') ? ARCHITECTURES : architectures;
+	checkPrerequisites(ROOT, options.kinds, addons);
 	// npm pack records the modes that the files have on disk.
 	process.umask(0o022);
 	const work = join(PACKAGES, WORK);
@@ -56,7 +58,7 @@ export async function buildPackages(options: BuildOptions, ports: BuildPorts = {
 	rmSync(work, { recursive: true, force: true });
 	mkdirSync(output, { recursive: true });
 	try {
-		await runSteps(stepsOf({ ...options, architectures }, { release, checkout: join(work, 'checkout'), work, output }));
+		await runSteps(stepsOf({ ...options, architectures }, addons, { release, checkout: join(work, 'checkout'), work, output }));
 		const listing = writeChecksums(output);
 		ports.onBuilt?.();
 		for (const name of readdirSync(PACKAGES).filter((each) => each !== WORK)) {
@@ -71,7 +73,7 @@ export async function buildPackages(options: BuildOptions, ports: BuildPorts = {
 	}
 }
 
-function stepsOf({ architectures, kinds }: BuildOptions, context: PortableOptions): readonly Step[] {
+function stepsOf({ architectures, kinds }: BuildOptions, addons: readonly Architecture[], context: PortableOptions): readonly Step[] {
 	const { release, checkout, work } = context;
 	const chosen = <T>(builders: Readonly<Record<string, T>>): readonly (readonly [string, T])[] =>
 		Object.entries(builders).filter(([kind]) => kinds.some((each) => each === kind));
@@ -93,6 +95,7 @@ function stepsOf({ architectures, kinds }: BuildOptions, context: PortableOption
 	};
 	return [
 		{ title: `build of quorate ${release.version}`, run: () => buildProgram({ root: ROOT, commit: release.commit, checkout }) },
+		...addons.map((architecture) => ({ title: `LMDB addon for ${architecture}`, run: () => stageAddon(checkout, architecture) })),
 		...chosen(PORTABLE).map(([kind, build]) => ({ title: `${kind} package`, run: () => build({ ...context, work: emptyDirectory(kind) }) })),
 		...architectures.flatMap(stepsFor),
 	];

@@ -1,7 +1,7 @@
 /** Stages the content that all packages share: the build of one commit, its dependencies for one architecture, and Node. */
 import { chmodSync, copyFileSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { stageAddon } from './addon.ts';
+import { join, relative } from 'node:path';
+import { addonFolder } from '../../storage/lmdb/addon/status.ts';
 import { run } from './tools.ts';
 
 export const ARCHITECTURES = ['x64', 'arm64'] as const;
@@ -92,7 +92,6 @@ export function stageProgram({ checkout, directory, architecture }: StageOptions
 	if (!existsSync(node)) {
 		throw new Error(`npm ${run('npm', ['--version']).trim()} cannot install packages for another architecture: use npm 10 or later`);
 	}
-	stageAddon(join(directory, 'node_modules'), architecture);
 	renameSync(join(node, 'bin', 'node'), join(directory, 'node'));
 	chmodSync(join(directory, 'node'), 0o755);
 	copyFileSync(join(node, 'LICENSE'), join(directory, 'LICENSE.node'));
@@ -103,7 +102,10 @@ export function stageProgram({ checkout, directory, architecture }: StageOptions
 		rmSync(join(directory, path), { recursive: true, force: true });
 	}
 	rmSync(join(directory, 'package-lock.json'));
-	cpSync(join(checkout, 'dist'), join(directory, 'dist'), { recursive: true });
+	const dist = join(checkout, 'dist');
+	cpSync(dist, join(directory, 'dist'), { recursive: true, filter: (path) => !['lmdb', 'lmdb-patches'].includes(relative(dist, path)) });
+	const [built, staged] = [addonFolder(dist, `linux-${architecture}`), addonFolder(join(directory, 'dist'), `linux-${architecture}`)];
+	cpSync(built, staged, { recursive: true });
 	for (const file of ['LICENSE', 'SECURITY.md']) {
 		copyFileSync(join(checkout, file), join(directory, file));
 	}

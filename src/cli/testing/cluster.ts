@@ -186,6 +186,8 @@ async function planMembers(
 		// Tests need no durability across a machine crash. A single thread starts faster, because each thread loads the program separately.
 		'unsafe-no-fsync': 'true',
 		placement: 'main',
+		// The data is temporary, so a machine without a compiler may use the published LMDB binary.
+		'unsafe-allow-unpatched-lmdb': 'true',
 		...flags,
 	};
 	return addresses.map(({ name, endpoint, peerPort }) => {

@@ -74,6 +74,12 @@ export const OPERATION_OPTIONS = {
 		default: false,
 		help: 'DANGER. Disable fsync. A power failure can lose acknowledged writes, and a member that lost writes corrupts the whole cluster. For tests only.',
 	},
+	'unsafe-allow-unpatched-lmdb': {
+		group: 'quorate',
+		type: 'boolean',
+		default: false,
+		help: "DANGER. Start even if quorate's patched LMDB addon is missing. The member then runs the published LMDB binary, which can corrupt the store.",
+	},
 } as const satisfies Record<string, OptionSpec>;
 
 /** Older names of the same options. */

@@ -1,6 +1,6 @@
 /*
  * Chooses the pages for a transaction that updates many scattered keys, so that its commit writes runs of consecutive pages. It is included in mdb.c.
- * docs/internals/lmdb-addon.md explains the policy, and merge-free-list.c describes the free list.
+ * docs/internals/lmdb-addon.md explains the policy, and 4-merge-in-one-pass.patch describes the free list.
  */
 #include <sys/statvfs.h>
 
