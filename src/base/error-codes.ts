@@ -26,10 +26,16 @@ export interface CodeRow {
 	readonly text: string;
 	/** True if the request had no effect anywhere, so that a retry is safe. */
 	readonly retryable: boolean;
+	/** True if etcd does not have this error. */
+	readonly isOwn: boolean;
 }
 
 function row(code: number, grpc: number, text: string, retryable = false): CodeRow {
-	return { code, grpc, text, retryable };
+	return { code, grpc, text, retryable, isOwn: false };
+}
+
+function own(code: number, grpc: number, text: string, retryable = false): CodeRow {
+	return { code, grpc, text, retryable, isOwn: true };
 }
 
 export const CODES = {
@@ -60,8 +66,8 @@ export const CODES = {
 	invalid_downgrade_target: row(64, GRPC.invalidArgument, 'etcdserver: invalid downgrade target version'),
 	wrong_downgrade_format: row(65, GRPC.invalidArgument, 'etcdserver: wrong downgrade target version format'),
 	downgrade_in_progress: row(70, GRPC.failedPrecondition, 'etcdserver: cluster has a downgrade job in progress'),
-	/** Not in etcd. The message is followed by the feature's name and by the members that do not support it (versions/features.ts). */
-	cluster_too_old: row(71, GRPC.failedPrecondition, 'etcdserver: cluster version is too low'),
+	/** The message is followed by the feature's name and by the members that do not support it (versions/features.ts). */
+	cluster_too_old: own(71, GRPC.failedPrecondition, 'etcdserver: cluster version is too low'),
 	no_inflight_downgrade: row(66, GRPC.failedPrecondition, 'etcdserver: no inflight downgrade job'),
 	bad_transferee: row(24, GRPC.failedPrecondition, 'etcdserver: bad leader transferee'),
 	unhealthy: row(25, GRPC.unavailable, 'etcdserver: unhealthy cluster'),
@@ -100,35 +106,35 @@ export const CODES = {
 	invalid_auth_token: row(55, GRPC.unauthenticated, 'etcdserver: invalid auth token'),
 	/** etcd assigns no gRPC status to this error, so it is sent as UNKNOWN. */
 	no_password_user: row(56, GRPC.unknown, 'auth: authentication failed, password was given for no password user'),
-	/** Not in etcd. `member replace` removes one member and adds another in a single step, which is needed only if the old member is a voter. */
-	member_not_voter: row(60, GRPC.failedPrecondition, 'etcdserver: can only replace a voting member'),
-	/** Not in etcd. A disk write failed, or the store could not be read. */
-	snapshot_failed: row(61, GRPC.unknown, 'etcdserver: the snapshot could not be written or read'),
-	/** Not in etcd. User and role names are part of storage keys, whose length is limited. */
-	auth_name_too_long: row(62, GRPC.invalidArgument, 'etcdserver: name of user or role is longer than 1024 bytes'),
+	/** `member replace` removes one member and adds another in a single step, which is needed only if the old member is a voter. */
+	member_not_voter: own(60, GRPC.failedPrecondition, 'etcdserver: can only replace a voting member'),
+	/** A disk write failed, or the store could not be read. */
+	snapshot_failed: own(61, GRPC.unknown, 'etcdserver: the snapshot could not be written or read'),
+	/** User and role names are part of storage keys, whose length is limited. */
+	auth_name_too_long: own(62, GRPC.invalidArgument, 'etcdserver: name of user or role is longer than 1024 bytes'),
 	/** Internal, never sent to a client. The password changed after the API worker verified it, so the worker must verify it again. */
-	credential_changed: row(63, GRPC.unavailable, 'etcdserver: password has changed since it was verified', true),
-	/** Not in etcd. The errors for exceeding a tenant's limits are defined in server/tenants. */
-	tenant_not_found: row(80, GRPC.notFound, 'etcdserver: tenant not found'),
-	too_many_tenants: row(81, GRPC.resourceExhausted, 'etcdserver: too many tenants: the limit is 1000'),
-	/** Not in etcd. This member has a disk problem, and the request was not proposed. */
-	disk_short: row(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', true),
-	storage_stalled: row(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', true),
-	/** Not in etcd. While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
-	v2_share_exceeded: row(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
+	credential_changed: own(63, GRPC.unavailable, 'etcdserver: password has changed since it was verified', true),
+	/** The errors for exceeding a tenant's limits are defined in server/tenants. */
+	tenant_not_found: own(80, GRPC.notFound, 'etcdserver: tenant not found'),
+	too_many_tenants: own(81, GRPC.resourceExhausted, 'etcdserver: too many tenants: the limit is 1000'),
+	/** This member has a disk problem, and the request was not proposed. */
+	disk_short: own(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', true),
+	storage_stalled: own(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', true),
+	/** While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
+	v2_share_exceeded: own(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
 	/** The writes of the request have taken effect. etcd's gRPC library reports the same status. */
-	response_too_large: row(120, GRPC.resourceExhausted, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
-	/** Not in etcd. Errors of a migration from etcd. The request had no effect. The texts of the first two are followed by the reason. */
-	migration_refused: row(130, GRPC.failedPrecondition, 'etcdserver: migration'),
-	source_refused: row(131, GRPC.failedPrecondition, 'etcdserver: the etcd cluster that is being migrated rejected the request'),
-	migrating: row(132, GRPC.failedPrecondition, 'etcdserver: this change is not possible during a migration; send it to the etcd cluster'),
-	migration_incomplete: row(
+	response_too_large: own(120, GRPC.resourceExhausted, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
+	/** Errors of a migration from etcd. The request had no effect. The texts of the first two are followed by the reason. */
+	migration_refused: own(130, GRPC.failedPrecondition, 'etcdserver: migration'),
+	source_refused: own(131, GRPC.failedPrecondition, 'etcdserver: the etcd cluster that is being migrated rejected the request'),
+	migrating: own(132, GRPC.failedPrecondition, 'etcdserver: this change is not possible during a migration; send it to the etcd cluster'),
+	migration_incomplete: own(
 		133,
 		GRPC.unavailable,
 		'etcdserver: this cluster has no current copy of the etcd cluster; see quorate migrate status',
 		true,
 	),
-	source_unavailable: row(134, GRPC.unavailable, 'etcdserver: the etcd cluster that is being migrated is unavailable', true),
+	source_unavailable: own(134, GRPC.unavailable, 'etcdserver: the etcd cluster that is being migrated is unavailable', true),
 } as const satisfies Record<string, CodeRow>;
 
 export type CodeName = keyof typeof CODES;
@@ -144,4 +150,17 @@ const BY_NUMBER: readonly CodeRow[] = (() => {
 /** Returns null for a code that this version does not know. */
 export function codeRow(code: number): CodeRow | null {
 	return BY_NUMBER[code] ?? null;
+}
+
+const ETCD_TEXTS: readonly string[] = BY_NUMBER.filter(({ isOwn, text }) => !isOwn && text !== '').map(({ text }) => text);
+/** Keeps the trailers of a response within one HTTP/2 frame. */
+const ADVICE_CHARACTERS_MAX = 2_048;
+
+/**
+ * Splits a message of the form `etcd's text: advice`. The transports pass every error through this function, and send the advice in the status
+ * details, so that clients can match the text. Any other message is returned whole.
+ */
+export function splitAdvice(message: string): { readonly text: string; readonly advice: string } {
+	const text = ETCD_TEXTS.find((each) => message.startsWith(': ', each.length) && message.startsWith(each));
+	return text === undefined ? { text: message, advice: '' } : { text, advice: message.slice(text.length + 2).slice(0, ADVICE_CHARACTERS_MAX) };
 }

@@ -4,7 +4,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { reasonOf } from '../base/reason.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import type { Call } from '../clients/library/connection.ts';
-import { GRPC, isForAnotherMember, RpcError } from '../clients/library/rpc-error.ts';
+import { adviceAppended, GRPC, isForAnotherMember, RpcError } from '../clients/library/rpc-error.ts';
 import type { RpcCall, RpcPeer, RpcStream, RpcStreamEvents } from '../protocol/interfaces/rpc-engine.ts';
 import { parseGrpcTimeout } from '../server/grpc/grpc-timeout.ts';
 import { decodeFor } from '../server/grpc/service-context.ts';
@@ -39,7 +39,7 @@ function timeoutOf(peer: RpcPeer): { readonly timeoutMs?: number } {
 
 export function failCall(call: Pick<RpcCall, 'fail'>, error: unknown): void {
 	if (error instanceof RpcError) {
-		call.fail(error.code, error.message);
+		call.fail(error.code, adviceAppended(error));
 	} else {
 		call.fail(GRPC.internal, reasonOf(error));
 	}

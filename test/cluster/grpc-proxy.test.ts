@@ -10,6 +10,7 @@ import { mustEtcdctl } from '../support/etcdctl.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Member, startMember } from '../support/member.ts';
 import { type ProxyProcess, startEtcdProxy, startGateway, startProxy } from '../support/proxies.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
 import { type DecodedWatchResponse, WatchStreamClient } from '../support/watch-stream.ts';
 
 const WATCHERS = 20;
@@ -34,6 +35,23 @@ after(async () => {
 	}
 	await Promise.all([proxy.kill(), member.kill()]);
 	member.client.close();
+});
+
+const INVALID_TARGET = 'etcdserver: invalid downgrade target version';
+const ADVICE = '3.6: must be 0.1 or 0.2 or 0.3, an earlier release of quorate';
+
+test("cluster: grpc-proxy: ctl shows an error's advice, from a member and on both paths through the proxy", async () => {
+	// The proxy's first call goes through its channel, and opens the fast path.
+	for (const url of [member.clientUrl, proxy.clientUrl, proxy.clientUrl]) {
+		const { stderr } = await quorateCtl(url, ['downgrade', 'validate', '3.6']);
+		assert.equal(stderr, `Error: ${INVALID_TARGET}: ${ADVICE}\n`);
+	}
+});
+
+test("cluster: gateway: an error has etcd's exact text, and the advice is in its details", async () => {
+	const response = await fetch(`${member.clientUrl}/v3/maintenance/downgrade`, { method: 'POST', body: '{"version":"3.6"}' });
+	const details = [{ '@type': 'type.googleapis.com/google.rpc.LocalizedMessage', locale: 'en-US', message: ADVICE }];
+	assert.deepEqual(await response.json(), { error: INVALID_TARGET, code: 3, message: INVALID_TARGET, details });
 });
 
 /** Reads responses until one has events, and returns them as `key revision` strings. */

@@ -2,7 +2,7 @@
 import { reasonOf } from '../../base/reason.ts';
 import type { Channel, ChannelOptions } from '../../clients/library/channel.ts';
 import type { Call, CallOptions } from '../../clients/library/connection.ts';
-import { GRPC, isFromLearner, isOldAuthRevision, RpcError } from '../../clients/library/rpc-error.ts';
+import { adviceAppended, GRPC, isFromLearner, isOldAuthRevision, RpcError } from '../../clients/library/rpc-error.ts';
 import { EXIT, Failure } from './failure.ts';
 import type { Method } from './methods.ts';
 
@@ -153,7 +153,7 @@ export class Session {
 			} catch (error) {
 				if (!this.#isRetryable(error, channel)) {
 					throw isUnknownOutcome(path, error)
-						? new RpcError(error.code, `${error.message}; the request may or may not have been applied`, 'unknown')
+						? new RpcError(error.code, `${adviceAppended(error)}; the request may or may not have been applied`, 'unknown')
 						: error;
 				}
 				if (deadline - performance.now() <= RETRY_MILLISECONDS) {
@@ -195,5 +195,5 @@ export function textOfError(error: unknown): string {
 	if (error instanceof RpcError && error.code === GRPC.deadlineExceeded && !error.message.startsWith('etcdserver:')) {
 		return `context deadline exceeded (${error.message})`;
 	}
-	return reasonOf(error);
+	return error instanceof RpcError && error.advice !== '' ? adviceAppended(error) : reasonOf(error);
 }

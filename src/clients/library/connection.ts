@@ -13,6 +13,7 @@ import {
 import { connect as connectPlain } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
+import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
 import { GRPC, type Outcome, RpcError } from './rpc-error.ts';
 
 export interface CallOptions {
@@ -268,6 +269,7 @@ class CallEnd {
 	readonly #failure: () => Error | null;
 	#status: number | null = null;
 	#text = '';
+	#details = '';
 	#http = 0;
 
 	/** `failure` returns the connection's error, if any. */
@@ -282,6 +284,7 @@ class CallEnd {
 		if (typeof status === 'string') {
 			this.#status = Number(status);
 			this.#text = decodeText(String(headers['grpc-message'] ?? ''));
+			this.#details = String(headers[DETAILS_TRAILER] ?? '');
 		}
 	}
 
@@ -290,7 +293,7 @@ class CallEnd {
 			return null;
 		}
 		if (this.#status !== null) {
-			return new RpcError(this.#status, this.#text);
+			return statusError(this.#status, { text: this.#text, details: this.#details });
 		}
 		if (this.local !== null) {
 			return this.local;
@@ -398,6 +401,13 @@ export function decodeText(text: string): string {
 	} catch {
 		return text;
 	}
+}
+
+/** `details` is the value of the trailer with the status details, or empty. */
+export function statusError(status: number, { text, details }: { readonly text: string; readonly details: string }): RpcError {
+	const error = new RpcError(status, text);
+	error.advice = details === '' ? '' : decodeAdvice(Buffer.from(details, 'base64'));
+	return error;
 }
 
 const SOCKET = /^(unixs?):(?:\/\/)?(.+)$/i;

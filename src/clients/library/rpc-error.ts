@@ -63,12 +63,18 @@ export class RpcError extends Error {
 	/** The gRPC status code, from 1 to 16. */
 	readonly code: number;
 	readonly outcome: Outcome;
+	/** Advice from the details of the gRPC status, or empty. */
+	advice = '';
 
 	constructor(code: number, message: string, outcome: Outcome = WITHOUT_EFFECT.has(code) || NOT_BEGUN.has(message) ? 'refused' : 'unknown') {
 		super(message);
 		this.code = code;
 		this.outcome = outcome;
 	}
+}
+
+export function adviceAppended({ message, advice }: RpcError): string {
+	return advice === '' ? message : `${message}: ${advice}`;
 }
 
 /** Returns true if the request may succeed later. Whether a retry is safe depends on the error's `outcome`. */

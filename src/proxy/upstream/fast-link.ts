@@ -6,7 +6,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectSecure } from 'node:tls';
 import { concatBytes } from '../../base/bytes.ts';
 import { NumberMap } from '../../base/number-map.ts';
-import { decodeText } from '../../clients/library/connection.ts';
+import { decodeText, statusError } from '../../clients/library/connection.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { hostPortOf } from '../../net/bind-url.ts';
 import type { FrameHead, FrameSink } from '../../net/http2/frame-reader.ts';
@@ -17,6 +17,7 @@ import { HeaderAssembly } from '../../net/http2/header-assembly.ts';
 import { HpackDecoder } from '../../net/http2/hpack-decoder.ts';
 import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../net/http2/peer-settings.ts';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
+import { DETAILS_TRAILER } from '../../protocol/etcdpb/status-details.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 
 export type Cancelable = Pick<RpcCall, 'onCanceled'>;
@@ -46,6 +47,7 @@ class PendingCall {
 	used = 0;
 	status = -1;
 	text = '';
+	details = '';
 
 	constructor(resolve: (response: Uint8Array) => void, reject: (error: RpcError) => void) {
 		this.resolve = resolve;
@@ -239,6 +241,8 @@ export class FastLink implements FrameSink {
 				call.status = Number(value);
 			} else if (name === 'grpc-message') {
 				call.text = decodeText(value);
+			} else if (name === DETAILS_TRAILER) {
+				call.details = value;
 			}
 		}
 		if ((flags & FLAG.endStream) !== 0) {
@@ -250,7 +254,7 @@ export class FastLink implements FrameSink {
 		this.#calls.delete(streamId);
 		this.#closeIfDrained();
 		if (call.status !== GRPC_OK) {
-			call.reject(call.status === -1 ? this.#lost('the call ended without a status', false) : new RpcError(call.status, call.text));
+			call.reject(call.status === -1 ? this.#lost('the call ended without a status', false) : statusError(call.status, call));
 			return;
 		}
 		const whole = call.parts.length === 1 ? (call.parts[0] as Uint8Array) : concatBytes(call.parts);

@@ -1,5 +1,6 @@
 /** Maps gRPC errors to HTTP responses. Error bodies contain the fields of current grpc-gateway, plus those that etcd 3.3-3.5 clients read. */
-import { GRPC } from '../../base/error-codes.ts';
+import { GRPC, splitAdvice } from '../../base/error-codes.ts';
+import { ADVICE_LOCALE, ADVICE_TYPE } from '../../protocol/etcdpb/status-details.ts';
 
 export interface Failure {
 	readonly status: number;
@@ -42,16 +43,23 @@ export function httpStatusOf(status: number): number {
 
 /** The body of an error response. */
 export function failureBody({ status, message }: Failure): string {
-	const text = JSON.stringify(message);
-	return `{"error":${text},"code":${status},"message":${text}}`;
+	const { text, details } = toJson(message);
+	return `{"error":${text},"code":${status},"message":${text}${details}}`;
 }
 
 /** The last line of a stream that failed. */
 export function failureLine({ status, message }: Failure): string {
 	const http = httpStatusOf(status);
-	const text = JSON.stringify(message);
+	const { text, details } = toJson(message);
 	const httpText = TEXTS.get(http) ?? 'Internal Server Error';
-	return `{"error":{"code":${status},"message":${text},"grpc_code":${status},"http_code":${http},"http_status":"${httpText}"}}`;
+	return `{"error":{"code":${status},"message":${text},"grpc_code":${status},"http_code":${http},"http_status":"${httpText}"${details}}}`;
+}
+
+/** `details` is the field with the advice and a comma before it, or empty. */
+function toJson(message: string): { readonly text: string; readonly details: string } {
+	const { text, advice } = splitAdvice(message);
+	const details = advice === '' ? '' : `,"details":${JSON.stringify([{ '@type': ADVICE_TYPE, locale: ADVICE_LOCALE, message: advice }])}`;
+	return { text: JSON.stringify(text), details };
 }
 
 /** Matches the retry hint in the error texts for tenant limits and overload. */

@@ -61,7 +61,7 @@ export function failWithCode(call: RpcCall, code: number): void {
 	call.fail(row.grpc, row.text);
 }
 
-/** Like `failWithCode`, but appends `detail` to the text unless it is empty. */
+/** Like `failWithCode`, but appends `detail` to the text unless it is empty. After one of etcd's texts, it is sent as advice (`splitAdvice`). */
 export function failWithDetail(call: RpcCall, code: number, detail: string): void {
 	const row = codeRow(code) ?? CODES.timeout;
 	call.fail(row.grpc, detail === '' ? row.text : `${row.text}: ${detail}`);

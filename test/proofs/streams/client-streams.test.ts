@@ -19,6 +19,7 @@ const LOADS: Readonly<Record<string, readonly [load: string, count: number]>> = 
 	'60 kB values with a fixed flow-control window': ['windows', 1_000],
 	'3,000 streams that are canceled at once': ['cancels', 3_000],
 	'60 kB of metadata': ['metadata', 60_000],
+	"errors with advice, which must match etcd's errors": ['advice', 3],
 };
 
 let member: Member;

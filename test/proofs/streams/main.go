@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -12,11 +13,15 @@ import (
 	"sync"
 	"sync/atomic"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 )
 
 const (
@@ -32,9 +37,9 @@ var (
 )
 
 func main() {
-	loads := map[string]func(*clientv3.Client, int){"windows": windows, "cancels": cancels, "metadata": largeMetadata, "pings": pings}
+	loads := map[string]func(*clientv3.Client, int){"windows": windows, "cancels": cancels, "metadata": largeMetadata, "pings": pings, "advice": advice}
 	if len(os.Args) != 4 || loads[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: streams windows|cancels|metadata|pings HOST:PORT COUNT")
+		fmt.Fprintln(os.Stderr, "usage: streams windows|cancels|metadata|pings|advice HOST:PORT COUNT")
 		os.Exit(2)
 	}
 	count, _ := strconv.Atoi(os.Args[3])
@@ -96,6 +101,20 @@ func pings(client *clientv3.Client, count int) {
 	for index := 0; index < count; index++ {
 		_, err := client.Get(context.Background(), "pings")
 		failed("get", err)
+	}
+}
+
+// advice provokes an error that has advice. The client must recognize the error, and find the advice in the status details.
+func advice(client *clientv3.Client, count int) {
+	for index := 0; index < count; index++ {
+		_, err := pb.NewMaintenanceClient(client.ActiveConnection()).Downgrade(context.Background(), &pb.DowngradeRequest{Version: "3.6"})
+		if !errors.Is(rpctypes.Error(err), rpctypes.ErrInvalidDowngradeTargetVersion) {
+			failed("match", fmt.Errorf("not recognized: %v", err))
+		}
+		details := append(status.Convert(err).Details(), nil)
+		if found, _ := details[0].(*errdetails.LocalizedMessage); !strings.HasPrefix(found.GetMessage(), "3.6: must be") {
+			failed("details", fmt.Errorf("no advice: %v", details))
+		}
 	}
 }
 

@@ -7,24 +7,6 @@ import { cell, code, generatedFrom, table } from './markdown.ts';
 
 /** Codes that are used only inside a member and never reach a client. */
 const INTERNAL: ReadonlySet<CodeName> = new Set(['ok', 'credential_changed']);
-/** Errors that etcd does not have. */
-const OWN: ReadonlySet<CodeName> = new Set([
-	'member_not_voter',
-	'snapshot_failed',
-	'auth_name_too_long',
-	'cluster_too_old',
-	'tenant_not_found',
-	'too_many_tenants',
-	'disk_short',
-	'storage_stalled',
-	'v2_share_exceeded',
-	'response_too_large',
-	'migration_refused',
-	'source_refused',
-	'migrating',
-	'migration_incomplete',
-	'source_unavailable',
-]);
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped/],
 	['Members', /member|learner|re-configuration|Peer URLs|unhealthy|downgrade|transferee/],
@@ -50,7 +32,10 @@ member replays the WAL at startup.
 
 ## Errors of the v3 API
 
-The error texts are identical to etcd's, because clients match on them. The "Retry" column shows whether a request can be
+The error texts are identical to etcd's, because clients match on them. Any advice is in the status details, as a
+\`google.rpc.LocalizedMessage\` (\`details\` in the JSON gateway), and \`quorate ctl\` prints it after the text.
+
+The "Retry" column shows whether a request can be
 [retried safely](guarantees.md#the-three-outcomes-of-a-write):
 
 | Retry | Meaning |
@@ -97,7 +82,7 @@ function sections(): readonly string[] {
 	}
 	return SUBJECTS.map(([title], subject) => {
 		const own = [...rows].filter(([text]) => SUBJECTS.findIndex(([, pattern]) => pattern.test(text)) === subject);
-		const lines = own.map(([text, names]) => [code(text) + (names.some((name) => OWN.has(name)) ? ' \\*' : ''), statusOf(names), retryOf(names)]);
+		const lines = own.map(([text, names]) => [code(text) + (names.some((name) => CODES[name].isOwn) ? ' \\*' : ''), statusOf(names), retryOf(names)]);
 		return `\n### ${title}\n\n${table(['Text', 'gRPC status', 'Retry'], lines)}`;
 	});
 }

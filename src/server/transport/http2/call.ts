@@ -4,10 +4,11 @@
  */
 import { NOT_ARRIVED } from '../../../base/arrivals.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { CODES, GRPC } from '../../../base/error-codes.ts';
+import { CODES, GRPC, splitAdvice } from '../../../base/error-codes.ts';
 import { H2_STREAM_UNSENT_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
 import type { HeaderField } from '../../../net/http2/header-field.ts';
 import { ReceiveWindow } from '../../../net/http2/receive-window.ts';
+import { DETAILS_TRAILER, encodeStatusDetails } from '../../../protocol/etcdpb/status-details.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../../protocol/interfaces/rpc-engine.ts';
 import { usesGzip } from './grpc-gzip.ts';
 import { GrpcMessageReader, wholeMessage } from './grpc-message-reader.ts';
@@ -170,7 +171,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	end(status: number, message: string): void {
-		this.refuse({ httpStatus: 200, status, message });
+		const split = splitAdvice(message);
+		const details = split.advice === '' ? null : Buffer.from(encodeStatusDetails(status, split)).toString('base64');
+		const fields = details === null ? [] : [{ name: DETAILS_TRAILER, value: details.replace(/=+$/, '') }];
+		this.refuse({ httpStatus: 200, status, message: split.text, fields });
 	}
 
 	// ---- Interface for the connection

@@ -20,7 +20,7 @@ export interface ResponseEnd {
 	readonly httpStatus: number;
 	readonly status: number;
 	readonly message: string;
-	/** Additional header fields of a Trailers-Only response. */
+	/** Additional trailers. */
 	readonly fields?: readonly LiteralField[];
 }
 
@@ -122,8 +122,12 @@ export class H2Response {
 			link.window -= count;
 		}
 		if (this.#bytes === 0 && this.#end !== null) {
-			const { status, message } = this.#end;
-			this.#writeEnd(writer, this.#end === OK_END ? encoder.okTrailers() : encoder.trailers(status, encodeGrpcMessage(message)));
+			const { status, message, fields = [] } = this.#end;
+			const isOk = this.#end === OK_END;
+			this.#writeEnd(
+				writer,
+				isOk ? encoder.okTrailers() : concatBytes([encoder.trailers(status, encodeGrpcMessage(message)), literalFields(fields)]),
+			);
 		}
 	}
 
