@@ -2,6 +2,7 @@
  * Supervises the thread that archives the Raft log to the backup target for point-in-time recovery (admin/backups/pitr). If the thread fails, the
  * member keeps running and restarts it. That is safe because all of the thread's state is on disk or at the target.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { ArchiveStatus } from '../admin/backups/pitr/log-archive.ts';
 import type { ArchiveTask } from '../admin/backups/pitr/task.ts';
@@ -76,9 +77,10 @@ export class LogArchiveThread {
 		if (this.#running !== null) {
 			const { pool, port, ended } = this.#running;
 			port.postMessage('end');
-			await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, STOP_MILLISECONDS).unref())]);
+			await Promise.race([ended, sleep(STOP_MILLISECONDS, null, { ref: false })]);
 			port.close();
-			await pool.destroy();
+			// The thread's code stops at once, but the thread cannot exit during a DNS lookup of the target.
+			await Promise.race([pool.destroy(), sleep(STOP_MILLISECONDS, null, { ref: false })]);
 		}
 	}
 

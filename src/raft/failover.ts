@@ -1,9 +1,9 @@
 /**
  * Shortens the election after the leader's process has died. A dead process closes its sockets, so its followers need not wait for a timeout:
  *
- *   connection to the leader closed --> this member grants votes again --redial fails--> this member campaigns, after its delay
+ *   connection to the leader closed --> this member grants votes again --redials fail--> this member campaigns, after its delay
  *
- * A connection reset on a flaky link never starts a campaign, because the redial succeeds. The next message from the leader ends the suspicion. The
+ * A short reset starts no campaign, because a redial succeeds within the grace period. The next message from the leader ends the suspicion. The
  * voters campaign in the order of their priorities, at fixed intervals, so that they do not split the vote. None of this affects safety.
  */
 import { NO_MEMBER, type Slot } from '../base/brand.ts';

@@ -41,14 +41,14 @@ export function call<Response>(client: GrpcClient, path: string, request: object
 }
 
 /** Runs `fault` under load. Throws if a request fails, a read is stale, or a write is not applied exactly once. Returns the number of requests. */
-export async function underLoad(members: readonly Access[], fault: () => Promise<unknown> | undefined): Promise<number> {
+export async function underLoad(members: readonly Access[], fault: () => Promise<unknown> | undefined, pauseMs = PAUSE_MS): Promise<number> {
 	const kvs = members.map(({ endpoint, tls, headers }) => new KvClient(endpoint, tls, { headers }));
 	const leases = members.map(({ endpoint, tls, headers }) => new GrpcClient(endpoint, tls, { headers }));
 	try {
 		const writers = kvs.flatMap((client) => Array.from({ length: WRITERS_PER_MEMBER }, () => new Writer(client)));
 		const readers = kvs.map((client) => () => (writers.at(-1) as Writer).check(client));
 		const renewers = await Promise.all(leases.map(newRenewer));
-		const requests = await repeatAround([...writers.map((writer) => () => writer.put()), ...readers, ...renewers], fault);
+		const requests = await repeatAround([...writers.map((writer) => () => writer.put()), ...readers, ...renewers], fault, pauseMs);
 		for (const writer of writers) {
 			await writer.check(kvs[0] as KvClient);
 		}
@@ -91,14 +91,14 @@ async function newRenewer(client: GrpcClient): Promise<() => Promise<void>> {
 }
 
 /** Repeats each request in its own loop, from before the fault until after it. Returns the number of requests. */
-async function repeatAround(requests: readonly (() => Promise<void>)[], fault: () => Promise<unknown> | undefined): Promise<number> {
+async function repeatAround(requests: readonly (() => Promise<void>)[], fault: () => Promise<unknown> | undefined, pauseMs: number): Promise<number> {
 	const counts = requests.map(() => 0);
 	let isStopping = false;
 	const loops = requests.map(async (request, i) => {
 		while (!isStopping) {
 			await request();
 			counts[i] = (counts[i] ?? 0) + 1;
-			await delay(PAUSE_MS);
+			await delay(pauseMs);
 		}
 	});
 	const progress = (): Promise<unknown> => {

@@ -1,6 +1,34 @@
 /** The long tests of the connections between members. They are part of the table in ../prove-rows.ts. */
+import type { NeededProgram } from '../setup.ts';
+
+const IP: NeededProgram = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
+const NFT: NeededProgram = { program: 'nft', arguments: ['--version'], package: 'nftables' };
 
 export const NETWORK_ROWS = {
+	'dns-outage': {
+		shows:
+			'three members with peer TLS and names as peer URLs, under load for ten minutes, with DNS failing for five: no link is dropped, no election starts, and no request fails. Needs root',
+		files: ['test/proofs/network/dns-outage.test.ts'],
+		environment: { SOAK_SECONDS: '600' },
+		inBothPlacements: true,
+		programs: [IP],
+	},
+	'dns-redial': {
+		shows:
+			'while DNS fails, members reconnect, renew leases, send snapshots, verify names in certificates and stop cleanly; hanging lookups do not delay fsyncs. Needs root',
+		files: ['test/proofs/network/dns-redial.test.ts', 'test/proofs/network/thread-pool.test.ts'],
+		environment: {},
+		inBothPlacements: true,
+		programs: [IP, NFT],
+	},
+	resets: {
+		shows:
+			'ten resets of all peer traffic for 150 ms do not depose the leader, and ten killed leaders are replaced before the election timeout. Needs root',
+		files: ['test/proofs/network/resets.test.ts'],
+		environment: { ROUNDS: '10' },
+		inBothPlacements: true,
+		programs: [IP, NFT],
+	},
 	partitions: {
 		shows:
 			'the leader is partitioned from the others 20 times, in both directions or in one: no stale linearizable read, no lost write, and hashes match',

@@ -1,4 +1,4 @@
-/** A minimal UDP DNS server (RFC 1035 and 2782) that serves a test's SRV and A records, and returns NXDOMAIN for all other names. */
+/** A minimal UDP DNS server (RFC 1035 and 2782) that serves a test's SRV, A and PTR records, and returns NXDOMAIN for all other names. */
 import { createSocket, type Socket } from 'node:dgram';
 import type { AddressInfo } from 'node:net';
 
@@ -13,9 +13,14 @@ export interface DnsZone {
 	readonly a: Readonly<Record<string, readonly string[]>>;
 }
 
+/** How the server fails: it drops all queries, or responds with SERVFAIL or NXDOMAIN. */
+export type DnsFailure = 'silence' | 'SERVFAIL' | 'NXDOMAIN';
+
 const TYPE_A = 1;
+const TYPE_PTR = 12;
 const TYPE_SRV = 33;
 const HEADER_BYTES = 12;
+const SERVER_FAILURE = 2;
 const NAME_ERROR = 3;
 const TTL_SECONDS = 5;
 
@@ -24,11 +29,17 @@ export class DnsServer {
 	readonly #zone: DnsZone;
 	/** The queried names, in lower case. */
 	readonly queries: string[] = [];
+	failure: DnsFailure | null = null;
 
 	private constructor(socket: Socket, zone: DnsZone) {
 		this.#socket = socket;
 		this.#zone = zone;
-		socket.on('message', (query, from) => socket.send(this.#respond(query), from.port, from.address));
+		socket.on('message', (query, from) => {
+			const response = this.#respond(query);
+			if (this.failure !== 'silence') {
+				socket.send(response, from.port, from.address);
+			}
+		});
 	}
 
 	static async start(zone: DnsZone, { host = '127.0.0.1', port = 0 } = {}): Promise<DnsServer> {
@@ -53,10 +64,13 @@ export class DnsServer {
 		this.queries.push(name);
 		const srv = this.#zone.srv[name] ?? [];
 		const a = this.#zone.a[name] ?? [];
-		const data = type === TYPE_SRV ? srv.map(srvData) : type === TYPE_A ? a.map(addressData) : [];
+		const names = Object.keys(this.#zone.a).filter((each) => this.#zone.a[each]?.some((address) => reverseName(address) === name));
+		const records = { [TYPE_SRV]: srv.map(srvData), [TYPE_A]: a.map(addressData), [TYPE_PTR]: names.map(writeName) };
+		const data = this.failure === null ? (records[type] ?? []) : [];
+		const isUnknown = this.failure === 'NXDOMAIN' || srv.length + a.length + names.length === 0;
 		const header = Buffer.alloc(HEADER_BYTES);
 		query.copy(header, 0, 0, 2);
-		header.writeUInt16BE(0x8580 | (srv.length + a.length === 0 ? NAME_ERROR : 0), 2);
+		header.writeUInt16BE(0x8580 | (this.failure === 'SERVFAIL' ? SERVER_FAILURE : isUnknown ? NAME_ERROR : 0), 2);
 		header.writeUInt16BE(1, 4);
 		header.writeUInt16BE(data.length, 6);
 		return Buffer.concat([header, question, ...data.map((each) => record(type, each))]);
@@ -82,6 +96,10 @@ function srvData({ target, port }: SrvRecord): Buffer {
 
 function addressData(address: string): Buffer {
 	return Buffer.from(address.split('.').map(Number));
+}
+
+function reverseName(address: string): string {
+	return `${address.split('.').reverse().join('.')}.in-addr.arpa`;
 }
 
 function readName(bytes: Buffer, start: number): { readonly name: string; readonly end: number } {

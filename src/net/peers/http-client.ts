@@ -4,6 +4,7 @@
  */
 import type { Duplex, Readable } from 'node:stream';
 import { Agent, buildConnector, Client, type Dispatcher, interceptors, Pool, ProxyAgent } from 'undici';
+import { lookupPeer } from '../lookups.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
 
 /** TLS configuration for https URLs. Null selects Node's defaults. */
@@ -189,8 +190,7 @@ function clientOptions({ url, tls, timeoutMilliseconds }: PeerRequest) {
 	const { socketPath } = endpointOf(url);
 	const isPlaintext = socketPath === null && !url.startsWith('https:');
 	return {
-		...familyOptions(timeoutMilliseconds),
-		...(isPlaintext ? {} : { connect: connector(tls, socketPath, timeoutMilliseconds) }),
+		connect: connector(isPlaintext ? null : tls, socketPath, timeoutMilliseconds),
 		allowH2: false,
 		pipelining: 1,
 		connectTimeout: timeoutMilliseconds,
@@ -200,16 +200,13 @@ function clientOptions({ url, tls, timeoutMilliseconds }: PeerRequest) {
 	} as const;
 }
 
-function familyOptions(timeoutMilliseconds: number) {
-	return { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: Math.ceil(ADDRESS_SHARE * timeoutMilliseconds) } as const;
-}
-
 /** Returns a connector that rereads the TLS options for each connection, because the certificates may have been rotated. */
 function connector(tls: PeerTls, socketPath: string | null, timeout: number): buildConnector.connector {
 	return (options, done) => {
 		const path = socketPath === null ? {} : { socketPath };
 		const secure = tls === null ? {} : dialOptions(tls);
-		buildConnector({ allowH2: false, maxCachedSessions: 0, timeout, ...familyOptions(timeout), ...path, ...secure })(options, done);
+		const addresses = { lookup: lookupPeer, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: Math.ceil(ADDRESS_SHARE * timeout) };
+		buildConnector({ allowH2: false, maxCachedSessions: 0, timeout, ...addresses, ...path, ...secure })(options, done);
 	};
 }
 

@@ -45,7 +45,7 @@ export interface PeerLinkEvents {
 	removed(): void;
 	/** Called when the connection is lost (`wasUp` is true) or a dial fails (`wasUp` is false). */
 	down(wasUp: boolean, reason: string): void;
-	/** Called after `down` if the first dial since the connection was lost gets no HTTP response. */
+	/** Called after `down` if no dial has had an HTTP response since the connection was lost, including one that began after the grace period. */
 	unreachable(): void;
 	dropped(frames: number): void;
 }
@@ -59,7 +59,11 @@ type LinkState =
 			readonly acceptsReports: boolean;
 			isWriting: boolean;
 			stuckChecks: number;
+			/** Checks since `probedAt`. */
 			silentChecks: number;
+			/** True if the next write must start with a probe. */
+			isProbeDue: boolean;
+			/** When the oldest unanswered probe was written. */
 			probedAt: number | null;
 	  }
 	| { readonly kind: 'closed' };
@@ -70,10 +74,10 @@ export class PeerLink {
 	readonly #queue = new PeerQueue(PEER_QUEUE_BYTES_MAX);
 	#state: LinkState;
 	#attempt = 0;
-	/** Consecutive failures since the last successful dial. */
+	/** Consecutive failures since the last successful dial, without those in the grace period. */
 	#failures = 0;
-	/** True from the loss of a connection until the next dial ends. */
-	#isRedial = false;
+	/** When the grace period ends. Set from the loss of a connection until the member responds or is reported unreachable. */
+	#graceEndsAt: number | null = null;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
 		this.#options = options;
@@ -103,20 +107,27 @@ export class PeerLink {
 		}
 	}
 
-	/** Writes the queued frames, unless a write is in flight. */
+	/** Writes a due probe and the queued frames, unless a write is in flight. */
 	flush(): void {
 		const state = this.#state;
-		if (state.kind === 'up' && !state.isWriting && this.#queue.length > 0) {
+		if (state.kind !== 'up' || state.isWriting) {
+			return;
+		}
+		if (state.isProbeDue) {
+			state.isProbeDue = false;
+			state.probedAt ??= performance.now();
+			this.#write(state, [PROBE, ...this.#queue.take(WRITE_BYTES_MAX)]);
+		} else if (this.#queue.length > 0) {
 			this.#write(state, this.#queue.take(WRITE_BYTES_MAX));
 		}
 	}
 
-	/** Sends a probe to measure the RTT, unless a probe or a write is already in flight. */
+	/** Sends a probe to measure the RTT, unless a probe is already in flight. */
 	probe(): void {
 		const state = this.#state;
-		if (state.kind === 'up' && !state.isWriting && state.probedAt === null) {
-			state.probedAt = performance.now();
-			this.#write(state, [PROBE]);
+		if (state.kind === 'up' && state.probedAt === null) {
+			state.isProbeDue = true;
+			this.flush();
 		}
 	}
 
@@ -127,15 +138,15 @@ export class PeerLink {
 			return;
 		}
 		const { silentChecksMax } = this.#options.timing;
-		state.silentChecks += 1;
+		state.silentChecks = state.probedAt === null ? 0 : state.silentChecks + 1;
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
 		if (state.stuckChecks > silentChecksMax) {
 			this.drop('write timed out');
-		} else if (this.#options.isSilenceFatal && state.silentChecks > silentChecksMax) {
+		} else if (this.#options.isSilenceFatal && state.silentChecks >= silentChecksMax) {
 			this.drop('probe timed out');
-		} else if (!state.isWriting) {
-			state.probedAt ??= performance.now();
-			this.#write(state, [PROBE]);
+		} else {
+			state.isProbeDue = true;
+			this.flush();
 		}
 	}
 
@@ -185,20 +196,25 @@ export class PeerLink {
 	#dial(): LinkState {
 		const request = this.#options.request(this.#attempt);
 		this.#attempt += 1;
-		return { kind: 'dialing', cancel: dialUpgrade(request, PEER_PROTOCOL, (result) => this.#onDialResult(result)) };
+		// The start of the dial counts, because a busy process may handle an early refusal long after the member is reachable again.
+		const isInGrace = this.#graceEndsAt !== null && performance.now() < this.#graceEndsAt;
+		return { kind: 'dialing', cancel: dialUpgrade(request, PEER_PROTOCOL, (result) => this.#onDialResult(result, isInGrace)) };
 	}
 
-	#onDialResult(result: UpgradeResult): void {
+	#onDialResult(result: UpgradeResult, isInGrace: boolean): void {
 		assert(this.#state.kind === 'dialing', () => `dial completed in state ${this.#state.kind}`);
-		const isRedial = this.#isRedial;
-		this.#isRedial = false;
+		const hasResponse = result.ok || result.status !== null;
+		const isUnreachable = this.#graceEndsAt !== null && !hasResponse && !isInGrace;
+		if (hasResponse || isUnreachable) {
+			this.#graceEndsAt = null;
+		}
 		if (!result.ok) {
 			this.#backOff();
 			if (result.status === GONE) {
 				this.#events.removed();
 			}
 			this.#events.down(false, result.status === null ? result.reason : `${result.status} ${result.reason}`);
-			if (isRedial && result.status === null) {
+			if (isUnreachable) {
 				this.#events.unreachable();
 			}
 			return;
@@ -211,6 +227,7 @@ export class PeerLink {
 			isWriting: false,
 			stuckChecks: 0,
 			silentChecks: 0,
+			isProbeDue: false,
 			probedAt: null as number | null,
 		};
 		this.#state = state;
@@ -234,7 +251,7 @@ export class PeerLink {
 		if (this.#state.kind !== 'up' || this.#state.socket !== socket) {
 			return;
 		}
-		this.#isRedial = true;
+		this.#graceEndsAt = performance.now() + this.#options.timing.graceMilliseconds;
 		this.#backOff();
 		this.#events.down(true, reason);
 	}
@@ -243,7 +260,7 @@ export class PeerLink {
 	#backOff(): void {
 		const { backOffFirstMilliseconds, backOffLastMilliseconds } = this.#options.timing;
 		const delay = Math.min(backOffLastMilliseconds, backOffFirstMilliseconds * 2 ** Math.min(this.#failures, 16));
-		this.#failures += 1;
+		this.#failures += this.#graceEndsAt === null ? 1 : 0;
 		const half = Math.ceil(delay / 2);
 		const timer = setTimeout(() => {
 			this.#state = this.#dial();

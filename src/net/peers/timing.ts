@@ -1,13 +1,15 @@
 /** All timeouts and intervals of the peer network, in one record so that tests can shorten them. None of them is a Raft timeout. */
 
 export interface PeerTiming {
-	/** The interval between connection checks. Each check also sends a probe, unless a write is in progress. */
+	/** The interval between connection checks. Each check also sends a probe, after the write in progress if there is one. */
 	readonly checkMilliseconds: number;
-	/** A connection is dropped if a write stays blocked for this many checks. A control connection is also dropped if it receives nothing that long. */
+	/** A connection is dropped if a write stays blocked for this many checks. So is a control connection whose probe is unanswered that long. */
 	readonly silentChecksMax: number;
 	/** The initial and maximum reconnect backoff. The delay doubles after each failure, with jitter, and is reset by a successful dial. */
 	readonly backOffFirstMilliseconds: number;
 	readonly backOffLastMilliseconds: number;
+	/** After a lost connection, a member is redialed at the initial backoff for this long, before a failed dial reports it as unreachable. */
+	readonly graceMilliseconds: number;
 	/** Timeout for connecting and receiving the upgrade response. */
 	readonly dialMilliseconds: number;
 	/** Timeout from accepting a connection to the end of the request headers. */
@@ -31,6 +33,7 @@ export function peerTiming(heartbeatMilliseconds: number): PeerTiming {
 		silentChecksMax: 5,
 		backOffFirstMilliseconds: 50,
 		backOffLastMilliseconds: 1_000,
+		graceMilliseconds: 200,
 		dialMilliseconds: 5_000,
 		headersMilliseconds: 10_000,
 		snapshotStallMilliseconds: 60_000,

@@ -2,12 +2,12 @@
  * A TLS server that hands each connection to a callback once the handshake is complete and the client certificate, if required, has passed all
  * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in client-listener.ts and peers/listen.ts.
  */
-import { lookup, lookupService } from 'node:dns/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { SYSTEM_LOOKUPS } from '../lookups.ts';
 import type { TlsAcceptor } from '../protocol-sniffer.ts';
-import { type Lookups, refusalOfAddress, refusalOfChain, weaknessOf } from './certificate-rules.ts';
+import { refusalOfAddress, refusalOfChain, weaknessOf } from './certificate-rules.ts';
 import { RefusalLog, type Refused } from './refusal-log.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
 
@@ -24,7 +24,6 @@ export interface SecureServerOptions {
 
 /** Node's default is 120 s. */
 const HANDSHAKE_MILLISECONDS = 10_000;
-const LOOKUP_MILLISECONDS = 5_000;
 /** Readable replacements for OpenSSL's error messages. */
 const ERROR_MESSAGES: Readonly<Record<string, string>> = {
 	ERR_SSL_HTTP_REQUEST: 'the client sent plaintext HTTP to a TLS port',
@@ -37,17 +36,6 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
 };
 const CONNECTION_RESET = 'ECONNRESET';
 const UNSPECIFIED_CODE = 'UNSPECIFIED';
-
-export const SYSTEM_LOOKUPS: Lookups = {
-	addressesOf: async (name) => {
-		const found = await orNull(lookup(name, { all: true }));
-		return (found ?? []).map(({ address }) => address);
-	},
-	namesOf: async (address) => {
-		const found = await orNull(lookupService(address, 0));
-		return found === null ? [] : [found.hostname];
-	},
-};
 
 /** The returned server is not listening. `accept` may be called some time after the handshake, because DNS lookups may be needed. */
 export function makeSecureServer(
@@ -157,19 +145,4 @@ function clientOf(socket: TLSSocket): { readonly remote: string; readonly server
 
 function reasonOf(error: NodeJS.ErrnoException): string {
 	return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
-}
-
-/** Returns null if the lookup fails or times out. */
-async function orNull<T>(pending: Promise<T>): Promise<T | null> {
-	let timer: NodeJS.Timeout | undefined;
-	const timeout = new Promise<null>((resolve) => {
-		timer = setTimeout(() => resolve(null), LOOKUP_MILLISECONDS);
-	});
-	try {
-		return await Promise.race([pending, timeout]);
-	} catch {
-		return null;
-	} finally {
-		clearTimeout(timer);
-	}
 }

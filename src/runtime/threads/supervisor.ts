@@ -51,6 +51,8 @@ const CLOSE_ORDER: readonly Role[] = ['raft', 'peer', 'log', 'store', 'watch', '
 /** Shutdown timeouts for transferring leadership and for draining requests. With a fast disk, the whole shutdown takes at most 5 s. */
 const LEADER_TRANSFER_MILLISECONDS = 1_500;
 const DRAIN_MILLISECONDS = 1_500;
+/** A thread cannot exit during a DNS lookup, which may take minutes. Its actors are closed by then, so the process can exit without it. */
+const THREAD_EXIT_MILLISECONDS = 500;
 /** A shutdown step that takes longer than this is considered hung. The store's final checkpoint can take seconds on a busy disk. */
 const STEP_MILLISECONDS_MAX = 8_000;
 /** A backstop. The attempt to leave the cluster has its own, shorter deadline (admin/statefulset/reconciler.ts). */
@@ -131,7 +133,7 @@ export class Supervisor {
 			watchdog.refresh();
 			await this.#each(role, (address) => ({ kind: 'close', address }));
 		}
-		await Promise.all(this.#handles.map(({ handle }) => handle.end()));
+		await withTimeout(THREAD_EXIT_MILLISECONDS, Promise.all(this.#handles.map(({ handle }) => handle.end())));
 		await this.#offload.close();
 		clearTimeout(watchdog);
 		if (this.#failed) {

@@ -4,7 +4,7 @@ import type { Slot } from '../../../../src/base/brand.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { openPeerNetwork } from '../../../../src/net/peers/network.ts';
-import { peerTiming } from '../../../../src/net/peers/timing.ts';
+import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { CHANNEL } from '../../../../src/protocol/messages.ts';
 import { addressOf, CLUSTER_ID, introduce, Recorder, TestCluster, type TestMember, type TestProxy, text } from './peer-harness.ts';
@@ -314,8 +314,10 @@ test('peer network: a removed member does not wait forever for its store to appl
 });
 
 /** Member `a` reaches member `b` through a proxy, and has measured the RTT over it. */
-async function connectThroughProxy(): Promise<{ readonly a: TestMember; readonly b: TestMember; readonly proxy: TestProxy }> {
-	const [a, b] = [await cluster.open(1), await cluster.open(2)];
+async function connectThroughProxy(
+	timing: Partial<PeerTiming> = {},
+): Promise<{ readonly a: TestMember; readonly b: TestMember; readonly proxy: TestProxy }> {
+	const [a, b] = [await cluster.open(1, timing), await cluster.open(2)];
 	const proxy = await cluster.openProxy(b.url);
 	b.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
 	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b, proxy.url)], []);
@@ -338,6 +340,17 @@ test('peer network: a connection reset does not make a member unreachable', LIMI
 	const { a, proxy } = await connectThroughProxy();
 	proxy.cut();
 	await a.downs.untilCount(1);
+	await a.measured.untilCount(a.measured.values.length + 1);
+	assert.deepEqual(a.unreachables.values, []);
+});
+
+test('peer network: redials that fail within the grace period do not make a member unreachable', LIMIT, async () => {
+	const { a, b, proxy } = await connectThroughProxy({ graceMilliseconds: HOUR });
+	const dials = new Recorder<unknown>();
+	proxy.target = await cluster.openFakePeer('', (socket) => dials.add(socket.destroy()));
+	proxy.cut();
+	await dials.untilCount(8);
+	proxy.target = b.url;
 	await a.measured.untilCount(a.measured.values.length + 1);
 	assert.deepEqual(a.unreachables.values, []);
 });
