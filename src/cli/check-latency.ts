@@ -3,6 +3,7 @@
  * only an HTTP server: a member, or `quorate check latency --listen URL`. latency-verdict.ts interprets the results. If an endpoint is a member's
  * client URL, the report continues with that cluster's leader placement.
  */
+
 import { Agent, createServer, request } from 'node:http';
 import { request as requestTls, Agent as TlsAgent } from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
@@ -17,6 +18,7 @@ import { type Measured, measureFsync } from '../admin/preflight/fsync-latency.ts
 import { EXIT_CODES } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { ChannelOptions } from '../clients/library/channel.ts';
+import { dualStackHost, hostPortOf } from '../net/bind-url.ts';
 import { withSystemCas } from '../net/trust/system-cas.ts';
 import { type CommandSpec, readCommandLine } from './arguments/command-line.ts';
 import { endWithCode } from './fatal-exit.ts';
@@ -133,10 +135,10 @@ function listen(url: string): void {
 		exitWithUsageError(`--listen: ${url} must be an http URL`);
 		return;
 	}
-	const { hostname, port } = new URL(url);
+	const { host, port } = hostPortOf(new URL(url));
 	createServer((_, response) => response.writeHead(204).end())
 		.on('error', (error) => endWithCode(EXIT_CODES.bad_config, `quorate: --listen: ${url}: ${error.message}`))
-		.listen({ host: hostname, port: Number(port) }, () => process.stdout.write(`listening on ${url}\n`));
+		.listen({ ...dualStackHost(host), port }, () => process.stdout.write(`listening on ${url}\n`));
 }
 
 /** Measures round trips on one connection. The first sample is discarded, because it includes the connection setup. */

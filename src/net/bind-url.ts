@@ -1,6 +1,6 @@
-/** Binds the listen URLs of all listeners. Expands localhost, replaces stale Unix sockets, and reports bind errors. */
+/** Binds the listen URLs of all listeners. Expands localhost and 0.0.0.0, replaces stale Unix sockets, and reports bind errors. */
 import { lstatSync, rmSync } from 'node:fs';
-import { connect, createServer, type Server } from 'node:net';
+import { connect, createServer, isIPv6, type Server } from 'node:net';
 import { FatalError } from '../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../base/limits.ts';
 
@@ -11,25 +11,36 @@ export interface BindOptions {
 	readonly url: string;
 	/** SO_REUSEPORT, which lets several API worker threads accept connections on one port. */
 	readonly reusePort: boolean;
+	/** All URLs of the option. */
+	readonly urls?: readonly string[];
 }
 
-type Address = { readonly host: string; readonly port: number } | { readonly path: string };
+type Address = { readonly host: string; readonly port: number; readonly ipv6Only?: boolean } | { readonly path: string };
 
 const UNIX = /^unixs?:\/\//;
+const ALL_IPV4 = '0.0.0.0';
+/** The hosts that mean an address of each family, as in etcd. Each family gets its own socket, so IPv4 clients keep their plain addresses. */
+const BOTH_FAMILIES: ReadonlyMap<string, readonly [ipv4: string, ipv6: string]> = new Map([
+	['localhost', ['127.0.0.1', '::1']],
+	[ALL_IPV4, [ALL_IPV4, '::']],
+]);
 
-/** Returns one listening server per address. localhost means 127.0.0.1, plus ::1 on the same port if the machine has IPv6. */
+/** Returns one listening server per address. The IPv6 address of localhost or 0.0.0.0 is left out if the machine has no IPv6. */
 export async function bindUrl<S extends Server>(options: BindOptions, make: (url: string) => S): Promise<readonly S[]> {
 	const { url } = options;
 	if (UNIX.test(url)) {
 		return [await bindPath(options, url.replace(UNIX, ''), make)];
 	}
 	const { host, port } = hostPortOf(new URL(url));
-	if (host !== 'localhost') {
-		return [await bind(options, { host, port }, make(url))];
+	// If the option lists both 0.0.0.0 and an IPv6 address for a port, each URL serves only its own family.
+	const listed = hostsOnPort(options.urls ?? [], port);
+	const both = host === ALL_IPV4 && listed.some(isIPv6) ? undefined : BOTH_FAMILIES.get(host);
+	if (both === undefined) {
+		return [await bind(options, { host, port, ipv6Only: host === '::' && listed.includes(ALL_IPV4) }, make(url))];
 	}
-	const first = await bind(options, { host: '127.0.0.1', port }, make(url));
+	const first = await bind(options, { host: both[0], port }, make(url));
 	try {
-		return [first, await bind(options, { host: '::1', port: boundPort(first) }, make(url))];
+		return [first, await bind(options, { host: both[1], port: boundPort(first), ipv6Only: true }, make(url))];
 	} catch (error) {
 		if (error instanceof FatalError && isOneOf(error.cause, ['EADDRNOTAVAIL', 'EAFNOSUPPORT'])) {
 			return [first];
@@ -37,6 +48,16 @@ export async function bindUrl<S extends Server>(options: BindOptions, make: (url
 		first.close();
 		throw error;
 	}
+}
+
+function hostsOnPort(urls: readonly string[], port: number): readonly string[] {
+	const addresses = urls.filter((url) => !UNIX.test(url)).map((url) => hostPortOf(new URL(url)));
+	return addresses.filter((address) => address.port === port && port !== 0).map(({ host }) => host);
+}
+
+/** The `host` option for a server with a single socket. Without a host, Node listens on IPv4 and, if the machine has it, on IPv6. */
+export function dualStackHost(host: string): { readonly host?: string } {
+	return host === ALL_IPV4 ? {} : { host };
 }
 
 /** Binds either all URLs or none. */

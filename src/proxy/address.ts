@@ -1,7 +1,9 @@
 /** Helpers for host:port addresses. Also rejects a proxy that is its own endpoint, because it would forward requests in an endless loop. */
+
 import { lookup } from 'node:dns/promises';
 import { networkInterfaces } from 'node:os';
 import { FatalError } from '../base/exit-codes.ts';
+import { canonicalAddress } from '../base/ip-address.ts';
 
 export interface HostPort {
 	/** A host name or IP address. IPv6 addresses have no brackets. */
@@ -33,13 +35,13 @@ export async function rejectSelfEndpoint(what: 'gateway' | 'proxy', listen: Host
 async function ownAddresses(host: string): Promise<readonly string[]> {
 	const named = await addressesOf(host);
 	return named.some((address) => ALL_ADDRESSES.includes(address))
-		? [...named, ...Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address))]
+		? [...ALL_ADDRESSES, ...Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address))]
 		: named;
 }
 
 async function addressesOf(host: string): Promise<readonly string[]> {
 	try {
-		return (await lookup(host, { all: true })).map(({ address }) => address);
+		return (await lookup(host, { all: true })).map(({ address }) => canonicalAddress(address));
 	} catch {
 		// Not an error: the name may become resolvable after startup.
 		return [];

@@ -3,6 +3,7 @@ import type { NeededProgram } from '../setup.ts';
 
 const IP: NeededProgram = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
 const NFT: NeededProgram = { program: 'nft', arguments: ['--version'], package: 'nftables' };
+const CC: NeededProgram = { program: 'cc', arguments: ['--version'], package: 'gcc' };
 
 export const NETWORK_ROWS = {
 	'dns-outage': {
@@ -20,6 +21,14 @@ export const NETWORK_ROWS = {
 		environment: {},
 		inBothPlacements: true,
 		programs: [IP, NFT],
+	},
+	listeners: {
+		shows:
+			'every listener of the member, the proxy and the gateway on 0.0.0.0 serves IPv4 and IPv6, and starts on a machine without IPv6. Needs root',
+		files: ['test/proofs/network/listeners.test.ts'],
+		environment: {},
+		inBothPlacements: true,
+		programs: [IP, CC],
 	},
 	resets: {
 		shows:

@@ -1,7 +1,9 @@
 /** Checks at first startup that this member's URLs in --initial-cluster match --initial-advertise-peer-urls. Uses DNS if the host names differ. */
+
 import { lookup } from 'node:dns/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { FatalError } from '../../base/exit-codes.ts';
+import { canonicalAddress, hasCommonUrl } from '../../base/ip-address.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Config } from '../../config/config.ts';
 import { mayBeSameUrl, splitUrl } from '../../config/urls.ts';
@@ -18,11 +20,11 @@ export const SYSTEM_RESOLVER: Resolver = {
 	attempts: 30,
 };
 
-/** Makes no DNS query for identical URLs. Throws FatalError bad_config on a mismatch. */
+/** Makes no DNS query for URLs that differ at most in the spelling of an address. Throws FatalError bad_config on a mismatch. */
 export async function checkOwnPeerUrls(config: Config, resolver = SYSTEM_RESOLVER): Promise<void> {
 	const { name, initialCluster, initialAdvertisePeerUrls: advertised } = config;
 	const listed = initialCluster.find((member) => member.name === name)?.urls ?? [];
-	for (const url of listed.filter((each) => !advertised.includes(each))) {
+	for (const url of listed.filter((each) => !hasCommonUrl([each], advertised))) {
 		const own = await addressesOf(url, resolver);
 		const others = await Promise.all(advertised.filter((each) => mayBeSameUrl(each, url)).map((each) => addressesOf(each, resolver)));
 		if (!others.flat().some((address) => own.includes(address))) {
@@ -35,7 +37,7 @@ export async function checkOwnPeerUrls(config: Config, resolver = SYSTEM_RESOLVE
 async function addressesOf(url: string, resolver: Resolver): Promise<readonly string[]> {
 	for (let attempt = 1; ; attempt++) {
 		try {
-			return await resolver.addressesOf(splitUrl(url)?.host ?? '');
+			return (await resolver.addressesOf(splitUrl(url)?.host ?? '')).map(canonicalAddress);
 		} catch (error) {
 			if (attempt >= resolver.attempts) {
 				const problem = `${url} cannot be resolved: ${reasonOf(error)}`;

@@ -1,4 +1,5 @@
 /** Derives the founding members of a cluster from DNS SRV records. srv-lookup.ts makes the DNS queries. */
+import { canonicalAddress } from '../../base/ip-address.ts';
 import type { ClusterMember } from '../../config/initial-cluster.ts';
 import { parseInitialCluster } from '../../config/initial-cluster.ts';
 
@@ -27,7 +28,7 @@ export function clusterOfTargets(targets: readonly SrvTarget[], own: { readonly 
 	let number = 0;
 	for (const { scheme, host, port, addresses } of targets) {
 		const target = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
-		const url = addresses.map((address) => ownUrls.get(`${address} ${port}`)).find((each) => each !== undefined);
+		const url = addresses.map((address) => ownUrls.get(`${canonicalAddress(address)} ${port}`)).find((each) => each !== undefined);
 		if (url === undefined) {
 			number += String(number) === own.name ? 1 : 0;
 			parts.push(`${number}=${target}`);
@@ -51,5 +52,5 @@ export function clusterOfTargets(targets: readonly SrvTarget[], own: { readonly 
 }
 
 function addressKey(address: string, { port, protocol }: URL): string {
-	return `${address} ${port === '' ? (protocol === 'https:' ? 443 : 80) : port}`;
+	return `${canonicalAddress(address)} ${port === '' ? (protocol === 'https:' ? 443 : 80) : port}`;
 }

@@ -2,9 +2,11 @@
  * The routes of the peer port: HTTP upgrades to Raft message streams, snapshots, RPCs between members, and the public routes that etcd's tools use.
  * Untrusted clients may be able to reach the port, so the sender is checked against the member list (roster.ts) before a request body is read.
  */
+
 import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Slot } from '../../base/brand.ts';
+import { canonicalAddress } from '../../base/ip-address.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
@@ -249,6 +251,6 @@ function ownHeaderLines(ports: PeerServerPorts): string[] {
 }
 
 function logRefusal(ports: PeerServerPorts, request: IncomingMessage, reason: string): void {
-	const remote = request.socket.remoteAddress ?? '';
+	const remote = canonicalAddress(request.socket.remoteAddress ?? '');
 	ports.logger.log('warn', 'rejected a request from a peer', { remote, path: request.url ?? '', reason });
 }

@@ -1,7 +1,9 @@
 /** etcd's additional checks on a certificate signed by a trusted CA: revocation, allowed names, and whether it matches the remote address. */
+
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { DetailedPeerCertificate } from 'node:tls';
+import { canonicalAddress } from '../../base/ip-address.ts';
 import type { TlsSettings } from '../../config/settings/tls.ts';
 
 /** DNS lookups through the system's resolver. */
@@ -73,7 +75,7 @@ export async function refusalOfAddress(certificate: X509Certificate, address: st
 	if (addresses.length === 0 && names.length === 0) {
 		return 'the certificate has no subject alternative name';
 	}
-	const unmapped = address.replace(/^::ffff:(?=\d+\.)/, '');
+	const unmapped = canonicalAddress(address);
 	if (certificate.checkIP(unmapped) !== undefined || (names.length > 0 && (await isAddressOf(unmapped, names, lookups)))) {
 		return null;
 	}
@@ -109,7 +111,7 @@ async function isAddressOf(address: string, names: readonly string[], lookups: L
 	const wildcards = names.filter((name) => name.startsWith('*.')).map((name) => name.slice(1));
 	const whole = names.filter((name) => !name.startsWith('*.'));
 	const found = await Promise.all(whole.map((name) => lookups.addressesOf(name)));
-	if (found.flat().includes(address)) {
+	if (found.flat().map(canonicalAddress).includes(address)) {
 		return true;
 	}
 	const reverse = (await lookups.namesOf(address)).map((name) => name.replace(/\.$/, ''));

@@ -2,8 +2,10 @@
  * A TLS server that hands each connection to a callback once the handshake is complete and the client certificate, if required, has passed all
  * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in client-listener.ts and peers/listen.ts.
  */
+
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { canonicalAddress } from '../../base/ip-address.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { SYSTEM_LOOKUPS } from '../lookups.ts';
 import type { TlsAcceptor } from '../protocol-sniffer.ts';
@@ -139,7 +141,8 @@ function reasonOfRefusal(socket: TLSSocket): string {
 
 function clientOf(socket: TLSSocket): { readonly remote: string; readonly serverName: string } {
 	const { remoteAddress = '', remotePort, servername } = socket;
-	const host = remoteAddress.includes(':') ? `[${remoteAddress}]` : remoteAddress;
+	const address = canonicalAddress(remoteAddress);
+	const host = address.includes(':') ? `[${address}]` : address;
 	return { remote: remotePort === undefined ? host : `${host}:${remotePort}`, serverName: typeof servername === 'string' ? servername : '' };
 }
 

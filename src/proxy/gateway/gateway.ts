@@ -2,6 +2,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { FatalError } from '../../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../../base/limits.ts';
+import { dualStackHost } from '../../net/bind-url.ts';
 import { affordableConnections } from '../../net/descriptor-limit.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { formatAddress, type HostPort, rejectSelfEndpoint } from '../address.ts';
@@ -66,7 +67,7 @@ export async function openGateway({ host, port, retryMilliseconds }: GatewayOpti
 		}
 	}, retryMilliseconds);
 	return {
-		address: addressOf(server),
+		address: addressOf(server, host),
 		close: async () => {
 			clearInterval(timer);
 			const closed = new Promise((resolve) => server.close(resolve));
@@ -124,11 +125,13 @@ function listen(server: Server, { host, port }: HostPort): Promise<void> {
 			const message = `--listen-addr=${formatAddress({ host, port })}: cannot listen (${cause.code}): the address must be local and not in use`;
 			reject(new FatalError('listen_failed', message, { cause }));
 		});
-		server.listen({ host, port, exclusive: true, backlog: LISTEN_BACKLOG }, resolve);
+		server.listen({ ...dualStackHost(host), port, exclusive: true, backlog: LISTEN_BACKLOG }, resolve);
 	});
 }
 
-function addressOf(server: Server): string {
+function addressOf(server: Server, host: string): string {
 	const address = server.address();
-	return typeof address === 'object' && address !== null ? formatAddress({ host: address.address, port: address.port }) : '';
+	return typeof address === 'object' && address !== null
+		? formatAddress({ host: host === '0.0.0.0' ? host : address.address, port: address.port })
+		: '';
 }

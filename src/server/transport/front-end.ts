@@ -370,7 +370,7 @@ function refusalReporter(logger: Logger, audit: Audit | null, connections: Refus
 	const refusals = new RefusalLog(logger, 'client');
 	return (request, reason) => {
 		const { method = 'GET', url = '/', socket } = request;
-		refusals.log({ remote: socket.remoteAddress ?? '', serverName: '', reason });
+		refusals.log({ remote: addressOf(socket), serverName: '', reason });
 		auditRejectedOrigin(audit, { from: addressOf(socket), what: `${method} ${pathOf(url)}` }, reason);
 		return connections.add(socket);
 	};

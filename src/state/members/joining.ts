@@ -2,7 +2,9 @@
  * Decides whether a member with an empty data directory may start, based on what its peers report. A joining member also learns its member ID and
  * slot (Raft ID) here. A member that has run before is rejected: it has forgotten its votes and acknowledged entries, which is unsafe in Raft.
  */
+
 import { FatalError } from '../../base/exit-codes.ts';
+import { areSameUrls } from '../../base/ip-address.ts';
 
 /** A member as reported by a peer. */
 export interface ReportedMember {
@@ -91,7 +93,8 @@ function refused(problem: string): JoinMatch {
 	return { ok: false, problem };
 }
 
+/** The exact spelling comes first, because a cluster accepts two members whose URLs differ only in the spelling of an address. */
 function find(members: readonly ReportedMember[], urls: readonly string[]): ReportedMember | undefined {
 	const wanted = [...urls].sort().join();
-	return members.find(({ peerUrls }) => [...peerUrls].sort().join() === wanted);
+	return members.find(({ peerUrls }) => [...peerUrls].sort().join() === wanted) ?? members.find(({ peerUrls }) => areSameUrls(peerUrls, urls));
 }

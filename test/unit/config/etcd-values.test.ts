@@ -147,6 +147,16 @@ test('config: etcd values: an invalid --initial-cluster is rejected on first sta
 	}
 });
 
+test('config: etcd values: --initial-cluster may spell the advertised IPv6 address differently, and keeps its spelling', async () => {
+	const listed = 'http://[FD00:0000:0:f7:0:0:0:0e5f]:2380';
+	const configOf = (host: string) => served([`--initial-advertise-peer-urls=http://${host}:2380`, `--initial-cluster=default=${listed}`]).config;
+	const resolver = { attempts: 1, addressesOf: async (host: string) => [host === 'm1.test' ? 'fd00:0:0:f7::e5f' : host] };
+	await checkOwnPeerUrls(configOf('[fd00:0:0:f7::e5f]'), resolver);
+	await checkOwnPeerUrls(configOf('m1.test'), resolver);
+	await assert.rejects(checkOwnPeerUrls(configOf('[fd00:0:0:f7::e60]'), resolver), { reason: 'bad_config' });
+	assert.deepEqual(configOf('m1.test').initialCluster[0]?.urls, [listed]);
+});
+
 test('config: etcd values: --initial-cluster may use a host name that resolves to the advertised address', async () => {
 	const { config } = served(['--initial-advertise-peer-urls=http://127.0.0.2:2380', '--initial-cluster=default=http://m1.test:2380']);
 	const resolving = (address: string) => ({ attempts: 1, addressesOf: async (host: string) => [host === 'm1.test' ? address : host] });

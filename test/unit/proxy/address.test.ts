@@ -20,3 +20,9 @@ test('proxy: address: listening on the address of the default endpoint is reject
 	assert.ok(wanted.kind === 'start');
 	await assert.rejects(readSettings(wanted.flags), /must not be the proxy itself \(--listen-addr=127.0.0.1:2379\)/);
 });
+
+test('proxy: address: an IPv6 endpoint is recognized as the proxy itself in any spelling', async () => {
+	for (const host of ['::1', '0.0.0.0']) {
+		await assert.rejects(rejectSelfEndpoint('proxy', { host, port: 2379 }, [{ host: '0:0::01', port: 2379 }]), /must not be the proxy itself/);
+	}
+});

@@ -1,4 +1,5 @@
 /** The `member add --join` command: adds a learner, and prints a one-time token that the new machine uses to join the cluster. */
+import { areSameUrls } from '../../../base/ip-address.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { formatOf } from '../global-flags.ts';
 import { memberText } from '../ids.ts';
@@ -20,7 +21,7 @@ export async function addByToken(context: Context, name: string, peerUrls: reado
 	await checkInvitation(context, name, peerUrls);
 	await checkAlarms(session, null);
 	const before = (await session.call(CLUSTER.list, { linearizable: true })).message.members ?? [];
-	const others = before.filter(({ peerURLs }) => peerURLs?.join() !== peerUrls.join());
+	const others = before.filter(({ peerURLs }) => !areSameUrls(peerURLs ?? [], peerUrls));
 	if (others.some((member) => member.name === name)) {
 		throw new Failure(EXIT.badArguments, `${name}: a member with this name already exists`);
 	}

@@ -10,6 +10,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { INVITATIONS, type Invitation } from '../../../base/invitations.ts';
+import { areSameUrls } from '../../../base/ip-address.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -120,8 +121,7 @@ function optionsOf(
 	clientUrls: readonly string[],
 	addresses: readonly string[],
 ): JoinBundle['options'] {
-	const isNew = (urls: readonly string[]): boolean => urls.join() === peerUrls.join();
-	const others = members.filter(({ peerURLs }) => !isNew(peerURLs ?? []));
+	const others = members.filter(({ peerURLs }) => !areSameUrls(peerURLs ?? [], peerUrls));
 	const listed = others.flatMap(({ ID, peerURLs }) => (peerURLs ?? []).map((url) => `${memberText(ID)}=${url}`));
 	return {
 		name,
@@ -136,7 +136,7 @@ function optionsOf(
 	};
 }
 
-/** Returns the listen URL for an advertised URL. A listener cannot bind to a host name, so any name but localhost is replaced by 0.0.0.0. */
+/** Returns the listen URL for an advertised URL. A listener cannot bind to a host name, so any name but localhost is replaced by 0.0.0.0 (IPv4 and IPv6). */
 function listenUrl(text: string): string {
 	const url = new URL(text);
 	const host = url.hostname.replace(/^\[(.*)\]$/, '$1');

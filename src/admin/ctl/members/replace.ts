@@ -3,7 +3,9 @@
  * member, so the number of voters never drops. The exception is a new member that reuses the old address: the old member must be removed first.
  * Each step is chosen from the current member list. This covers lost responses. It also supports etcd, where promotion and removal are separate.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCommonUrl } from '../../../base/ip-address.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { untilSignal } from '../concurrency/signals.ts';
@@ -94,7 +96,7 @@ function planOf({ args, flags }: Context, members: readonly Member[]): Plan {
 		return { old, name: learner.name ?? '', peerUrls: learner.peerURLs ?? [], learner, isRebuilt: false };
 	}
 	const peerUrls = given === '' ? (old.peerURLs ?? []) : given.split(',');
-	const isRebuilt = peerUrls.some((url) => old.peerURLs?.includes(url));
+	const isRebuilt = hasCommonUrl(peerUrls, old.peerURLs ?? []);
 	const name = newName ?? (isRebuilt ? old.name : '');
 	if (!name) {
 		throw new Failure(EXIT.badArguments, `the new member needs a name: quorate member replace ${wanted} NAME --peer-urls ${given}`);

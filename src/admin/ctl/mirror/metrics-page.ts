@@ -37,7 +37,8 @@ export async function serveMetrics(address: string, figures: () => MirrorFigures
 	await new Promise<void>((resolve, reject) => {
 		// Once the server is listening, errors such as EMFILE affect only one incoming connection and are ignored.
 		server.on('error', (error) => reject(new Failure(EXIT.badArguments, `--listen-metrics-url=${address}: ${error.message}`)));
-		server.listen(port, hostname, resolve);
+		// Without a host, Node listens on IPv4 and, if the machine has it, on IPv6.
+		server.listen(port, hostname === '0.0.0.0' ? undefined : hostname, resolve);
 	});
 	return server;
 }

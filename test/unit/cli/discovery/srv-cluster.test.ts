@@ -39,3 +39,8 @@ test('discovery: SRV: without records there is no cluster', () => {
 	const cluster = clusterOfTargets([], { name: 'me', urls: [{ url: 'http://10.0.0.1:2380', addresses: ['10.0.0.1'] }] });
 	assert.match(cluster.ok ? '' : cluster.problem, /no records found/);
 });
+
+test('discovery: SRV: the local member is recognized by its IPv6 address in any spelling', () => {
+	const cluster = clusterOfTargets([TWO], { name: 'me', urls: [{ url: 'http://[FD00:0::02]:2380', addresses: ['FD00:0::02'] }] });
+	assert.deepEqual(cluster, { ok: true, members: [{ name: 'me', urls: ['http://b.example.com:2380'] }] });
+});

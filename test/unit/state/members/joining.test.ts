@@ -80,3 +80,12 @@ test('members: joining: a member with a join token is matched despite its outdat
 	assert.ok(found.ok);
 	assert.equal(found.member.id, '3');
 });
+
+test('members: joining: an IPv6 address matches in any spelling, and the exact spelling comes first', () => {
+	const members = ['http://[fd00::1]:2380', 'http://[FD00::01]:2380'].map((url, i) => ({ id: `${i + 1}`, slot: i + 1, name: '', peerUrls: [url] }));
+	const idOf = (url: string): string | null => {
+		const found = matchMember({ name: 'a', initialCluster: [{ name: 'a', urls: [url] }], isOldList: true }, { clusterId: 'c1', members });
+		return found.ok ? found.member.id : null;
+	};
+	assert.deepEqual(['http://[fd00:0::1]:2380', 'http://[FD00::01]:2380', 'http://[fd00::2]:2380'].map(idOf), ['1', '2', null]);
+});
