@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { test } from 'node:test';
 import { underLoad } from '../../cluster/follower-load.ts';
-import { isolate } from '../../helm/network.ts';
 import { delay } from '../../support/eventually.ts';
-import { accessTo, failDns, linesOf, withNamedCluster } from './named-cluster.ts';
+import { accessTo, failDns, isolateWithDns, linesOf, withNamedCluster } from './named-cluster.ts';
 
-isolate();
+isolateWithDns();
 
 const SECONDS = Number(process.env['SOAK_SECONDS'] ?? 30);
 const FAILURES = ['silence', 'SERVFAIL', 'NXDOMAIN'] as const;

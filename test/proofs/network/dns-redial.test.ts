@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { underLoad } from '../../cluster/follower-load.ts';
-import { isolate, NODE_ADDRESS } from '../../helm/network.ts';
+import { NODE_ADDRESS } from '../../helm/network.ts';
 import { DnsServer } from '../../support/dns-server.ts';
 import { eventually } from '../../support/eventually.ts';
 import { lastEntryOf, untilLogCompacted } from '../../support/log-start.ts';
 import { type Member, startMember } from '../../support/member.ts';
-import { accessTo, allLinksUp, DOMAIN, failDns, linesOf, mountSystemFiles, type NamedCluster, withNamedCluster } from './named-cluster.ts';
+import { accessTo, allLinksUp, DOMAIN, failDns, isolateWithDns, linesOf, type NamedCluster, withNamedCluster } from './named-cluster.ts';
 import { resetPeers } from './resets.ts';
 
-isolate();
+isolateWithDns();
 
 /** Longer than the probe interval, so that idle connections are reset too. */
 const RESET_MS = 2_500;
@@ -81,7 +81,6 @@ test('network: DNS silence: SIGTERM stops a member cleanly during a lookup', asy
 });
 
 test('network: DNS silence: SIGTERM stops a member cleanly while it looks up its backup target', async (t) => {
-	mountSystemFiles();
 	const dns = await DnsServer.start({ srv: {}, a: {} }, { host: NODE_ADDRESS, port: 53 });
 	t.after(() => dns.stop());
 	dns.failure = 'silence';

@@ -1,10 +1,10 @@
-/** Three members with mutual peer TLS, each in its own network namespace, that find each other through a DNS server of the test. Call `isolate` first. */
+/** Three members with mutual peer TLS, each in its own network namespace, that find each other through a DNS server of the test. Call `isolateWithDns` first. */
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Access } from '../../cluster/follower-load.ts';
-import { addPodNetwork, NODE_ADDRESS, type PodNetwork } from '../../helm/network.ts';
+import { addPodNetwork, isolate, NODE_ADDRESS, type PodNetwork } from '../../helm/network.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { Cluster } from '../../support/cluster.ts';
 import { type DnsFailure, DnsServer } from '../../support/dns-server.ts';
@@ -33,7 +33,6 @@ export interface NamedCluster {
 /** Uses the default election timeout. The certificate of m3 has a wildcard, which the other members check with a reverse lookup. */
 export async function withNamedCluster(flags: Readonly<Record<string, string>>, work: (named: NamedCluster) => Promise<void>): Promise<void> {
 	const directory = makeTempDirectory('named');
-	mountSystemFiles();
 	const pki = await TestPki.make();
 	const hosts = ['m1', 'm2', 'm3'].map((name) => {
 		const pod = addPodNetwork();
@@ -65,8 +64,9 @@ export async function withNamedCluster(flags: Readonly<Record<string, string>>, 
 	}
 }
 
-/** The mounts are visible only in the mount namespace of the test. */
-export function mountSystemFiles(): void {
+/** Like `isolate`, and points the resolver at the DNS server of the test. The mounts are visible only in the mount namespace of the test. */
+export function isolateWithDns(): void {
+	isolate();
 	assert.equal(process.pid, 1, 'the test is not isolated');
 	const directory = makeTempDirectory('etc');
 	for (const [name, text] of Object.entries(SYSTEM_FILES)) {

@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { test } from 'node:test';
 import { underLoad } from '../../cluster/follower-load.ts';
-import { isolate } from '../../helm/network.ts';
 import { delay } from '../../support/eventually.ts';
-import { accessTo, allLinksUp, linesOf, withNamedCluster } from './named-cluster.ts';
+import { accessTo, allLinksUp, isolateWithDns, linesOf, withNamedCluster } from './named-cluster.ts';
 import { resetPeers } from './resets.ts';
 
-isolate();
+isolateWithDns();
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 const RESET_MS = 150;

@@ -6,19 +6,18 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { lookupPeer } from '../../../src/net/lookups.ts';
-import { isolate, NODE_ADDRESS } from '../../helm/network.ts';
+import { NODE_ADDRESS } from '../../helm/network.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { DnsServer } from '../../support/dns-server.ts';
 import { eventually } from '../../support/eventually.ts';
-import { mountSystemFiles } from './named-cluster.ts';
+import { isolateWithDns } from './named-cluster.ts';
 
-isolate();
+isolateWithDns();
 
 /** More than the pool has threads. */
 const NAMES = 64;
 
 test('network: DNS silence: fsyncs and hashes finish while more lookups hang than the thread pool has threads', async () => {
-	mountSystemFiles();
 	const dns = await DnsServer.start({ srv: {}, a: {} }, { host: NODE_ADDRESS, port: 53 });
 	dns.failure = 'silence';
 	let ended = 0;
