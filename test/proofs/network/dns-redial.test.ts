@@ -85,7 +85,8 @@ test('network: DNS silence: SIGTERM stops a member cleanly while it looks up its
 	t.after(() => dns.stop());
 	dns.failure = 'silence';
 	const bucket = { 'backup-target': 's3://backups', 'backup-s3-endpoint': 'http://s3.test:9000', 'backup-s3-region': 'test' };
-	const env = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
+	// With five attempts, a lookup takes longer than `stop` waits.
+	const env = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test', RES_OPTIONS: 'attempts:5' };
 	const member = await startMember({ flags: { ...bucket, 'backup-log-interval': '1s' }, env });
 	t.after(() => member.kill());
 	// The resolver repeats a query after 5 s. By then, the thread of the log archive has started its lookup too.
