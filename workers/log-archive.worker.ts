@@ -15,12 +15,15 @@ export default async function run(task: ArchiveTask): Promise<void> {
 	const { openJsonLogger } = await import('../src/runtime/logging/json-logger.ts');
 	const { readRestoreMarker } = await import('../src/admin/backups/restores/marker.ts');
 	const { openLogStatusChannel } = await import('../src/admin/backups/schedule/log-health.ts');
+	const { readRestores } = await import('../src/admin/backups/restores/records.ts');
+	const { SYSTEM_CLOCKS } = await import('../src/admin/backups/clock.ts');
 	const { port, beatMilliseconds } = task;
-	const { target } = createTarget(task.targetSettings);
+	const { target, raw } = createTarget(task.targetSettings);
 	const logger = openJsonLogger(task.logLevel, 'moments', task.logging);
 	const importedAt = readRestoreMarker(task.dataDirectory)?.importedAt ?? 0;
 	const figures = openLogStatusChannel(task.dataDirectory);
-	const archive = new LogArchive({ ...task, importedAt }, { target, logger, now: () => Date.now(), random: () => randomInt(2 ** 32) });
+	const ports = { ...SYSTEM_CLOCKS, target, logger, restores: () => readRestores(raw), random: () => randomInt(2 ** 32) };
+	const archive = new LogArchive({ ...task, importedAt }, ports);
 	const pollTimer = setInterval(() => archive.poll(), POLL_MILLISECONDS);
 	const end = new AbortController();
 	void once(port, 'message').then(() => end.abort());

@@ -1,8 +1,8 @@
 /** `quorate import --from TARGET`: point-in-time recovery (PITR) into a new data directory. admin/backups/pitr/restore.ts does the restore. */
 
+import type { BaseName } from '../admin/backups/archive-names.ts';
 import { readCoverage } from '../admin/backups/pitr/archiver-record.ts';
 import { describeCoverage, showTime } from '../admin/backups/pitr/catalog.ts';
-import type { BaseName } from '../admin/backups/pitr/names.ts';
 import { type Restored, RevisionInOtherBase, readChains, restoreToPoint } from '../admin/backups/pitr/restore.ts';
 import { writeRestoreMarker } from '../admin/backups/restores/marker.ts';
 import { readRestores } from '../admin/backups/restores/records.ts';
@@ -27,6 +27,9 @@ export async function importRecoveryPoint(args: RestoreArguments): Promise<void>
 	try {
 		const restored = await restore(args, await openTarget(args.target));
 		writeRestoreMarker(args.config.dataDir, restored);
+		for (const warning of restored.warnings) {
+			writeLine(`quorate: warning: ${warning}`);
+		}
 		process.stdout.write(summary(args, restored));
 	} catch (error) {
 		throw error instanceof TargetError ? new FatalError(error.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', error.message) : error;
@@ -34,15 +37,16 @@ export async function importRecoveryPoint(args: RestoreArguments): Promise<void>
 }
 
 async function restore({ config, point, withoutAuth, bumpRevision }: RestoreArguments, { target, raw }: OpenedTarget): Promise<Restored> {
+	const restores = await readRestores(raw);
 	if (point === null) {
-		const chains = await readChains(target);
-		const available = chains.length === 0 ? 'the target has no log archive' : describeCoverage(chains, await readCoverage(target));
+		const covered = await readCoverage(target);
+		const chains = await readChains(target, covered, restores);
+		const available = chains.length === 0 ? 'the target has no log archive' : describeCoverage(chains, covered);
 		throw new FatalError('bad_flag', `--from requires a backup name, or a recovery point given by --at TIME or --at-revision REVISION: ${available}`);
 	}
 	const progress = throttleProgress((done, of) =>
 		writeLine(`quorate: replayed ${done.toLocaleString('en')} of ${of.toLocaleString('en')} log entries`),
 	);
-	const restores = await readRestores(raw);
 	const stateOf = ({ revision, hash, index, term }: Restored) => ({
 		source: `archived log at revision ${revision} with hash ${hash}, entry ${index} of term ${term}`,
 		bumpRevision,

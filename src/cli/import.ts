@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { withCleanup } from '../admin/backups/cleanup.ts';
+import type { RestorePoint } from '../admin/backups/restores/lineage.ts';
 import { writeRestoreMarker } from '../admin/backups/restores/marker.ts';
 import { runWork } from '../admin/backups/run.ts';
 import { FatalError } from '../base/exit-codes.ts';
@@ -52,12 +53,15 @@ export async function importBackup(args: Extract<ImportArguments, { kind: 'impor
 		throw new FatalError(outcome.kind === 'settings' ? 'bad_config' : 'snapshot_unusable', outcome.reason);
 	}
 	process.stdout.write(`Found ${outcome.value.name}\n`);
-	const { restoredAt = 0 } = outcome.value;
+	const { name, at, restoredAt = 0, warnings = [] } = outcome.value;
+	for (const warning of warnings) {
+		writeLine(`quorate: warning: ${warning}`);
+	}
 	if (args.file === 'latest' && Date.now() - restoredAt < RECENT_RESTORE_MILLISECONDS) {
 		const made = `this backup was made after the restore of ${new Date(restoredAt).toISOString()}`;
 		writeLine(`quorate: warning: ${made}. A member of that restored cluster must import the same backup as the others, selected by name`);
 	}
-	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), outcome.value.at));
+	process.stdout.write(await importFile({ ...args, file }, openAndRemove(file), { stateAt: at, source: name }));
 }
 
 /** Unlinks the file once it is open, so that it is not left behind if the process crashes. */
@@ -69,11 +73,11 @@ function openAndRemove(file: string): EtcdSnapshotFile {
 	}
 }
 
-/** `stateAt` is the time at which the snapshot was made, if known. Returns a summary for the user. */
+/** `origin` is the date and name of the backup, if the file is one. Returns a summary for the user. */
 export async function importFile(
 	args: Extract<ImportArguments, { kind: 'import' }>,
 	file = new EtcdSnapshotFile(args.file),
-	stateAt: number | null = null,
+	origin: Omit<RestorePoint, 'revision'> = { stateAt: null },
 ): Promise<string> {
 	try {
 		if (!args.skipHashCheck) {
@@ -83,7 +87,7 @@ export async function importFile(
 		const status = withPathInErrors(args.file, () => runToCompletion(inspectSnapshot(reader, reporter('checked'))));
 		const imported = args.withoutAuth ? { ...status, auth: null } : status;
 		const revision = await makeDirectory(args, reader, imported);
-		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), stateAt });
+		writeRestoreMarker(args.config.dataDir, { revision: storeRevisionOf(reader, status), ...origin });
 		return summary(args, imported, revision);
 	} finally {
 		file.close();

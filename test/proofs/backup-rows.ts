@@ -19,4 +19,12 @@ export const BACKUP_ROWS = {
 		files: ['test/clients/restore-pages.test.ts'],
 		environment: {},
 	},
+	'wrong-clocks': {
+		shows:
+			'clocks of one member and of all, hours ahead and behind, then corrected: backups continue, none is wrongly deleted, `latest` and point-in-time restores are right',
+		files: ['test/proofs/wrong-clocks.test.ts'],
+		environment: {},
+		inBothPlacements: true,
+		programs: [{ program: 'faketime', arguments: ['+0 days', 'true'], package: 'faketime' }],
+	},
 } as const;

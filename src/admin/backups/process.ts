@@ -5,6 +5,7 @@
  */
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { SYSTEM_CLOCKS } from './clock.ts';
 import type { Job, Outcome } from './run.ts';
 import { reasonWithCause, TargetError } from './targets/error.ts';
 import type { BackupProgress } from './work/progress.ts';
@@ -36,7 +37,7 @@ async function perform(job: Job): Promise<Outcome> {
 		case 'make':
 			return {
 				ok: true,
-				value: await (await import('./work/make.ts')).makeBackup(job, Date.now, (progress) => writeLine(STANDARD_OUTPUT, progress)),
+				value: await (await import('./work/make.ts')).makeBackup(job, SYSTEM_CLOCKS, (progress) => writeLine(STANDARD_OUTPUT, progress)),
 			};
 		case 'newest':
 			return { ok: true, value: await (await import('./work/queries.ts')).findNewest(job) };

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
+import type { Dated } from './work/listing.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
 import type { BackupProgress, ReportBackup } from './work/progress.ts';
 
@@ -22,16 +23,27 @@ export interface ListedBackup {
 	readonly isEncrypted: boolean;
 	/** True if a restore rolled back writes that this backup contains. Absent in responses from older members, which do not track restores. */
 	readonly isAbandoned?: boolean;
-	/** Time of the last restore before this backup, or 0 if there was none. Absent in responses from older members. */
+	/** The backup's history: the time of the last restore before the backup, or 0 if there was none. Absent in responses from older members. */
 	readonly restoredAt?: number;
 }
 
-export interface FindNewestJob {
+export interface ChosenBackup extends ListedBackup {
+	/** Doubts about the backup's date. Absent in responses from older members. */
+	readonly warnings?: readonly string[];
+}
+
+/** Evidence of a restore. The job records the restore at the target before it looks for the newest backup. */
+export interface RestoreEvidence {
+	/** The markers of the members that were imported. Their restore may already be recorded. */
+	readonly markers: readonly RestoreMarker[];
+	/** The cluster's revision if it is below that of the newest backup, which proves a restore that is not recorded. Otherwise null. */
+	readonly rolledBackTo: number | null;
+}
+
+export interface FindNewestJob extends RestoreEvidence {
 	readonly task: 'newest';
 	readonly settings: BackupTargetSettings;
 	readonly clusterId: string;
-	/** The restore that created this cluster, or null. The job records this restore at the target before it looks for the newest backup. */
-	readonly marker: RestoreMarker | null;
 }
 export interface ListJob {
 	readonly task: 'list';
@@ -62,10 +74,10 @@ export type Job = MakeJob | FindNewestJob | ListJob | GetJob | VerifyJob | SendJ
 export interface JobResults {
 	readonly make: MadeBackup;
 	/** The newest backup, or null if none was made since the last restore. */
-	readonly newest: ListedBackup | null;
+	readonly newest: (ListedBackup & { readonly lastDated?: Dated | null }) | null;
 	readonly list: { readonly place: string; readonly backups: readonly ListedBackup[] };
-	readonly get: ListedBackup;
-	readonly verify: ListedBackup;
+	readonly get: ChosenBackup;
+	readonly verify: ChosenBackup;
 	readonly send: ListedBackup;
 }
 

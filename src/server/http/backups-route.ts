@@ -66,7 +66,12 @@ export function backupRoutes(backups: BackupOperations, worker: Pick<ApiWorker, 
 		} else if (path === '/backups/list') {
 			bounded(response, async () => sendOutcome(response, await backups.list()));
 		} else if (path === '/backups/verify') {
-			bounded(response, async () => sendOutcome(response, await backups.verify(name, parameters.get('restore') === 'true')));
+			const restore = parameters.get('restore') ?? 'false';
+			if (restore === 'true' || restore === 'false') {
+				bounded(response, async () => sendOutcome(response, await backups.verify(name, restore === 'true')));
+			} else {
+				sendText(response, 400, `restore=${JSON.stringify(restore)}: must be true or false\n`);
+			}
 		} else if (path === '/backups/file') {
 			bounded(response, () => send(response, backups.send(name)));
 		} else {

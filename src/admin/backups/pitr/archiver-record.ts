@@ -8,10 +8,10 @@ import type { Index } from '../../../base/brand.ts';
 import { decodeCommand } from '../../../protocol/command.ts';
 import { encodeEntry } from '../../../storage/wal/layout.ts';
 import type { LogColumns } from '../../../storage/wal/log-store.ts';
+import { ARCHIVER_RECORD_NAME, type Milliseconds } from '../archive-names.ts';
 import type { BackupTarget } from '../target.ts';
 import { noneIfMissing } from '../targets/error.ts';
 import type { Coverage } from './catalog.ts';
-import { ARCHIVER_RECORD_NAME, type Milliseconds } from './names.ts';
 
 /** A log entry that distinguishes this cluster's log from any other. It is unique because it contains the random boot ID of its proposer. */
 export interface LogProof {
@@ -44,6 +44,8 @@ export interface ArchiverRecord {
 	readonly proof: LogProof | null;
 	/** All writes before this time are archived. */
 	readonly covered: Milliseconds;
+	/** The chain's time when the heartbeat was written. Absent if an older version wrote it. */
+	readonly time?: Milliseconds;
 }
 
 const BYTES_MAX = 4_096;
@@ -56,7 +58,9 @@ export async function readArchiverRecord(target: BackupTarget): Promise<Archiver
 
 export async function readCoverage(target: BackupTarget): Promise<Coverage | null> {
 	const record = await readArchiverRecord(target);
-	return record === null || record.chain === null ? null : { chain: record.chain.name, until: record.covered };
+	return record === null || record.chain === null
+		? null
+		: { chain: record.chain.name, until: record.covered, isOlderVersion: record.time === undefined };
 }
 
 export async function writeArchiverRecord(target: BackupTarget, record: ArchiverRecord): Promise<void> {

@@ -1,7 +1,8 @@
-/** Computes, from file names alone (names.ts), which recovery points a backup target covers and which files are needed to restore each. */
+/** Computes, from file names alone, which recovery points a backup target covers and which files are needed to restore each. */
 import { FatalError } from '../../../base/exit-codes.ts';
-import type { Period } from '../restores/lineage.ts';
-import { type BaseName, type ChunkName, type Milliseconds, nameOf, parseName } from './names.ts';
+import { type BaseName, type ChunkName, lastIndexesOf, type Milliseconds, nameOf, parseName } from '../archive-names.ts';
+import { isInFuture } from '../clock.ts';
+import { historyOf, isAbandoned, lineageOf, type Restore, type Stored } from '../restores/lineage.ts';
 
 export type RecoveryPoint =
 	/** The state immediately after this revision was written. */
@@ -21,16 +22,20 @@ export interface Chain {
 export interface Coverage {
 	readonly chain: string;
 	readonly until: Milliseconds;
+	/** True if an older version was the last archiver. */
+	readonly isOlderVersion?: boolean;
 }
 
 /** A base snapshot and the chunks that follow it. Chunks may overlap, but have no gaps. */
 export interface RestorePath {
 	readonly base: BaseName;
 	readonly chunks: readonly ChunkName[];
+	/** Doubts about the time that was requested. */
+	readonly warnings: readonly string[];
 }
 
-/** Groups file names into chains. Sorts them by end time, because the chain that started last is not always the one that is still growing. */
-export function chainsOf(names: readonly string[]): readonly Chain[] {
+/** Groups file names into chains, oldest first. The chain that `covered` names is the one that is still growing. */
+export function chainsOf(names: readonly string[], covered: Coverage | null = null, restores: readonly Restore[] = []): readonly Chain[] {
 	const chains = new Map<string, { readonly bases: BaseName[]; readonly chunks: ChunkName[] }>();
 	for (const text of names) {
 		const name = parseName(text);
@@ -52,7 +57,24 @@ export function chainsOf(names: readonly string[]): readonly Chain[] {
 			chunks: chunks.sort((a, b) => a.first - b.first || b.last - a.last),
 		}))
 		.filter(({ bases }) => bases.length > 0)
-		.sort((a, b) => endOf(a, null) - endOf(b, null) || (a.name < b.name ? -1 : 1));
+		.map((chain) => ({ chain, stored: storedOf(chain, covered), isGrowing: chain.name === covered?.chain }))
+		.map((each) => ({ ...each, history: historyOf(each.stored, restores) }))
+		.sort((a, b) => Number(a.isGrowing) - Number(b.isGrowing) || a.history - b.history || byEnd(a.stored, b.stored))
+		.map(({ chain }) => chain);
+}
+
+/**
+ * Compares two chains of one history by two of three criteria, because each can mislead: the end time after a wrong clock, the last index after a
+ * restore that was not recorded, and the name if a member started a chain and then left the archiving to another member.
+ */
+function byEnd(a: Required<Stored>, b: Required<Stored>): number {
+	const byName = a.name < b.name ? -1 : 1;
+	return Math.sign(a.at - b.at) + Math.sign(a.last - b.last) + byName || byName;
+}
+
+export function storedOf(chain: Chain, covered: Coverage | null): Required<Stored> {
+	const last = lastIndexesOf([...chain.bases, ...chain.chunks]).get(chain.name) ?? 0;
+	return { name: chain.name, at: endOf(chain, covered, chain.bases.at(-1)), last };
 }
 
 /** Returns the latest time that can be restored from `base`. */
@@ -60,25 +82,71 @@ function endOf(chain: Chain, covered: Coverage | null, base = chain.bases[0] as 
 	return Math.max(base.time, chunksAfter(chain, base).at(-1)?.time ?? 0, covered?.chain === chain.name ? covered.until : 0);
 }
 
-/** Selects the files for a restore. `from`, if given, is the base snapshot to use. Throws a FatalError if the recovery point is not covered. */
+/**
+ * Selects the files for a restore. `all` is sorted oldest first. `from`, if given, is the base snapshot to use. Throws a FatalError if the recovery
+ * point is not covered.
+ */
 export function restorePathTo(point: RecoveryPoint, all: readonly Chain[], covered: Coverage | null, from?: BaseName): RestorePath {
 	const chains = from === undefined ? all : all.filter(({ name }) => name === from.chain).map((chain) => ({ ...chain, bases: [from] }));
 	// Prefer a base snapshot with a lower revision. One with the same revision may already include later lease, auth or compaction changes.
-	const byEnd = chains.toSorted((a, b) => endOf(a, covered) - endOf(b, covered));
-	const found = newestBase(byEnd, point, 1) ?? newestBase(byEnd, point, 0);
-	if (found === null) {
+	const path =
+		point.kind === 'time' ? pathToTime(point.time, chains, covered) : (pathFrom(point.revision - 1, chains) ?? pathFrom(point.revision, chains));
+	if (path === null) {
 		throw unreachable(point, chains.length === 0 ? 'the log archive is empty' : `the log archive covers ${describeCoverage(chains, covered)}`);
 	}
-	const { chain, base } = found;
-	const chunks = chunksAfter(chain, base);
-	if (point.kind === 'revision') {
-		return { base, chunks };
+	return path;
+}
+
+/** Returns the path from the newest base snapshot whose revision is at most `revisionMax`. */
+function pathFrom(revisionMax: number, chains: readonly Chain[]): RestorePath | null {
+	for (const chain of chains.toReversed()) {
+		const base = chain.bases.findLast(({ revision }) => revision <= revisionMax);
+		if (base !== undefined) {
+			return { base, chunks: chunksAfter(chain, base), warnings: [] };
+		}
 	}
-	if (point.time > endOf(chain, covered, base)) {
-		throw unreachable(point, `the log archive covers ${describeCoverage(chains, covered)}`);
+	return null;
+}
+
+/** After a clock was set back, a time can occur in several chains. Only the newest chain is then trusted, because it follows the present clock. */
+function pathToTime(time: Milliseconds, chains: readonly Chain[], covered: Coverage | null): RestorePath | null {
+	const paths = chains.flatMap((chain) => {
+		const base = chain.bases.findLast((each) => each.time <= time);
+		if (base === undefined || time > endOf(chain, covered, base)) {
+			return [];
+		}
+		const chunks = chunksAfter(chain, base);
+		const beyond = chunks.findIndex((chunk) => chunk.time > time);
+		return [{ chain, base, chunks: beyond < 0 ? chunks : chunks.slice(0, beyond + 1) }];
+	});
+	const path = paths.at(-1);
+	if (path === undefined) {
+		return null;
 	}
-	const beyond = chunks.findIndex(({ time }) => time > point.time);
-	return { base, chunks: beyond < 0 ? chunks : chunks.slice(0, beyond + 1) };
+	// Chains also overlap briefly when the archiver changes.
+	const begins = (path.chain.bases[0] as BaseName).time;
+	const rivals = paths.filter(({ chain }) => chain !== path.chain && isInFuture(storedOf(chain, covered).at, begins));
+	const twice = `--at=${showTime(time)} occurs more than once in the log archive, because a clock was wrong`;
+	const coverage = `the log archive covers ${describeCoverage(chains, covered)}`;
+	if (isSetBackAcross(time, path.chain, covered) || (rivals.length > 0 && path.chain !== chains.at(-1))) {
+		throw new FatalError('snapshot_unusable', `${twice}: use --at-revision; ${coverage}`);
+	}
+	const warnings = rivals.length === 0 ? [] : [`${twice}. The last occurrence is restored; for another, use --at-revision; ${coverage}`];
+	return { base: path.base, chunks: path.chunks, warnings };
+}
+
+/** True if the chain's timestamps run backwards past `time`. Only older versions continue a chain after the clock was set back. */
+function isSetBackAcross(time: Milliseconds, chain: Chain, covered: Coverage | null): boolean {
+	const files = [...chain.bases, ...chain.chunks.map((chunk) => ({ index: chunk.last, time: chunk.time }))];
+	let latest = 0;
+	const times = [
+		...files.sort((a, b) => a.index - b.index || a.time - b.time).map((file) => file.time),
+		...(covered?.chain === chain.name && covered.isOlderVersion === true ? [covered.until] : []),
+	];
+	return times.some((each) => {
+		latest = Math.max(latest, each);
+		return isInFuture(latest, each) && time < latest && !isInFuture(each, time);
+	});
 }
 
 /** Excludes the chains in which a restore has since rolled back `revision`. Throws if only those chains can contain the revision. */
@@ -86,12 +154,13 @@ export function chainsWithRevision(
 	revision: number,
 	chains: readonly Chain[],
 	covered: Coverage | null,
-	lineage: readonly Period[],
+	restores: readonly Restore[],
 ): readonly Chain[] {
+	const lineage = lineageOf(restores);
 	const current = chains.filter((chain) => {
-		const began = (chain.bases[0] as BaseName).time;
-		const period = lineage.find(({ lo, hi }) => endOf(chain, covered) >= lo && began <= hi);
-		return period !== undefined && revision <= period.revisionMax;
+		const restoredAt = historyOf(storedOf(chain, covered), restores);
+		const first = chain.bases[0] as BaseName;
+		return !isAbandoned({ restoredAt, revision: first.revision, at: first.time }, lineage) && !isAbandoned({ restoredAt, revision, at: 0 }, lineage);
 	});
 	const beginsBefore = ({ bases }: Chain): boolean => (bases[0] as BaseName).revision <= revision;
 	if (!current.some(beginsBefore) && chains.some(beginsBefore)) {
@@ -125,36 +194,38 @@ export function showTime(time: Milliseconds): string {
 	return new Date(time).toISOString();
 }
 
-/** Returns the files that are needed only for recovery points earlier than `before`. The newest base snapshot of the newest chain is kept. */
-export function obsoleteOf(names: readonly string[], before: Milliseconds): readonly string[] {
+export interface Retention {
+	/** The chain that is being written, and its present time. */
+	readonly covered: Coverage;
+	readonly keepMilliseconds: number;
+	readonly restores: readonly Restore[];
+}
+
+/**
+ * Returns the files that are not needed for the newest `keepMilliseconds` of recovery points. Only the time within chains counts, because the time
+ * between two chains may be a step of the clock.
+ */
+export function obsoleteOf(names: readonly string[], { covered, keepMilliseconds, restores }: Retention): readonly string[] {
 	const parsed = names.flatMap((text) => parseName(text) ?? []);
-	const chains = chainsOf(names);
+	const chains = chainsOf(names, covered, restores);
 	const kept = new Set<string>();
-	for (const chain of chains) {
-		const needed = chain.bases.findLast(({ time }) => time <= before) ?? (chain.bases[0] as BaseName);
-		if (endOf(chain, null) >= before || chain === chains.at(-1)) {
-			for (const base of chain.bases.filter(({ index }) => index >= needed.index)) {
-				kept.add(nameOf(base));
+	let remaining = keepMilliseconds;
+	for (const chain of chains.toReversed()) {
+		if (remaining > 0) {
+			const end = storedOf(chain, covered).at;
+			// Search from the start, so that a timestamp that runs backwards cannot expire the files before it.
+			const recent = chain.bases.findIndex(({ time }) => time > end - remaining);
+			const needed = (recent < 0 ? chain.bases.at(-1) : chain.bases[Math.max(0, recent - 1)]) as BaseName;
+			for (const file of [...chain.bases.filter(({ index }) => index >= needed.index), ...chain.chunks.filter(({ last }) => last > needed.index)]) {
+				kept.add(nameOf(file));
 			}
-			for (const chunk of chain.chunks.filter(({ last }) => last > needed.index)) {
-				kept.add(nameOf(chunk));
-			}
+			remaining -= Math.max(0, end - needed.time);
 		}
 	}
 	const withBase = new Set(chains.map(({ name }) => name));
 	// Keep the files of a recent chain that has no base snapshot, because its first snapshot may still be uploading.
-	return parsed.filter((name) => !kept.has(nameOf(name)) && (withBase.has(name.chain) || name.time < before)).map(nameOf);
-}
-
-/** `earlier` is the minimum number of revisions by which the base must precede the recovery point. */
-function newestBase(chains: readonly Chain[], point: RecoveryPoint, earlier: 0 | 1): { readonly chain: Chain; readonly base: BaseName } | null {
-	for (const chain of chains.toReversed()) {
-		const base = chain.bases.findLast((each) => (point.kind === 'time' ? each.time <= point.time : each.revision <= point.revision - earlier));
-		if (base !== undefined) {
-			return { chain, base };
-		}
-	}
-	return null;
+	const isRecent = (time: Milliseconds): boolean => Math.abs(covered.until - time) <= keepMilliseconds;
+	return parsed.filter((name) => !kept.has(nameOf(name)) && (withBase.has(name.chain) || !isRecent(name.time))).map(nameOf);
 }
 
 /** Returns the chunks after a base snapshot, up to the first gap. */

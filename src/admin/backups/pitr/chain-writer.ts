@@ -1,5 +1,5 @@
 /**
- * Writes one chain of the PITR log archive (names.ts): a base snapshot, then all committed entries in files called chunks. As long as the last chunk
+ * Writes one chain of the PITR log archive: a base snapshot, then all committed entries in files called chunks. As long as the last chunk
  * is small, each upload replaces it with a longer version. This archives entries promptly without creating many files. To bound memory use, no more
  * of the WAL is read until a failed upload has been retried successfully.
  */
@@ -9,13 +9,13 @@ import { pipeline } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import type { Index } from '../../../base/brand.ts';
 import type { LogColumns } from '../../../storage/wal/log-store.ts';
+import { type Milliseconds, nameOf } from '../archive-names.ts';
 import type { BackupTarget } from '../target.ts';
 import { TargetError } from '../targets/error.ts';
 import { type ArchivedChain, type LogProof, once, proofIn } from './archiver-record.ts';
 import { encodeChunk } from './chunk.ts';
 import type { CommittedEntries } from './committed-entries.ts';
 import type { StoreCopy } from './live-store.ts';
-import { type Milliseconds, nameOf } from './names.ts';
 import type { TimeMarks } from './time-marks.ts';
 
 export interface ChainPorts {
@@ -64,6 +64,7 @@ export class ChainWriter {
 	#chunk: OpenChunk | null = null;
 	/** True if the current chunk has entries that have not been uploaded yet. */
 	#isDirty = false;
+	#endTime: Milliseconds | null = null;
 	#last: Index;
 	#proof: LogProof | null;
 	#base: NewestBase | null;
@@ -92,6 +93,22 @@ export class ChainWriter {
 	/** The newest base snapshot, or null until the first one is stored. A chain without a base snapshot cannot be restored. */
 	get base(): NewestBase | null {
 		return this.#base;
+	}
+
+	/** The present time, or the end time if the chain is ending. */
+	get time(): Milliseconds {
+		// Read the clock first, because the reading may reveal a step and end the chain.
+		const now = this.#ports.now();
+		return this.#endTime ?? now;
+	}
+
+	get isEnding(): boolean {
+		return this.#endTime !== null;
+	}
+
+	/** Stops the chain's clock at `time`, which becomes the timestamp of all entries that have none yet. */
+	endAt(time: Milliseconds): void {
+		this.#endTime ??= time;
 	}
 
 	/** Returns the time before which all writes are archived. `time` is when the WAL was last read. */
@@ -124,7 +141,7 @@ export class ChainWriter {
 	/** Starts a base snapshot unless one is running or has just failed. After a failure, every call throws that error until a retry succeeds. */
 	makeBase(copy: () => StoreCopy): void {
 		const failed = this.#failed;
-		if (failed === null || this.#ports.now() - failed.at >= BASE_PAUSE_MILLISECONDS) {
+		if (failed === null || this.time - failed.at >= BASE_PAUSE_MILLISECONDS) {
 			this.#makingBase ??= this.#sendBase(copy()).finally(() => {
 				this.#makingBase = null;
 			});
@@ -140,8 +157,7 @@ export class ChainWriter {
 	}
 
 	async #sendBase({ state, written }: StoreCopy): Promise<void> {
-		const { now } = this.#ports;
-		const time = now();
+		const { time } = this;
 		const before = this.#base?.bytesSinceBase ?? 0;
 		const file = await written;
 		try {
@@ -156,7 +172,7 @@ export class ChainWriter {
 			if (!(error instanceof TargetError)) {
 				throw error;
 			}
-			this.#failed = { fault: error, at: now() };
+			this.#failed = { fault: error, at: this.time };
 		} finally {
 			if (file !== null) {
 				await rm(file, { force: true });
@@ -179,27 +195,27 @@ export class ChainWriter {
 		const chunk = this.#chunk;
 		this.#chunk =
 			chunk === null
-				? { entries: taken, bytes, began: this.#ports.now(), name: null }
+				? { entries: taken, bytes, began: this.time, name: null }
 				: { ...chunk, entries: joined(chunk.entries, taken), bytes: chunk.bytes + bytes };
 		this.#base = this.#base === null ? null : { ...this.#base, bytesSinceBase: this.#base.bytesSinceBase + bytes };
 		this.#isDirty = true;
 	}
 
 	async #write(): Promise<void> {
-		const { target, marks, now } = this.#ports;
+		const { target, marks } = this.#ports;
 		const chunk = this.#chunk as OpenChunk;
 		const { entries, bytes, began, name: previous } = chunk;
 		const last = (entries.first + entries.payloads.length - 1) as Index;
 		if (marks.at(last) === null) {
-			marks.note(last, now());
+			marks.note(last, this.time);
 		}
 		const times = marks.of(entries.first, last);
-		const name = nameOf({ kind: 'log', chain: this.name, first: entries.first, last, time: times.at(-1)?.time ?? now() });
+		const name = nameOf({ kind: 'log', chain: this.name, first: entries.first, last, time: times.at(-1)?.time ?? this.time });
 		await target.put(name, once(encodeChunk({ entries, times })));
 		this.#isDirty = false;
 		this.#last = last;
 		this.#proof = proofIn(entries) ?? this.#proof;
-		const isDone = bytes >= CHUNK_BYTES || now() - began >= CHUNK_MILLISECONDS;
+		const isDone = bytes >= CHUNK_BYTES || this.time - began >= CHUNK_MILLISECONDS;
 		this.#chunk = isDone ? null : { ...chunk, name };
 		if (isDone) {
 			marks.forget(last);

@@ -5,7 +5,7 @@ import { NO_MEMBER, type Term } from '../../../base/brand.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import type { LogBatch, LogColumns } from '../../../storage/wal/log-store.ts';
 import { batchBytesMax, decodeSteps, writeBatch } from '../../../storage/wal/segments/steps.ts';
-import type { Milliseconds } from './names.ts';
+import type { Milliseconds } from '../archive-names.ts';
 import type { TimeMark } from './time-marks.ts';
 
 export interface Chunk {

@@ -1,22 +1,26 @@
 /**
  * Archives the Raft log at the backup target for point-in-time recovery (PITR), on a dedicated thread. Every member polls its own WAL and timestamps
  * new entries. Only one member, the archiver (archiver-record.ts), uploads them. The archive consists of chains, each a base snapshot and the entries
- * that follow it without a gap. If an entry leaves the WAL before it is uploaded, the archiver logs an error and starts a new chain.
+ * that follow it without a gap. If an entry leaves the WAL before it is uploaded, the archiver logs an error and starts a new chain. A step of the
+ * wall clock also starts a new chain, so the timestamps within a chain come from one clock and do not run backwards.
  */
+import { rm } from 'node:fs/promises';
 import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import { readMembers } from '../../../state/members/storage.ts';
 import type { LogBatch } from '../../../storage/wal/log-store.ts';
+import { chainName, FOLDER, type Milliseconds, parseName, startOfChain } from '../archive-names.ts';
+import { CLOCK_TOLERANCE_MILLISECONDS, type Clocks, isInFuture } from '../clock.ts';
+import type { Restore } from '../restores/lineage.ts';
 import type { BackupTarget } from '../target.ts';
 import { TargetError } from '../targets/error.ts';
 import { ArchiverMonitor } from './archiver-monitor.ts';
 import { type ArchivedChain, type ArchiverRecord, proofIn, readArchiverRecord, writeArchiverRecord } from './archiver-record.ts';
 import { chainsOf, lastRestorableIndex, obsoleteOf } from './catalog.ts';
-import { type AdvanceResult, ChainWriter, isReplayTooLong } from './chain-writer.ts';
+import { type AdvanceResult, type ChainPorts, ChainWriter, isReplayTooLong } from './chain-writer.ts';
 import { CommittedEntries } from './committed-entries.ts';
-import { LiveStore } from './live-store.ts';
+import { LiveStore, type StoreCopy } from './live-store.ts';
 import { LiveWal, type WalCursor } from './live-wal.ts';
-import { chainName, FOLDER, type Milliseconds } from './names.ts';
 import { TimeMarks } from './time-marks.ts';
 
 export interface LogArchiveOptions {
@@ -35,10 +39,10 @@ export interface LogArchiveOptions {
 	readonly importedAt?: Milliseconds;
 }
 
-export interface LogArchivePorts {
+export interface LogArchivePorts extends Clocks {
 	readonly target: BackupTarget;
 	readonly logger: Logger;
-	readonly now: () => Milliseconds;
+	readonly restores: () => Promise<readonly Restore[]>;
 	/** Returns 32 random bits. */
 	readonly random: () => number;
 }
@@ -59,6 +63,7 @@ const BEATS_BEHIND_MAX = 5;
 const PRUNE_MILLISECONDS = 3_600_000;
 const PROOF_BYTES_MAX = 1;
 const NEWEST = Number.POSITIVE_INFINITY as Index;
+const NEVER = Number.NEGATIVE_INFINITY;
 const BEHIND = "this member's log is behind the archive";
 
 export class LogArchive {
@@ -66,7 +71,9 @@ export class LogArchive {
 	readonly #ports: LogArchivePorts;
 	readonly #wal: LiveWal;
 	readonly #store: LiveStore;
-	readonly #marks = new TimeMarks();
+	#marks = new TimeMarks();
+	/** Both clocks at their last reading. */
+	#clocks: { readonly now: Milliseconds; readonly monotonic: number };
 	#pollCursor: WalCursor;
 	/** The last index in the WAL, as of the latest poll. */
 	#walEnd = 0;
@@ -74,14 +81,19 @@ export class LogArchive {
 	#vote = 0;
 	#chain: ChainWriter | null = null;
 	#beat = 0;
-	readonly #monitor = new ArchiverMonitor();
+	readonly #monitor: ArchiverMonitor;
+	/** The boot and beat of the first heartbeat that this member read. */
+	#firstHeartbeat: string | null = null;
 	#behind = 0;
-	#prunedAt = 0;
+	/** On the monotonic clock. */
+	#prunedAt = NEVER;
 	#status: ArchiveStatus = { isArchiver: false, covered: 0, fault: '', gaps: 0 };
 
 	constructor(options: LogArchiveOptions, ports: LogArchivePorts) {
 		this.#options = options;
 		this.#ports = ports;
+		this.#clocks = { now: ports.now(), monotonic: ports.monotonic() };
+		this.#monitor = new ArchiverMonitor(ports);
 		this.#wal = new LiveWal(options.dataDirectory);
 		this.#store = new LiveStore(options.dataDirectory);
 		this.#pollCursor = this.#wal.from(NEWEST);
@@ -99,7 +111,9 @@ export class LogArchive {
 			this.#readNew();
 		}
 		// On a slow disk, the store applies entries before they are written to the WAL. Clients may already have their responses.
-		this.#marks.note(Math.max(this.#walEnd, this.#store.state().appliedIndex), this.#ports.now());
+		const index = Math.max(this.#walEnd, this.#store.state().appliedIndex);
+		const time = this.#now();
+		this.#marks.note(index, time);
 	}
 
 	/** On the archiver, uploads new entries. On any other member, takes over if the archiver has failed. Calls must not overlap. */
@@ -108,7 +122,7 @@ export class LogArchive {
 			const record = await this.#readArchiverRecord();
 			this.#observeArchiver(record);
 			if (this.#chain === null && this.#shouldTakeOver(record)) {
-				this.#chain = this.#begin(record);
+				await this.#begin(record);
 			}
 			if (this.#chain !== null) {
 				await this.#archive(this.#chain);
@@ -132,15 +146,31 @@ export class LogArchive {
 		this.#store.close();
 	}
 
+	/** Reads the wall clock. If the clock has stepped, ends the chain at the time before the step, and leaves the old timestamps to that chain. */
+	#now(): Milliseconds {
+		const [now, monotonic] = [this.#ports.now(), this.#ports.monotonic()];
+		const expected = Math.round(this.#clocks.now + monotonic - this.#clocks.monotonic);
+		this.#clocks = { now, monotonic };
+		if (Math.abs(now - expected) > CLOCK_TOLERANCE_MILLISECONDS) {
+			this.#ports.logger.log('warn', 'the wall clock has stepped', { seconds: Math.round((now - expected) / 1_000) });
+			this.#chain?.endAt(expected);
+			this.#marks = new TimeMarks();
+		}
+		return now;
+	}
+
 	/**
 	 * Ignores a heartbeat written before this data directory was imported, because it comes from the cluster that existed before the restore. Waiting
-	 * for that cluster's archiver to time out would leave the restored cluster's first writes out of the archive.
+	 * for that cluster's archiver to time out would leave the restored cluster's first writes out of the archive. A heartbeat that changes is never
+	 * ignored, whatever its date.
 	 */
 	async #readArchiverRecord(): Promise<ArchiverRecord | null> {
 		const { importedAt = 0, cluster } = this.#options;
 		const record = await readArchiverRecord(this.#ports.target);
-		const isStale = this.#chain === null && record?.cluster === cluster && record.covered > 0 && record.covered < importedAt;
-		return isStale ? null : record;
+		const heartbeat = `${record?.boot}/${record?.beat}`;
+		this.#firstHeartbeat ??= heartbeat;
+		const isEarlier = record?.cluster === cluster && record.covered > 0 && record.covered < importedAt && !isInFuture(importedAt, this.#now());
+		return this.#chain === null && isEarlier && heartbeat === this.#firstHeartbeat ? null : record;
 	}
 
 	/** Reads the new WAL records. Returns false if some were overwritten before they could be read. */
@@ -163,7 +193,7 @@ export class LogArchive {
 		const { boot, cluster } = this.#options;
 		if (this.#chain !== null && record === null) {
 			// The heartbeat file is gone, so the target may have been emptied. Force a check that the chain's files still exist.
-			this.#prunedAt = 0;
+			this.#prunedAt = NEVER;
 		} else if (this.#chain !== null && record?.boot !== boot) {
 			const fields = { 'remote-peer-id': record?.member ?? '' };
 			this.#ports.logger.log('info', 'another member has taken over log archiving', fields);
@@ -195,22 +225,22 @@ export class LogArchive {
 		return this.#vote === slot ? others.length : others.filter((member) => member.slot < slot).length;
 	}
 
-	/** Continues the existing chain or starts a new one. Returns null while waiting for this member's log to catch up with the archive. */
-	#begin(record: ArchiverRecord | null): ChainWriter | null {
+	/** Continues the existing chain or starts a new one. Does neither while waiting for this member's log to catch up with the archive. */
+	async #begin(record: ArchiverRecord | null): Promise<void> {
 		const found = record === null || record.chain === null ? 'no log archive exists yet' : this.#continue(record, record.chain);
 		if (typeof found !== 'string') {
 			this.#behind = 0;
-			return found;
-		}
-		if (found === BEHIND && this.#behind < BEATS_BEHIND_MAX) {
+			this.#chain = found;
+		} else if (found === BEHIND && this.#behind < BEATS_BEHIND_MAX) {
 			this.#behind += 1;
-			return null;
+		} else {
+			this.#startNewChain(found, await this.#nextChainName(), this.#store.copy());
 		}
-		return this.#startNewChain(found);
 	}
 
 	/** Continues the existing chain, or returns the reason why it cannot. */
-	#continue({ last, proof }: ArchiverRecord, { name, ...base }: ArchivedChain): ChainWriter | string {
+	#continue(record: ArchiverRecord, { name, ...base }: ArchivedChain): ChainWriter | string {
+		const { last, proof } = record;
 		if (proof === null) {
 			return 'no archived entry proves that the archive belongs to this cluster';
 		}
@@ -228,49 +258,80 @@ export class LogArchive {
 		}
 		this.#ports.logger.log('info', 'this member has taken over log archiving', { chain: name, from: last + 1 });
 		const entries = new CommittedEntries(this.#wal.from(proof.index), (last + 1) as Index);
-		return new ChainWriter({ name, entries, proof, base }, this.#chainPorts());
-	}
-
-	#startNewChain(reason: string): ChainWriter {
-		const { logger, now, random } = this.#ports;
-		const copy = this.#store.copy();
-		const next = (copy.state.appliedIndex + 1) as Index;
-		const name = chainName(now(), random());
-		const entries = new CommittedEntries(this.#wal.from(next), next);
-		logger.log('info', 'starting a new log archive chain with a new base snapshot', { chain: name, from: next, reason });
-		const chain = new ChainWriter({ name, entries, proof: null, base: null }, this.#chainPorts());
-		chain.makeBase(() => copy);
+		const ports = this.#chainPorts();
+		if (this.#monitor.isSameClock(record)) {
+			return new ChainWriter({ name, entries, proof, base }, ports);
+		}
+		// This member's timestamps do not fit the chain, so it only adds the missing entries.
+		const chain = new ChainWriter({ name, entries, proof, base }, { ...ports, marks: new TimeMarks() });
+		chain.endAt((record.time ?? record.covered) + 1);
 		return chain;
 	}
 
+	async #nextChainName(): Promise<string> {
+		const files = (await this.#ports.target.list(FOLDER)).flatMap(({ name }) => parseName(name) ?? []);
+		return chainName(
+			files.reduce((latest, { chain }) => Math.max(latest, startOfChain(chain) + 1), this.#now()),
+			this.#ports.random(),
+		);
+	}
+
+	#startNewChain(reason: string, name: string, copy: StoreCopy): void {
+		const next = (copy.state.appliedIndex + 1) as Index;
+		const entries = new CommittedEntries(this.#wal.from(next), next);
+		this.#ports.logger.log('info', 'starting a new log archive chain with a new base snapshot', { chain: name, from: next, reason });
+		const ports = this.#chainPorts();
+		this.#chain = new ChainWriter({ name, entries, proof: null, base: null }, ports);
+		this.#chain.makeBase(() => copy);
+	}
+
 	async #archive(chain: ChainWriter): Promise<void> {
-		const time = this.#ports.now();
-		if (chain.base !== null && !(await this.#maybePrune(chain, time))) {
+		if (chain.base !== null && !(await this.#maybePrune(chain))) {
 			return this.#handleGap(chain, 'log archive files are missing from the backup target');
 		}
-		let isMore = true;
-		while (isMore) {
-			const advanced = await this.#advance(chain);
-			if (advanced === 'lost') {
-				return this.#handleGap(chain, 'the backup target was unavailable for too long, and the WAL no longer has the next entry');
-			}
-			isMore = advanced === 'more';
+		if (!(await this.#catchUp(chain))) {
+			return this.#handleGap(chain, 'the backup target was unavailable for too long, and the WAL no longer has the next entry');
+		}
+		if (chain.isEnding) {
+			return this.#replace(chain);
 		}
 		const { base } = chain;
 		if (
 			base === null ||
-			time - base.baseAt >= this.#options.baseMilliseconds ||
+			Math.abs(chain.time - base.baseAt) >= this.#options.baseMilliseconds ||
 			isReplayTooLong(base.bytesSinceBase, () => this.#store.usedBytes())
 		) {
 			chain.makeBase(() => this.#store.copy());
 		}
 	}
 
+	/** Uploads all committed entries. Returns false if the WAL no longer has the next one. */
+	async #catchUp(chain: ChainWriter): Promise<boolean> {
+		let advanced: AdvanceResult = 'more';
+		while (advanced === 'more') {
+			advanced = await this.#advance(chain);
+		}
+		return advanced === 'done';
+	}
+
+	/** Starts a new chain without a gap: the old chain first receives the entries up to the new base snapshot. */
+	async #replace(chain: ChainWriter): Promise<void> {
+		const name = await this.#nextChainName();
+		const copy = this.#store.copy();
+		try {
+			await this.#catchUp(chain);
+		} catch (error) {
+			await copy.written.then((file) => (file === null ? undefined : rm(file, { force: true })));
+			throw error;
+		}
+		this.#startNewChain('the clock does not continue the timestamps of the previous chain', name, copy);
+	}
+
 	/** Writes one chunk, then a heartbeat. */
 	async #advance(chain: ChainWriter): Promise<AdvanceResult> {
 		// Poll first, so that entries written before `time` get an earlier timestamp.
 		this.poll();
-		const time = this.#ports.now();
+		const { time } = chain;
 		const advanced = await chain.advance(this.#store.state().appliedIndex, () => this.poll());
 		if (advanced === 'lost') {
 			return advanced;
@@ -280,7 +341,8 @@ export class LogArchive {
 		const covered = advanced === 'more' ? this.#status.covered : chain.coveredAt(time);
 		this.#beat += 1;
 		const kept = base === null ? null : { name, ...base };
-		await writeArchiverRecord(this.#ports.target, { format: 1, cluster, member, boot, beat: this.#beat, chain: kept, last, proof, covered });
+		const progress = { chain: kept, last, proof, covered, time: chain.time };
+		await writeArchiverRecord(this.#ports.target, { format: 1, cluster, member, boot, beat: this.#beat, ...progress });
 		if (base !== null) {
 			this.#updateStatus({ covered });
 		}
@@ -288,21 +350,24 @@ export class LogArchive {
 	}
 
 	/** Starts a new chain. The states between the last archived entry and the new base snapshot cannot be restored. */
-	#handleGap(chain: ChainWriter, reason: string): void {
+	async #handleGap(chain: ChainWriter, reason: string): Promise<void> {
+		const name = await this.#nextChainName();
 		const fields = { reason, chain: chain.name, last: chain.last };
 		this.#ports.logger.log('error', 'the log archive has a gap; archiving continues from a new base snapshot', fields);
 		this.#updateStatus({ gaps: this.#status.gaps + 1 });
-		this.#chain = this.#startNewChain('the log archive has a gap');
+		this.#startNewChain('the log archive has a gap', name, this.#store.copy());
 	}
 
 	/** Removes expired files. Returns false if files of the current chain are missing. */
-	async #maybePrune({ last, name: own }: ChainWriter, time: Milliseconds): Promise<boolean> {
+	async #maybePrune({ last, name: own, time: until }: ChainWriter): Promise<boolean> {
+		const time = this.#ports.monotonic();
 		if (time - this.#prunedAt < PRUNE_MILLISECONDS) {
 			return true;
 		}
 		const { target } = this.#ports;
 		const names = (await target.list(FOLDER)).map(({ name }) => name);
-		for (const name of obsoleteOf(names, time - this.#options.keepMilliseconds)) {
+		const retention = { covered: { chain: own, until }, keepMilliseconds: this.#options.keepMilliseconds, restores: await this.#ports.restores() };
+		for (const name of obsoleteOf(names, retention)) {
 			await target.remove(name);
 		}
 		this.#prunedAt = time;
@@ -310,8 +375,10 @@ export class LogArchive {
 		return kept !== undefined && lastRestorableIndex(kept) >= last;
 	}
 
-	#chainPorts() {
-		return { target: this.#ports.target, marks: this.#marks, now: this.#ports.now };
+	/** Checks for a step first, so that the chain gets the timestamps of the present clock. */
+	#chainPorts(): ChainPorts {
+		this.#now();
+		return { target: this.#ports.target, marks: this.#marks, now: () => this.#now() };
 	}
 
 	/** Updates the status, and logs when a failure starts or ends. */

@@ -26,15 +26,15 @@ import { isV2Access } from '../../../storage/etcd/v2-buckets.ts';
 import { openDaemonStore } from '../../../storage/store/daemon-store.ts';
 import type { StoreDirectory } from '../../../storage/store/directory.ts';
 import { loadSnapshot } from '../../../storage/store/snapshot-install.ts';
-import { lineageOf, type Restore } from '../restores/lineage.ts';
+import { type BaseName, type ChunkName, FOLDER, type Milliseconds, nameOf } from '../archive-names.ts';
+import type { Restore } from '../restores/lineage.ts';
 import type { BackupTarget } from '../target.ts';
 import { isEncryptedName } from '../targets/encryption.ts';
 import { noneIfMissing, TargetError } from '../targets/error.ts';
 import { hashOf } from '../work/verify.ts';
 import { readCoverage } from './archiver-record.ts';
-import { baseAt, type Chain, chainsOf, chainsWithRevision, type RecoveryPoint, restorePathTo } from './catalog.ts';
+import { baseAt, type Chain, type Coverage, chainsOf, chainsWithRevision, type RecoveryPoint, restorePathTo } from './catalog.ts';
 import { type Chunk, decodeChunk } from './chunk.ts';
-import { type BaseName, type ChunkName, FOLDER, type Milliseconds, nameOf } from './names.ts';
 import { Replay } from './replay.ts';
 
 export interface PitrOptions {
@@ -71,6 +71,9 @@ export interface Restored {
 	readonly users: boolean;
 	/** The time at which the original cluster was in the restored state. */
 	readonly stateAt: Milliseconds;
+	/** The chain that was restored. */
+	readonly source: string;
+	readonly warnings: readonly string[];
 }
 
 /** Thrown if a gap in the archive ends the replay before the requested revision, but a later base snapshot has exactly that revision. */
@@ -91,11 +94,12 @@ const INLINE_EXECUTOR: Executor = { run: (work) => work() };
 export async function restoreToPoint(options: PitrOptions, ports: RestorePorts): Promise<Restored> {
 	const { target, logger } = ports;
 	const { recoveryPoint, restores = [] } = options;
-	const [all, covered] = [await readChains(target), await readCoverage(target)];
-	const chains = recoveryPoint.kind === 'revision' ? chainsWithRevision(recoveryPoint.revision, all, covered, lineageOf(restores)) : all;
-	const { base, chunks } = restorePathTo(recoveryPoint, chains, covered, options.base);
+	const covered = await readCoverage(target);
+	const all = await readChains(target, covered, restores);
+	const chains = recoveryPoint.kind === 'revision' ? chainsWithRevision(recoveryPoint.revision, all, covered, restores) : all;
+	const { base, chunks, warnings } = restorePathTo(recoveryPoint, chains, covered, options.base);
 	const relist = async (): Promise<readonly ChunkName[]> =>
-		restorePathTo(recoveryPoint, await readChains(target), await readCoverage(target), base).chunks;
+		restorePathTo(recoveryPoint, await readChains(target, null, []), await readCoverage(target), base).chunks;
 	const environment = openDaemonStore(options.dataDirectory, true, { executor: INLINE_EXECUTOR, now: () => performance.now(), logger });
 	try {
 		await loadBase(options.dataDirectory, base, environment, target);
@@ -123,18 +127,20 @@ export async function restoreToPoint(options: PitrOptions, ports: RestorePorts):
 			time,
 			users: !options.withoutAuth,
 			stateAt: recoveryPoint.kind === 'time' ? recoveryPoint.time : Math.max(time ?? 0, base.time),
+			source: base.chain,
+			warnings,
 		};
 	} finally {
 		environment.close();
 	}
 }
 
-export async function readChains(target: BackupTarget): Promise<readonly Chain[]> {
+export async function readChains(target: BackupTarget, covered: Coverage | null, restores: readonly Restore[]): Promise<readonly Chain[]> {
 	const names = (await target.list(FOLDER)).map(({ name }) => name);
 	if (names.some(isEncryptedName)) {
 		throw new TargetError('settings', `the log archive in ${target.location} is encrypted: set --backup-key-file`);
 	}
-	return chainsOf(names);
+	return chainsOf(names, covered, restores);
 }
 
 async function loadBase(dataDirectory: string, base: BaseName, environment: StoreDirectory, target: BackupTarget): Promise<void> {

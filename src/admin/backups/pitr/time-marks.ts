@@ -3,7 +3,7 @@
  * time) whenever it finds new entries. The log itself has no timestamps, because the members' clocks differ.
  */
 import { assert } from '../../../base/assert.ts';
-import type { Milliseconds } from './names.ts';
+import type { Milliseconds } from '../archive-names.ts';
 
 /** The entries after the previous mark, up to `index`, were first seen at `time`. */
 export interface TimeMark {

@@ -1,6 +1,7 @@
 /**
- * Determines which backups belong to a cluster's current history. A restore returns to an earlier state and abandons all writes made after that
- * state. Restoring an abandoned state later makes the writes that led up to it current again. Times are Unix milliseconds.
+ * Determines which backups and log archive chains belong to a cluster's current history. A restore returns to an earlier state, abandons all writes
+ * made after that state, and starts a new history. Restoring an abandoned state later makes the writes that led up to it current again. A history is
+ * identified by the `at` of the restore that started it, or by 0 if it precedes all restores. Times are Unix milliseconds.
  */
 
 /** The state that a restore went back to. */
@@ -9,41 +10,86 @@ export interface RestorePoint {
 	readonly revision: number;
 	/** The time at which the cluster was in that state. Null if unknown, for example after a restore from a snapshot file. */
 	readonly stateAt: number | null;
+	/** The name of the backup or chain that was restored, if known. */
+	readonly source?: string;
 }
 
 export interface Restore extends RestorePoint {
-	/** The time of the restore. Backups made before the restore have an earlier time. Backups made after it have the same time or a later one. */
+	/** The time of the restore, raised if necessary above that of every earlier restore and backup. */
+	readonly at: number;
+	/** The `last` of every backup and chain that existed at the restore, by name. Absent if an older version recorded the restore. */
+	readonly earlier?: ReadonlyMap<string, number>;
+}
+
+/** A backup or a chain. */
+export interface Stored {
+	readonly name: string;
+	/** The date of a backup, or the end time of a chain. */
+	readonly at: number;
+	/** The last log index of a chain. A chain that has grown since a restore belongs to the restored cluster. */
+	readonly last?: number;
+}
+
+/** The part of one history that leads up to the current state. */
+interface Period {
+	readonly revisionMax: number;
+	/** States that are dated after `stateAt` are excluded if their revision is at least `datedFrom`. */
+	readonly stateAt: number;
+	readonly datedFrom: number;
+}
+
+/** The periods that make up the current history, by history. */
+export type Lineage = ReadonlyMap<number, Period>;
+
+export function historyOf({ name, at, last = 0 }: Stored, restores: readonly Restore[]): number {
+	const next = oldestFirst(restores).find((restore) => (restore.earlier === undefined ? at < restore.at : last <= (restore.earlier.get(name) ?? -1)));
+	return lastRestoreAt(restores.filter((restore) => next === undefined || restore.at < next.at));
+}
+
+export function lineageOf(restores: readonly Restore[]): Lineage {
+	const never = Number.POSITIVE_INFINITY;
+	let history = lastRestoreAt(restores);
+	let period: Period = { revisionMax: never, stateAt: never, datedFrom: never };
+	const periods = new Map([[history, period]]);
+	for (const { at, revision, stateAt, source = '', earlier } of oldestFirst(restores).toReversed()) {
+		// Skip a restore that was itself undone by a later restore.
+		if (at === history) {
+			const before = restores.filter((restore) => restore.at < at);
+			const last = earlier?.get(source);
+			// If the source is unknown, only its date can identify its history. Otherwise, dates only separate states with the same revision.
+			history =
+				last === undefined
+					? lastRestoreAt(before.filter((restore) => restore.at <= (stateAt ?? at)))
+					: historyOf({ name: source, at: stateAt ?? at, last }, before);
+			period = { revisionMax: Math.min(period.revisionMax, revision), stateAt: stateAt ?? never, datedFrom: last === undefined ? 0 : revision };
+			periods.set(history, period);
+		}
+	}
+	return periods;
+}
+
+/** `restoredAt` is the history of the state. */
+export interface DatedState {
+	readonly restoredAt?: number;
+	readonly revision: number;
 	readonly at: number;
 }
 
-/** Writes made between the times `lo` and `hi`, inclusive, belong to the current history if their revision is at most `revisionMax`. */
-export interface Period {
-	readonly lo: number;
-	readonly hi: number;
-	readonly revisionMax: number;
+export function isAbandoned({ restoredAt = 0, revision, at }: DatedState, lineage: Lineage): boolean {
+	const period = lineage.get(restoredAt);
+	return period === undefined || revision > period.revisionMax || (revision >= period.datedFrom && at > period.stateAt);
 }
 
-/** Returns the periods that make up the current history, newest first. The newest period has no end. */
-export function lineageOf(restores: readonly Restore[]): readonly Period[] {
-	const periods: Period[] = [];
-	let hi = Number.POSITIVE_INFINITY;
-	let revisionMax = Number.POSITIVE_INFINITY;
-	for (const { at, revision, stateAt } of restores.toSorted((a, b) => b.at - a.at)) {
-		// Skip a restore that was itself undone by a later restore.
-		if (at <= hi) {
-			periods.push({ lo: at, hi, revisionMax });
-			hi = Math.min(stateAt ?? at, at - 1);
-			revisionMax = Math.min(revisionMax, revision);
-		}
-	}
-	return [...periods, { lo: Number.NEGATIVE_INFINITY, hi, revisionMax }];
+/** Sorts the backups of one cluster, oldest first. Backups with the same revision are given increasing dates when they are made. */
+export function byState(a: DatedState, b: DatedState): number {
+	return (a.restoredAt ?? 0) - (b.restoredAt ?? 0) || a.revision - b.revision || a.at - b.at;
 }
 
-export function isAbandoned({ at, revision }: { readonly at: number; readonly revision: number }, lineage: readonly Period[]): boolean {
-	return !lineage.some(({ lo, hi, revisionMax }) => lo <= at && at <= hi && revision <= revisionMax);
-}
-
-/** Returns 0 if there was no restore. */
+/** Returns the current history: 0 if there was no restore. */
 export function lastRestoreAt(restores: readonly Restore[]): number {
 	return restores.reduce((last, { at }) => Math.max(last, at), 0);
+}
+
+function oldestFirst(restores: readonly Restore[]): readonly Restore[] {
+	return restores.toSorted((a, b) => a.at - b.at);
 }

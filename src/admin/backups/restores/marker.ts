@@ -15,17 +15,17 @@ export interface RestoreMarker extends RestorePoint {
 
 const FILE = 'restored.json';
 
-export function writeRestoreMarker(dataDirectory: string, { revision, stateAt }: RestorePoint): void {
-	const marker: RestoreMarker = { importedAt: Date.now(), revision, stateAt };
+export function writeRestoreMarker(dataDirectory: string, { revision, stateAt, source = '' }: RestorePoint): void {
+	const marker: RestoreMarker = { importedAt: Date.now(), revision, stateAt, source };
 	replaceFile(join(dataDirectory, FILE), Buffer.from(`${JSON.stringify(marker, null, '\t')}\n`));
 }
 
 /** Returns null if the file is missing or corrupt. A corrupt file must not prevent startup, because the other members have their own copies. */
 export function readRestoreMarker(dataDirectory: string): RestoreMarker | null {
 	try {
-		const { importedAt, revision, stateAt } = { ...JSON.parse(readFileSync(join(dataDirectory, FILE), 'utf8')) } as RestoreMarker;
+		const { importedAt, revision, stateAt, source = '' } = { ...JSON.parse(readFileSync(join(dataDirectory, FILE), 'utf8')) } as RestoreMarker;
 		const isValid = [importedAt, revision, stateAt ?? 0].every((number) => Number.isSafeInteger(number) && number >= 0);
-		return isValid ? { importedAt, revision, stateAt: stateAt ?? null } : null;
+		return isValid ? { importedAt, revision, stateAt: stateAt ?? null, source } : null;
 	} catch (error) {
 		if (isMissing(error) || error instanceof SyntaxError) {
 			return null;

@@ -1,19 +1,26 @@
 /**
- * Records each restore of a cluster as a file at its backup target. The file name holds all the data, so no decryption key is needed to read it. In
- * restores/CLUSTER/20261224T031500123Z-r1233-1798081204000-w1798082160000, the parts are the time of the restore, the restored revision, the Unix
- * time of that revision (omitted if unknown), and the Unix time at which the file was written. Older quorate versions ignore this folder.
+ * Records each restore of a cluster as an unencrypted file at its backup target. In restores/CLUSTER/20261224T031500123Z-r1233-1798081204000-
+ * w1798082160000, the parts are the time of the restore, the restored revision, the Unix time of that revision (omitted if unknown), and the Unix
+ * time at which the file was written. The file's second line is JSON that lists what the target held before the restore, because dates from a wrong
+ * clock cannot show that. Older quorate versions read only the name, or ignore this folder.
  */
+import { text } from 'node:stream/consumers';
+import { isInFuture } from '../clock.ts';
 import type { BackupTarget } from '../target.ts';
-import { lastRestoreAt, type Restore } from './lineage.ts';
+import { lastRestoreAt, type Restore, type Stored } from './lineage.ts';
 import type { RestoreMarker } from './marker.ts';
 
 export interface RecordedRestore extends Restore {
 	readonly clusterId: string;
+	readonly writtenAt: number;
+	/** The `importedAt` of the members' markers. Here it only identifies a marker. */
+	readonly imports: readonly number[];
 }
 
-interface RestoreRecord {
-	readonly restore: RecordedRestore;
-	readonly writtenAt: number;
+interface Content {
+	readonly imports: readonly number[];
+	readonly source: string;
+	readonly earlier: readonly (readonly [name: string, last: number])[];
 }
 
 const FOLDER = 'restores';
@@ -21,48 +28,66 @@ const NAME = /^restores\/([0-9a-f]{1,16})\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d
 
 /** `raw` is the backup target without the encryption layer. If `clusterId` is omitted, returns the restores of all clusters. */
 export async function readRestores(raw: BackupTarget, clusterId?: string): Promise<readonly RecordedRestore[]> {
-	return (await readRecords(raw, clusterId)).map(({ restore }) => restore);
-}
-
-async function readRecords(raw: BackupTarget, clusterId?: string): Promise<readonly RestoreRecord[]> {
-	const entries = await raw.list(clusterId === undefined ? FOLDER : `${FOLDER}/${clusterId}`);
-	return entries.flatMap(({ name }) => {
+	const restores: RecordedRestore[] = [];
+	for (const { name } of await raw.list(clusterId === undefined ? FOLDER : `${FOLDER}/${clusterId}`)) {
 		const [, cluster = '', year, month, day, hours, minutes, seconds, milliseconds, revision, stateAt, writtenAt] = NAME.exec(name) ?? [];
 		const at = Date.parse(`${year}-${month}-${day}T${hours}:${minutes}:${seconds}.${milliseconds}Z`);
-		const restore = { clusterId: cluster, at, revision: Number(revision), stateAt: stateAt === undefined ? null : Number(stateAt) };
-		return Number.isNaN(at) ? [] : [{ restore, writtenAt: Number(writtenAt) }];
-	});
+		if (!Number.isNaN(at)) {
+			const point = { revision: Number(revision), stateAt: stateAt === undefined ? null : Number(stateAt) };
+			restores.push({ clusterId: cluster, at, ...point, writtenAt: Number(writtenAt), ...parseContent(await text(raw.get(name))) });
+		}
+	}
+	return restores;
+}
+
+function parseContent(content: string): Pick<RecordedRestore, 'imports' | 'source' | 'earlier'> {
+	try {
+		const { imports, source, earlier } = JSON.parse(content.split('\n')[1] ?? '') as Content;
+		return { imports: [...imports], source, earlier: new Map(earlier) };
+	} catch {
+		return { imports: [] };
+	}
 }
 
 export interface Recording {
 	readonly clusterId: string;
-	readonly marker: RestoreMarker;
-	/** Time of the newest backup at the target, or 0 if there is none. */
-	readonly newestAt: number;
+	/** The markers (marker.ts) of the members that responded. */
+	readonly markers: readonly RestoreMarker[];
+	/** The cluster's backups at the target. */
+	readonly backups: readonly Stored[];
 	readonly now: number;
 }
 
 /**
- * Records the restore unless it is already recorded. Returns all restores of the cluster.
- * Members are imported at different times, so successive leaders may have different markers (marker.ts) for the same restore. A record matches the
- * marker if it has the same revision and was written after the marker's import. A member may also be imported after the record was written. In that
- * case the record matches if a backup was made after the import, because the backup shows that the cluster kept running.
+ * True if a record lists one of the markers. A member may also be imported after the record was written. A record of the same revision matches its
+ * marker if the record or a backup is dated after the import, because that shows that the cluster kept running.
  */
-export async function recordRestore(raw: BackupTarget, { clusterId, marker, newestAt, now }: Recording): Promise<readonly Restore[]> {
-	const records = await readRecords(raw, clusterId);
-	const known = records.map(({ restore }) => restore);
-	const { importedAt, revision, stateAt } = marker;
-	if (records.some(({ restore, writtenAt }) => Math.max(restore.at, writtenAt, newestAt) >= importedAt && restore.revision === revision)) {
-		return known;
-	}
-	// Give the restore a later time than every backup and restore at the target, even if the members' clocks disagree.
-	const at = Math.max(importedAt, newestAt + 1, lastRestoreAt(known) + 1);
-	const time = new Date(at).toISOString().replace(/[-:.]/g, '');
-	await raw.put(`${FOLDER}/${clusterId}/${time}-r${revision}${stateAt === null ? '' : `-${stateAt}`}-w${now}`, describe(revision));
-	return [...known, { at, revision, stateAt }];
+export function isRecorded(restores: readonly RecordedRestore[], { markers, backups, now }: Recording): boolean {
+	const matches = ({ importedAt, revision }: RestoreMarker, restore: RecordedRestore): boolean => {
+		const dates = [restore.writtenAt, ...backups.map(({ at }) => at)];
+		const credible = restore.earlier === undefined ? [restore.at, ...dates] : dates.filter((at) => !isInFuture(at, now));
+		return restore.imports.includes(importedAt) || (restore.revision === revision && credible.some((at) => at >= importedAt));
+	};
+	return markers.length === 0 || markers.some((marker) => restores.some((restore) => matches(marker, restore)));
 }
 
-/** The file's content is never parsed. It explains the file to an operator who opens it. */
-async function* describe(revision: number): AsyncGenerator<Uint8Array, void, undefined> {
+/** `chains` has the last index of each chain of the log archive. */
+export async function recordRestore(
+	raw: BackupTarget,
+	{ clusterId, markers, backups, now }: Recording,
+	chains: ReadonlyMap<string, number>,
+): Promise<void> {
+	// Use the earliest import, because some members may have been imported after the restored cluster started.
+	const { importedAt, revision, stateAt, source = '' } = markers.reduce((a, b) => (b.importedAt < a.importedAt ? b : a));
+	// Restores are ordered by this time, and older versions also compare it with the dates of backups.
+	const at = backups.reduce((latest, backup) => Math.max(latest, backup.at + 1), Math.max(importedAt, lastRestoreAt(await readRestores(raw)) + 1));
+	const time = new Date(at).toISOString().replace(/[-:.]/g, '');
+	const earlier = [...backups.map(({ name }) => [name, 0] as const), ...chains];
+	const content: Content = { imports: markers.map((marker) => marker.importedAt), source, earlier };
+	await raw.put(`${FOLDER}/${clusterId}/${time}-r${revision}${stateAt === null ? '' : `-${stateAt}`}-w${now}`, describe(revision, content));
+}
+
+async function* describe(revision: number, content: Content): AsyncGenerator<Uint8Array, void, undefined> {
 	yield Buffer.from(`The cluster was restored to revision ${revision}. Backups between that state and this file belong to an abandoned history.\n`);
+	yield Buffer.from(`${JSON.stringify(content)}\n`);
 }

@@ -1,15 +1,26 @@
 /**
  * The backup schedule, which runs on the leader. When a backup is due, the leader orders one follower to make it. This keeps the load off the leader
  * and avoids duplicate backups. The leader makes the backup itself only if no follower can. A new leader first queries the backup target and the
- * other members to find the latest backup and any backup in progress.
+ * other members to find the latest backup and any backup in progress. All times in this file are on the monotonic clock, except those named `at`.
  */
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupProblem, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
+import { type Clocks, isInFuture } from '../clock.ts';
+import { byState } from '../restores/lineage.ts';
 import type { RestoreMarker } from '../restores/marker.ts';
-import type { ListedBackup, Outcome } from '../run.ts';
+import type { JobResults, Outcome, RestoreEvidence } from '../run.ts';
+import type { Dated } from '../work/listing.ts';
 import type { MadeBackup } from '../work/make.ts';
 import type { MakerReport } from './maker.ts';
+
+/** The leader's state. Leaders of older versions report only the fields of BackupState. */
+export interface ScheduleState extends BackupState {
+	/** The time since `ageFrom`, on the leader's monotonic clock. */
+	readonly ageMs: number;
+	/** The name of a backup that is dated in the future, or empty. */
+	readonly futureBackup: string;
+}
 
 export interface ScheduledMember {
 	readonly id: string;
@@ -19,27 +30,25 @@ export interface ScheduledMember {
 /** A request to a member's BackupMaker. */
 export type Order = 'report' | 'make' | 'make_and_restore';
 
-export interface SchedulePorts {
+export interface SchedulePorts extends Clocks {
 	readonly selfId: string;
 	readonly leads: () => boolean;
 	readonly members: () => readonly ScheduledMember[];
 	/** `id` may be this member's own ID. Resolves with null if the member does not respond, runs too old a version, or has no backup settings. */
 	readonly request: (id: string, order: Order) => Promise<MakerReport | null>;
-	/** Finds the newest backup since the last restore. First records at the target the restore that `marker` describes, if that is still needed. */
-	readonly findNewest: (marker: RestoreMarker | null) => Promise<Outcome<ListedBackup | null>>;
+	/** Finds the newest backup since the last restore. First records at the target the restore that `evidence` shows, if there is one. */
+	readonly findNewest: (evidence: RestoreEvidence) => Promise<Outcome<JobResults['newest']>>;
 	/** The cluster's current revision, or null if it cannot be determined now. */
 	readonly revision: () => Promise<number | null>;
 	/** True if the data came from a migration from etcd. Defaults to false. */
 	readonly isMigrated?: () => boolean;
-	/** Unix milliseconds. */
-	readonly now: () => number;
 	readonly logger: Logger;
 }
 
 interface PendingBackup {
 	readonly member: string;
 	readonly attempt: number;
-	readonly at: number;
+	readonly began: number;
 	/** When the member stopped responding, or null while it responds. */
 	readonly silentSince: number | null;
 }
@@ -50,6 +59,7 @@ const PAUSE = { share: 0.1, least: 5_000, most: 60_000 } as const;
 const SILENT_MILLISECONDS = 5_000;
 /** An error is logged after this many intervals without a successful backup. */
 const OVERDUE_INTERVALS = 2;
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class BackupSchedule {
 	readonly #settings: BackupSettings;
@@ -57,18 +67,22 @@ export class BackupSchedule {
 	/** When this member became the leader, or null if it is not the leader. */
 	#since: number | null = null;
 	#newest: BackupState['newest'] = null;
-	#restoredAt = 0;
+	/** When the newest backup and the last test restore began. */
+	#newestBegan = NEVER;
+	#restoredBegan = NEVER;
+	#lastDated: Dated | null = null;
 	#problem: BackupProblem | null = null;
 	#ordered: PendingBackup | null = null;
 	/** The ID of the member that has been sent an order but has not acknowledged it, or empty. That member may already be making the backup. */
 	#ordering = '';
 	/** Earliest time of the next attempt. */
-	#pausedUntil = 0;
+	#pausedUntil = NEVER;
 	#isRequested = false;
-	#overdueLoggedAt = 0;
+	#overdueLogged = NEVER;
 	#isBusy = false;
-	/** A restore that may not be recorded at the target yet. Record it before the next backup, or that backup would appear to predate it. */
-	#unrecorded: RestoreMarker | null = null;
+	#markers: readonly RestoreMarker[] = [];
+	/** True while a restore may be unrecorded at the target. Record it before the next backup, or that backup would appear to predate it. */
+	#mayBeRestored = false;
 
 	constructor(settings: BackupSettings, ports: SchedulePorts) {
 		this.#settings = settings;
@@ -76,19 +90,22 @@ export class BackupSchedule {
 	}
 
 	/** Null unless this member is the leader. */
-	get state(): BackupState | null {
+	get state(): ScheduleState | null {
 		if (this.#since === null) {
 			return null;
 		}
 		const { target: place, intervalMs } = this.#settings;
-		const ageFrom = this.#newest?.at ?? this.#since;
+		const [now, monotonic] = [this.#ports.now(), this.#ports.monotonic()];
+		const ageMs = Math.round(monotonic - (this.#newest === null ? this.#since : this.#newestBegan));
 		return {
 			place,
 			intervalMs,
 			newest: this.#newest,
-			ageFrom,
-			isOverdue: this.#ports.now() - ageFrom > OVERDUE_INTERVALS * intervalMs,
-			restoredAt: this.#restoredAt,
+			ageMs,
+			ageFrom: now - ageMs,
+			isOverdue: ageMs > OVERDUE_INTERVALS * intervalMs,
+			restoredAt: Math.max(0, Math.round(now - (monotonic - this.#restoredBegan))),
+			futureBackup: this.#futureBackup(),
 			making: this.#ordered?.member ?? this.#ordering,
 			problem: this.#problem,
 		};
@@ -113,13 +130,13 @@ export class BackupSchedule {
 	}
 
 	async #step(): Promise<void> {
-		const { leads, now } = this.#ports;
+		const { leads, monotonic } = this.#ports;
 		if (!leads()) {
 			this.#reset();
 			return;
 		}
 		if (this.#since === null) {
-			this.#since = now();
+			this.#since = monotonic();
 			await this.#recoverState();
 		} else if (this.#ordered !== null) {
 			await this.#pollMaker(this.#ordered);
@@ -132,53 +149,97 @@ export class BackupSchedule {
 	#reset(): void {
 		this.#since = null;
 		this.#newest = null;
-		this.#restoredAt = 0;
+		this.#restoredBegan = NEVER;
+		this.#lastDated = null;
 		this.#problem = null;
 		this.#ordered = null;
-		this.#pausedUntil = 0;
+		this.#pausedUntil = NEVER;
 		this.#isRequested = false;
 	}
 
 	#isDue(): boolean {
-		const now = this.#ports.now();
-		return now >= this.#pausedUntil && (this.#newest === null || now >= this.#newest.at + this.#settings.intervalMs);
+		const time = this.#ports.monotonic();
+		return time >= this.#pausedUntil && (this.#newest === null || time >= this.#newestBegan + this.#settings.intervalMs);
 	}
 
 	async #recoverState(): Promise<void> {
-		const { selfId, now } = this.#ports;
+		const { selfId, monotonic } = this.#ports;
 		const reports = await this.#reports();
+		const reported = monotonic();
 		const seen = [...reports.values()];
-		// Use the marker of the earliest import, because some members may have been imported after the restored cluster started.
-		this.#unrecorded = seen.flatMap(({ marker }) => marker ?? []).toSorted((a, b) => a.importedAt - b.importedAt)[0] ?? null;
+		this.#markers = seen.flatMap(({ marker }) => marker ?? []);
 		const found = await this.#findNewest();
-		const known: BackupState['newest'][] = [found.ok ? found.value : null, ...seen.map(({ good }) => good)];
-		// Cap backup times at the current time, so that a member whose clock is ahead cannot delay the next backup.
-		const dated = known.flatMap((backup) => (backup === null ? [] : [{ ...pick(backup), at: Math.min(backup.at, now()) }]));
-		this.#newest = dated.toSorted((a, b) => b.at - a.at)[0] ?? null;
-		// A backup of the empty cluster predates the migration, and must not delay the first backup of the data.
-		if (this.#newest?.revision === 1 && this.#ports.isMigrated?.() === true) {
-			this.#newest = null;
-		}
-		this.#restoredAt = Math.max(0, ...seen.map(({ restoredAt }) => restoredAt));
+		const stored = found.ok ? found.value : null;
+		this.#adoptNewest(stored, seen, reported);
+		this.#noteDate(stored?.lastDated ?? null);
+		const tested = seen.filter(({ restoredAt }) => restoredAt > 0);
+		const { restoreTestMs } = this.#settings;
+		this.#restoredBegan =
+			reported - Math.min(...tested.map(({ restoredAt, restoredAgeMs }) => restoredAgeMs ?? this.#ageOf(restoredAt, restoreTestMs)));
 		const [maker, report] = [...reports].find(([, { isMaking }]) => isMaking) ?? [];
 		if (maker !== undefined && report !== undefined) {
-			this.#ordered = { member: maker, attempt: report.attempt, at: now(), silentSince: null };
+			this.#ordered = { member: maker, attempt: report.attempt, began: monotonic(), silentSince: null };
 		}
 		if (!found.ok) {
 			this.#fail(selfId, found);
 		}
 	}
 
-	async #findNewest(): Promise<Outcome<ListedBackup | null>> {
-		const { findNewest, revision, now } = this.#ports;
-		let found = await findNewest(this.#unrecorded);
-		const current = found.ok && found.value !== null ? await revision() : null;
-		// A backup ahead of the current revision implies a restore without `quorate import`. An empty store counts as data loss, not as a restore.
-		if (found.ok && found.value !== null && current !== null && current > 1 && current < found.value.revision) {
-			this.#unrecorded = { importedAt: now(), revision: current, stateAt: null };
-			found = await findNewest(this.#unrecorded);
+	/** Takes the age of the newest backup from the member that made it. Only if that member has restarted or is down does the date decide. */
+	#adoptNewest(stored: BackupState['newest'], seen: readonly MakerReport[], reported: number): void {
+		const newest = [stored, ...seen.map(({ good }) => good)]
+			.flatMap((backup) => (backup === null ? [] : [pick(backup)]))
+			.sort(byState)
+			.at(-1);
+		// A backup of the empty cluster predates the migration, and must not delay the first backup of the data.
+		if (newest === undefined || (newest.revision === 1 && this.#ports.isMigrated?.() === true)) {
+			return;
 		}
-		this.#unrecorded = found.ok ? null : this.#unrecorded;
+		const isMeasured = seen.some(({ good, goodAgeMs }) => good?.name === newest.name && goodAgeMs !== undefined);
+		const dated = isMeasured ? [] : [this.#ageOf(newest.at, this.#settings.intervalMs)];
+		const ageMs = Math.round(Math.min(...dated, ...seen.flatMap(({ goodAgeMs }) => goodAgeMs ?? [])));
+		this.#newest = { ...newest, at: this.#ports.now() - ageMs };
+		this.#newestBegan = reported - ageMs;
+	}
+
+	/** The age that a date implies. A date in the future leaves the age unknown, so it counts as at least `dueMs`. */
+	#ageOf(at: number, dueMs: number): number {
+		const now = this.#ports.now();
+		return isInFuture(at, now) ? Math.max(dueMs, at - now) : Math.max(0, now - at);
+	}
+
+	#noteDate(lastDated: Dated | null): void {
+		const previous = this.#futureBackup();
+		this.#lastDated = lastDated;
+		const name = this.#futureBackup();
+		if (name !== '' && name !== previous) {
+			this.#ports.logger.log('warn', 'a backup is dated in the future; check the clocks of the members', { name });
+		}
+	}
+
+	#futureBackup(): string {
+		return this.#lastDated !== null && isInFuture(this.#lastDated.at, this.#ports.now()) ? this.#lastDated.name : '';
+	}
+
+	async #findNewest(): Promise<Outcome<JobResults['newest']>> {
+		const { findNewest, revision } = this.#ports;
+		this.#mayBeRestored = true;
+		let found = await findNewest({ markers: this.#markers, rolledBackTo: null });
+		if (found.ok && found.value !== null) {
+			const current = await revision();
+			if (current === null) {
+				// The backup may belong to an abandoned history, so it does not count.
+				return { ok: true, value: null };
+			}
+			// A backup ahead of the current revision implies a restore without `quorate import`. An empty store counts as data loss, not as a restore.
+			if (current < found.value.revision) {
+				if (current === 1) {
+					return found;
+				}
+				found = await findNewest({ markers: [], rolledBackTo: current });
+			}
+		}
+		this.#mayBeRestored = !found.ok;
 		return found;
 	}
 
@@ -190,8 +251,8 @@ export class BackupSchedule {
 	}
 
 	async #order(): Promise<void> {
-		const { selfId, members, request, now } = this.#ports;
-		const found = this.#unrecorded === null ? null : await this.#findNewest();
+		const { selfId, members, request, monotonic } = this.#ports;
+		const found = this.#mayBeRestored ? await this.#findNewest() : null;
 		if (found?.ok === false) {
 			this.#isRequested = false;
 			this.#fail(selfId, found);
@@ -201,8 +262,8 @@ export class BackupSchedule {
 		const able = members().filter(({ id }) => reports.has(id));
 		const member = chooseMaker(able, { selfId, failed: this.#problem?.member ?? '' });
 		const { restoreTestMs } = this.#settings;
-		const at = now();
-		const restores = restoreTestMs > 0 && at >= this.#restoredAt + restoreTestMs;
+		const began = monotonic();
+		const restores = restoreTestMs > 0 && began >= this.#restoredBegan + restoreTestMs;
 		// Clear the flag before sending the order, so that a request that arrives in the meantime triggers another backup.
 		this.#isRequested = false;
 		this.#ordering = member;
@@ -211,18 +272,18 @@ export class BackupSchedule {
 		if (report === null) {
 			this.#fail(member, { kind: 'away', reason: 'the member did not respond to the backup request' });
 		} else {
-			this.#ordered = { member, attempt: report.attempt, at, silentSince: null };
+			this.#ordered = { member, attempt: report.attempt, began, silentSince: null };
 		}
 	}
 
 	async #pollMaker(ordered: PendingBackup): Promise<void> {
-		const { request, now } = this.#ports;
+		const { request, monotonic } = this.#ports;
 		const { member, attempt } = ordered;
 		const report = await request(member, 'report');
 		if (report === null) {
-			const silentSince = ordered.silentSince ?? now();
+			const silentSince = ordered.silentSince ?? monotonic();
 			this.#ordered = { ...ordered, silentSince };
-			if (now() - silentSince >= SILENT_MILLISECONDS) {
+			if (monotonic() - silentSince >= SILENT_MILLISECONDS) {
 				this.#fail(member, { kind: 'away', reason: 'the member stopped responding while making the backup' });
 			}
 		} else if (report.attempt !== attempt || (!report.isMaking && report.outcome === null)) {
@@ -230,18 +291,21 @@ export class BackupSchedule {
 		} else if (report.outcome === null) {
 			this.#ordered = { ...ordered, silentSince: null };
 		} else if (report.outcome.ok) {
-			this.#succeed(ordered, report.outcome.value);
+			// A backup that an earlier leader ordered began before this leader learned of it.
+			this.#succeed({ ...ordered, began: Math.min(ordered.began, monotonic() - (report.goodAgeMs ?? 0)) }, report.outcome.value);
 		} else {
 			this.#fail(member, report.outcome);
 		}
 	}
 
 	/** Records a successful backup, using the leader's clock for its time. */
-	#succeed({ member, at }: PendingBackup, made: MadeBackup): void {
+	#succeed({ member, began }: PendingBackup, made: MadeBackup): void {
 		this.#ordered = null;
 		this.#problem = null;
-		this.#newest = { ...pick(made), at };
-		this.#restoredAt = made.isRestored ? at : this.#restoredAt;
+		this.#newest = { ...pick(made), at: Math.round(this.#ports.now() - (this.#ports.monotonic() - began)) };
+		this.#newestBegan = began;
+		this.#restoredBegan = made.isRestored ? began : this.#restoredBegan;
+		this.#noteDate(made.lastDated ?? made);
 		const { name, bytes, revision, isRestored, milliseconds } = made;
 		this.#ports.logger.log('info', 'backup completed', { name, bytes, revision, 'made-by': member, restored: isRestored, milliseconds });
 	}
@@ -250,19 +314,19 @@ export class BackupSchedule {
 		const at = this.#ports.now();
 		this.#ordered = null;
 		this.#problem = { at, member, kind, reason };
-		this.#pausedUntil = at + Math.min(PAUSE.most, Math.max(PAUSE.least, PAUSE.share * this.#settings.intervalMs));
+		this.#pausedUntil = this.#ports.monotonic() + Math.min(PAUSE.most, Math.max(PAUSE.least, PAUSE.share * this.#settings.intervalMs));
 		this.#ports.logger.log('warn', 'backup failed', { kind, reason, 'made-by': member });
 	}
 
 	/** Logs an error once per backup interval while a backup is overdue. */
 	#maybeLogOverdue(): void {
 		const { state } = this;
-		const now = this.#ports.now();
-		if (state === null || !state.isOverdue || now - this.#overdueLoggedAt < state.intervalMs) {
+		const time = this.#ports.monotonic();
+		if (state === null || !state.isOverdue || time - this.#overdueLogged < state.intervalMs) {
 			return;
 		}
-		this.#overdueLoggedAt = now;
-		const seconds = Math.round((now - state.ageFrom) / 1_000);
+		this.#overdueLogged = time;
+		const seconds = Math.round(state.ageMs / 1_000);
 		this.#ports.logger.log('error', 'backup is overdue', { seconds, place: state.place, reason: state.problem?.reason ?? '' });
 	}
 }

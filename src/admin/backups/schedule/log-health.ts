@@ -4,6 +4,7 @@
  */
 import { BroadcastChannel } from 'node:worker_threads';
 import type { BackupLogState } from '../../../protocol/interfaces/dashboard-state.ts';
+import { isInFuture } from '../clock.ts';
 
 export interface LogStatus {
 	/** All writes before this time (Unix milliseconds) are archived. 0 if unknown. */
@@ -30,6 +31,12 @@ export function assessLogArchive(
 	if (failed !== undefined) {
 		return { covered, problem: `member ${member}: ${failed.fault}` };
 	}
+	if (isInFuture(covered, now)) {
+		return { covered, problem: 'its timestamps are in the future: check the clocks of the members' };
+	}
 	const isStalled = covered > 0 && now - covered > STALL_INTERVALS * intervalMs + STALL_GRACE_MILLISECONDS;
-	return { covered, problem: isStalled ? `nothing was archived for ${Math.round((now - covered) / 1_000)} s` : '' };
+	return {
+		covered,
+		problem: isStalled ? `nothing was archived for ${Math.round((now - covered) / 1_000)} s, or the clocks of the members differ` : '',
+	};
 }

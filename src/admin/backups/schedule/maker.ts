@@ -14,6 +14,9 @@ export interface MakerReport {
 	readonly good: MadeBackup | null;
 	/** Start time of the last backup that passed a test restore, or 0 if none did. */
 	readonly restoredAt: number;
+	/** Milliseconds since the start of `good` and of the last test restore, on the monotonic clock. Older members report only the dates. */
+	readonly goodAgeMs?: number;
+	readonly restoredAgeMs?: number;
 	/** Present only if an import created this member's data directory. */
 	readonly marker?: RestoreMarker;
 	/** Present only if this member archives the log. */
@@ -24,6 +27,7 @@ export interface MakerPorts {
 	/** Resolves with true once the store has applied all acknowledged writes, or with false if that cannot be confirmed. */
 	readonly isCurrent: () => Promise<boolean>;
 	readonly make: (restores: boolean) => Promise<Outcome<MadeBackup>>;
+	readonly monotonic: () => number;
 }
 
 const NOT_CURRENT: Failed = { ok: false, kind: 'away', reason: 'the member could not confirm with the leader that its store is up to date' };
@@ -31,6 +35,8 @@ const NOT_CURRENT: Failed = { ok: false, kind: 'away', reason: 'the member could
 export class BackupMaker {
 	readonly #ports: MakerPorts;
 	#report: MakerReport = { attempt: 0, isMaking: false, outcome: null, good: null, restoredAt: 0 };
+	#goodBegan: number | null = null;
+	#restoredBegan: number | null = null;
 	#made = 0;
 	#failed = 0;
 
@@ -39,7 +45,12 @@ export class BackupMaker {
 	}
 
 	get report(): MakerReport {
-		return this.#report;
+		const now = this.#ports.monotonic();
+		return {
+			...this.#report,
+			...(this.#goodBegan === null ? {} : { goodAgeMs: now - this.#goodBegan }),
+			...(this.#restoredBegan === null ? {} : { restoredAgeMs: now - this.#restoredBegan }),
+		};
 	}
 
 	/** The numbers of successful and failed backups since the process started. */
@@ -51,7 +62,8 @@ export class BackupMaker {
 	begin(restores: boolean): MakerReport {
 		if (!this.#report.isMaking) {
 			this.#report = { ...this.#report, attempt: this.#report.attempt + 1, isMaking: true, outcome: null };
-			void this.#make(restores).then((outcome) => this.#end(outcome));
+			const began = this.#ports.monotonic();
+			void this.#make(restores).then((outcome) => this.#end(outcome, began));
 		}
 		return this.#report;
 	}
@@ -60,11 +72,13 @@ export class BackupMaker {
 		return (await this.#ports.isCurrent()) ? this.#ports.make(restores) : NOT_CURRENT;
 	}
 
-	#end(outcome: Outcome<MadeBackup>): void {
+	#end(outcome: Outcome<MadeBackup>, began: number): void {
 		const report = { ...this.#report, isMaking: false, outcome };
 		if (outcome.ok) {
 			this.#made += 1;
 			const { value } = outcome;
+			this.#goodBegan = began;
+			this.#restoredBegan = value.isRestored ? began : this.#restoredBegan;
 			this.#report = { ...report, good: value, restoredAt: value.isRestored ? value.at : report.restoredAt };
 		} else {
 			this.#failed += 1;

@@ -10,10 +10,11 @@ import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
+import { SYSTEM_CLOCKS } from '../clock.ts';
 import { readRestoreMarker } from '../restores/marker.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
-import { BackupSchedule, type Order, type ScheduledMember } from './leader.ts';
+import { BackupSchedule, type Order, type ScheduledMember, type ScheduleState } from './leader.ts';
 import { assessLogArchive, type LogStatus, openLogStatusChannel } from './log-health.ts';
 import { BackupMaker, type MakerReport } from './maker.ts';
 
@@ -74,6 +75,7 @@ export class BackupManager {
 		};
 		this.#maker = new BackupMaker({
 			isCurrent: async () => (await isCurrent()) && !this.#isClosed,
+			monotonic: SYSTEM_CLOCKS.monotonic,
 			make: (restores) =>
 				runWork<'make'>({ task: 'make', settings, dataDirectory, clusterId, restores, ...ports.store() }, ({ step, bytes, totalBytes }) =>
 					logger.log('info', 'still making a backup', { step, bytes, 'total-bytes': totalBytes }),
@@ -85,9 +87,9 @@ export class BackupManager {
 			isMigrated: () => ports.isMigrated?.() === true,
 			members,
 			request: (id, order) => this.#order(id, order),
-			findNewest: (restored) => runWork<'newest'>({ task: 'newest', settings, clusterId, marker: restored }),
+			findNewest: (evidence) => runWork<'newest'>({ task: 'newest', settings, clusterId, ...evidence }),
 			revision: async () => ((await isCurrent()) && !this.#isClosed ? ports.revision() : null),
-			now: Date.now,
+			...SYSTEM_CLOCKS,
 			logger,
 		});
 		this.#timer = setInterval(() => void this.#schedule.tick(), Math.min(TICK_MILLISECONDS_MAX, TICK_SHARE * settings.intervalMs)).unref();
@@ -112,7 +114,7 @@ export class BackupManager {
 	}
 
 	/** Null unless this member is the leader. */
-	get state(): BackupState | null {
+	get state(): ScheduleState | null {
 		return this.#schedule.state;
 	}
 
@@ -127,7 +129,7 @@ export class BackupManager {
 
 	metrics(): readonly Metric[] {
 		const { made, failed } = this.#maker.counts;
-		const seconds = this.state === null ? 0 : (Date.now() - this.state.ageFrom) / 1_000;
+		const seconds = (this.state?.ageMs ?? 0) / 1_000;
 		return [
 			...(this.#ports.leads() ? [gauge('quorate_backup_age_seconds', AGE_HELP, seconds, 'max')] : []),
 			gauge('quorate_backup_interval_seconds', 'Interval between backups (--backup-interval).', this.#options.settings.intervalMs / 1_000, 'max'),

@@ -32,7 +32,6 @@ export class DirectoryTarget implements BackupTarget {
 		try {
 			await this.#requireDirectory();
 			await this.#makeFolders(name);
-			await removeStaleFiles(dirname(file));
 			await write(temporary, content);
 			await rename(temporary, file);
 			await fsyncDirectoryAsync(dirname(file));
@@ -128,6 +127,7 @@ export class DirectoryTarget implements BackupTarget {
 async function write(file: string, content: AsyncIterable<Uint8Array>): Promise<void> {
 	const handle = await open(file, 'wx', PRIVATE_FILE);
 	try {
+		await removeStaleFiles(dirname(file), (await handle.stat()).mtimeMs);
 		let unsynced = 0;
 		for await (const bytes of content) {
 			await handle.writeFile(bytes);
@@ -143,11 +143,12 @@ async function write(file: string, content: AsyncIterable<Uint8Array>): Promise<
 	}
 }
 
-async function removeStaleFiles(folder: string): Promise<void> {
+/** `now` is the mtime of a new file. The clock of a file server can differ from this machine's. */
+async function removeStaleFiles(folder: string, now: number): Promise<void> {
 	for (const name of (await readdir(folder)).filter(isTemporary)) {
 		const path = join(folder, name);
 		const found = await stat(path).catch(() => null);
-		if (found !== null && Date.now() - found.mtimeMs > STALE_MILLISECONDS) {
+		if (found !== null && Math.abs(now - found.mtimeMs) > STALE_MILLISECONDS) {
 			await rm(path, { force: true });
 		}
 	}

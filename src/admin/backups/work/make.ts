@@ -1,23 +1,26 @@
 /**
  * Makes one backup of a running member: exports the store as of its latest LMDB commit, uploads the file to the target, then downloads and verifies
- * it. A backup that fails verification is removed. Runs in the backup process (process.ts).
+ * it. A backup that was not verified is removed. Runs in the backup process (process.ts).
  */
 import { createReadStream } from 'node:fs';
 import { mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ReadView } from '../../../base/engine.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import { exportStore } from '../../../storage/etcd/export-job.ts';
 import { ExportProgress } from '../../../storage/fs/export-progress.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import { BACKUP_FOLDER } from '../../../storage/store/work-folders.ts';
-import { isAbandoned, lastRestoreAt, lineageOf, type Restore } from '../restores/lineage.ts';
-import { readRestores } from '../restores/records.ts';
+import { type Clocks, isInFuture, SYSTEM_CLOCKS } from '../clock.ts';
+import { lastRestoreAt } from '../restores/lineage.ts';
+import { type RecordedRestore, readRestores } from '../restores/records.ts';
 import { unencryptedName } from '../targets/encryption.ts';
 import { TargetError } from '../targets/error.ts';
 import { type OpenedTarget, openTarget } from '../targets/open.ts';
-import { folderOf, readName, writeName } from './backup-name.ts';
+import { folderOf, writeName } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
+import { type Dated, lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
 import { BackupTracker, type ReportBackup } from './progress.ts';
 import { expiredAfterRestores } from './retention.ts';
 import { createThrottle, type Pause, withPauses } from './throttle.ts';
@@ -38,7 +41,7 @@ export interface MakeJob {
 
 export interface MadeBackup {
 	readonly name: string;
-	/** Start time in Unix milliseconds. */
+	/** The date in the name, in Unix milliseconds. */
 	readonly at: number;
 	readonly revision: number;
 	/** Size before encryption. */
@@ -46,44 +49,59 @@ export interface MadeBackup {
 	readonly isRestored: boolean;
 	/** How long the backup took. */
 	readonly milliseconds: number;
+	/** The cluster's backup with the latest date. Absent in responses from older members. */
+	readonly lastDated?: Dated | null;
 }
 
 /** Free space needed, as a multiple of the backup's size. A test restore needs space for a second store as well as the backup file. */
 const SPACE_FACTOR = { opened: 1.1, restored: 3 } as const;
 
-export async function makeBackup(job: MakeJob, now: () => number = Date.now, report: ReportBackup = () => {}): Promise<MadeBackup> {
-	const began = performance.now();
+export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYSTEM_CLOCKS, report: ReportBackup = () => {}): Promise<MadeBackup> {
+	const began = monotonic();
 	const throttle = createThrottle();
-	const tracker = new BackupTracker(report, now);
+	const tracker = new BackupTracker(report, monotonic);
 	const pause = (): void => {
 		tracker.reportIfDue();
 		throttle();
 	};
-	const time = Math.floor(now() / 1_000) * 1_000;
+	const time = now();
 	const opened = await openTarget(job.settings);
 	const restores = await readRestores(opened.raw, job.clusterId);
-	// Even if this clock is behind, the backup's time must not precede the last restore, or that restore would seem to have undone its writes.
-	const at = Math.max(time, Math.ceil(lastRestoreAt(restores) / 1_000) * 1_000);
 	const folder = join(job.dataDirectory, 'spool', BACKUP_FOLDER);
 	await rm(folder, { recursive: true, force: true });
 	checkFreeSpace(job.dataDirectory, job.usedBytes, job.restores);
 	await mkdir(folder, { recursive: true, mode: 0o700 });
 	try {
 		// Prune first, which may free space on a full target.
-		await prune(job, opened, restores, now());
+		const backups = await prune(job, opened, { restores, now: now(), made: null });
 		const file = join(folder, 'snapshot.db');
 		const { digest, expected } = exportTo(file, job, tracker, pause);
+		const at = dateOf({ time, revision: expected.revision }, backups, restores);
 		const name = writeName({ clusterId: job.clusterId, at, ...expected });
 		const { size } = await stat(file);
 		await opened.target.put(name, withPauses(tracker.count('upload', withDigest(file, digest)), pause));
 		await rm(file);
 		await verifyOrRemove(opened, name, () => verify({ opened, name, folder, expected, restores: job.restores, pause, tracker }));
-		await prune(job, opened, restores, now());
-		const milliseconds = Math.round(performance.now() - began);
-		return { name, at, revision: expected.revision, bytes: size + digest.length, isRestored: job.restores, milliseconds };
+		const lastDated = lastDatedOf(await prune(job, opened, { restores, now: now(), made: name }));
+		const milliseconds = Math.round(monotonic() - began);
+		return { name, at, revision: expected.revision, bytes: size + digest.length, isRestored: job.restores, milliseconds, lastDated };
 	} finally {
 		await rm(folder, { recursive: true, force: true });
 	}
+}
+
+/** Returns the date for a backup's name, in whole seconds. It is the start time, unless the order of the backups requires a later date. */
+function dateOf(
+	{ time, revision }: { readonly time: number; readonly revision: number },
+	backups: readonly PlacedBackup[],
+	restores: readonly RecordedRestore[],
+): number {
+	// v2 keys, leases and users change without a new revision, so only the date can order backups with the same revision.
+	const history = lastRestoreAt(restores);
+	const previous = backups.findLast((backup) => backup.restoredAt === history && backup.revision === revision);
+	// Older versions, and the restores that they recorded, assign a backup to a history by its date.
+	const restoredAt = lastRestoreAt(restores.filter(({ at, earlier }) => earlier === undefined || !isInFuture(at, time)));
+	return 1_000 * Math.max(Math.floor(time / 1_000), Math.ceil(restoredAt / 1_000), (previous?.at ?? 0) / 1_000 + 1);
 }
 
 /** Throws if a backup could fill the disk that holds `directory`. `bytes` is the size of the store or of the backup file. */
@@ -151,27 +169,36 @@ export async function verify({ opened, name, folder, expected, restores, pause, 
 	}
 }
 
+/** Also removes a backup that could not be verified, because it would count as a good one and displace verified backups. */
 async function verifyOrRemove({ target }: OpenedTarget, name: string, open: () => Promise<void>): Promise<void> {
 	try {
 		await open();
 	} catch (error) {
-		if (error instanceof TargetError && error.kind === 'damaged') {
-			await target.remove(name).catch(() => {});
-			throw new TargetError('damaged', `${name} failed verification and was removed: ${error.message}`, { cause: error });
-		}
-		throw error;
+		const isRemoved = await target.remove(name).then(
+			() => true,
+			() => false,
+		);
+		const kind = error instanceof TargetError ? error.kind : 'away';
+		const what = `${kind === 'damaged' ? 'failed verification' : 'could not be verified'} and ${isRemoved ? 'was' : 'could not be'} removed`;
+		throw new TargetError(kind, `${name} ${what}: ${reasonOf(error)}`, { cause: error });
 	}
 }
 
-/** Removes this cluster's expired backups, including unencrypted ones made before a key was configured. */
-async function prune({ settings, clusterId }: MakeJob, { raw }: OpenedTarget, restores: readonly Restore[], now: number): Promise<void> {
-	const lineage = lineageOf(restores);
-	const entries = await raw.list(folderOf(clusterId));
-	const backups = entries.flatMap(({ name }) => {
-		const read = readName(unencryptedName(name));
-		return read === null ? [] : [{ name, at: read.at, isAbandoned: isAbandoned(read, lineage) }];
-	});
-	for (const { name } of expiredAfterRestores(backups, settings, now)) {
+interface Pruning {
+	readonly restores: readonly RecordedRestore[];
+	readonly now: number;
+	/** The backup that was just made, or null before it is made. */
+	readonly made: string | null;
+}
+
+/** Removes this cluster's expired backups, including unencrypted ones made before a key was configured. Returns the remaining backups. */
+async function prune({ settings, clusterId }: MakeJob, { raw }: OpenedTarget, { restores, now, made }: Pruning): Promise<readonly PlacedBackup[]> {
+	const backups = await readBackups(raw, folderOf(clusterId), restores);
+	// If the cluster has lost its data, the backup that was made last does not have the highest revision.
+	const spared = made ?? unencryptedName(lastDatedOf(backups)?.name ?? '');
+	const expired = new Set(expiredAfterRestores(backups, settings, now).filter(({ name }) => unencryptedName(name) !== spared));
+	for (const { name } of expired) {
 		await raw.remove(name);
 	}
+	return backups.filter((backup) => !expired.has(backup));
 }

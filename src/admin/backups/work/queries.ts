@@ -6,39 +6,53 @@ import { pipeline } from 'node:stream/promises';
 import { readConfigFile } from '../../../config/file-on-disk.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
-import { isAbandoned, lastRestoreAt, lineageOf } from '../restores/lineage.ts';
-import { readRestores, recordRestore } from '../restores/records.ts';
-import type { FindNewestJob, GetJob, JobResults, ListedBackup, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
-import type { BackupEntry, BackupTarget } from '../target.ts';
-import { isEncryptedName, unencryptedName } from '../targets/encryption.ts';
+import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
+import { futureWarning, isInFuture } from '../clock.ts';
+import { lastRestoreAt } from '../restores/lineage.ts';
+import { isRecorded, readRestores, recordRestore } from '../restores/records.ts';
+import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListedBackup, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
+import { unencryptedName } from '../targets/encryption.ts';
 import { TargetError } from '../targets/error.ts';
 import { openTarget } from '../targets/open.ts';
 import { folderOf, readName, SNAPSHOTS } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
+import { lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
 import { checkFreeSpace, verify } from './make.ts';
 import { NO_PAUSE } from './throttle.ts';
 
 const LATEST = 'latest';
 
 /** Ignores backups made before the last restore, so that the schedule backs up a restored cluster immediately. */
-export async function findNewest({ settings, clusterId, marker }: FindNewestJob): Promise<ListedBackup | null> {
+export async function findNewest({ settings, clusterId, markers, rolledBackTo }: FindNewestJob): Promise<JobResults['newest']> {
 	const { raw } = await openTarget(settings);
-	const all = toListed(await raw.list(folderOf(clusterId)), false);
-	const restores = await (marker === null
-		? readRestores(raw, clusterId)
-		: recordRestore(raw, { clusterId, marker, newestAt: newestOf(all)?.at ?? 0, now: Date.now() }));
-	const usable = all.filter(({ at, isEncrypted }) => at >= lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''));
-	const newest = newestOf(usable);
-	return newest === null ? null : { ...newest, name: unencryptedName(newest.name) };
+	const restores = await readRestores(raw, clusterId);
+	const all = await readBackups(raw, folderOf(clusterId), restores);
+	const backups = all.map(withoutSuffix);
+	const now = Date.now();
+	const recording = {
+		clusterId,
+		backups,
+		now,
+		markers: rolledBackTo === null ? markers : [{ importedAt: now, revision: rolledBackTo, stateAt: null }],
+	};
+	if (rolledBackTo !== null || !isRecorded(restores, recording)) {
+		const archived = (await raw.list(FOLDER)).flatMap(({ name }) => parseName(unencryptedName(name)) ?? []);
+		await recordRestore(raw, recording, lastIndexesOf(archived));
+		return null;
+	}
+	const newest = backups.findLast(
+		({ restoredAt, isEncrypted }) => restoredAt === lastRestoreAt(restores) && isEncrypted === (settings.keyFile !== ''),
+	);
+	return newest === undefined ? null : { ...newest, lastDated: lastDatedOf(all) };
 }
 
 /** Lists all backups at the target, including those of other clusters. Encrypted backups are listed even if no key is configured. */
 export async function listBackups({ where }: ListJob): Promise<JobResults['list']> {
 	const { raw } = await openTarget({ ...settingsOf(where), keyFile: '' });
-	return { place: raw.location, backups: await withHistory(raw, toListed(await raw.list(SNAPSHOTS), false)) };
+	return { place: raw.location, backups: await readBackups(raw, SNAPSHOTS, await readRestores(raw)) };
 }
 
-export async function getBackup({ where, name, file }: GetJob): Promise<ListedBackup> {
+export async function getBackup({ where, name, file }: GetJob): Promise<ChosenBackup> {
 	const { target, found } = await choose(where, name);
 	await fetchBackup(target.get(found.name), file, { isKept: true });
 	return found;
@@ -52,7 +66,7 @@ export async function sendBackup({ where, name }: SendJob, to: Writable): Promis
 	return found;
 }
 
-export async function verifyBackup({ where, name, folder, restores }: VerifyJob): Promise<ListedBackup> {
+export async function verifyBackup({ where, name, folder, restores }: VerifyJob): Promise<ChosenBackup> {
 	const { place: opened, found } = await choose(where, name);
 	const expected = readName(found.name);
 	if (expected === null) {
@@ -73,42 +87,56 @@ async function choose(where: TargetSource, wanted: string) {
 	const settings = settingsOf(where);
 	const opened = await openTarget(settings);
 	const { target, raw } = opened;
-	const backups = await withHistory(raw, toListed(await target.list(SNAPSHOTS), settings.keyFile !== ''));
-	const found = selectBackup(target, { wanted, backups });
+	const backups = (await readBackups(raw, SNAPSHOTS, await readRestores(raw))).map(withoutSuffix);
+	const hasKey = settings.keyFile !== '';
+	const choice = { location: target.location, backups, readable: backups.filter(({ isEncrypted }) => isEncrypted === hasKey) };
+	const found = wanted === LATEST ? selectLatest(choice) : selectByName(wanted, choice);
 	if (found !== null) {
 		return { place: opened, target, found };
 	}
-	const isLocked = settings.keyFile === '' && toListed(await raw.list(SNAPSHOTS), false).some(({ isEncrypted }) => isEncrypted);
-	const hint = isLocked ? '; encrypted backups were skipped: set --backup-key-file' : '';
+	const hint = !hasKey && backups.some(({ isEncrypted }) => isEncrypted) ? '; encrypted backups were skipped: set --backup-key-file' : '';
 	const what = wanted === LATEST ? 'no backups found' : `no backup has ${JSON.stringify(wanted)} in its name`;
 	throw new TargetError('missing', `${what} in ${target.location}${hint}`);
 }
 
 interface Choice {
-	readonly wanted: string;
-	readonly backups: readonly ListedBackup[];
+	readonly location: string;
+	/** Oldest first. */
+	readonly backups: readonly PlacedBackup[];
+	/** The encrypted backups if a key is configured, and otherwise the unencrypted ones. */
+	readonly readable: readonly PlacedBackup[];
 }
 
-/** Returns null if no backup matches. Throws if the choice is ambiguous. */
-function selectBackup({ location }: BackupTarget, { wanted, backups }: Choice): ListedBackup | null {
-	const open = backups.filter(({ name }) => !isEncryptedName(name));
-	const clusters = new Set(open.map(({ clusterId }) => clusterId));
-	if (wanted === LATEST) {
-		if (clusters.size > 1) {
-			throw new TargetError(
-				'missing',
-				`${location} has backups of ${clusters.size} clusters (${[...clusters].join(', ')}): specify a backup by name`,
-			);
-		}
-		const newest = newestOf(open.filter((backup) => backup.isAbandoned !== true));
-		if (newest === null && open.length > 0) {
-			const all = `all backups in ${location} belong to a history that was abandoned by a restore`;
-			throw new TargetError('missing', `${all}: to use one anyway, specify its name, such as ${newestOf(open)?.name}`);
-		}
-		return newest;
+/** Returns null if there is no readable backup. Throws if the choice is ambiguous, or if the newest backup is not readable. */
+function selectLatest({ location, backups, readable }: Choice): ChosenBackup | null {
+	const last = readable.at(-1);
+	if (last === undefined) {
+		return null;
 	}
+	const clusters = new Set(readable.map(({ clusterId }) => clusterId));
+	if (clusters.size > 1) {
+		throw new TargetError('missing', `${location} has backups of ${clusters.size} clusters (${[...clusters].join(', ')}): specify a backup by name`);
+	}
+	const current = backups.filter(({ clusterId, isAbandoned }) => clusterId === last.clusterId && !isAbandoned);
+	const newest = current.at(-1);
+	if (newest === undefined) {
+		const all = `all backups in ${location} belong to a history that was abandoned by a restore`;
+		throw new TargetError('missing', `${all}: to use one anyway, specify its name, such as ${last.name}`);
+	}
+	if (!readable.includes(newest)) {
+		const remedy = newest.isEncrypted ? 'is encrypted: set --backup-key-file' : 'is not encrypted: omit --backup-key-file';
+		throw new TargetError('missing', `the newest backup, ${newest.name}, ${remedy}, or specify an older backup by name`);
+	}
+	const rival = lastDatedOf(current.filter(({ restoredAt, at }) => restoredAt === newest.restoredAt && at > newest.at));
+	const cause = 'Either a clock was wrong, or the cluster was restored and did not record it. In the second case, specify a backup by name';
+	const conflict = rival === null ? [] : [`${newest.name} has the highest revision, but ${rival.name} has a later date. ${cause}`];
+	return { ...newest, warnings: [...(isInFuture(newest.at, Date.now()) ? [futureWarning(newest.name)] : []), ...conflict] };
+}
+
+/** Returns null if no backup matches. Throws if several do. */
+function selectByName(wanted: string, { readable }: Choice): ChosenBackup | null {
 	const pattern = unencryptedName(wanted);
-	const found = open.filter(({ name }) => name.includes(pattern));
+	const found = readable.filter(({ name }) => name.includes(pattern));
 	const exact = found.find(({ name }) => name === pattern);
 	if (exact === undefined && found.length > 1) {
 		throw new TargetError(
@@ -119,25 +147,9 @@ function selectBackup({ location }: BackupTarget, { wanted, backups }: Choice): 
 	return exact ?? found[0] ?? null;
 }
 
-async function withHistory(raw: BackupTarget, backups: readonly ListedBackup[]): Promise<readonly ListedBackup[]> {
-	const restores = await readRestores(raw);
-	return backups.map((backup) => {
-		const own = restores.filter(({ clusterId }) => clusterId === backup.clusterId);
-		return { ...backup, isAbandoned: isAbandoned(backup, lineageOf(own)), restoredAt: lastRestoreAt(own.filter(({ at }) => at <= backup.at)) };
-	});
-}
-
-function newestOf(backups: readonly ListedBackup[]): ListedBackup | null {
-	return backups.toSorted((a, b) => b.at - a.at)[0] ?? null;
-}
-
-/** `isOpen` is true if the entries were listed through the encryption layer, which strips the .age suffix from their names. */
-function toListed(entries: readonly BackupEntry[], isOpen: boolean): readonly ListedBackup[] {
-	return entries.flatMap(({ name, bytes }) => {
-		const isEncrypted = isOpen || isEncryptedName(name);
-		const read = readName(unencryptedName(name));
-		return read === null ? [] : [{ name, bytes, at: read.at, revision: read.revision, clusterId: read.clusterId, isEncrypted }];
-	});
+/** The encryption layer takes names without the .age suffix. */
+function withoutSuffix(backup: PlacedBackup): PlacedBackup {
+	return { ...backup, name: unencryptedName(backup.name) };
 }
 
 /** Parses the arguments in the same way as a member, so that --config-file accepts a member's configuration file. */

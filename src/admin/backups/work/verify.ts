@@ -49,7 +49,8 @@ export function verifyBackupFile(file: string, { expected, restoreTo, pause }: V
 		}
 		return status;
 	} catch (error) {
-		throw error instanceof FatalError ? new TargetError('damaged', error.message, { cause: error }) : error;
+		// Other errors, such as a full disk during the test restore, do not show that the backup is damaged.
+		throw error instanceof FatalError && error.reason === 'snapshot_unusable' ? new TargetError('damaged', error.message, { cause: error }) : error;
 	} finally {
 		source.close();
 	}

@@ -9,12 +9,17 @@ import { showAge, showBytes } from '../../../clients/dashboard/parts/format.ts';
 import type { BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { EtcdSnapshotFile } from '../../../storage/etcd/snapshot-file.ts';
 import { withCleanup } from '../../backups/cleanup.ts';
-import { type Job, type JobResults, type ListedBackup, type Outcome, runWork, type VerifyJob } from '../../backups/run.ts';
+import { futureWarning, isInFuture } from '../../backups/clock.ts';
+import { byState } from '../../backups/restores/lineage.ts';
+import { type ChosenBackup, type Job, type JobResults, type Outcome, runWork, type VerifyJob } from '../../backups/run.ts';
+import type { ScheduleState } from '../../backups/schedule/leader.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { type MemberRequest, requestMember } from '../extras/member-routes.ts';
 import { showList } from '../show.ts';
 import { tableOf } from '../table.ts';
 import { TARGET_FLAGS } from './flags.ts';
+
+type ReportedState = BackupState & Partial<ScheduleState>;
 
 const LATEST = 'latest';
 const POLL_MILLISECONDS = 500;
@@ -31,8 +36,10 @@ export async function status(context: Context): Promise<void> {
 	showState(context, state);
 	const faults = [
 		...(state.isOverdue ? ['the backup is overdue'] : []),
+		...(state.newest === null && !state.isOverdue ? ['no backup is known yet'] : []),
 		...(state.problem === null ? [] : ['the last backup attempt failed']),
 		...((state.log?.problem ?? '') === '' ? [] : ['the log is not being archived']),
+		...(state.log?.covered === 0 && state.log.problem === '' ? ['no member reports an archived log yet'] : []),
 	];
 	if (faults.length > 0) {
 		throw new Failure(EXIT.error, faults.join('; '));
@@ -40,14 +47,16 @@ export async function status(context: Context): Promise<void> {
 }
 
 export async function now(context: Context): Promise<void> {
+	const began = performance.now();
 	const initial = await requestState(context, 'POST');
 	// A backup that is already running may miss recent writes, so wait for it to finish. The requested backup runs next.
 	const before = await waitForRunningBackup(context, initial);
 	let state = before;
 	// A new leader may report no backup at first, and find an old one later. That old backup must not be mistaken for the requested one.
-	const isNew = (): boolean =>
-		state.newest !== null && (before.newest === null ? state.newest.at >= before.ageFrom : state.newest.name !== before.newest.name);
-	const hasFailed = (): boolean => state.problem !== null && state.problem.at > (before.problem?.at ?? 0);
+	const isRecent = ({ ageMs, newest }: ReportedState): boolean =>
+		ageMs === undefined ? before.newest !== null || (newest?.at ?? 0) >= before.ageFrom : ageMs <= performance.now() - began;
+	const isNew = (): boolean => state.newest !== null && state.newest.name !== before.newest?.name && isRecent(state);
+	const hasFailed = (): boolean => state.problem !== null && state.problem.at !== before.problem?.at;
 	let idle = 0;
 	while (!isNew() && !hasFailed()) {
 		await new Promise((done) => setTimeout(done, POLL_MILLISECONDS));
@@ -62,7 +71,7 @@ export async function now(context: Context): Promise<void> {
 }
 
 /** Waits until the running backup, if any, has succeeded or failed, and returns the state at that point. */
-async function waitForRunningBackup(context: Context, running: BackupState): Promise<BackupState> {
+async function waitForRunningBackup(context: Context, running: ReportedState): Promise<ReportedState> {
 	let state = running;
 	while (state.making !== '' && state.newest?.name === running.newest?.name && state.problem?.at === running.problem?.at) {
 		await new Promise((done) => setTimeout(done, POLL_MILLISECONDS));
@@ -79,7 +88,7 @@ export async function list(context: Context): Promise<void> {
 			? ((await requestJson(context, { path: '/backups/list' })) as JobResults['list'])
 			: resultOf(await runWork<'list'>({ task: 'list', where }));
 	const rows = backups
-		.toSorted((a, b) => a.at - b.at)
+		.toSorted((a, b) => a.clusterId.localeCompare(b.clusterId) || byState(a, b))
 		.map(({ name, at, revision, bytes, isEncrypted, isAbandoned }) => [
 			name,
 			new Date(at).toISOString(),
@@ -88,6 +97,13 @@ export async function list(context: Context): Promise<void> {
 			isEncrypted ? 'yes' : 'no',
 			isAbandoned === true ? 'abandoned' : 'current',
 		]);
+	warnOf(
+		context,
+		backups
+			.filter(({ at }) => isInFuture(at, Date.now()))
+			.slice(-1)
+			.map(({ name }) => futureWarning(name)),
+	);
 	showList(context, {
 		simple: () => {
 			for (const [name, time, revision, size, , history] of rows) {
@@ -110,12 +126,13 @@ export async function verify(context: Context): Promise<void> {
 	const path = `/backups/verify?name=${encodeURIComponent(name)}&restore=${restores}`;
 	const found =
 		where === null
-			? ((await requestJson(context, { path, method: 'POST', idleMilliseconds: VERIFY_MILLISECONDS })) as ListedBackup)
+			? ((await requestJson(context, { path, method: 'POST', idleMilliseconds: VERIFY_MILLISECONDS })) as ChosenBackup)
 			: await verifyLocally({ where, name, restores });
+	warnOf(context, found.warnings);
 	out.line(`${found.name} is valid: it was read back and opened${restores ? ', and a test restore produced the same keys' : ''}`);
 }
 
-async function verifyLocally(wanted: Pick<VerifyJob, 'where' | 'name' | 'restores'>): Promise<ListedBackup> {
+async function verifyLocally(wanted: Pick<VerifyJob, 'where' | 'name' | 'restores'>): Promise<ChosenBackup> {
 	const folder = await mkdtemp(join(tmpdir(), 'quorate-verify-'));
 	return withCleanup(folder, async () => resultOf(await runWork<'verify'>({ task: 'verify', folder, ...wanted })));
 }
@@ -135,7 +152,7 @@ export async function get(context: Context): Promise<void> {
 			await download(context, name, part);
 			await rename(part, file);
 		} else {
-			resultOf(await runWork<'get'>({ task: 'get', where, name, file }));
+			warnOf(context, resultOf(await runWork<'get'>({ task: 'get', where, name, file })).warnings);
 		}
 	});
 	out.line(`Backup saved at ${path}`);
@@ -155,8 +172,8 @@ async function download(context: Context, name: string, file: string): Promise<v
 	}
 }
 
-async function requestState(context: Context, method: 'GET' | 'POST'): Promise<BackupState> {
-	return (await requestJson(context, { path: '/backups', method })) as BackupState;
+async function requestState(context: Context, method: 'GET' | 'POST'): Promise<ReportedState> {
+	return (await requestJson(context, { path: '/backups', method })) as ReportedState;
 }
 
 async function requestJson(context: Context, request: MemberRequest): Promise<unknown> {
@@ -181,6 +198,12 @@ function resultOf<Value>(outcome: Outcome<Value>): Value {
 	return outcome.value;
 }
 
+function warnOf(context: Context, warnings: readonly string[] = []): void {
+	for (const warning of warnings) {
+		context.warn(`Warning: ${warning}`);
+	}
+}
+
 function atMost(args: readonly string[], most: number, rule: string): readonly string[] {
 	if (args.length > most) {
 		throw new Failure(EXIT.badArguments, `backup ${rule}, got ${args.length} arguments`);
@@ -188,14 +211,17 @@ function atMost(args: readonly string[], most: number, rule: string): readonly s
 	return args;
 }
 
-function showState(context: Context, state: BackupState): void {
+function showState(context: Context, state: ReportedState): void {
 	const { out } = context;
-	const { newest, ageFrom, isOverdue, intervalMs, place: target, problem, making, log } = state;
+	const { newest, ageFrom, ageMs, isOverdue, intervalMs, place: target, problem, making, log } = state;
+	// An older leader reports only the date.
+	const futureBackup = state.futureBackup ?? (newest !== null && isInFuture(ageFrom, Date.now()) ? newest.name : '');
+	warnOf(context, futureBackup === '' ? [] : [futureWarning(futureBackup)]);
 	showList(context, {
 		json: () => out.line(JSON.stringify(state)),
 		simple: () => {
 			out.line(newest === null ? `No backup found in ${target}` : `${newest.name}, revision ${newest.revision}, ${showBytes(newest.bytes)}`);
-			const age = showAge(Date.now() - ageFrom);
+			const age = showAge(ageMs ?? Math.abs(Date.now() - ageFrom));
 			out.line(
 				`${newest === null ? `The leader has been waiting for a backup for ${age}` : `Created ${age} ago`}; the backup interval is ${showAge(intervalMs)}${isOverdue ? ': the backup is OVERDUE' : ''}`,
 			);

@@ -4,21 +4,27 @@ import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { takeProgress } from '../../../../src/admin/backups/run.ts';
+import { DirectoryTarget } from '../../../../src/admin/backups/targets/directory.ts';
+import { TargetError } from '../../../../src/admin/backups/targets/error.ts';
 import { makeBackup } from '../../../../src/admin/backups/work/make.ts';
 import type { BackupProgress } from '../../../../src/admin/backups/work/progress.ts';
+import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
+import { EtcdSnapshotFile } from '../../../../src/storage/etcd/snapshot-file.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
 
 const base = makeTempDirectory('make-backup');
 after(() => removeTempDirectory(base));
 
-function jobOfEmptyStore(name: string) {
+function jobOfEmptyStore(name: string, flags: readonly string[] = []) {
 	const dataDirectory = path.join(base, name);
 	const store = openDaemonStore(dataDirectory, true, { executor: { run: (work) => work() }, now: () => 0, logger: SILENT });
 	store.close();
-	const loaded = loadConfig(['--backup-target', base], {}, () => ({ ok: false, problem: 'no files' }));
+	const target = `${dataDirectory}-target`;
+	fs.mkdirSync(target);
+	const loaded = loadConfig(['--backup-target', target, ...flags], {}, () => ({ ok: false, problem: 'no files' }));
 	assert.ok(loaded.kind === 'serve' && loaded.config.backups !== null);
 	return {
 		task: 'make',
@@ -38,12 +44,53 @@ test('backups: make: a slow backup reports each step up to the size of the file'
 		now += 5_000;
 		return now;
 	};
-	const { bytes } = await makeBackup(jobOfEmptyStore('slow'), slowClock, (progress) => last.set(progress.step, progress));
+	const { bytes } = await makeBackup(jobOfEmptyStore('slow'), { now: Date.now, monotonic: slowClock }, (progress) =>
+		last.set(progress.step, progress),
+	);
 	const size = bytes - 32;
 	assert.deepEqual(
 		[...last.values()],
 		['export', 'upload', 'verify'].map((step) => ({ step, bytes: size, totalBytes: size })),
 	);
+});
+
+const KEEP_ONE = ['--backup-keep=1', '--backup-keep-days=0'];
+const clocksAt = (hour: number) => ({ now: () => Date.UTC(2026, 0, 1, hour), monotonic: () => 0 });
+const storedBy = ({ settings }: ReturnType<typeof jobOfEmptyStore>): readonly string[] =>
+	fs.readdirSync(path.join(settings.target, 'snapshots/a1')).map((name) => `snapshots/a1/${name}`);
+
+test('backups: make: after the clock was set back, a backup of the same revision replaces the earlier one', async () => {
+	const job = jobOfEmptyStore('set-back', KEEP_ONE);
+	await makeBackup(job, clocksAt(18));
+	const { name, at } = await makeBackup(job, clocksAt(10));
+	assert.deepEqual([storedBy(job), at], [[name], clocksAt(18).now() + 1_000]);
+});
+
+test('backups: make: the new backup is kept even if others have a higher revision and a later date', async () => {
+	const job = jobOfEmptyStore('lost-data', KEEP_ONE);
+	const other = 'snapshots/a1/20260101T180000Z-r9-00000000.db';
+	fs.mkdirSync(path.join(job.settings.target, 'snapshots/a1'), { recursive: true });
+	fs.writeFileSync(path.join(job.settings.target, other), '');
+	const { name } = await makeBackup(job, clocksAt(10));
+	assert.deepEqual(storedBy(job), [name, other]);
+});
+
+test('backups: make: backups that could not be read back do not displace a verified one', async (context) => {
+	const job = jobOfEmptyStore('unreadable', KEEP_ONE);
+	const { name } = await makeBackup(job, clocksAt(10));
+	context.mock.method(DirectoryTarget.prototype, 'get', () => {
+		throw new TargetError('away', 'no response');
+	});
+	await assert.rejects(makeBackup(job, clocksAt(11)));
+	await assert.rejects(makeBackup(job, clocksAt(12)));
+	assert.deepEqual(storedBy(job), [name]);
+});
+
+test('backups: make: a verification that fails for a local reason does not report the backup as damaged', async (context) => {
+	context.mock.method(EtcdSnapshotFile.prototype, 'verifyDigest', () => {
+		throw new FatalError('data_dir_unusable', 'no space');
+	});
+	await assert.rejects(makeBackup(jobOfEmptyStore('local')), { kind: 'away', message: /could not be verified/ });
 });
 
 test('backups: make: lines of progress are not taken for the outcome', () => {

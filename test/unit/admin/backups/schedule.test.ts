@@ -1,8 +1,7 @@
 /** Tests the leader's backup schedule (which member makes a backup, and when) with fake members and a fake clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RestoreMarker } from '../../../../src/admin/backups/restores/marker.ts';
-import type { Failed, ListedBackup, Outcome } from '../../../../src/admin/backups/run.ts';
+import type { Failed, ListedBackup, Outcome, RestoreEvidence } from '../../../../src/admin/backups/run.ts';
 import { BackupSchedule, chooseMaker, type Order } from '../../../../src/admin/backups/schedule/leader.ts';
 import type { MakerReport } from '../../../../src/admin/backups/schedule/maker.ts';
 import type { MadeBackup } from '../../../../src/admin/backups/work/make.ts';
@@ -17,10 +16,11 @@ const FULL: Failed = { ok: false, kind: 'full', reason: 'it is full' };
 
 class Fixture {
 	now = 1_000_000_000_000;
+	monotonic = 0;
 	leads = true;
-	revision = 5;
-	/** The restore marker passed to each lookup of the newest backup. */
-	readonly markers: (RestoreMarker | null)[] = [];
+	revision: number | null = 5;
+	/** The evidence of a restore that was passed to each lookup of the newest backup. */
+	readonly evidence: RestoreEvidence[] = [];
 	found: Outcome<ListedBackup | null> = { ok: true, value: null };
 	readonly reports = new Map<string, MakerReport | null>([
 		['a', IDLE],
@@ -34,12 +34,13 @@ class Fixture {
 		leads: () => this.leads,
 		members: () => [...this.reports.keys()].map((id) => ({ id, learner: false })),
 		request: async (id, order) => this.respond(id, order),
-		findNewest: async (marker) => {
-			this.markers.push(marker);
-			return marker === null || !this.found.ok ? this.found : { ok: true, value: null };
+		findNewest: async (evidence) => {
+			this.evidence.push(evidence);
+			return (evidence.markers.length === 0 && evidence.rolledBackTo === null) || !this.found.ok ? this.found : { ok: true, value: null };
 		},
 		revision: async () => this.revision,
 		now: () => this.now,
+		monotonic: () => this.monotonic,
 		logger: { isEnabled: () => true, log: (level, message) => void this.lines.push(`${level}: ${message}`) },
 	});
 
@@ -64,6 +65,7 @@ class Fixture {
 	async pass(seconds: number): Promise<void> {
 		for (let i = 0; i < seconds; i++) {
 			this.now += 1_000;
+			this.monotonic += 1_000;
 			await this.schedule.tick();
 		}
 	}
@@ -186,17 +188,18 @@ test('backups: schedule: with two members, the leader takes over from a follower
 	assert.equal(chooseMaker([], { selfId: 'a', failed: '' }), 'a');
 });
 
-test('backups: schedule: a restore is recorded with its earliest import, before any backup is ordered', async () => {
+test('backups: schedule: a restore is recorded with the markers of all members, before any backup is ordered', async () => {
 	const fixture = new Fixture();
 	const marker = { importedAt: fixture.now - 9_000, revision: 3, stateAt: null };
-	fixture.reports.set('b', { ...IDLE, marker: { ...marker, importedAt: fixture.now } });
+	const later = { ...marker, importedAt: fixture.now };
+	fixture.reports.set('b', { ...IDLE, marker: later });
 	fixture.reports.set('c', { ...IDLE, marker });
 	fixture.found = FULL;
 	await fixture.pass(20);
 	assert.deepEqual(fixture.orders, []);
 	fixture.found = { ok: true, value: null };
 	await fixture.pass(10);
-	assert.deepEqual([fixture.orders.length, fixture.markers.at(-1)], [1, marker]);
+	assert.deepEqual([fixture.orders.length, fixture.evidence.at(-1)?.markers], [1, [later, marker]]);
 });
 
 test("backups: schedule: a backup ahead of the cluster's revision reveals a restore, unless the store is empty", async () => {
@@ -207,4 +210,65 @@ test("backups: schedule: a backup ahead of the cluster's revision reveals a rest
 		await fixture.pass(2);
 		assert.equal(fixture.orders.length, revision === 1 ? 0 : 1);
 	}
+});
+
+const HOURS = 8 * 3_600_000;
+const stored = (at: number, revision: number): ListedBackup => ({ name: 'stored', at, bytes: 1, revision, clusterId: '1', isEncrypted: false });
+
+test('backups: schedule: a step of the wall clock changes neither the schedule nor the age, nor the time of the next test restore', async () => {
+	for (const step of [-HOURS, HOURS]) {
+		const fixture = new Fixture();
+		await fixture.pass(2);
+		fixture.end('b', null);
+		await fixture.pass(1);
+		fixture.now += step;
+		await fixture.pass(58);
+		assert.deepEqual([fixture.orders.length, fixture.now - (fixture.schedule.state?.ageFrom ?? 0)], [1, 59_000]);
+		await fixture.pass(1);
+		assert.deepEqual(fixture.orders, ['make_and_restore b', 'make b']);
+	}
+});
+
+test('backups: schedule: a new leader takes the age of a backup from the member that made it, not from its date', async () => {
+	for (const skew of [-HOURS, HOURS]) {
+		const fixture = new Fixture();
+		const backup = stored(fixture.now + skew, 5);
+		const good = { ...backup, isRestored: true, milliseconds: 1 };
+		fixture.found = { ok: true, value: backup };
+		fixture.reports.set('b', { ...IDLE, good, goodAgeMs: 40_000, restoredAt: good.at, restoredAgeMs: 3_590_000 });
+		await fixture.pass(20);
+		assert.deepEqual(fixture.orders, []);
+		await fixture.pass(1);
+		assert.deepEqual(fixture.orders, ['make_and_restore b']);
+	}
+});
+
+test('backups: schedule: a backup of unknown age that is dated in the future is reported, and does not count as recent', async () => {
+	const fixture = new Fixture();
+	const backup = stored(fixture.now + HOURS, 5);
+	fixture.found = { ok: true, value: { ...backup, lastDated: backup } };
+	await fixture.pass(2);
+	const { state } = fixture.schedule;
+	assert.deepEqual([fixture.orders.length, state?.isOverdue, state?.futureBackup], [1, true, 'stored']);
+	assert.match(fixture.lines.join(), /warn: a backup is dated in the future/);
+});
+
+test('backups: schedule: a check for a restore that could not run is repeated before the next backup', async () => {
+	const fixture = new Fixture();
+	fixture.found = { ok: true, value: stored(fixture.now, 9) };
+	fixture.revision = null;
+	await fixture.pass(1);
+	fixture.revision = 5;
+	await fixture.pass(1);
+	assert.deepEqual([fixture.evidence.at(-1)?.rolledBackTo, fixture.orders.length], [5, 1]);
+});
+
+test('backups: schedule: a cluster that lost its data starts a new history once it has data again', async () => {
+	const fixture = new Fixture();
+	fixture.found = { ok: true, value: stored(fixture.now, 9) };
+	fixture.revision = 1;
+	await fixture.pass(5);
+	fixture.revision = 5;
+	await fixture.pass(60);
+	assert.equal(fixture.evidence.at(-1)?.rolledBackTo, 5);
 });

@@ -162,12 +162,13 @@ test('backups: targets: the error for a read-only directory includes the systemd
 	await assert.rejects(target.put('a/name', chunks('x')), { kind: 'away', message: /EROFS.*ReadWritePaths=/ });
 });
 
-test('backups: targets: a stale temporary file is removed by the next upload', async () => {
+test('backups: targets: a stale temporary file is removed by the next upload, whatever the clock of the uploader', async (t) => {
 	const directory = makeTempDirectory('place');
 	const { target } = await openTarget(settingsOf(directory));
 	writeFileSync(join(directory, 'old.1-1.tmp'), 'half');
 	writeFileSync(join(directory, 'young.1-1.tmp'), 'half');
 	utimesSync(join(directory, 'old.1-1.tmp'), 1, 1);
+	t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 8 * 3_600_000 });
 	await target.put('new', chunks('whole'));
 	assert.deepEqual(readdirSync(directory).sort(), ['new', 'young.1-1.tmp']);
 });

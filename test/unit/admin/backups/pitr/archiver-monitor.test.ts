@@ -18,7 +18,7 @@ const heartbeat = (beat: number, last: number): ArchiverRecord => ({
 
 /** Returns the missed count after a series of heartbeat records, each paired with the local applied index. */
 function missed(observations: readonly (readonly [ArchiverRecord | null, number])[]): number {
-	const monitor = new ArchiverMonitor();
+	const monitor = new ArchiverMonitor({ now: () => 0, monotonic: () => 0 });
 	for (const [record, applied] of observations) {
 		monitor.observe(record, applied);
 	}
@@ -44,4 +44,29 @@ test('pitr: archiver monitor: an idle cluster causes no missed checks', () => {
 
 test('pitr: archiver monitor: without a heartbeat file, each check counts as missed', () => {
 	assert.equal(missed([1, 2, 3].map(() => [null, 7])), 2);
+});
+
+test("pitr: archiver monitor: a clock that differs from the archiver's is detected, however long ago the last heartbeat was", () => {
+	const isSame = (skewMinutes: number): boolean => {
+		let monotonic = 0;
+		const monitor = new ArchiverMonitor({ now: () => monotonic + 60_000 * skewMinutes, monotonic: () => monotonic });
+		const last = { ...heartbeat(2, 1), time: 500 };
+		monitor.observe(heartbeat(1, 1), 1);
+		monotonic += 1_000;
+		monitor.observe(last, 1);
+		monotonic += 3_600_000;
+		monitor.observe(last, 1);
+		return monitor.isSameClock(last);
+	};
+	assert.deepEqual([-2, 0, 2].map(isSame), [false, true, false]);
+});
+
+test('pitr: archiver monitor: after a restart, only a short time since the last heartbeat counts as downtime', () => {
+	const isSame = (minutes: number): boolean => {
+		const monitor = new ArchiverMonitor({ now: () => 60_000 * minutes, monotonic: () => 0 });
+		const last = { ...heartbeat(1, 1), time: 0 };
+		monitor.observe(last, 1);
+		return monitor.isSameClock(last);
+	};
+	assert.deepEqual([-2, 5, 60].map(isSame), [false, true, false]);
 });

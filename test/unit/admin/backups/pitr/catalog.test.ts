@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { chainName, nameOf, parseName } from '../../../../../src/admin/backups/archive-names.ts';
 import {
 	chainsOf,
 	describeCoverage,
@@ -8,7 +9,6 @@ import {
 	type RecoveryPoint,
 	restorePathTo,
 } from '../../../../../src/admin/backups/pitr/catalog.ts';
-import { chainName, nameOf, parseName } from '../../../../../src/admin/backups/pitr/names.ts';
 import type { Index } from '../../../../../src/base/brand.ts';
 
 const START = Date.parse('2026-12-24T00:00:00Z');
@@ -36,6 +36,10 @@ const NAMES = [
 ].sort();
 
 const COVERED = { chain: SECOND, until: at(120) };
+
+/** The files that expire if `seconds` of recovery points are kept. */
+const obsolete = (names: readonly string[], seconds: number, covered = COVERED) =>
+	obsoleteOf(names, { covered, keepMilliseconds: 1_000 * seconds, restores: [] });
 
 const filesFor = (point: RecoveryPoint) => {
 	const found = restorePathTo(point, chainsOf(NAMES), COVERED);
@@ -90,13 +94,13 @@ test('pitr: catalog: an empty archive is reported as such', () => {
 });
 
 test('pitr: catalog: files expire once no recovery point needs them, except the base snapshot before the oldest', () => {
-	assert.deepEqual(obsoleteOf(NAMES, at(19)), [base(FIRST, 0), log(FIRST, 1, 10), log(FIRST, 11, 15)]);
+	assert.deepEqual(obsolete(NAMES, 20 + 21), [base(FIRST, 0), log(FIRST, 1, 10), log(FIRST, 11, 15)]);
 	assert.deepEqual(
-		obsoleteOf(NAMES, at(90)),
+		obsolete(NAMES, 20),
 		NAMES.filter((name) => name.includes(FIRST)),
 	);
 	assert.deepEqual(
-		obsoleteOf(NAMES, at(1_000)),
+		obsolete(NAMES, 1),
 		NAMES.filter((name) => name.includes(FIRST)),
 	);
 });
@@ -114,5 +118,54 @@ test('pitr: catalog: of two chains that started together, the one that continued
 	}
 	const idle = restorePathTo({ kind: 'time', time: at(50) }, chainsOf([base(FIRST, 0), gaveUp]), { chain: FIRST, until: at(60) });
 	assert.equal(nameOf(idle.base), base(FIRST, 0));
-	assert.deepEqual(obsoleteOf([...continued, gaveUp], at(1_000)), [gaveUp]);
+	assert.deepEqual(obsolete([...continued, gaveUp], 30, { chain: FIRST, until: at(40) }), [gaveUp]);
+});
+
+const HOURS = 8 * 3_600;
+const THIRD = chainName(at(101), 3);
+
+/** The clock was wrong by `skew` seconds from entry 1000 to entry 2000. */
+const stepped = (skew: number): readonly string[] => [
+	...[base(FIRST, 0), log(FIRST, 1, 1_000)],
+	...[base(SECOND, 1_000, 1_000 + skew), log(SECOND, 1_001, 2_000, 2_000 + skew)],
+	...[base(THIRD, 2_000), log(THIRD, 2_001, 3_000)],
+];
+const pathAt = (names: readonly string[], seconds: number) => restorePathTo({ kind: 'time', time: at(seconds) }, chainsOf(names), null);
+
+test('pitr: catalog: the times before and after a wrong clock are restored, and those in between are rejected', () => {
+	for (const names of [stepped(HOURS), stepped(-HOURS)]) {
+		assert.deepEqual([pathAt(names, 500).base.chain, pathAt(names, 2_500).base.chain], [FIRST, THIRD]);
+		assert.throws(() => pathAt(names, 1_500), /not available/);
+	}
+});
+
+test('pitr: catalog: revisions are restored across a wrong clock', () => {
+	for (const chains of [chainsOf(stepped(HOURS)), chainsOf(stepped(-HOURS))]) {
+		const chosen = [500, 1_500, 2_500].map((revision) => restorePathTo({ kind: 'revision', revision }, chains, null).base.chain);
+		assert.deepEqual(chosen, [FIRST, SECOND, THIRD]);
+	}
+});
+
+test('pitr: catalog: a time that occurs twice is restored from the newest chain with a warning, or else rejected', () => {
+	const { base: chosen, warnings } = pathAt(stepped(1_500), 2_600);
+	assert.deepEqual([chosen.chain, warnings.length], [THIRD, 1]);
+	assert.throws(() => pathAt(stepped(-900), 500), /occurs more than once/);
+});
+
+test('pitr: catalog: a time is rejected if an older version continued the chain after the clock was set back', () => {
+	const frozen = [base(FIRST, 0), log(FIRST, 1, 1_000), log(FIRST, 1_001, 3_000, HOURS)];
+	const covered = { chain: FIRST, until: at(3_000), isOlderVersion: true };
+	assert.throws(() => restorePathTo({ kind: 'time', time: at(2_990) }, chainsOf(frozen), covered), /occurs more than once/);
+	const restarted = [...frozen, log(FIRST, 3_001, 4_000)];
+	assert.throws(() => pathAt(restarted, 3_990), /occurs more than once/);
+	assert.equal(pathAt(restarted, 500).chunks.length, 1);
+});
+
+test('pitr: catalog: a wrong clock expires no recovery points early, and its own expire in their turn', () => {
+	for (const skew of [HOURS, -HOURS]) {
+		const names = stepped(skew);
+		assert.deepEqual(obsolete(names.slice(0, 4), 1_500, { chain: SECOND, until: at(2_000 + skew) }), []);
+		assert.deepEqual(obsolete(names, 1_500, { chain: THIRD, until: at(3_000) }), names.slice(0, 2));
+		assert.deepEqual(obsolete(names, 500, { chain: THIRD, until: at(3_000) }), names.slice(0, 4));
+	}
 });

@@ -3,12 +3,12 @@
  *
  *   moments/<chain>.base.<index>.<revision>.<time>     base snapshot: the whole store as of that log index
  *   moments/<chain>.log.<first>.<last>.<time>          chunk: the log entries from <first> to <last>; <time> is the last entry's time
- *   moments/keeper                                     the archiver's heartbeat and progress (archiver-record.ts)
+ *   moments/keeper                                     the archiver's heartbeat and progress (pitr/archiver-record.ts)
  *
- * A chain is a base snapshot and everything that follows it without a gap, including later base snapshots. A chain's name consists of its start time
- * and eight random hex digits. Numbers are zero-padded so that names sort numerically.
+ * A chain is a base snapshot and everything that follows it without a gap, including later base snapshots. A chain's name consists of its start time,
+ * raised if necessary above that of every earlier chain, and eight random hex digits. Numbers are zero-padded so that names sort numerically.
  */
-import type { Index } from '../../../base/brand.ts';
+import type { Index } from '../../base/brand.ts';
 
 export const FOLDER = 'moments';
 export const ARCHIVER_RECORD_NAME = `${FOLDER}/keeper`;
@@ -41,6 +41,10 @@ export function chainName(began: Milliseconds, random: number): string {
 	return `${stamp(began)}-${random.toString(16).padStart(8, '0')}`;
 }
 
+export function startOfChain(chain: string): Milliseconds {
+	return parseStamp(chain.split('-')[0] ?? '') ?? 0;
+}
+
 export function nameOf(name: BaseName | ChunkName): string {
 	const [from, to] = name.kind === 'base' ? [name.index, name.revision] : [name.first, name.last];
 	return `${FOLDER}/${name.chain}.${name.kind}.${digits(from)}.${digits(to)}.${stamp(name.time)}`;
@@ -56,6 +60,15 @@ export function parseName(text: string): BaseName | ChunkName | null {
 	return kind === 'base'
 		? { kind, chain, index: Number(from) as Index, revision: Number(to), time }
 		: { kind: 'log', chain, first: Number(from) as Index, last: Number(to) as Index, time };
+}
+
+/** Returns the highest log index among the files of each chain, by the chain's name. */
+export function lastIndexesOf(files: readonly (BaseName | ChunkName)[]): ReadonlyMap<string, number> {
+	const lasts = new Map<string, number>();
+	for (const file of files) {
+		lasts.set(file.chain, Math.max(lasts.get(file.chain) ?? 0, file.kind === 'base' ? file.index : file.last));
+	}
+	return lasts;
 }
 
 function digits(value: number): string {

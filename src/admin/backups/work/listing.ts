@@ -1,0 +1,38 @@
+/** Lists the backups at a target in the order of the states that they hold: by history and revision, whatever their dates. */
+import { byState, historyOf, isAbandoned, lineageOf } from '../restores/lineage.ts';
+import type { RecordedRestore } from '../restores/records.ts';
+import type { ListedBackup } from '../run.ts';
+import type { BackupTarget } from '../target.ts';
+import { isEncryptedName, unencryptedName } from '../targets/encryption.ts';
+import { readName } from './backup-name.ts';
+
+export type PlacedBackup = Required<ListedBackup>;
+
+/** Returns the backups in `folder`, oldest first within each cluster. `raw` is the target without the encryption layer. */
+export async function readBackups(raw: BackupTarget, folder: string, restores: readonly RecordedRestore[]): Promise<readonly PlacedBackup[]> {
+	const backups = (await raw.list(folder)).flatMap(({ name, bytes }) => {
+		const read = readName(unencryptedName(name));
+		return read === null
+			? []
+			: [{ name, bytes, at: read.at, revision: read.revision, clusterId: read.clusterId, isEncrypted: isEncryptedName(name) }];
+	});
+	return [...new Set(backups.map(({ clusterId }) => clusterId))].flatMap((cluster) => {
+		const own = restores.filter(({ clusterId }) => clusterId === cluster);
+		const lineage = lineageOf(own);
+		return backups
+			.filter(({ clusterId }) => clusterId === cluster)
+			.map((backup) => ({ ...backup, restoredAt: historyOf({ name: unencryptedName(backup.name), at: backup.at }, own) }))
+			.map((backup) => ({ ...backup, isAbandoned: isAbandoned(backup, lineage) }))
+			.sort(byState);
+	});
+}
+
+export interface Dated {
+	readonly name: string;
+	readonly at: number;
+}
+
+/** Returns the backup with the latest date. It is the newest backup only if all clocks were right. */
+export function lastDatedOf(backups: readonly Dated[]): Dated | null {
+	return backups.reduce<Dated | null>((last, { name, at }) => (last === null || at >= last.at ? { name, at } : last), null);
+}
