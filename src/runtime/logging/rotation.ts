@@ -90,19 +90,19 @@ export class LogRotation {
 	async #cleanUp(): Promise<void> {
 		const { backupsMax, daysMax, compresses } = this.#settings;
 		const now = this.#ports.now().getTime();
-		const backups = await this.#backups();
+		const backups = await this.#backups(now);
 		for (const [i, { name, at }] of backups.entries()) {
 			const old = path.join(path.dirname(this.#file), name);
 			if ((backupsMax > 0 && i >= backupsMax) || (daysMax > 0 && now - at > daysMax * MILLISECONDS_PER_DAY)) {
 				await rm(old, { force: true });
-			} else if (compresses && !name.endsWith('.gz') && now - at > SETTLE_MILLISECONDS) {
+			} else if (compresses && !name.endsWith('.gz') && Math.abs(now - at) > SETTLE_MILLISECONDS) {
 				await compress(old);
 			}
 		}
 	}
 
-	/** Lists the rotated files, newest first. */
-	async #backups(): Promise<readonly { readonly name: string; readonly at: number }[]> {
+	/** Lists the rotated files, newest first. Files that are dated in the future come last, because they predate a correction of the clock. */
+	async #backups(now: number): Promise<readonly { readonly name: string; readonly at: number }[]> {
 		const found = [];
 		for (const name of await readdir(path.dirname(this.#file))) {
 			const at = this.#timeIn(name);
@@ -110,7 +110,7 @@ export class LogRotation {
 				found.push({ name, at });
 			}
 		}
-		return found.sort((a, b) => b.at - a.at);
+		return found.sort((a, b) => Number(a.at > now + SETTLE_MILLISECONDS) - Number(b.at > now + SETTLE_MILLISECONDS) || b.at - a.at);
 	}
 
 	/** Returns the timestamp in a rotated file's name, or null for any other file. */

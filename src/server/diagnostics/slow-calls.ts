@@ -188,7 +188,8 @@ class SlowestCalls {
 	}
 
 	expire(now: number): void {
-		this.#calls = this.#calls.filter(({ at }) => now - at < this.#spanMilliseconds);
+		// After the clock is set back, calls that are dated in the future would keep newer calls out of the list.
+		this.#calls = this.#calls.filter(({ at }) => Math.abs(now - at) < this.#spanMilliseconds);
 	}
 
 	add(call: SlowCall): void {

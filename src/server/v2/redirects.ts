@@ -6,7 +6,9 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NO_MEMBER } from '../../base/brand.ts';
+import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
+import { processClock } from '../../runtime/process-clock.ts';
 import { Times } from '../../runtime/shared-limits/replicas.ts';
 import type { HttpRoute } from '../http/router.ts';
 
@@ -18,7 +20,7 @@ const LAST_REDIRECT = 'last redirect';
 export class Redirects {
 	readonly #worker: ApiWorker;
 	readonly #milliseconds: number;
-	/** Holds the time of the last redirect, in Unix milliseconds. */
+	/** Holds the time of the last redirect, by processClock. */
 	readonly #times: Times;
 
 	/** `milliseconds` is the write timeout. `times` is shared by all workers, because a client's next connection may reach a different one. */
@@ -30,7 +32,7 @@ export class Redirects {
 
 	handle(request: IncomingMessage, response: ServerResponse, next: HttpRoute['handle']): void {
 		if (request.method !== 'GET' && request.method !== 'HEAD') {
-			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, Date.now()));
+			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, processClock()));
 			next(request, response);
 		} else if (this.#mustWait) {
 			this.#whenCurrent(() => response.destroyed || next(request, response));
@@ -42,7 +44,8 @@ export class Redirects {
 	get #mustWait(): boolean {
 		const { leader } = this.#worker.leaderView;
 		const isFollower = leader !== NO_MEMBER && leader !== this.#worker.selfSlot;
-		return isFollower && Date.now() - (this.#times.get(LAST_REDIRECT) ?? 0) <= this.#milliseconds;
+		const last = this.#times.get(LAST_REDIRECT);
+		return isFollower && last !== null && MILLISECONDS_PER_SECOND * (processClock() - last) <= this.#milliseconds;
 	}
 
 	#whenCurrent(proceed: () => void): void {

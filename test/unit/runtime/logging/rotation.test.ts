@@ -65,6 +65,14 @@ test('log rotation: only the configured number of old files is kept, newest firs
 	assert.deepEqual(readdirSync(directory).sort(), ['q-2026-11-03T00-00-00.000.log', 'q-2026-11-04T00-00-00.000.log', 'q.log']);
 });
 
+test('log rotation: a file from a clock that was ahead does not displace a new one', async () => {
+	const { directory, rotate, fill } = setUp({ backupsMax: 1 });
+	writeFileSync(join(directory, 'q-2026-11-23T18-00-00.000.log'), '');
+	fill('x');
+	await rotate.check();
+	assert.deepEqual(readdirSync(directory).sort(), ['q-2026-11-23T10-00-00.000.log', 'q.log']);
+});
+
 test('log rotation: expired files are deleted, and unrelated files are kept', async () => {
 	const { directory, rotate } = setUp({ daysMax: 3 });
 	for (const name of ['q-2026-11-19T00-00-00.000.log.gz', 'q-2026-11-22T00-00-00.000.log', 'q-old.log', 'r-2026-11-01T00-00-00.000.log']) {

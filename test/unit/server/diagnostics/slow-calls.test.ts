@@ -104,6 +104,14 @@ test('api: slow: calls: a call leaves the minute list after a minute, and the ho
 	assert.equal(calls.lists().hour.length, 0);
 });
 
+test('api: slow: calls: a call leaves the lists if the clock is set back', () => {
+	const { calls, clock, end } = open();
+	end(200);
+	clock.now = -8 * 3_600_000;
+	calls.tick();
+	assert.deepEqual(calls.lists(), { minute: [], hour: [] });
+});
+
 test("api: slow: calls: a call above the warning threshold is logged in etcd's format, with only its key", () => {
 	const { lines, end } = open();
 	end(299);

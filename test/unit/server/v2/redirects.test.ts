@@ -51,6 +51,14 @@ test('v2: redirects: a read is served even if the member never catches up', asyn
 	assert.equal(waiting.length, 1);
 });
 
+test('v2: redirects: a read after a redirect waits even if the wall clock has stepped', async (t) => {
+	await call('PUT', 307);
+	const later = Date.now() + 3_600_000;
+	t.mock.method(Date, 'now', () => later);
+	await call('GET');
+	assert.equal(waiting.length, 1);
+});
+
 for (const [title, status, leader] of [
 	['a write that was not redirected', 200, OTHER],
 	['a redirect and a change of leader to this member', 307, SELF],
