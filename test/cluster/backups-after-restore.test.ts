@@ -109,6 +109,7 @@ test('backups: after a restore: a revision that is only in the base snapshot aft
 test('backups: status: works through the proxy, and fails with the cause while log archiving is failing', async (t) => {
 	const proxy = await startProxy({ endpoints: [member.clientUrl] });
 	t.after(() => proxy.kill());
+	await waitForState('a backup', ({ newest }) => newest !== null);
 	const healthy = await quorateCtl(proxy.clientUrl, ['backup', 'status']);
 	assert.deepEqual([healthy.code, /The log is archived up to/.test(healthy.stdout)], [0, true], healthy.stderr);
 	assert.match((await quorateCtl(proxy.clientUrl, ['backup', 'list'])).stderr, /this is a gRPC proxy/);

@@ -160,7 +160,10 @@ after(async () => {
 	await cluster.destroy();
 });
 
-for (const [direction, hours] of [['ahead', HOURS], ['behind', -HOURS]] as const) {
+for (const [direction, hours] of [
+	['ahead', HOURS],
+	['behind', -HOURS],
+] as const) {
 	test(`wrong clocks: the member that makes the backups is ${direction}, and takes over the log archive`, async () => {
 		const maker = await memberWithId(completedBackups().at(-1)?.['made-by'] ?? '');
 		await setClocks([maker], hours);
@@ -228,6 +231,12 @@ test('wrong clocks: a cluster that is restored while backups are dated in the fu
 	await checkBackups();
 	const { revision, hash, time } = points.at(-1) as Point;
 	const restored = await Promise.all([restoredAt(['--at-revision', String(revision)]), restoredAt(['--at', new Date(time).toISOString()])]);
-	assert.deepEqual(restored, [{ revision, hash }, { revision, hash }]);
-	assert.ok(Date.parse(appeared.at(-1)?.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5') ?? '') <= Date.now(), 'new backups must bear the true date');
+	assert.deepEqual(restored, [
+		{ revision, hash },
+		{ revision, hash },
+	]);
+	assert.ok(
+		Date.parse(appeared.at(-1)?.replace(/^(....)(..)(..T..)(..)(..Z).*/, '$1-$2-$3:$4:$5') ?? '') <= Date.now(),
+		'new backups must bear the true date',
+	);
 });
