@@ -89,7 +89,8 @@ export class LogArchiveThread {
 			return [];
 		}
 		const { isArchiver, covered, fault, gaps } = this.#figures;
-		const lag = covered === 0 ? [] : [{ labels: {}, value: Math.max(0, (Date.now() - covered) / 1_000) }];
+		// A timestamp in the future must not hide a stalled archive.
+		const lag = covered === 0 ? [] : [{ labels: {}, value: Math.abs(Date.now() - covered) / 1_000 }];
 		return [
 			gauge('quorate_backup_log_keeper', '1 if this member archives the log to the backup target, otherwise 0.', Number(isArchiver)),
 			gauge('quorate_backup_log_behind_seconds', 'Age of the latest state that point-in-time recovery can restore from the log archive.', lag),

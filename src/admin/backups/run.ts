@@ -6,26 +6,14 @@ import { fileURLToPath } from 'node:url';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
-import type { Dated } from './work/listing.ts';
+import type { Dated, ListedBackup } from './work/listing.ts';
 import type { MadeBackup, MakeJob } from './work/make.ts';
 import type { BackupProgress, ReportBackup } from './work/progress.ts';
 
 /** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
 export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
 
-export interface ListedBackup {
-	readonly name: string;
-	/** Size as stored at the target. */
-	readonly bytes: number;
-	readonly at: number;
-	readonly revision: number;
-	readonly clusterId: string;
-	readonly isEncrypted: boolean;
-	/** True if a restore rolled back writes that this backup contains. Absent in responses from older members, which do not track restores. */
-	readonly isAbandoned?: boolean;
-	/** The backup's history: the time of the last restore before the backup, or 0 if there was none. Absent in responses from older members. */
-	readonly restoredAt?: number;
-}
+export type { ListedBackup };
 
 export interface ChosenBackup extends ListedBackup {
 	/** Doubts about the backup's date. Absent in responses from older members. */

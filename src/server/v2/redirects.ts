@@ -6,9 +6,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { NO_MEMBER } from '../../base/brand.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import { processClock } from '../../runtime/process-clock.ts';
 import { Times } from '../../runtime/shared-limits/replicas.ts';
 import type { HttpRoute } from '../http/router.ts';
 
@@ -17,10 +15,15 @@ const WAIT_MILLISECONDS = 500;
 const REDIRECTED = 307;
 const LAST_REDIRECT = 'last redirect';
 
+/** Unlike performance.now(), this clock has the same origin on all threads. */
+function monotonicMilliseconds(): number {
+	return Number(process.hrtime.bigint() / 1_000_000n);
+}
+
 export class Redirects {
 	readonly #worker: ApiWorker;
 	readonly #milliseconds: number;
-	/** Holds the time of the last redirect, by processClock. */
+	/** Holds the time of the last redirect, in monotonic milliseconds. */
 	readonly #times: Times;
 
 	/** `milliseconds` is the write timeout. `times` is shared by all workers, because a client's next connection may reach a different one. */
@@ -32,7 +35,7 @@ export class Redirects {
 
 	handle(request: IncomingMessage, response: ServerResponse, next: HttpRoute['handle']): void {
 		if (request.method !== 'GET' && request.method !== 'HEAD') {
-			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, processClock()));
+			response.once('finish', () => response.statusCode === REDIRECTED && this.#times.advance(LAST_REDIRECT, monotonicMilliseconds()));
 			next(request, response);
 		} else if (this.#mustWait) {
 			this.#whenCurrent(() => response.destroyed || next(request, response));
@@ -45,7 +48,7 @@ export class Redirects {
 		const { leader } = this.#worker.leaderView;
 		const isFollower = leader !== NO_MEMBER && leader !== this.#worker.selfSlot;
 		const last = this.#times.get(LAST_REDIRECT);
-		return isFollower && last !== null && MILLISECONDS_PER_SECOND * (processClock() - last) <= this.#milliseconds;
+		return isFollower && last !== null && monotonicMilliseconds() - last <= this.#milliseconds;
 	}
 
 	#whenCurrent(proceed: () => void): void {

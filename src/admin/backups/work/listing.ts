@@ -1,10 +1,23 @@
 /** Lists the backups at a target in the order of the states that they hold: by history and revision, whatever their dates. */
 import { byState, historyOf, isAbandoned, lineageOf } from '../restores/lineage.ts';
 import type { RecordedRestore } from '../restores/records.ts';
-import type { ListedBackup } from '../run.ts';
 import type { BackupTarget } from '../target.ts';
 import { isEncryptedName, unencryptedName } from '../targets/encryption.ts';
 import { readName } from './backup-name.ts';
+
+export interface ListedBackup {
+	readonly name: string;
+	/** Size as stored at the target. */
+	readonly bytes: number;
+	readonly at: number;
+	readonly revision: number;
+	readonly clusterId: string;
+	readonly isEncrypted: boolean;
+	/** True if a restore rolled back writes that this backup contains. Absent in responses from older members, which do not track restores. */
+	readonly isAbandoned?: boolean;
+	/** The backup's history: the time of the last restore before the backup, or 0 if there was none. Absent in responses from older members. */
+	readonly restoredAt?: number;
+}
 
 export type PlacedBackup = Required<ListedBackup>;
 
