@@ -37,8 +37,6 @@ const CACHED_MAX = 65_536;
 const STEPS = 16;
 /** Maximum number of requests that may wait for this member to apply the log entry that issued their token. */
 const AWAITED_MAX = 1_024;
-const POLL_INTERVAL_MS = 20;
-const POLLS_MAX = 100;
 
 interface CachedToken {
 	readonly index: number;
@@ -102,15 +100,17 @@ export class SimpleTokens implements Tokens {
 		return cached.identity;
 	}
 
+	/** A valid token was committed before its holder received it, so a member that has caught up and lacks the token can reject it. */
 	findAsync(token: string, done: (found: Identity | number) => void): void {
 		if (this.#awaited >= AWAITED_MAX) {
 			done(CODES.too_many_requests.code);
 			return;
 		}
 		this.#awaited += 1;
-		this.#await(token, POLLS_MAX, (found) => {
+		this.#ports.worker.awaitLinearizable((code) => {
 			this.#awaited -= 1;
-			done(found);
+			const found = this.#ports.readAuth((auth) => this.find(token, auth));
+			done(found ?? (code === CODES.ok.code ? CODES.invalid_auth_token.code : code));
 		});
 	}
 
@@ -156,15 +156,6 @@ export class SimpleTokens implements Tokens {
 	#lookUp(token: string, { view }: AuthView): TokenRecord | null {
 		const found = readToken(view, this.#ports.sha256(token.slice(0, LETTERS)));
 		return found?.index === indexOf(token) ? found : null;
-	}
-
-	#await(token: string, pollsLeft: number, done: (found: Identity | number) => void): void {
-		const found = this.#ports.readAuth((auth) => this.find(token, auth));
-		if (found !== null || pollsLeft === 0) {
-			done(found ?? CODES.invalid_auth_token.code);
-		} else {
-			this.#ports.later(POLL_INTERVAL_MS, () => this.#await(token, pollsLeft - 1, done));
-		}
 	}
 
 	#step(): void {
