@@ -1,4 +1,5 @@
 import { BACKUP_ROWS } from './proofs/backup-rows.ts';
+import { CUTOVER_ROWS } from './proofs/cutover-rows.ts';
 import { MIGRATION_ROWS } from './proofs/migration-rows.ts';
 import { NETWORK_ROWS } from './proofs/network-rows.ts';
 import { PACKAGE_ROWS } from './proofs/package-rows.ts';
@@ -116,6 +117,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		programs: [GO],
 	},
 	...MIGRATION_ROWS,
+	...CUTOVER_ROWS,
 	...BACKUP_ROWS,
 	...NETWORK_ROWS,
 	...PACKAGE_ROWS,

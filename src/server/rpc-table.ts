@@ -126,6 +126,7 @@ const ROWS = {
 	'/quoratepb.Migration/Status': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationStatus' },
 	'/quoratepb.Migration/Cutover': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationCutover' },
 	'/quoratepb.Migration/Abort': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationAbort' },
+	'/quoratepb.Migration/Finish': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationFinish' },
 
 	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
 	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },

@@ -154,7 +154,7 @@ function testAuth(state) {
 	});
 
 	test('migration: only root may use the commands', async () => {
-		for (const method of ['Start', 'Status', 'Cutover', 'Abort']) {
+		for (const method of ['Start', 'Status', 'Cutover', 'Finish', 'Abort']) {
 			await assert.rejects(state.app.call(`Migration/${method}`), /permission denied/);
 		}
 	});

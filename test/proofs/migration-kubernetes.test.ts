@@ -81,7 +81,8 @@ async function startOnEtcd({ plane }: Site): Promise<void> {
 }
 
 async function startMigration({ page }: Site): Promise<void> {
-	await page.run('quorate migrate start');
+	const { stderr } = await page.attempt('quorate migrate start');
+	await page.run('quorate migrate start', undefined, stderr.includes('--allow-auth-bypass') ? ' --allow-auth-bypass' : '');
 	const { code } = await until('status to report the watches', async () => {
 		const result = await page.attempt('quorate migrate status');
 		return result.stdout.includes('other clients still watch etcd') && result;
@@ -120,6 +121,7 @@ async function cutOver({ pair, plane, page }: Site): Promise<void> {
 	await scale(plane, 4);
 	const { revision: finalRevision } = await pair.caller(pair.etcd[0]).all();
 	await killAll(pair.etcd);
+	await page.run('quorate migrate finish');
 	await scale(plane, 5);
 	await write();
 

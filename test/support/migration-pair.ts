@@ -49,7 +49,7 @@ export class MigrationPair {
 	get sourceFlags(): readonly string[] {
 		const urls =
 			this.relays.length === 0 ? this.etcd.map(({ clientUrl }) => clientUrl) : this.relays.map(({ url }) => (this.pki === null ? url : toHttps(url)));
-		return [`--source=${urls.join(',')}`, ...this.#accessFlags('source-')];
+		return [`--source=${urls.join(',')}`, ...this.#accessFlags('source-'), ...(this.pki === null ? [] : ['--allow-auth-bypass'])];
 	}
 
 	/** The command line of `quorate migrate`, for the members that are running. */

@@ -84,4 +84,5 @@ export const MIGRATION = {
 	status: method('quoratepb.Migration/Status', quoratepb.MigrationStatusRequest, quoratepb.MigrationStatusResponse),
 	cutover: method('quoratepb.Migration/Cutover', quoratepb.MigrationCutoverRequest, quoratepb.MigrationCutoverResponse),
 	abort: method('quoratepb.Migration/Abort', quoratepb.MigrationAbortRequest, quoratepb.MigrationAbortResponse),
+	finish: method('quoratepb.Migration/Finish', quoratepb.MigrationFinishRequest, quoratepb.MigrationFinishResponse),
 };

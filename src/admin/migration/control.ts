@@ -82,6 +82,10 @@ export class Migrations implements MigrationControl {
 		return this.#command(() => this.#change({ kind: 'abort' }));
 	}
 
+	finish(): Promise<MigrationResult> {
+		return this.#command(async () => (await this.#load()).finish().then(() => null));
+	}
+
 	async logIn(name: string, password: string): Promise<MigrationResult<string>> {
 		return (await this.#load()).forwarder.logIn(name, password);
 	}

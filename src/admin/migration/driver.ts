@@ -7,15 +7,14 @@ import { setMaxListeners } from 'node:events';
 import { must } from '../../base/assert.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { type Migration, needsSource } from '../../state/migration/record.ts';
-import { revokeRoles } from './access.ts';
 import { cutOver } from './cutover.ts';
 import { clearFences } from './fence.ts';
 import { Follower, NeedsSnapshot } from './follower.ts';
 import { Lag } from './lag.ts';
-import { guardLeases } from './leases.ts';
 import { loadSnapshot } from './loader.ts';
 import { Monitor } from './monitor.ts';
 import { OtherMembers } from './other-members.ts';
+import { Retirement } from './retirement.ts';
 import type { MemberPorts, Session } from './session.ts';
 import { CALL_MILLISECONDS, Diverged, type SourceClient, WrongCluster } from './source.ts';
 
@@ -26,13 +25,10 @@ export interface DriverPorts extends MemberPorts {
 
 const RETRY_MILLISECONDS = 1_000;
 const URGENT_RETRY_MILLISECONDS = 10;
-/** The held writes wait at most this long for the source's users to lose their roles. */
-const SEAL_MILLISECONDS = 200;
-/** After the cutover, a source that is unavailable for this long counts as retired. */
-const RETIRED_MILLISECONDS = 60_000;
 
 export class Driver {
 	readonly #ports: DriverPorts;
+	readonly #retirement: Retirement;
 	readonly #lag = new Lag();
 	#isFollowing = false;
 	#failures = 0;
@@ -40,11 +36,10 @@ export class Driver {
 	#wrongClusters = 0;
 	/** The error that ended the last session, and the migration at that time. */
 	#last: { readonly error: unknown; readonly migration: Migration | null } | null = null;
-	/** When the source last responded, after the cutover. */
-	#seenAt = performance.now();
 
 	constructor(ports: DriverPorts) {
 		this.#ports = ports;
+		this.#retirement = new Retirement(ports.local);
 	}
 
 	/** In revisions. Null while the driver does not follow the source. */
@@ -55,6 +50,7 @@ export class Driver {
 	/** Runs until the migration ends or the signal aborts. Never rejects. */
 	async run(signal: AbortSignal): Promise<void> {
 		const { local, logger } = this.#ports;
+		void this.#retirement.guard.keepAlive(signal);
 		let immediate = 0;
 		while (!signal.aborted && needsSource(local.migration)) {
 			const began = performance.now();
@@ -120,7 +116,8 @@ export class Driver {
 			await step({ kind: 'refuse', reason: error === null ? 'the leader or the credentials changed during the cutover' : reasonOf(error) });
 		} else if (phase === 'sealing' && (error !== null || this.#failures > 0)) {
 			await step({ kind: 'switch' });
-		} else if (phase === 'switched' && error !== null && performance.now() - this.#seenAt > RETIRED_MILLISECONDS) {
+		} else if (phase === 'switched' && this.#retirement.isStopped(source.endpoints)) {
+			await this.#retirement.guard.renewAll();
 			await step({ kind: 'finish' });
 		} else if (hasDiverged && (phase === 'loading' || phase === 'following')) {
 			await step({ kind: 'fail', reason: reasonOf(error) });
@@ -144,7 +141,7 @@ export class Driver {
 			await this.#follow(session);
 		}
 		if (migration().phase === 'sealing' || migration().phase === 'switched') {
-			await this.#retire(session);
+			await this.#retirement.run(session);
 		}
 	}
 
@@ -162,33 +159,5 @@ export class Driver {
 		this.#isFollowing = true;
 		await Promise.race([follower.run(), supervise()]).finally(() => watching.abort());
 		this.#isFollowing = false;
-	}
-
-	async #retire(session: Session): Promise<void> {
-		const { local, source, step, signal } = session;
-		if (session.migration().phase === 'sealing') {
-			const sealed = new AbortController();
-			void revokeRoles(session).then(
-				() => sealed.abort(),
-				() => sealed.abort(),
-			);
-			await local.until(() => false, SEAL_MILLISECONDS, sealed.signal);
-			await step({ kind: 'switch' });
-			this.#seenAt = performance.now();
-		}
-		const heartbeat = async (): Promise<void> => {
-			for (let last = Number.POSITIVE_INFINITY; !signal.aborted; ) {
-				const { revision } = await source.head();
-				if (revision > last) {
-					session.logger.log('error', 'migration: etcd accepts writes again, and they are not copied; stop etcd now', { 'etcd-revision': revision });
-				}
-				last = revision;
-				this.#seenAt = performance.now();
-				await local.until(() => false, RETRY_MILLISECONDS, signal);
-			}
-			signal.throwIfAborted();
-		};
-		await Promise.race([Promise.all([revokeRoles(session), guardLeases(session)]), heartbeat()]);
-		await step({ kind: 'finish' });
 	}
 }

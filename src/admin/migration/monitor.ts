@@ -1,4 +1,5 @@
 /** The driver's periodic tasks while it follows the source: copying what a watch does not report, and reporting whether a cutover is possible. */
+import { readAuthState } from '../../state/auth/auth-tree.ts';
 import type { Report } from '../../state/migration/record.ts';
 import { syncAuth } from './access.ts';
 import { compareHashes, syncCompaction } from './comparison.ts';
@@ -9,7 +10,7 @@ import { syncLeases } from './leases.ts';
 import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import type { Session } from './session.ts';
 import { Diverged } from './source.ts';
-import { surveyMetrics, v2Obstacles } from './survey.ts';
+import { responderOf, surveySource } from './survey.ts';
 
 interface Task extends PollSchedule {
 	/** If the result is a number, it is the cost in milliseconds. Otherwise the cost is the duration. */
@@ -56,18 +57,11 @@ export class Monitor {
 
 	/** Also removes a fence that reached the source only after its attempt was rolled back. */
 	async survey(): Promise<void> {
-		const { source, migration, obstacles } = this.#session;
-		const { discardsV2 } = migration();
-		const { endpoints } = migration().source;
-		const [{ others, hasUnknownFence }, v2, metrics] = await Promise.all([
-			clearFences(this.#session),
-			discardsV2 ? [] : v2Obstacles(source, endpoints),
-			surveyMetrics(source, endpoints),
-		]);
+		const [{ others, hasUnknownFence }, found] = await Promise.all([clearFences(this.#session), surveyMembers(this.#session)]);
 		if (hasUnknownFence) {
 			throw new Diverged('another copy of this cluster has fenced etcd: was this cluster restored from a state before its cutover?');
 		}
-		await this.#report({ obstacles: [...others, ...v2, ...metrics.obstacles, ...obstacles()], sourceWatchers: metrics.sourceWatchers });
+		await this.#report({ ...found, obstacles: [...others, ...found.obstacles, ...this.#session.obstacles()] });
 	}
 
 	/** Returns the cost for the source, or null if no comparison was possible. */
@@ -101,4 +95,16 @@ export class Monitor {
 			await this.#session.step({ kind: 'report', report });
 		}
 	}
+}
+
+async function surveyMembers({ source, others, local, migration }: Session): ReturnType<typeof surveySource> {
+	const { discardsV2 } = migration();
+	const { endpoints, allowsAuthBypass = false } = migration().source;
+	const inspect = async (endpoint: string) => {
+		const member = endpoint === source.endpoint ? source : await others.reach(endpoint);
+		return member === null ? [] : responderOf(member).catch(() => []);
+	};
+	const [voters, responders] = await Promise.all([source.voters(), Promise.all(endpoints.map(inspect))]);
+	const isAuthEnabled = local.read(readAuthState).enabled;
+	return surveySource(source, { responders: responders.flat(), voters, discardsV2, isAuthEnabled, allowsAuthBypass });
 }

@@ -7,12 +7,13 @@ import { reasonOf } from '../../base/reason.ts';
 import { makeHeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import type { MigrationStart, MigrationStatus } from '../../server/grpc/migration-control.ts';
 import { readAuthState } from '../../state/auth/auth-tree.ts';
-import { blockersOf, isWritable, needsSource, readCredentials, readMigration } from '../../state/migration/record.ts';
+import { blockersOf, isWritable, needsSource, readCredentials, readMigration, warningsOf } from '../../state/migration/record.ts';
 import { decryptCredentials, encryptCredentials, keyIdOf } from './credentials.ts';
 import { Driver } from './driver.ts';
 import { Forwarder, type SourceClients } from './forwarder.ts';
 import type { KeyFiles } from './key-files.ts';
 import { LocalError } from './local-store.ts';
+import { finishMigration } from './retirement.ts';
 import type { MemberPorts } from './session.ts';
 import { SourceClient, type SourceOptions } from './source.ts';
 import { checkSource } from './start.ts';
@@ -80,7 +81,7 @@ export class MigrationService {
 		const { key, encrypted } = encryptCredentials(request.credentials);
 		const keyId = keyIdOf(key);
 		keys.write(keyId, key);
-		const source = { clusterId, endpoints: request.endpoints, keyId };
+		const source = { clusterId, endpoints: request.endpoints, keyId, allowsAuthBypass: request.allowsAuthBypass };
 		await local
 			.step({ kind: 'start', id: randomBytes(MIGRATION_ID_BYTES).toString('hex'), source, discardsV2: request.discardsV2 }, encrypted)
 			.catch((error: unknown) => {
@@ -92,6 +93,10 @@ export class MigrationService {
 			});
 	}
 
+	finish(): Promise<void> {
+		return finishMigration(this.#ports.local);
+	}
+
 	async status(isLocal: boolean): Promise<MigrationStatus> {
 		const { local } = this.#ports;
 		await local.catchUp();
@@ -100,7 +105,18 @@ export class MigrationService {
 		const sourceRevision = typeof head === 'number' ? head : 0;
 		if (migration === null) {
 			const blockers = ['no migration was started'];
-			return { phase: 'none', endpoints: [], revision, sourceRevision, equalRevision: 0, equalSeconds: 0, blockers, refusal: '', loadRevision: 0 };
+			return {
+				phase: 'none',
+				endpoints: [],
+				revision,
+				sourceRevision,
+				equalRevision: 0,
+				equalSeconds: 0,
+				blockers,
+				warnings: [],
+				refusal: '',
+				loadRevision: 0,
+			};
 		}
 		const { phase, source, refusal, loadRevision, report } = migration;
 		const equalSeconds = report.equalSince === 0 ? 0 : Math.max(0, Math.floor((Date.now() - report.equalSince) / MILLISECONDS_PER_SECOND));
@@ -113,6 +129,7 @@ export class MigrationService {
 			equalRevision: report.equalRevision,
 			equalSeconds,
 			blockers,
+			warnings: warningsOf(migration),
 			refusal,
 			loadRevision,
 		};

@@ -18,6 +18,7 @@ export interface SourceOptions {
 interface Head {
 	readonly revision: number;
 	readonly clusterId: string;
+	readonly term: number;
 }
 
 export interface SourceHash {
@@ -30,6 +31,16 @@ export interface SourceStatus {
 	/** The part of the member's database file that is in use. */
 	readonly bytesInUse: number;
 	readonly isLeader: boolean;
+	/** In hex. */
+	readonly memberId: string;
+	readonly version: string;
+}
+
+export interface SourceMember {
+	/** In hex. */
+	readonly id: string;
+	/** Empty until the member has started. */
+	readonly name: string;
 }
 
 /** The source is not the cluster, or does not have the history, that this store was copied from. The migration cannot continue. */
@@ -118,9 +129,9 @@ export class SourceClient {
 	}
 
 	/** In seconds. `granted` is 0 if the lease does not exist. `remaining` is negative if it has expired but has not been revoked yet. */
-	async timeToLive(id: bigint): Promise<{ readonly remaining: number; readonly granted: number }> {
+	async timeToLive(id: bigint): Promise<{ readonly remaining: number; readonly granted: number; readonly term: number }> {
 		const found = await this.call('Lease/LeaseTimeToLive', pb.LeaseTimeToLiveRequest.encode({ ID: longFromBigint(id) }), pb.LeaseTimeToLiveResponse);
-		return { remaining: found.TTL.toNumber(), granted: found.grantedTTL.toNumber() };
+		return { remaining: found.TTL.toNumber(), granted: found.grantedTTL.toNumber(), term: found.header?.raft_term?.toNumber() ?? 0 };
 	}
 
 	/** Returns the TTL, or 0 if the lease does not exist. Each renewal has its own stream, because etcd serves the renewals of a stream one by one. */
@@ -131,8 +142,16 @@ export class SourceClient {
 	}
 
 	async status(): Promise<SourceStatus> {
-		const { header, leader, dbSizeInUse } = await this.call('Maintenance/Status', pb.StatusRequest.encode({}), pb.StatusResponse);
-		return { bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === hexFromLong(header?.member_id ?? longFromNumber(0)) };
+		const { header, leader, dbSizeInUse, version } = await this.call('Maintenance/Status', pb.StatusRequest.encode({}), pb.StatusResponse);
+		const memberId = hexFromLong(header?.member_id ?? longFromNumber(0));
+		return { bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === memberId, memberId, version };
+	}
+
+	async voters(): Promise<readonly SourceMember[]> {
+		const { members } = await this.call('Cluster/MemberList', pb.MemberListRequest.encode({}), pb.MemberListResponse);
+		return members
+			.filter(({ isLearner }) => isLearner !== true)
+			.map(({ ID, name }) => ({ id: hexFromLong(ID ?? longFromNumber(0)), name: name ?? '' }));
 	}
 
 	/** A `revision` of 0 means the member's current revision. */
@@ -156,10 +175,14 @@ export function isEtcdError(error: unknown, text: string): boolean {
 }
 
 /** Runs `work` for all items, with a bounded number in flight. */
-export async function inParallel<Item, Result>(items: readonly Item[], work: (item: Item) => Promise<Result>): Promise<Result[]> {
+export async function inParallel<Item, Result>(
+	items: readonly Item[],
+	work: (item: Item) => Promise<Result>,
+	limit = PARALLEL_MAX,
+): Promise<Result[]> {
 	const results: Result[] = [];
-	for (let at = 0; at < items.length; at += PARALLEL_MAX) {
-		results.push(...(await Promise.all(items.slice(at, at + PARALLEL_MAX).map(work))));
+	for (let at = 0; at < items.length; at += limit) {
+		results.push(...(await Promise.all(items.slice(at, at + limit).map(work))));
 	}
 	return results;
 }
@@ -171,7 +194,7 @@ function headOf(header: pb.ResponseHeader.$Properties | null | undefined, expect
 	if (expectedId !== null && clusterId !== expectedId) {
 		throw new WrongCluster(`an endpoint belongs to the cluster ${clusterId} instead of ${expectedId}: was etcd restored from a backup?`);
 	}
-	return { revision: header?.revision?.toNumber() ?? 0, clusterId };
+	return { revision: header?.revision?.toNumber() ?? 0, clusterId, term: header?.raft_term?.toNumber() ?? 0 };
 }
 
 function tlsOf({ ca, cert, key }: SourceCredentials): ConnectionOptions {

@@ -1,41 +1,116 @@
-/** Checks the source over HTTP for v2 data, which is not migrated, for clients that still watch it, and for a nearly full quota. */
-import type { SourceClient } from './source.ts';
+/**
+ * Checks the source's members for v2 data, which is not migrated, for clients that still watch them, and for what would weaken the fence. A check
+ * that cannot run is reported as such.
+ */
+import type { Report } from '../../state/migration/record.ts';
+import type { SourceClient, SourceMember } from './source.ts';
 
-/** In these versions, a NOSPACE alarm replaces the effect of a CORRUPT alarm. A rejected put can still raise it. */
-const BEFORE_3_6 = /^etcd_server_version\{server_version="3\.[45]\./m;
-const QUOTA_MARGIN_BYTES = 16 * 2 ** 20;
-const ADVICE = 'v2 data is not moved; use quorate migrate start --discard-v2 to accept that';
-
-/** Returns an obstacle if the source has, or may have, v2 keys. A source that does not serve the v2 API has none that a client could read. */
-export async function v2Obstacles(source: SourceClient, endpoints: readonly string[]): Promise<readonly string[]> {
-	for (const page of await Promise.all(endpoints.map((endpoint) => source.page(endpoint, '/v2/keys/')))) {
-		if (page?.status === 401 || page?.status === 403) {
-			return [`etcd serves the v2 API, but does not allow its keys to be listed: ${ADVICE}`];
-		}
-		if (page?.status === 200 && page.text.includes('"nodes":[{')) {
-			return [`etcd has v2 keys: ${ADVICE}`];
-		}
-	}
-	return [];
+/** A member that responds at one of the endpoints. */
+export interface Responder {
+	readonly endpoint: string;
+	/** In hex. */
+	readonly memberId: string;
+	readonly version: string;
 }
 
-/** `sourceWatchers` does not count the driver's own stream. Members whose metrics cannot be read are left out. */
-export async function surveyMetrics(
-	source: SourceClient,
-	endpoints: readonly string[],
-): Promise<{ readonly sourceWatchers: number; readonly obstacles: readonly string[] }> {
-	const pages = await Promise.all(endpoints.map(async (endpoint) => ({ endpoint, text: (await source.page(endpoint, '/metrics'))?.text ?? '' })));
-	let sourceWatchers = 0;
-	const obstacles: string[] = [];
-	for (const { endpoint, text } of pages) {
-		const metric = (name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]) || 0;
-		sourceWatchers += Math.max(0, metric('etcd_debugging_mvcc_watch_stream_total') - Number(source.options.endpoints.includes(endpoint)));
-		const quota = metric('etcd_server_quota_backend_bytes');
-		if (BEFORE_3_6.test(text) && quota > 0 && metric('etcd_mvcc_db_total_size_in_bytes') > quota - QUOTA_MARGIN_BYTES) {
-			obstacles.push(
-				`etcd at ${endpoint} is within 16 MiB of its quota, and a NOSPACE alarm would lift the fence: defragment it, or raise its quota`,
-			);
-		}
+export interface SurveyOptions {
+	readonly responders: readonly Responder[];
+	readonly voters: readonly SourceMember[];
+	readonly discardsV2: boolean;
+	readonly isAuthEnabled: boolean;
+	readonly allowsAuthBypass: boolean;
+}
+
+type Pages = Pick<SourceClient, 'page' | 'endpoint'>;
+
+/** etcd 3.6 has no v2 API. Before it, a NOSPACE alarm replaces the effect of a CORRUPT alarm, and a rejected put can still raise that alarm. */
+const MODERN = [3, 6, 0] as const;
+/** Before this version, raising an alarm replaces etcd's applier with one that has no permission checks. No API call restores them under an alarm. */
+const KEEPS_AUTH = [3, 5, 36] as const;
+const QUOTA_MARGIN_BYTES = 16 * 2 ** 20;
+const V2_ADVICE = 'v2 data is not moved; use quorate migrate start --discard-v2 to accept that';
+export const AUTH_BYPASS_ADVICE = `upgrade etcd to ${KEEPS_AUTH.join('.')} or later, or use quorate migrate start --allow-auth-bypass to accept that`;
+
+export async function responderOf(member: SourceClient): Promise<Responder> {
+	const { memberId, version } = await member.status();
+	return { endpoint: member.endpoint, memberId, version };
+}
+
+export async function surveySource(
+	source: Pages,
+	options: SurveyOptions,
+): Promise<Required<Pick<Report, 'obstacles' | 'sourceWatchers' | 'unchecked' | 'authBypass'>>> {
+	const { responders, voters, discardsV2, isAuthEnabled, allowsAuthBypass } = options;
+	const missing = voters.filter(({ id }) => !responders.some(({ memberId }) => memberId === id)).map(({ id, name }) => name || id);
+	const [v2, metrics] = await Promise.all([
+		surveyV2(source, discardsV2 ? [] : responders),
+		Promise.all(responders.map((responder) => surveyMetrics(source, responder))),
+	]);
+	const authBypass = isAuthEnabled ? authBypassOf(responders, missing) : '';
+	return {
+		obstacles: [
+			...v2.obstacles,
+			...metrics.flatMap(({ obstacles }) => obstacles),
+			...(authBypass === '' || allowsAuthBypass ? [] : [`${authBypass}: ${AUTH_BYPASS_ADVICE}`]),
+		],
+		sourceWatchers: metrics.reduce((sum, { watchers }) => sum + watchers, 0),
+		unchecked: [
+			...missing.map((name) => `etcd's member ${name} for watching clients, because it responds at no URL in --source`),
+			...metrics.flatMap(({ unchecked }) => unchecked),
+			...v2.unchecked,
+		],
+		authBypass,
+	};
+}
+
+/** Describes the members on which the fence disables authorization, or returns an empty string. `unknown` names members that did not respond. */
+export function authBypassOf(responders: readonly Responder[], unknown: readonly string[] = []): string {
+	const versions = new Set(responders.filter(({ version }) => !isAtLeast(version, KEEPS_AUTH)).map(({ version }) => version));
+	const affected = [...versions, ...unknown.map((name) => `the unknown version of its member ${name}`)];
+	return affected.length === 0 ? '' : `the fence turns off etcd's authorization (${affected.join(', ')}), so that any client can become root there`;
+}
+
+/** All members have the same v2 keys, so one listing settles the question. Members that respond with 404 serve no keys that a client could read. */
+export async function surveyV2(
+	source: Pages,
+	responders: readonly Responder[],
+): Promise<{ readonly obstacles: readonly string[]; readonly unchecked: readonly string[] }> {
+	const old = responders.filter(({ version }) => !isAtLeast(version, MODERN));
+	const pages = await Promise.all(old.map(({ endpoint }) => source.page(endpoint, '/v2/keys/')));
+	if (pages.some((page) => page?.status === 401 || page?.status === 403)) {
+		return { obstacles: [`etcd serves the v2 API, but does not allow its keys to be listed: ${V2_ADVICE}`], unchecked: [] };
 	}
-	return { sourceWatchers, obstacles };
+	const listings = pages.flatMap((page) => (page?.status === 200 && page.text.includes('"dir":true') ? [page.text] : []));
+	if (listings.length > 0) {
+		return { obstacles: listings.some((text) => text.includes('"nodes":[{')) ? [`etcd has v2 keys: ${V2_ADVICE}`] : [], unchecked: [] };
+	}
+	const unread = old.filter((_, i) => pages[i]?.status !== 404).map(({ endpoint }) => endpoint);
+	return { obstacles: [], unchecked: unread.length === 0 ? [] : [`etcd for v2 keys, because /v2/keys cannot be read at ${unread.join(',')}`] };
+}
+
+/** `watchers` does not count the driver's own stream. */
+async function surveyMetrics(
+	source: Pages,
+	{ endpoint, version }: Responder,
+): Promise<{ readonly watchers: number; readonly obstacles: readonly string[]; readonly unchecked: readonly string[] }> {
+	const page = await source.page(endpoint, '/metrics');
+	const metric = (name: string): number => Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(page?.text ?? '')?.[1]);
+	const streams = metric('etcd_debugging_mvcc_watch_stream_total');
+	const quota = metric('etcd_server_quota_backend_bytes');
+	// A negative quota is disabled.
+	const isQuotaHarmless = isAtLeast(version, MODERN) || quota <= 0;
+	const freeBytes = isQuotaHarmless ? Number.POSITIVE_INFINITY : quota - metric('etcd_mvcc_db_total_size_in_bytes');
+	const unknown = [...(Number.isNaN(streams) ? ['watching clients'] : []), ...(Number.isNaN(freeBytes) ? ['a nearly full quota'] : [])];
+	const nearQuota = `etcd at ${endpoint} is within 16 MiB of its quota, and a NOSPACE alarm would lift the fence: defragment it, or raise its quota`;
+	return {
+		watchers: Math.max(0, (streams || 0) - Number(source.endpoint === endpoint)),
+		obstacles: freeBytes < QUOTA_MARGIN_BYTES ? [nearQuota] : [],
+		unchecked: unknown.length === 0 ? [] : [`etcd at ${endpoint} for ${unknown.join(' and ')}, because /metrics cannot be read there`],
+	};
+}
+
+/** False if the version cannot be parsed. */
+function isAtLeast(version: string, least: readonly number[]): boolean {
+	const parts = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number);
+	return parts !== undefined && (parts.map((part, i) => part - (least[i] ?? 0)).find((difference) => difference !== 0) ?? 0) >= 0;
 }

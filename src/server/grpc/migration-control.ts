@@ -14,6 +14,7 @@ export interface MigrationStart {
 	readonly endpoints: readonly string[];
 	readonly credentials: SourceCredentials;
 	readonly discardsV2: boolean;
+	readonly allowsAuthBypass: boolean;
 }
 
 export interface MigrationStatus {
@@ -26,6 +27,7 @@ export interface MigrationStatus {
 	readonly equalRevision: number;
 	readonly equalSeconds: number;
 	readonly blockers: readonly string[];
+	readonly warnings: readonly string[];
 	readonly refusal: string;
 	readonly loadRevision: number;
 }
@@ -47,6 +49,7 @@ export interface MigrationControl {
 	status(isLocal: boolean): Promise<MigrationResult<MigrationStatus>>;
 	cutover(ignoresClients: boolean): Promise<MigrationResult>;
 	abort(): Promise<MigrationResult>;
+	finish(): Promise<MigrationResult>;
 	/** Logs a client in at the source. The value is the source's token, or null if the source cannot issue one at present. */
 	logIn(name: string, password: string): Promise<MigrationResult<string>>;
 	/** The value is the IDs of the source's leases, or null if the cutover has happened in the meantime. */

@@ -32,12 +32,15 @@ export function migrationMethods({ migration }: ServiceContext): Served<'quorate
 		};
 	}
 	return {
-		'/quoratepb.Migration/Start': method(MigrationStartRequest, (control, { endpoints, ca, cert, key, user, password, discard_v2 }) =>
-			control.start({ endpoints, credentials: { ca, cert, key, user, password }, discardsV2: discard_v2 }),
+		'/quoratepb.Migration/Start': method(
+			MigrationStartRequest,
+			(control, { endpoints, ca, cert, key, user, password, discard_v2, allow_auth_bypass }) =>
+				control.start({ endpoints, credentials: { ca, cert, key, user, password }, discardsV2: discard_v2, allowsAuthBypass: allow_auth_bypass }),
 		),
 		'/quoratepb.Migration/Status': method(MigrationStatusRequest, (control, { local }) => control.status(local), encodeStatus),
 		'/quoratepb.Migration/Cutover': method(MigrationCutoverRequest, (control, { ignore_clients }) => control.cutover(ignore_clients)),
 		'/quoratepb.Migration/Abort': method(MigrationAbortRequest, (control) => control.abort()),
+		'/quoratepb.Migration/Finish': method(quoratepb.MigrationFinishRequest, (control) => control.finish()),
 	};
 }
 
@@ -50,6 +53,7 @@ function encodeStatus(status: MigrationStatus): Uint8Array {
 		equal_revision: longFromNumber(status.equalRevision),
 		equal_seconds: longFromNumber(status.equalSeconds),
 		blockers: [...status.blockers],
+		warnings: [...status.warnings],
 		refusal: status.refusal,
 		load_revision: longFromNumber(status.loadRevision),
 	}).finish();

@@ -16,6 +16,8 @@ export interface Source {
 	readonly endpoints: readonly string[];
 	/** Identifies the key that encrypts the credentials. The key itself is not replicated. */
 	readonly keyId: string;
+	/** True if the operator accepts that the fence turns off the authorization of an old etcd. */
+	readonly allowsAuthBypass?: boolean;
 }
 
 /** The driver's latest findings. Times are Unix times in milliseconds. */
@@ -30,6 +32,12 @@ export interface Report {
 	readonly obstacles: readonly string[];
 	/** The number of watch streams that other clients have open on the source. */
 	readonly sourceWatchers: number;
+	/** The checks of the source that could not run. Each text continues "could not check". */
+	readonly unchecked?: readonly string[];
+	/** Describes how the fence affects the source's authorization. Empty if it does not. */
+	readonly authBypass?: string;
+	/** After the cutover: describes the leases that are still extended on the source. */
+	readonly leaseWarnings?: readonly string[];
 	/** The endpoint to which the members forward requests while other members of the source are hashed. Empty or absent at other times. */
 	readonly detour?: string;
 	/** The revision of the empty record that a restore with --bump-revision left in the source, or 0. Absent until a snapshot has been searched. */
@@ -53,7 +61,7 @@ export interface Migration {
 	readonly loadRevision: number;
 	/** The number of cutovers that were requested. */
 	readonly attempt: number;
-	/** True if the current cutover proceeds although the source has watchers. */
+	/** True if the current cutover proceeds although the source has watchers, or could not be checked. */
 	readonly ignoresClients: boolean;
 	/** Why the last cutover was refused or rolled back, or empty. */
 	readonly refusal: string;
@@ -124,7 +132,8 @@ export function blockersOf({ phase, problem, report, ignoresClients }: Migration
 		return [];
 	}
 	const isUncompared = phase !== 'loading' && report.equalSince === 0 && report.difference === '';
-	const hasClients = report.sourceWatchers > 0 && !(ignoresClients && (phase === 'checking' || phase === 'fencing'));
+	const isIgnoring = ignoresClients && (phase === 'checking' || phase === 'fencing');
+	const hasClients = report.sourceWatchers > 0 && !isIgnoring;
 	return [
 		phase === 'loading' ? 'a snapshot of etcd is being loaded' : '',
 		phase === 'unfencing' ? "a cutover is being rolled back: etcd's CORRUPT alarm has not been disarmed yet" : '',
@@ -133,5 +142,20 @@ export function blockersOf({ phase, problem, report, ignoresClients }: Migration
 		report.difference,
 		...report.obstacles,
 		hasClients ? `other clients still watch etcd (open streams: ${report.sourceWatchers}): move them to quorate, or use --ignore-etcd-clients` : '',
+		...(isIgnoring ? [] : (report.unchecked ?? [])).map((text) => `could not check ${text}: check it yourself, and use --ignore-etcd-clients`),
 	].filter((text) => text !== '');
+}
+
+/** Returns what the operator should know, although it does not prevent a cutover. */
+export function warningsOf({ phase, source, fences, problem, report }: Migration): readonly string[] {
+	if (phase === 'aborted' || phase === 'failed') {
+		const advice = 'a cutover was rolled back earlier: if etcdctl alarm list shows a CORRUPT alarm from it, run etcdctl alarm disarm';
+		return phase === 'aborted' && fences.length > 0 ? [advice] : [];
+	}
+	const authBypass = source.allowsAuthBypass === true ? (report.authBypass ?? '') : '';
+	const silence = `etcd does not respond (${problem}), so its leases cannot expire here: once etcd is stopped, run quorate migrate finish`;
+	return [
+		...(authBypass === '' ? [] : [`${authBypass}: keep etcd stopped or isolated after the cutover`]),
+		...(phase !== 'switched' ? [] : problem === '' ? (report.leaseWarnings ?? []) : [silence]),
+	];
 }

@@ -30,7 +30,7 @@ const PHASES_OF: { readonly [Kind in DriverStep['kind']]: readonly Phase[] } = {
 	records: COPIES,
 	leases: COPIES,
 	auth: COPIES,
-	report: COPIES,
+	report: [...COPIES, 'switched'],
 	fence: ['checking'],
 	refuse: ['checking', 'fencing'],
 	unfenced: ['unfencing'],
@@ -82,7 +82,7 @@ function start(before: Migration | null, { id, source, discardsV2 }: Extract<Ste
 	}
 	if (before !== null || store.revision > 1 || store.hasLeases) {
 		const content = before === null ? (store.revision > 1 ? `is at revision ${store.revision}` : 'has leases') : 'has completed a migration';
-		return `the cluster must be new and empty, but it ${content}`;
+		return `the cluster must be new and empty, but it ${content}: use another cluster, or stop all members, delete their data directories, and start them again`;
 	}
 	const counters = { loads: 0, loadRevision: 0, attempt: 0 };
 	return {

@@ -26,11 +26,11 @@ export class Page {
 		this.#paths = paths;
 	}
 
-	/** Runs the block that contains `needle` on the machine of an etcd member, after the page's definitions. */
-	attempt(needle: string, member: Member = this.#pair.etcd[0]): Promise<RunResult> {
+	/** Runs the block that contains `needle` on the machine of an etcd member, after the page's definitions, with `flags` appended. */
+	attempt(needle: string, member: Member = this.#pair.etcd[0], flags = ''): Promise<RunResult> {
 		const { etcd, quorate } = this.#pair;
 		const urls = { 2379: etcd.map((each) => each.clientUrl), 2380: etcd.map((each) => each.peerUrl), 3379: quorate.map((each) => each.clientUrl) };
-		const blocks = `${blockWith(PAGE, 'export ETCDCTL_ENDPOINTS')}\n${blockWith(PAGE, needle)}`
+		const blocks = `${blockWith(PAGE, 'export ETCDCTL_ENDPOINTS')}\n${blockWith(PAGE, needle)}${flags}`
 			.replace(/^NAME=.*/m, `NAME=${member.name} PEER_URL=${member.peerUrl}`)
 			.replaceAll(/https:\/\/10\.0\.0\.(\d):(\d+)/g, (_, machine, port) => urls[port][machine - 1])
 			.replaceAll('/etc/kubernetes/pki/etcd', this.#paths.pki)
@@ -48,8 +48,8 @@ export class Page {
 	}
 
 	/** Asserts that the block succeeds, and returns its output. */
-	async run(needle: string, member?: Member): Promise<string> {
-		const { code, stdout, stderr } = await this.attempt(needle, member);
+	async run(needle: string, member?: Member, flags = ''): Promise<string> {
+		const { code, stdout, stderr } = await this.attempt(needle, member, flags);
 		assert.equal(code, 0, `${needle}: ${stdout}${stderr}`);
 		return stdout;
 	}

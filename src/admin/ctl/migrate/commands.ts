@@ -2,6 +2,12 @@
 import type { Command } from '../command.ts';
 import { JSON_FLAG } from '../extras/arguments.ts';
 
+const IGNORE_CLIENTS = {
+	name: 'ignore-etcd-clients',
+	type: 'bool',
+	help: 'accept that other clients still watch etcd, or that etcd could not be checked',
+} as const;
+
 export const MIGRATE_COMMANDS: readonly Command[] = [
 	{
 		name: 'migrate',
@@ -17,6 +23,7 @@ export const MIGRATE_COMMANDS: readonly Command[] = [
 				examples:
 					'quorate migrate start --source https://10.0.0.1:2379,https://10.0.0.2:2379,https://10.0.0.3:2379 --source-cacert ca.crt --source-cert root.crt --source-key root.key',
 				flags: [
+					{ name: 'allow-auth-bypass', type: 'bool', help: 'proceed although the cutover turns off authorization on etcd before 3.5.36' },
 					{ name: 'discard-v2', type: 'bool', help: 'proceed although etcd has v2 keys, which are not moved' },
 					{ name: 'source', type: 'strings', help: "client URLs of all of etcd's members" },
 					{ name: 'source-cacert', type: 'string', help: "CA certificate file for verifying etcd's servers" },
@@ -31,15 +38,20 @@ export const MIGRATE_COMMANDS: readonly Command[] = [
 				name: 'status',
 				usage: '[options]',
 				short: 'Shows the lag, the last comparison and what blocks the cutover; fails unless ready',
-				flags: [JSON_FLAG],
+				flags: [IGNORE_CLIENTS, JSON_FLAG],
 				load: async () => (await import('./migrate.ts')).status,
 			},
 			{
 				name: 'cutover',
 				usage: '[options]',
 				short: 'Fences etcd and makes this cluster the store',
-				flags: [{ name: 'ignore-etcd-clients', type: 'bool', help: 'proceed although other clients still watch etcd' }],
+				flags: [IGNORE_CLIENTS],
 				load: async () => (await import('./migrate.ts')).cutover,
+			},
+			{
+				name: 'finish',
+				short: 'Confirms after the cutover that etcd is stopped, so that its leases can expire',
+				load: async () => (await import('./migrate.ts')).finish,
 			},
 			{
 				name: 'abort',

@@ -5,7 +5,7 @@ import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { wantsJson } from '../extras/arguments.ts';
 import { readFlagFile, userOf } from '../global-flags.ts';
-import { MIGRATION } from '../methods.ts';
+import { type Method, MIGRATION } from '../methods.ts';
 import { promptPassword } from '../password.ts';
 import { type Session, textOfError } from '../session.ts';
 
@@ -31,8 +31,8 @@ const RETIREMENT = [
 	'etcd is fenced by a CORRUPT alarm. It rejects writes, but may still serve outdated reads. To retire it:',
 	'  1. Move any remaining clients to this cluster.',
 	'  2. Stop all etcd members now, and keep them from being started again.',
-	'     While it is fenced, etcd 3.4 lets any client change its users and alarms.',
-	'  3. Never disarm any alarm of etcd: both clusters would accept writes.',
+	"  3. Run quorate migrate finish. Until then, etcd's leases may be kept alive here.",
+	'Never disarm any alarm of etcd: both clusters would accept writes.',
 ];
 
 export async function start(context: Context): Promise<void> {
@@ -52,11 +52,8 @@ export async function start(context: Context): Promise<void> {
 		promptPassword('Source Password: ', input),
 	);
 	const credentials = { ca: ca ?? '', cert: cert ?? '', key: key ?? '', user: user?.name ?? '', password: user?.password ?? '' };
-	await session.call(
-		MIGRATION.start,
-		{ endpoints: [...flags.texts('source')], ...credentials, discard_v2: flags.isOn('discard-v2') },
-		CALL_MILLISECONDS,
-	);
+	const consent = { discard_v2: flags.isOn('discard-v2'), allow_auth_bypass: flags.isOn('allow-auth-bypass') };
+	await request(session, MIGRATION.start, { endpoints: [...flags.texts('source')], ...credentials, ...consent });
 	// The load replaces this cluster's users with etcd's, so only etcd's user can poll from then on.
 	const own = await session.connection();
 	const asSource = user === null ? session : session.other(async () => ({ ...own, user }));
@@ -90,8 +87,9 @@ export async function status(context: Context): Promise<void> {
 	const { flags, session, out } = context;
 	refuseArguments(context);
 	const isJson = wantsJson(flags);
-	const { message: found } = await session.call(MIGRATION.status, {}, CALL_MILLISECONDS);
-	const { phase, endpoints, blockers, refusal } = found;
+	const found = await request(session, MIGRATION.status, {});
+	const { phase, endpoints, warnings, refusal } = found;
+	const blockers = found.blockers.filter((text) => !(flags.isOn('ignore-etcd-clients') && text.endsWith('--ignore-etcd-clients')));
 	const [revision, sourceRevision, equalRevision, equalSeconds] = [
 		found.revision,
 		found.source_revision,
@@ -101,7 +99,7 @@ export async function status(context: Context): Promise<void> {
 	const lag = sourceRevision === 0 ? null : Math.max(0, sourceRevision - revision);
 	const isReady = blockers.length === 0;
 	if (isJson) {
-		out.line(JSON.stringify({ phase, ready: isReady, source: endpoints, revision, lag, equalRevision, equalSeconds, blockers, refusal }));
+		out.line(JSON.stringify({ phase, ready: isReady, source: endpoints, revision, lag, equalRevision, equalSeconds, blockers, warnings, refusal }));
 	} else {
 		const isSwitched = SWITCHED.includes(phase);
 		const rows = [
@@ -113,8 +111,9 @@ export async function status(context: Context): Promise<void> {
 				'Equal hashes',
 				equalRevision === 0 ? '' : `last at revision ${equalRevision}${isSwitched || equalSeconds === 0 ? '' : `, for ${equalSeconds} s`}`,
 			],
-			['Last cutover', refusal === '' || isSwitched ? '' : `not done: ${refusal}`],
+			['Last cutover', refusal === '' || isReady || refusal === blockers.join('; ') ? '' : `not done: ${refusal}`],
 			...blockers.map((blocker) => ['Blocked', blocker]),
+			...warnings.map((warning) => ['Warning', warning]),
 		];
 		out.lines(rows.filter(([, value]) => value !== '').map(([name, value]) => `${`${name}:`.padEnd(14)}${value}`));
 		out.line(isSwitched ? 'This cluster is the store.' : isReady ? 'Ready for the cutover.' : 'Not ready for the cutover.');
@@ -127,22 +126,42 @@ export async function status(context: Context): Promise<void> {
 export async function cutover(context: Context): Promise<void> {
 	const { flags, session, out } = context;
 	refuseArguments(context);
-	await session.call(MIGRATION.cutover, { ignore_clients: flags.isOn('ignore-etcd-clients') }, CALL_MILLISECONDS);
+	await request(session, MIGRATION.cutover, { ignore_clients: flags.isOn('ignore-etcd-clients') });
 	const found = await poll(context, ({ phase }) => !['checking', 'fencing', 'unfencing', 'sealing'].includes(phase));
 	if (!SWITCHED.includes(found.phase)) {
 		throw new Failure(EXIT.error, `no cutover took place, and etcd is still the store: ${found.refusal || found.blockers.join('; ')}`);
 	}
-	out.lines(['This cluster is now the store.', ...RETIREMENT]);
+	out.lines(['This cluster is now the store.', ...RETIREMENT, ...warningLines(found)]);
+}
+
+export async function finish(context: Context): Promise<void> {
+	refuseArguments(context);
+	await request(context.session, MIGRATION.finish, {});
+	context.out.line('The migration is done. Never start etcd again.');
 }
 
 export async function abort(context: Context): Promise<void> {
 	refuseArguments(context);
-	await context.session.call(MIGRATION.abort, {}, CALL_MILLISECONDS);
-	const { refusal } = await poll(context, ({ phase }) => phase !== 'unfencing');
+	await request(context.session, MIGRATION.abort, {});
+	const found = await poll(context, ({ phase }) => phase !== 'unfencing');
 	context.out.line('The migration has ended, and etcd is the store. This cluster serves no keys: move its clients back to etcd.');
-	if (refusal !== '') {
-		context.out.line('A cutover was attempted earlier. If etcdctl alarm list shows a CORRUPT alarm from it, run etcdctl alarm disarm.');
+	context.out.lines(warningLines(found));
+}
+
+async function request<Request, Response>(session: Session, method: Method<Request, Response>, message: Request): Promise<Response> {
+	try {
+		return (await session.call(method, message, CALL_MILLISECONDS)).message;
+	} catch (error) {
+		if (error instanceof RpcError && error.code === GRPC.unimplemented) {
+			const advice = '--endpoints or ETCDCTL_ENDPOINTS must name the new quorate cluster, not etcd or an older release';
+			throw new Failure(EXIT.error, `${(await session.endpoints()).join(',')} does not serve this command (${error.message}): ${advice}`);
+		}
+		throw error;
 	}
+}
+
+function warningLines({ warnings }: Status): string[] {
+	return warnings.map((warning) => `Warning: ${warning}`);
 }
 
 /** Survives a leader change or the loss of an endpoint. If a session's login is rejected, the next session takes over. */

@@ -57,7 +57,9 @@ export class EtcdModel {
 			case 'Range':
 				return pb.RangeResponse.encode({ header });
 			case 'Status':
-				return pb.StatusResponse.encode({ header, leader: longFromNumber(1), dbSizeInUse: longFromNumber(this.bytesInUse) });
+				return pb.StatusResponse.encode({ header, version: '3.7.4', leader: longFromNumber(1), dbSizeInUse: longFromNumber(this.bytesInUse) });
+			case 'MemberList':
+				return pb.MemberListResponse.encode({ header });
 			case 'AuthStatus':
 				return pb.AuthStatusResponse.encode({ header });
 			case 'LeaseLeases':

@@ -260,7 +260,7 @@ class Simulation {
 			channel: { unary, stream },
 			close,
 			at: (other: string) => this.#connect(from, other),
-			page: async () => null,
+			page: async () => ({ status: 200, text: 'etcd_debugging_mvcc_watch_stream_total 0' }),
 		});
 	}
 

@@ -1,0 +1,108 @@
+/** The driver's work after the cutover is committed. It ends once the source can no longer acknowledge a lease renewal that matters. */
+import { CODES } from '../../base/error-codes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { revokeRoles } from './access.ts';
+import { LeaseGuard } from './lease-guard.ts';
+import { LocalError, type LocalStore } from './local-store.ts';
+import type { Session } from './session.ts';
+import { CALL_MILLISECONDS, WrongCluster } from './source.ts';
+
+const POLL_MILLISECONDS = 1_000;
+/** The held writes wait at most this long for the source's users to lose their roles. */
+const SEAL_MILLISECONDS = 200;
+/** A member of the source that refuses connections for this long is not merely restarting. */
+const STOPPED_MILLISECONDS = 60_000;
+const FINISH_ATTEMPTS_MAX = 5;
+
+export class Retirement {
+	readonly guard: LeaseGuard;
+	/** Since when each endpoint has refused connections, or has belonged to another cluster. */
+	readonly #stoppedSince = new Map<string, number>();
+
+	constructor(local: LocalStore) {
+		this.guard = new LeaseGuard(local);
+	}
+
+	/** True if the source has no quorum. A member that is merely silent does not count, because clients may still reach it. */
+	isStopped(endpoints: readonly string[]): boolean {
+		const now = performance.now();
+		return endpoints.filter((each) => now - (this.#stoppedSince.get(each) ?? now) > STOPPED_MILLISECONDS).length > endpoints.length / 2;
+	}
+
+	/** Returns when all leases have run out on the source. Throws if the session's member of the source fails. */
+	async run(session: Session): Promise<void> {
+		const { endpoint } = session.source;
+		try {
+			await this.#run(session);
+		} catch (error) {
+			if (error instanceof WrongCluster || reasonOf(error).includes('ECONNREFUSED')) {
+				this.#stoppedSince.set(endpoint, this.#stoppedSince.get(endpoint) ?? performance.now());
+			} else {
+				this.#stoppedSince.delete(endpoint);
+			}
+			throw error;
+		}
+	}
+
+	async #run(session: Session): Promise<void> {
+		const { local, source, step, signal, migration } = session;
+		if (migration().phase === 'sealing') {
+			const sealed = new AbortController();
+			void revokeRoles(session).then(
+				() => sealed.abort(),
+				() => sealed.abort(),
+			);
+			await local.until(() => false, SEAL_MILLISECONDS, sealed.signal);
+			await step({ kind: 'switch' });
+		}
+		// This read comes first, because another cluster may have taken over the endpoint, and must keep its roles.
+		let last = (await source.head()).revision;
+		this.#stoppedSince.clear();
+		await revokeRoles(session);
+		for (;;) {
+			const revision = await this.guard.poll(source);
+			if (revision > last) {
+				session.logger.log('error', 'migration: etcd accepts writes again, and they are not copied; stop etcd now', { 'etcd-revision': revision });
+			}
+			last = revision;
+			if (this.guard.size === 0) {
+				return step({ kind: 'finish' });
+			}
+			await this.#report(session);
+			await local.until(() => false, POLL_MILLISECONDS, signal);
+			signal.throwIfAborted();
+		}
+	}
+
+	async #report({ migration, step }: Session): Promise<void> {
+		const { problem, report } = migration();
+		const leaseWarnings = this.guard.warnings;
+		if (problem !== '' || leaseWarnings.join() !== (report.leaseWarnings ?? []).join()) {
+			await step({ kind: 'report', report: { ...report, leaseWarnings } });
+		}
+	}
+}
+
+/** Ends the migration on the operator's word that the source is stopped. Runs on any member. Throws a LocalError if the request is refused. */
+export async function finishMigration(local: LocalStore): Promise<void> {
+	await local.catchUp();
+	const isDone = (): boolean => local.migration?.phase === 'done';
+	if (!isDone() && local.migration?.phase !== 'switched') {
+		throw new LocalError(CODES.migration_refused.code, 'no cutover has taken place');
+	}
+	// The driver needs one poll to notice that the source has just been stopped.
+	if (!(await local.until(() => isDone() || local.migration?.problem !== '', 3 * CALL_MILLISECONDS))) {
+		throw new LocalError(CODES.migration_refused.code, 'etcd still responds: stop all of its members first');
+	}
+	if (!isDone()) {
+		await new LeaseGuard(local).renewAll();
+	}
+	for (let attempt = 1; !isDone(); attempt++) {
+		// The driver claims the migration anew after each of its errors.
+		await local.step({ kind: 'finish', by: local.migration?.driver ?? '' }).catch((error: unknown) => {
+			if (attempt === FINISH_ATTEMPTS_MAX && !isDone()) {
+				throw error;
+			}
+		});
+	}
+}
