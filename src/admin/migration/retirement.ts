@@ -98,7 +98,7 @@ export async function finishMigration(local: LocalStore): Promise<void> {
 		await new LeaseGuard(local).renewAll();
 	}
 	for (let attempt = 1; !isDone(); attempt++) {
-		// The driver claims the migration anew after each of its errors.
+		// The driver claims the migration again after each of its errors.
 		await local.step({ kind: 'finish', by: local.migration?.driver ?? '' }).catch((error: unknown) => {
 			if (attempt === FINISH_ATTEMPTS_MAX && !isDone()) {
 				throw error;
