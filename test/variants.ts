@@ -38,6 +38,7 @@ const SIMPLER: Readonly<Record<string, string>> = {
 	'cluster/ctl-extras': 'clients/ctl-examples',
 	'cluster/ctl-limits': 'clients/ctl-examples',
 	'cluster/dashboard-causes': 'cluster/dashboard',
+	'cluster/dashboard-certificate': 'cluster/client-certificates',
 	'cluster/discovery-secured': 'cluster/discovery',
 	'cluster/learner-endpoints': 'unit/clients/library/rejected',
 	'cluster/mirror-restore': 'cluster/mirror',

@@ -82,6 +82,24 @@ test('cluster: certificates: over HTTP, a certificate authenticates only with an
 	assert.equal(code, 0, stderr);
 });
 
+test("cluster: certificates: in a browser, a user's certificate authenticates only the dashboard's page and its own requests", async () => {
+	const [root, stranger] = [await pki.issue('root'), await pki.issue('stranger')];
+	const cases = [
+		[root, '/dashboard', 'cross-site', 'document', '302'],
+		[root, '/dashboard/past', 'same-origin', 'empty', '200'],
+		[root, '/dashboard/past', 'none', 'document', '401'],
+		[root, '/dashboard/past', 'cross-site', 'document', '401'],
+		[root, '/debug/slow', 'same-origin', 'empty', '401'],
+		[stranger, '/dashboard', 'none', 'document', '401'],
+	] as const;
+	for (const [files, path, site, dest, expected] of cases) {
+		const mode = dest === 'document' ? 'navigate' : 'cors';
+		const headers = [`site: ${site}`, `dest: ${dest}`, `mode: ${mode}`].flatMap((header) => ['-H', `sec-fetch-${header}`]);
+		const { stdout } = await run('curl', ['-sS', '-o', '/dev/null', '-w', '%{http_code}', ...tlsArgs(files), ...headers, urlOf('client') + path]);
+		assert.equal(stdout, expected, `${path} from ${site}`);
+	}
+});
+
 test('cluster: certificates: one that matches no user may only probe the member and hold a lease', async () => {
 	const asProbe = tlsArgs(await pki.issue('probe'));
 	const ctl = (line: string) =>

@@ -4,6 +4,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../http/connection-caller.ts';
+import { pathOf } from '../http/router.ts';
 import type { Access } from './access.ts';
 import { authorize } from './callers.ts';
 
@@ -13,6 +14,7 @@ import { authorize } from './callers.ts';
  */
 const USER_HEADER = 'quorate-user';
 const BY_CERTIFICATE = 'certificate';
+const DASHBOARD = /^(?:\/mod)?\/dashboard(?:\/|$)(.*)/;
 const TOKEN = /^(?:Bearer )?(\S+)$/i;
 const decoder = new TextDecoder();
 
@@ -46,6 +48,16 @@ export function readBasic(header: string): { readonly name: string; readonly pas
 	return basic === null || basic.name.length === 0 ? null : { name: basic.name.toString('utf8'), password: basic.password };
 }
 
+/**
+ * True if a browser opens the dashboard's page, which is a static file, or if a page of this member requests a dashboard path. A browser cannot add
+ * the opt-in header to such requests. It sets the Sec-Fetch-* headers itself, and a page cannot change them.
+ */
+function isFromDashboard({ method, url = '/', headers }: IncomingMessage): boolean {
+	const below = DASHBOARD.exec(pathOf(url))?.[1];
+	const opensPage = below === '' && method === 'GET' && headers['sec-fetch-dest'] === 'document';
+	return opensPage || (below !== undefined && headers['sec-fetch-site'] === 'same-origin');
+}
+
 export class HttpUsers {
 	readonly #access: Access;
 	readonly #namesByCertificate: boolean;
@@ -71,10 +83,15 @@ export class HttpUsers {
 		}
 	}
 
-	/** Returns null unless the request opts in to certificate authentication and presents a certificate. */
+	/** Returns null unless the request presents a certificate, and either opts in to certificate authentication or comes from the dashboard. */
 	identifyByCertificate(request: IncomingMessage): Identity | null {
-		const name = request.headers[USER_HEADER] === BY_CERTIFICATE && this.isAuthEnabled ? this.#nameInCertificate(request) : null;
-		return name === null ? null : { user: name, revision: this.#access.readAuth(({ table }) => table.revision) };
+		const optsIn = request.headers[USER_HEADER] === BY_CERTIFICATE;
+		const name = (optsIn || isFromDashboard(request)) && this.isAuthEnabled ? this.#nameInCertificate(request) : null;
+		if (name === null) {
+			return null;
+		}
+		// A browser whose certificate names no user is asked for a password.
+		return this.#access.readAuth(({ table }) => (optsIn || table.user(name) !== null ? { user: name, revision: table.revision } : null));
 	}
 
 	#nameInCertificate({ headers, socket }: IncomingMessage): string | null {
