@@ -182,6 +182,31 @@ test('dashboard: views: nothing is cut off on a small screen or a phone', async 
 	}
 });
 
+test('dashboard: threads: each actor has one row', async () => {
+	const { page } = await reopenDashboard(browser, shown.clientUrl, 'actors');
+	const names = page.locator('main table').first().locator('td:first-child');
+	await names.getByText('raft/0', { exact: true }).waitFor();
+	assert.deepEqual(
+		(await names.allTextContents()).filter((name) => /^(thread )?raft\/0$/.test(name)),
+		['raft/0'],
+	);
+});
+
+test('dashboard: load: the label of a stage is shown whole or not at all', async () => {
+	await shown.client.put('staged', 'v');
+	const { page } = await reopenDashboard(browser, shown.clientUrl, 'load');
+	await page.locator('.stages .stage:not(:empty)').first().waitFor();
+	const shownAt = (pixels: number): Promise<unknown> =>
+		page.evaluate(`(() => {
+			const stage = document.querySelector('.stages .stage:not(:empty)');
+			stage.style.cssText = 'flex: none; width: ${pixels}px';
+			const label = document.createRange();
+			label.selectNodeContents(stage);
+			return label.getBoundingClientRect().top < stage.getBoundingClientRect().bottom - 1;
+		})()`);
+	assert.deepEqual([await shownAt(20), await shownAt(120)], [false, true]);
+});
+
 test('dashboard: history: a newly opened page shows the history that the members have recorded', async () => {
 	const [member, leader] = [await cluster.follower(), await cluster.leader()];
 	const response = await fetch(`${member.clientUrl}/dashboard/past`);

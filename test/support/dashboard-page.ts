@@ -84,7 +84,7 @@ function currentView(page: Page, view: View): Locator {
 	return page.locator(`nav a[aria-current][href="#${view}"]`);
 }
 
-/** A page script that finds elements wider than their space. Stage bars and the space map are exempt: they truncate names and show them on hover. */
+/** A page script that finds elements wider than their space. Stage bars and the space map are exempt: they hide or truncate names and show them on hover. */
 const CUT_OFF = `[...document.querySelectorAll('body, body *')]
 	.filter((element) => element.closest('.stages, .chart, .space-map, svg') === null && element.clientWidth > 0)
 	.filter((element) => element.getBoundingClientRect().right > innerWidth + 1 || element.scrollWidth > element.clientWidth + 1)

@@ -5,7 +5,15 @@ import { quorateCommand } from './member.ts';
 import { run } from './run.ts';
 
 /** Findings about the test machine, which are ignored. It may be slow, short of memory, or keep temporary files on tmpfs. */
-const MACHINE_FINDINGS: ReadonlySet<string> = new Set(['slowDisk', 'slowNetwork', 'memberBusy', 'littleMemory', 'swapped', 'containerFileSystem']);
+const MACHINE_FINDINGS: ReadonlySet<string> = new Set([
+	'slowDisk',
+	'slowNetwork',
+	'cpuSaturated',
+	'memberBusy',
+	'littleMemory',
+	'swapped',
+	'containerFileSystem',
+]);
 
 export interface Diagnosed extends Diagnosis {
 	readonly code: number | null;

@@ -45,7 +45,7 @@ doctor_reports() {
 	[ "$found" = "$*" ] && grep -q '"unseen":\\[\\]' "$ROOT/doctor.json"
 }
 doctor_finds() { eventually doctor_reports "$@"; }
-MACHINE_FINDINGS='slowDisk|slowNetwork|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'
+MACHINE_FINDINGS='slowDisk|slowNetwork|cpuSaturated|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'
 `;
 
 /** A script starts about 50 processes in sequence. This is just below the runner's timeout for a test file. */

@@ -190,6 +190,10 @@ export interface MemberState {
 	readonly isV2Exposed?: boolean;
 	/** Null if the member is not shedding load. Members on other releases may omit it. */
 	readonly overload?: OverloadState | null;
+	/** The mean time that a runnable thread of the member waited for a CPU in the last few seconds. Null or absent if it is unknown. */
+	readonly cpuWaitMs?: number | null;
+	/** True if `cpuWaitMs` is high enough to distort the member's latencies. */
+	readonly isShortOfCpu?: boolean;
 	readonly alarms: readonly { readonly kind: 'NOSPACE' | 'CORRUPT'; readonly member: string }[];
 	readonly links: readonly LinkState[];
 	/** Address and reason of the last TLS connection that the peer port rejected. Absent if there was none in the last few seconds. */

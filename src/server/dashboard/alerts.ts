@@ -48,6 +48,7 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 		...unreachableFromLeader(states, members, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
+		...cpuShortage(members.filter((member) => !silent.includes(member))),
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
 		...space(states, nameOf),
 		...backupAlerts(
@@ -205,6 +206,25 @@ function overloads(states: readonly MemberState[], nameOf: NameOf): readonly Ale
 	});
 }
 
+/** Includes members with a stale report, because a starved member reports late. */
+function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
+	const short = members.filter(({ state }) => state?.isShortOfCpu);
+	if (short.length === 0) {
+		return [];
+	}
+	const waits = short.map((member) => `${showMs(member.state?.cpuWaitMs ?? 0)} ms on ${titleOf(member)}`);
+	return [
+		{
+			name: 'cpuSaturated',
+			severity: 'warning',
+			member: short.length === 1 ? (short[0]?.id ?? '') : '',
+			what: `${listOf(short.map((member) => titleOf(member) ?? ''))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
+			cause: `Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
+			remedy: 'move other work off the machine, add CPUs, or raise the CPU limit',
+		},
+	];
+}
+
 function slowAlert({ member, cause, milliseconds, isBypassed }: SlowCause, nameOf: NameOf, states: readonly MemberState[]): Alert {
 	const about = { severity: 'warning', member } as const;
 	const name = nameOf(member);
@@ -252,10 +272,12 @@ function isPersistentlySlow({ count, p99 }: LinkState['hour']): boolean {
 	return count >= RTT_SAMPLES_MIN && p99 > SLOW_MILLISECONDS;
 }
 
-/** Skips members that already have a slowNetwork alert. */
+/** Skips members that already have a slowNetwork alert, and connections with an end that is short of CPU. */
 function highRtt(states: readonly MemberState[], causes: readonly SlowCause[], nameOf: NameOf): readonly Alert[] {
 	const leader = leaderOf(states);
-	const isReported = (id: string): boolean => causes.some(({ member, cause }) => member === id && cause === 'network');
+	const isReported = (id: string): boolean =>
+		causes.some(({ member, cause }) => member === id && cause === 'network') ||
+		[leader, states.find((each) => each.id === id)].some((end) => end?.isShortOfCpu);
 	return (leader?.links ?? [])
 		.filter(({ id, p99, hour, isLate }) => p99 > SLOW_MILLISECONDS && isPersistentlySlow(hour) && !isLate && !isReported(id))
 		.map(({ id, p99 }) => ({

@@ -18,6 +18,7 @@ import { isV2Exposed } from '../auth/v2-exposure.ts';
 import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
 import { type Activity, mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
+import { CpuWait, SHORTAGE_MILLISECONDS } from './cpu-wait.ts';
 import { migrationStateOf } from './migration-state.ts';
 import { type Pace, sleep } from './pace.ts';
 
@@ -93,6 +94,7 @@ export class OwnState {
 	/** When the latest report was completed, or infinity while one is being built. */
 	#reportedAt = Number.NEGATIVE_INFINITY;
 	readonly #callers = new BusyCallers();
+	readonly #cpuWait = new CpuWait();
 	/** This member's position in the stagger order, as of the last report. */
 	#staggerPosition = 0;
 	readonly #startedAt = Date.now() - process.uptime() * 1_000;
@@ -127,6 +129,7 @@ export class OwnState {
 
 	async #make(): Promise<MemberState | null> {
 		const { worker, scrape, pace } = this.#ports;
+		this.#cpuWait.sample(performance.now());
 		await pace?.();
 		await this.#figures();
 		const probed = sleep(PROBE_MILLISECONDS + STAGGER_MILLISECONDS * this.#staggerPosition);
@@ -163,6 +166,7 @@ export class OwnState {
 		this.#staggerPosition = Math.max(0, ids.indexOf(memberId)) % STAGGER_POSITIONS;
 		const idOf = (slot: number): string => members.find((member) => member.slot === slot)?.id ?? '';
 		const { fileBytes, usedBytes } = storeSizes();
+		const cpuWaitMs = this.#cpuWait.sample(performance.now());
 		return {
 			id: memberId,
 			version: QUORATE_VERSION,
@@ -180,6 +184,8 @@ export class OwnState {
 			usedBytes,
 			quotaBytes,
 			overload: activity.overload,
+			cpuWaitMs,
+			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),

@@ -15,6 +15,8 @@ const FSYNC_MILLISECONDS = 15;
 const TIMES_BEST = 3;
 /** A high RTT is blamed on the member's slow disk if the RTT is less than this multiple of its fsync latency. */
 const FSYNCS_PER_RTT = 4;
+/** An fsync or a probe wakes several threads. A latency below this multiple of the wait for a CPU is not blamed on the disk or the network. */
+const CPU_WAITS_PER_LATENCY = 5;
 
 interface FsyncSample {
 	/** From performance.now(). */
@@ -60,9 +62,12 @@ export class SlowCauses {
 		// A thread that is blocked on its disk cannot respond to probes, so the network is not to blame.
 		const isDisk = ({ member, milliseconds }: Measured): boolean =>
 			disks.some((disk) => disk.member === member && milliseconds < FSYNCS_PER_RTT * disk.milliseconds);
+		const cpuMsOf = (id: string | undefined): number => CPU_WAITS_PER_LATENCY * (members.find((row) => row.id === id)?.state?.cpuWaitMs ?? 0);
 		const causes: SlowCause[] = [
-			...network.filter((each) => !isDisk(each)).map((each) => ({ ...each, cause: 'network' as const })),
-			...disks.map((each) => ({ ...each, cause: 'disk' as const })),
+			...network
+				.filter((each) => !isDisk(each) && each.milliseconds > cpuMsOf(each.member) + cpuMsOf(leader?.id))
+				.map((each) => ({ ...each, cause: 'network' as const })),
+			...disks.filter((each) => each.milliseconds > cpuMsOf(each.member)).map((each) => ({ ...each, cause: 'disk' as const })),
 		];
 		// The leader's own fsync is one vote like any other, so a quorum of followers also bypasses a slow leader.
 		const voters = members.filter(({ learner }) => !learner);

@@ -149,3 +149,10 @@ test('dashboard alerts: planned transfers are not frequent elections, even if on
 		namesOf([row('a', { elections }), row('b', { elections: elections.map((each) => ({ ...each, transfer })) })]);
 	assert.deepEqual([names('priority'), names('slow_disk')], [[], ['etcdHighNumberOfLeaderChanges']]);
 });
+
+test('dashboard alerts: members that are short of CPU are named first, and their RTT spikes are not blamed on the network', () => {
+	const leader = { role: 'leader', links: [{ ...LINK, p99: 200, hour: OFTEN_SLOW }] } as const;
+	const titles = (isShortOfCpu: boolean) => find([row('a', { ...leader, isShortOfCpu }), row('b', { isShortOfCpu })]).map(({ what }) => what);
+	assert.deepEqual([titles(true), titles(false)], [['ma and mb are short of CPU'], ['High RTT spikes to mb']]);
+	assert.deepEqual(namesOf([row('a', { isShortOfCpu: true }, { isStale: true })]), ['cpuSaturated', 'memberBusy']);
+});

@@ -32,6 +32,9 @@ const GROWTH_MILLISECONDS = 4 * 3_600_000;
 const FRAGMENTED_BYTES = 100 * 2 ** 20;
 const FRAGMENTED_SHARE = 0.5;
 const ARCHIVE_LAG_SECONDS_MAX = 600;
+/** Only writes have a latency breakdown. A Txn without writes has none either. */
+const WRITES: ReadonlySet<string> = new Set(['Put', 'DeleteRange', 'Txn']);
+const CPU_REMEDY = 'relieve the CPU first, because this member is short of it';
 const IN_USE = 'etcd_mvcc_db_total_size_in_use_in_bytes';
 
 export function measuredAlerts({ members }: ClusterState, scrapes: ReadonlyMap<string, readonly Scrape[]>): readonly Alert[] {
@@ -88,11 +91,17 @@ function calls(member: MemberRow, { first, last }: Span): readonly Alert[] {
 				member: member.id,
 				what: `gRPC requests are slow on ${title}`,
 				cause: `The p99 latency of ${method} is ${showMs(p99)} ms.`,
-				remedy: 'check the latency breakdown of the slowest requests in the Load view',
+				remedy: member.state?.isShortOfCpu ? CPU_REMEDY : slowCallRemedy(grpc_method),
 			});
 		}
 		return found;
 	});
+}
+
+function slowCallRemedy(method: string): string {
+	return WRITES.has(method)
+		? 'check the latency breakdown of the slowest requests in the Load view'
+		: 'check the keys and clients of the slowest requests in the Load view, and the utilization in the Threads view';
 }
 
 function disks(member: MemberRow, memberScrapes: readonly Scrape[]): readonly Alert[] {
@@ -105,7 +114,7 @@ function disks(member: MemberRow, memberScrapes: readonly Scrape[]): readonly Al
 			member: member.id,
 			what: `High fsync latency on ${titleOf(member)}`,
 			cause: `The p99 latency of WAL fsyncs is ${showMs(fsync)} ms.`,
-			remedy: 'check what else writes to that disk, or use a faster disk',
+			remedy: member.state?.isShortOfCpu ? CPU_REMEDY : 'check what else writes to that disk, or use a faster disk',
 		});
 	}
 	const commit = quantileMs(memberScrapes, { name: 'etcd_disk_backend_commit_duration_seconds' }, 0.99);

@@ -82,7 +82,7 @@ function reasonToStay(leader: PlacedMember, members: readonly PlacedMember[]): s
 		return `No other voter has a lower predicted write latency (${showRoughly(latencyOf(leader))}).`;
 	}
 	const obstacle = priorityOf(fastest) < priorityOf(leader) ? 'has a lower priority' : obstacleOf(fastest);
-	return obstacle === null
+	return obstacle === null || showRoughly(latencyOf(fastest)) === showRoughly(latencyOf(leader))
 		? `No other voter would lower the predicted write latency (${showRoughly(latencyOf(leader))}) enough to justify a transfer.`
 		: `With ${fastest.name}, the predicted write latency is ${compare({ leader, target: fastest })}, but that member ${obstacle}.`;
 }
@@ -96,7 +96,8 @@ function obstacleOf({ condition, probationSeconds }: PlacedMember): string | nul
 }
 
 function compare({ leader, target }: Move): string {
-	return `${showRoughly(target.predictedMilliseconds ?? 0)} instead of ${showRoughly(leader.predictedMilliseconds ?? 0)}`;
+	const [after, before] = [target, leader].map(({ predictedMilliseconds }) => showRoughly(predictedMilliseconds ?? 0));
+	return after === before ? `slightly below the current ${before}` : `${after} instead of ${before}`;
 }
 
 /** Only the leader accepts the request. Its URL is user input, so it is quoted for the shell if necessary. */

@@ -53,16 +53,20 @@ function Member({ title, scrapes }: { readonly title: string; readonly scrapes: 
 	const utilization = (busy: number, name: string, label: string, key: string) => (
 		<Utilization busy={busy} values={ratesOf(scrapes, name, (labels) => (labels[label] === key ? '' : null))} />
 	);
-	const actors = [...rates('quorate_actor_busy_seconds_total', 'actor')].map(([actor, busy]) => ({
-		key: `actor ${actor}`,
-		cells: [actor, utilization(busy, 'quorate_actor_busy_seconds_total', 'actor', actor), showRate(messages.get(actor) ?? 0), '', ''],
-	}));
-	const threads = [...rates('quorate_thread_busy_seconds_total', 'thread')].map(([thread, busy]) => ({
+	// A thread is named after its actors. An actor that has a thread to itself shares the thread's row.
+	const busyThreads = rates('quorate_thread_busy_seconds_total', 'thread');
+	const actors = [...rates('quorate_actor_busy_seconds_total', 'actor')]
+		.filter(([actor]) => !busyThreads.has(actor))
+		.map(([actor, busy]) => ({
+			key: `actor ${actor}`,
+			cells: [actor, utilization(busy, 'quorate_actor_busy_seconds_total', 'actor', actor), showRate(messages.get(actor) ?? 0), '', ''],
+		}));
+	const threads = [...busyThreads].map(([thread, busy]) => ({
 		key: `thread ${thread}`,
 		cells: [
-			`thread ${thread}`,
+			thread.includes('+') ? `thread ${thread}` : thread,
 			utilization(busy, 'quorate_thread_busy_seconds_total', 'thread', thread),
-			'',
+			thread.includes('+') ? '' : showRate(messages.get(thread) ?? 0),
 			[0.5, 0.99].map((share) => iterationMs(thread, share)).join(' / '),
 			depths.get(thread) ?? 0,
 		],

@@ -35,12 +35,9 @@ const PAUSE_SHARE = 0.01;
 const COLORS = ['#3b8eea', '#e0883a', '#2fa56b', '#c05fc4', '#b3a12f', '#d9534f'] as const;
 const DASHES: readonly (readonly number[])[] = [[], [8, 4], [2, 3], [12, 3, 2, 3], [16, 6], [5, 2, 1, 2], [1, 5]];
 const BORDERS = ['solid', 'dashed', 'dotted', 'double'] as const;
-/** A marker that is closer than this to the previous label gets a line but no label. */
-const MARK_PIXELS = 90;
 const MINUTE_SECONDS = 60;
 /** The width reserved for the labels at the ends of the lines. */
 const NAME_PIXELS = 72;
-const NAME_CHARACTERS_MAX = 10;
 const NAME_HEIGHT = 12;
 
 export function Chart(props: ChartProps) {
@@ -184,15 +181,17 @@ function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, text
 	ctx.fillText(limit.title, bbox.left + 4 * pixels, top - 4 * pixels);
 	ctx.strokeStyle = textColor;
 	ctx.setLineDash([2 * pixels, 2 * pixels]);
-	let named = Number.NEGATIVE_INFINITY;
+	// Labels avoid each other and the edges. A marker whose label fits on neither side gets only a line.
+	let free = bbox.left;
 	for (const mark of marks) {
 		const x = xOf(mark.at);
 		line(ctx, [x, bbox.top], [x, bottom]);
-		if (x - named >= MARK_PIXELS * pixels) {
-			named = x;
-			const isNearRightEdge = x > bbox.left + bbox.width - MARK_PIXELS * pixels;
-			ctx.textAlign = isNearRightEdge ? 'right' : 'left';
-			ctx.fillText(mark.text, x + (isNearRightEdge ? -4 : 4) * pixels, bottom - 6 * pixels);
+		const width = ctx.measureText(mark.text).width;
+		const gap = 4 * pixels;
+		const left = [x + gap, x - gap - width].find((each) => each >= free && each + width <= bbox.left + bbox.width);
+		if (left !== undefined) {
+			ctx.fillText(mark.text, left, bottom - 6 * pixels);
+			free = left + width + 2 * gap;
 		}
 	}
 	ctx.restore();
@@ -215,9 +214,15 @@ function drawNames(plot: uPlot, lines: readonly ChartLine[]): void {
 		const at = Math.max(y, free);
 		free = at + NAME_HEIGHT * pixels;
 		ctx.fillStyle = color;
-		ctx.fillText(label.slice(0, NAME_CHARACTERS_MAX), bbox.left + bbox.width + 5 * pixels, at + 4 * pixels);
+		ctx.fillText(shortened(ctx, label, (NAME_PIXELS - 5) * pixels), bbox.left + bbox.width + 5 * pixels, at + 4 * pixels);
 	}
 	ctx.restore();
+}
+
+/** Drops the start of a long name, because the names of members usually differ at the end. */
+function shortened(ctx: CanvasRenderingContext2D, name: string, widthMax: number): string {
+	const candidates = [name, ...[...name].map((_, i, all) => `…${all.slice(i + 1).join('')}`)];
+	return candidates.find((text) => ctx.measureText(text).width <= widthMax) ?? '';
 }
 
 function line(ctx: CanvasRenderingContext2D, from: readonly [number, number], to: readonly [number, number]): void {

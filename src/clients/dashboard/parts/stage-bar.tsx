@@ -2,8 +2,6 @@
 import { showRoughly } from './format.ts';
 import type { Stage } from './stage.ts';
 
-/** A segment gets a label only if it takes at least this fraction of the full width. */
-const NAMED_SHARE = 0.2;
 const SHOWN_SHARE = 0.005;
 
 /** `longest` is the duration in milliseconds that fills the full width. */
@@ -16,7 +14,7 @@ export function StageBar({ stages, longest }: { readonly stages: readonly Stage[
 				.filter((stage) => shareOf(stage) >= SHOWN_SHARE)
 				.map((stage) => (
 					<span key={stage.title} class={`stage ${stage.kind}`} style={{ width: `${100 * Math.min(1, shareOf(stage))}%` }}>
-						{shareOf(stage) >= NAMED_SHARE ? stage.title : ''}
+						<span>{stage.title}</span>
 					</span>
 				))}
 		</div>

@@ -75,3 +75,15 @@ test('dashboard alerts: measured: a large file that is less than half used raise
 	assert.deepEqual(found([], [], { usedBytes: 101 * MEBIBYTE, fileBytes: 203 * MEBIBYTE }), ['etcdDatabaseHighFragmentationRatio warning']);
 	assert.deepEqual(found([], [], { usedBytes: 99 * MEBIBYTE, fileBytes: 203 * MEBIBYTE }), []);
 });
+
+test('dashboard alerts: measured: the remedy for slow requests names the breakdown only for writes, and the CPU if that is short', () => {
+	const remedyFor = (method: string, state: Partial<MemberState> = {}): string => {
+		const labels = PUT.replace('Put', method);
+		const lines = [`grpc_server_handled_total{${labels},grpc_code="OK"} 100`, ...buckets('grpc_server_handling_seconds', labels, { '1': 100 })];
+		const scrapes = [[], lines].map((each, i) => ({ at: 20_000 * i, samples: readSamples(each) }));
+		return measuredAlerts(cluster(state), new Map([['a', scrapes]]))[0]?.remedy ?? '';
+	};
+	assert.match(remedyFor('Put'), /breakdown/);
+	assert.match(remedyFor('Range'), /^check the keys and clients/);
+	assert.match(remedyFor('Put', { isShortOfCpu: true }), /CPU/);
+});

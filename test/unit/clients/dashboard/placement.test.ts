@@ -69,6 +69,8 @@ const EXPLANATIONS: readonly (readonly [string, Placement, RegExp])[] = [
 	['a preferred member on probation', placement({}, { priority: 80, probationSeconds: 20 }), /^Keep ma.*probation for another 20 s/],
 	['a preferred member that is down', placement({}, { priority: 80, condition: 'unreachable' }), /^Keep ma.*is unreachable/],
 	['a small gain', placement({}, { predictedMilliseconds: 59 }), /^Keep ma.*enough to justify/],
+	['a gain that rounding hides', placement({}, { predictedMilliseconds: 59.8, priority: 0 }), /^Keep ma.*enough to justify/],
+	['a move whose gain rounding hides', placement(FASTER, { predictedMilliseconds: 59.8 }), /latency is slightly below the current 60 ms/],
 	['a sole voter', placement({ members: [member('a'), member('b', { isLearner: true, priority: 80 })] }), /only voter/],
 	['a missing leader', placement({ leader: null }), /^No recommendation.*no leader/],
 	['a leader of an earlier release', placement({ leader: 'b' }, { condition: 'earlier_release' }), /^No recommendation.*earlier release/],

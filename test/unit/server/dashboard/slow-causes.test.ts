@@ -76,3 +76,14 @@ test("api: slow causes: commits bypass the leader's slow disk only while the fol
 		causes.find([row(report('a', { role: 'leader', links })), row(report('b')), row(report('c'))])[0]?.isBypassed;
 	assert.deepEqual([isBypassed([link('b', 1), link('c', 1)]), isBypassed([link('b', 1)])], [true, false]);
 });
+
+test('api: slow causes: a latency that waiting for a CPU explains is blamed on neither the network nor the disk', () => {
+	const found = (cpuWaitMs: number): readonly string[] => {
+		const causes = new SlowCauses();
+		causes.record(report('c'), 0);
+		causes.record(report('c', { fsyncs: 10, seconds: 0.5 }), 1_000);
+		const states = [report('a', { role: 'leader', links: [link('b', 81), link('c', 1)] }), report('b'), report('c')];
+		return causes.find(states.map((state) => row({ ...state, cpuWaitMs }))).map(({ cause }) => cause);
+	};
+	assert.deepEqual([found(20), found(6)], [[], ['network', 'disk']]);
+});

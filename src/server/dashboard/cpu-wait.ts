@@ -1,0 +1,51 @@
+/**
+ * Measures how long this thread waits for a CPU each time it becomes runnable, from Linux's scheduler statistics
+ * (Documentation/scheduler/sched-stats.rst). Unlike the machine's load, this wait is what delays the member, and it inflates every latency that the
+ * member measures.
+ */
+import { readFileSync } from 'node:fs';
+
+interface Sample {
+	/** From performance.now(). */
+	readonly at: number;
+	readonly waitedNanoseconds: number;
+	readonly timeSlices: number;
+}
+
+/** A member is short of CPU from this mean wait on. On a machine with idle CPUs, the wait is well under a millisecond. */
+export const SHORTAGE_MILLISECONDS = 5;
+/** The same window as for the fsync latency in slow-causes.ts. */
+const WINDOW_MILLISECONDS = 5_000;
+const NANOSECONDS_PER_MILLISECOND = 1_000_000;
+
+export class CpuWait {
+	readonly #read: () => string;
+	/** Oldest first. */
+	#samples: readonly Sample[] = [];
+
+	constructor(read: () => string = readSchedulerStatistics) {
+		this.#read = read;
+	}
+
+	/** Returns the mean wait of the last few seconds in milliseconds. Returns null for the first sample, and if the system does not report the wait. */
+	sample(now: number): number | null {
+		const [, waitedNanoseconds = 0, timeSlices = 0] = this.#read().split(' ').map(Number);
+		// The previous sample is always kept, because a starved thread can take longer than the window to get here.
+		const recent = this.#samples.filter(({ at }, i) => now - at <= WINDOW_MILLISECONDS || i === this.#samples.length - 1);
+		this.#samples = [...recent, { at: now, waitedNanoseconds, timeSlices }];
+		const [first] = recent;
+		if (first === undefined || timeSlices <= first.timeSlices) {
+			return null;
+		}
+		return (waitedNanoseconds - first.waitedNanoseconds) / (timeSlices - first.timeSlices) / NANOSECONDS_PER_MILLISECOND;
+	}
+}
+
+/** The read must be synchronous: an asynchronous one would report on a thread of the pool. */
+function readSchedulerStatistics(): string {
+	try {
+		return readFileSync('/proc/thread-self/schedstat', 'latin1');
+	} catch {
+		return '';
+	}
+}
