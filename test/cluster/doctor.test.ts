@@ -3,10 +3,16 @@
  * prevent a single member from starting are tested in test/unit/admin/doctor.
  */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setPriority } from 'node:os';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { alterValue } from '../support/alter-store.ts';
-import { makeTempDirectory } from '../support/cleanup.ts';
+import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
 import { Cluster, useCluster, withCluster } from '../support/cluster.ts';
 import { quorateDoctor } from '../support/doctor.ts';
 import { eventually } from '../support/eventually.ts';
@@ -14,10 +20,13 @@ import { freePort } from '../support/free-ports.ts';
 import { fullTest } from '../support/full-form.ts';
 import { clusterSpec, formatInitialCluster, Member, type MemberOptions, makeAddresses, startMember, withFreshPorts } from '../support/member.ts';
 import { quorateCtl } from '../support/quorate-ctl.ts';
+import { run } from '../support/run.ts';
 import { endMembers, startSecureMembers } from '../support/secure-members.ts';
 import { TestPki } from '../support/test-pki.ts';
 
 const SHIFTED_CLOCK = fileURLToPath(new URL('../support/shifted-clock.cjs', import.meta.url));
+const HOGS = 6;
+const STARVED_PRIORITY = 5;
 
 /** The misconfigurations of m2 and m3. The only problem of m1 is its advertised client URL. */
 const MISCONFIGURED: Readonly<Record<string, MemberOptions>> = {
@@ -71,10 +80,12 @@ describe('cluster: doctor: a healthy cluster', () => {
 		await last.stop();
 		const down = await quorateDoctor(['--endpoints', first.clientUrl]);
 		assert.deepEqual([down.code, down.found], [2, ['critical etcdMembersDown m3']]);
+		const alone = last.spec.args.filter((argument) => /^--(?!initial-cluster=).*=/.test(argument));
 		const { code, stderr } = await quorateCtl(first.clientUrl, ['member', 'remove', memberId]);
 		assert.equal(code, 0, stderr);
 		const flags = last.spec.args.filter((argument) => argument.startsWith('--') && argument.includes('='));
 		assert.deepEqual((await quorateDoctor(['--', ...flags])).found, ['critical memberRemoved m3']);
+		assert.deepEqual((await quorateDoctor(['--', ...alone])).found, ['critical memberRemoved m3'], 'without --initial-cluster');
 		assert.deepEqual((await quorateDoctor(['--endpoints', first.clientUrl])).found, ['warning noReserve']);
 	});
 });
@@ -106,9 +117,44 @@ fullTest('cluster: doctor: a member whose client URL serves only gRPC is queried
 	try {
 		const { found, unseen } = await quorateDoctor(['--endpoints', http]);
 		assert.deepEqual([found, unseen], [[], []]);
+		assert.deepEqual((await quorateDoctor(['--endpoints', http], ['upgrade', '--check'])).unseen, []);
+		const atGrpc = await quorateDoctor(['--endpoints', member.clientUrl]);
+		assert.equal(atGrpc.code, 3);
+		assert.match(atGrpc.unseen[0]?.why ?? '', /^nothing was checked: .*--listen-client-http-urls$/);
 	} finally {
 		member.client.close();
 		await member.stop();
+	}
+});
+
+test('cluster: doctor: a response that ends before the first report is unseen, and is no warning', async (t) => {
+	const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+	t.after(() => server.close());
+	await once(server, 'listening');
+	const { code, unseen } = await quorateDoctor(['--endpoints', `http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
+	assert.deepEqual([code, unseen], [3, [{ where: '', why: 'nothing was checked: the member closed the connection' }]]);
+});
+
+fullTest('cluster: doctor: names the CPU if other processes starve a member', async () => {
+	// The member shares one CPU with the busy processes, and has a lower priority.
+	const [cpu = ''] = /(?<=^Cpus_allowed_list:\s+)\d+/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
+	const member = await startMember({});
+	const hogs = Array.from({ length: HOGS }, () => spawn('taskset', ['-c', cpu, 'sh', '-c', 'while :; do :; done']));
+	hogs.forEach(trackChild);
+	try {
+		assert.equal((await run('taskset', ['-a', '-p', '-c', cpu, String(member.pid)])).code, 0);
+		for (const thread of readdirSync(`/proc/${member.pid}/task`)) {
+			setPriority(Number(thread), STARVED_PRIORITY);
+		}
+		const { findings } = await quorateDoctor(['--endpoints', member.clientUrl]);
+		const named = findings.map(({ name }) => name).filter((name) => /^(cpuSaturated|slowDisk|slowNetwork)$/.test(name));
+		assert.deepEqual(named, ['cpuSaturated']);
+	} finally {
+		for (const hog of hogs) {
+			hog.kill('SIGKILL');
+		}
+		member.client.close();
+		await member.kill();
 	}
 });
 

@@ -17,23 +17,27 @@ export async function checkMemberUpgrade(...member: Parameters<typeof import('./
 	return (await import('./upgrade/member.ts')).checkMemberUpgrade(...member);
 }
 
-function remedyOf(problem: string): string {
-	if (/certificate|TLS|altname/i.test(problem)) {
-		return "pass the cluster's CA and a client certificate that the members accept, with --cacert, --cert and --key";
+/** `servesGrpc` is true if an endpoint responds to gRPC calls, although the HTTP request failed with `problem`. */
+export function unreachable(endpoints: readonly string[], problem: string, servesGrpc: boolean): Diagnosis {
+	if (servesGrpc) {
+		const hint = isCutOff(problem) ? ": set --endpoints to a URL from the member's --listen-client-http-urls" : '';
+		return failed(`the member responds to gRPC calls, but not to HTTP requests (${problem})${hint}`);
 	}
-	return isCutOff(problem)
-		? 'set --endpoints to a URL that also serves HTTP; if the member has --listen-client-http-urls, use one of those'
-		: 'set --endpoints to the URLs of running members. If a member does not start, run this on its machine: quorate doctor --config-file FILE';
-}
-
-export function unreachable(endpoints: readonly string[], problem: string): Diagnosis {
+	// A member closes the connection after the handshake if it does not accept the client's certificate.
+	const isTls = /certificate|TLS|altname/i.test(problem) || (isCutOff(problem) && endpoints.some((url) => url.startsWith('https:')));
 	const finding = {
 		name: 'unreachable',
 		severity: 'critical',
 		where: '',
 		what: `No member responds at ${endpoints.join(', ')}`,
 		why: `${problem}.`,
-		remedy: remedyOf(problem),
+		remedy: isTls
+			? "pass the cluster's CA and a client certificate that the members accept, with --cacert, --cert and --key"
+			: 'set --endpoints to the URLs of running members. If a member does not start, run this on its machine: quorate doctor --config-file FILE',
 	} as const;
-	return { seen: 'nothing', findings: [finding], unseen: [] };
+	return { ...failed('no member responds'), findings: [finding] };
+}
+
+export function failed(why: string): Diagnosis {
+	return { seen: 'nothing', findings: [], unseen: [{ where: '', why: `nothing was checked: ${why}` }] };
 }

@@ -20,11 +20,15 @@ export interface Unchecked {
 	readonly why: string;
 }
 
-export interface Diagnosis {
-	/** What was checked, such as "3 members". */
-	readonly seen: string;
+/** The result of some checks. They have passed only if both lists are empty. */
+export interface Checked {
 	readonly findings: readonly Finding[];
 	readonly unseen: readonly Unchecked[];
+}
+
+export interface Diagnosis extends Checked {
+	/** What was checked, such as "3 members". */
+	readonly seen: string;
 	/** The next steps in order, if any. */
 	readonly plan?: readonly string[];
 }
@@ -41,9 +45,22 @@ export function exitCodeOf({ findings, unseen }: Diagnosis): number {
 	return findings.length > 0 ? DOCTOR_EXIT.warning : unseen.length > 0 ? DOCTOR_EXIT.unseen : DOCTOR_EXIT.fine;
 }
 
-/** Most severe first, otherwise in the original order. */
-export function sortedBySeverity(findings: readonly Finding[]): readonly Finding[] {
-	return findings.toSorted((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]);
+export const PASSED: Checked = { findings: [], unseen: [] };
+
+export function checked(findings: readonly Finding[]): Checked {
+	return { findings, unseen: [] };
+}
+
+export function notChecked(where: string, why: string): Checked {
+	return { findings: [], unseen: [{ where, why }] };
+}
+
+/** Lists the most severe findings first, otherwise in the original order. */
+export function combined(...results: readonly Checked[]): Checked {
+	return {
+		findings: results.flatMap(({ findings }) => findings).sort((a, b) => WEIGHT[a.severity] - WEIGHT[b.severity]),
+		unseen: results.flatMap(({ unseen }) => unseen),
+	};
 }
 
 export function listOf(names: readonly string[]): string {

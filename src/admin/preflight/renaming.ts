@@ -39,7 +39,7 @@ function ownerOfName(config: Config, identity: MemberIdentity): string | null {
 }
 
 /** Replays the log to its end, because after a crash the store's checkpoint may not contain the members' names yet. */
-function storedMembers(directory: string): readonly MemberRecord[] {
+export function storedMembers(directory: string): readonly MemberRecord[] {
 	if (checkpointOf(directory) === null) {
 		return [];
 	}

@@ -7,7 +7,7 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { wantsJson } from '../extras/arguments.ts';
 import { clusterEvents, memberPage } from '../extras/member-routes.ts';
 import { MAINTENANCE } from '../methods.ts';
-import type { Session } from '../session.ts';
+import { type Session, textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';
 
 type Examination = typeof import('../../doctor/examination.ts');
@@ -46,7 +46,15 @@ async function diagnose(context: Context, examiners: Examiners): Promise<void> {
 	const isJson = wantsJson(flags);
 	const given = memberFlags(context);
 	const examination = await import('../../doctor/examination.ts');
-	const diagnosis = await (given === null ? diagnoseCluster(context, examination, examiners) : examiners.member(examination, given));
+	const diagnosis = await (given === null ? diagnoseCluster(context, examination, examiners) : examiners.member(examination, given)).catch(
+		(error: unknown) => {
+			if (error instanceof Failure && error.exitCode === EXIT.badArguments) {
+				throw error;
+			}
+			// Otherwise the command would exit with 1, which means that the checks found only warnings.
+			return examination.failed(textOfError(error));
+		},
+	);
 	out.lines(isJson ? [examination.diagnosisJson(diagnosis)] : examination.diagnosisLines(diagnosis, new Terminal(out.stream)));
 	await session.close();
 	const code = examination.exitCodeOf(diagnosis);
@@ -101,10 +109,8 @@ async function diagnoseCluster({ session }: Context, examination: Examination, {
 		return await cluster(examination, ports);
 	} catch (error) {
 		if (error instanceof Failure && error.exitCode === EXIT.badConnection) {
-			return examination.unreachable(await session.endpoints(), error.message);
-		}
-		if (error instanceof Failure && error.exitCode === EXIT.error) {
-			return { seen: 'nothing', findings: [], unseen: [{ where: '', why: error.message }] };
+			const servesGrpc = (await Promise.all(ports.endpoints.map(ports.servesGrpc))).includes(true);
+			return examination.unreachable(await session.endpoints(), error.message, servesGrpc);
 		}
 		throw error;
 	}

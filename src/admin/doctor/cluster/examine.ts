@@ -1,13 +1,14 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
 import { reasonOf } from '../../../base/reason.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type Diagnosis, type Finding, sortedBySeverity, type Unchecked } from '../finding.ts';
+import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked } from '../finding.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
-import { judgeMember } from '../member/rules.ts';
+import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
-import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, titleOf } from './rules.ts';
+import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, titleOf, uncheckedOptions, uncheckedStatus } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
+import { compareStores, type Hash } from './stores.ts';
 
 export interface ClusterPorts {
 	/** Streams the dashboard's cluster status events, one per second. Connects to `url` if given, or else to the first endpoint that responds. */
@@ -18,47 +19,60 @@ export interface ClusterPorts {
 	readonly servesGrpc: (url: string) => Promise<boolean>;
 	/** The value of --endpoints. */
 	readonly endpoints: readonly string[];
-	/** HashKV of the whole keyspace at a revision. Rejects if there is no response. */
-	readonly hash: (url: string, revision: number) => Promise<{ readonly hash: number; readonly compactRevision: string }>;
+	readonly hash: Hash;
 }
 
 /** Several events are needed to detect a slow disk. */
 const EVENTS_MIN = 3;
-/** Larger stores would take seconds to hash. They are left to the leader's periodic corruption check (--corrupt-check-time). */
-const HASHED_BYTES_MAX = 64 * 2 ** 20;
 const OK = 200;
 const NOT_FOUND = 404;
 const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	const { state: reported, samples } = await watch(ports);
-	const given = (await Promise.all(ports.endpoints.map((url) => fetchFacts(url, ports).catch(() => null)))).flatMap((each) => each?.report ?? []);
+	const atEndpoints = await Promise.all(ports.endpoints.map((url) => queryEndpoint(url, reported, ports)));
+	const given = atEndpoints.flatMap(({ report }) => report ?? []);
 	const state = withNames(reported, given);
 	const { members } = state;
 	const results = await Promise.all(members.map((member) => queryEvenIfDown(member, { state, given }, ports)));
-	const queried = results.filter((each) => each !== null);
-	const reports = queried.flatMap((each) => each.report ?? []);
+	const reports = results.flatMap((each) => each.report ?? []);
 	const facts = reports.map((each) => each.facts);
-	const responding = new Set(members.filter((_, i) => results[i]?.responds === true).map(({ id }) => id));
-	const alerts = judgeAlerts({ state, responding, own: queried.flatMap(({ own }) => own ?? []) });
-	const isLarge = members.some((member) => (member.state?.usedBytes ?? 0) > HASHED_BYTES_MAX);
-	const stores = isLarge || alerts.some(({ name }) => name === 'CORRUPT') ? NOTHING : await compareStores(state, reports, ports);
-	const findings = [
-		...alerts,
-		...judgeCluster(state),
-		...judgeFsyncLatency(state, samples),
-		...queried.flatMap((each) => each.findings),
-		...facts.flatMap((each) => judgeMember(each, Date.now())),
-		...judgeSecurity(facts),
-		...judgeDifferences(reports),
-		...stores.findings,
-	];
-	const limit = isLarge && members.length > 1 ? ", except their store hashes (stores over 64 MiB are left to the leader's corruption check)" : '';
+	const responding = members.filter((_, i) => results[i]?.responds === true);
+	const urls = responding.flatMap(({ id, clientUrls }) => {
+		const url = clientUrls.find((each) => !each.startsWith('unix')) ?? reports.find((each) => each.facts.id === id)?.url;
+		return url === undefined ? [] : [[id, url] as const];
+	});
 	return {
-		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}${limit}`,
-		findings: sortedBySeverity(findings),
-		unseen: [...queried.flatMap(({ unseen }) => unseen), ...uncheckedSecurity(facts), ...stores.unseen],
+		seen: `${members.length} ${members.length === 1 ? 'member' : 'members'}`,
+		...combined(
+			checked(judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) })),
+			checked(judgeCluster(state)),
+			...members.map(uncheckedStatus),
+			judgeFsyncLatency(state, samples),
+			...atEndpoints,
+			...results,
+			checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
+			...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
+			{ findings: judgeSecurity(facts), unseen: uncheckedSecurity(facts) },
+			{ findings: judgeDifferences(reports), unseen: uncheckedOptions(facts) },
+			await compareStores({ state, samples }, new Map(urls), ports.hash),
+		),
 	};
+}
+
+/** Fetches the facts at one of --endpoints. The URLs that members advertise are left to `queryMember`, which reports their failures. */
+async function queryEndpoint(url: string, { members }: ClusterState, ports: ClusterPorts): Promise<MemberResult> {
+	const isAdvertised = members.some(({ clientUrls }) => clientUrls.includes(url));
+	try {
+		const { status, report } = await fetchFacts(url, ports);
+		if (report === null) {
+			return isAdvertised ? NOTHING : { ...NOTHING, ...notChecked('', explainStatus(status, url)) };
+		}
+		const why = `${report.facts.name} at this endpoint belongs to another cluster, which was not checked`;
+		return members.some(({ id }) => id === report.facts.id) ? { ...NOTHING, report } : { ...NOTHING, ...notChecked(url, why) };
+	} catch (error) {
+		return isAdvertised ? NOTHING : { ...NOTHING, ...notChecked(url, `this endpoint was not checked: ${reasonOf(error)}`) };
+	}
 }
 
 /** A cluster that never had a leader knows its members only by ID. Fills in the names that the members at --endpoints reported. */
@@ -83,12 +97,12 @@ export function isReportedDown({ id, isStale }: MemberRow, { alerts }: ClusterSt
 	return isStale && alerts.some(({ name, member }) => name === MEMBER_DOWN && member === id);
 }
 
-/** Queries a member even if its peers report it as down, because it may still be running. Returns null if the member really is down. */
+/** Queries a member even if its peers report it as down, because it may still be running. */
 async function queryEvenIfDown(
 	member: MemberRow,
 	{ state, given }: Known,
 	ports: ClusterPorts,
-): Promise<(MemberResult & { readonly own?: MemberRow }) | null> {
+): Promise<MemberResult & { readonly own?: MemberRow }> {
 	const result = await queryMember(member, given, ports);
 	if (!isReportedDown(member, state)) {
 		return result;
@@ -103,7 +117,7 @@ async function queryEvenIfDown(
 			return { ...NOTHING, report, responds: true, own: { ...own, name: member.name || own.name }, unseen: report === null ? result.unseen : [] };
 		}
 	}
-	return report === null ? (result.responds ? result : null) : { ...NOTHING, report, responds: true };
+	return report === null ? (result.responds ? result : withoutFacts(titleOf(member), [])) : { ...NOTHING, report, responds: true };
 }
 
 /** Follows the event stream until every reachable member has reported its state. */
@@ -115,12 +129,10 @@ export async function watch({ events }: Pick<ClusterPorts, 'events'>): Promise<R
 	return reports;
 }
 
-interface MemberResult {
+interface MemberResult extends Checked {
 	readonly report: FactsReport | null;
 	/** True if a server responds at the client URL and is not known to be a different member. */
 	readonly responds: boolean;
-	readonly findings: readonly Finding[];
-	readonly unseen: readonly Unchecked[];
 }
 
 const NOTHING: MemberResult = { report: null, responds: false, findings: [], unseen: [] };
@@ -148,7 +160,7 @@ async function queryMember(member: MemberRow, given: readonly FactsReport[], por
 			}
 			return report.facts.id === member.id
 				? { ...NOTHING, report, responds: true }
-				: { ...NOTHING, findings: [wrongMemberFinding(where, url, report.facts.name)] };
+				: withoutFacts(where, [wrongMemberFinding(where, url, report.facts.name)]);
 		} catch (error) {
 			const problem = `${url}: ${reasonOf(error)}`;
 			if (await ports.servesGrpc(url)) {
@@ -160,19 +172,23 @@ async function queryMember(member: MemberRow, given: readonly FactsReport[], por
 		}
 	}
 	if (problems.length > 0) {
-		return { ...NOTHING, findings: [unreachableFinding(where, problems)] };
+		return withoutFacts(where, [unreachableFinding(where, problems)]);
 	}
 	const report = given.find(({ facts }) => facts.id === member.id) ?? null;
 	const why = 'the member has published no client URL: add its URL to --endpoints';
 	return { ...NOTHING, report, responds: report !== null, unseen: report === null ? [{ where, why }] : [] };
 }
 
-/** True if the error suggests a gRPC-only port, which closes HTTP/1 connections. */
-export function isCutOff(problem: string): boolean {
-	return /hang up|Parse Error/.test(problem);
+function withoutFacts(where: string, findings: readonly Finding[]): MemberResult {
+	return { ...NOTHING, findings, unseen: [{ where, why: 'its machine, options and certificates were not checked, because it did not respond' }] };
 }
 
-function explainStatus(status: number, url: string): string {
+/** True if the error suggests a gRPC-only port, which closes HTTP/1 connections. */
+export function isCutOff(problem: string): boolean {
+	return /hang up|Parse Error|ECONNRESET/.test(problem);
+}
+
+export function explainStatus(status: number, url: string): string {
 	if (REFUSED.includes(status)) {
 		return `${url} reports its system information and options only to root: pass --user root`;
 	}
@@ -201,45 +217,4 @@ function unreachableFinding(where: string, problems: readonly string[]): Finding
 		why: `${problems.join('; ')}. Clients that discover endpoints from the member list connect to these URLs.`,
 		remedy: 'correct --advertise-client-urls on that member and restart it, or open the port in its firewall',
 	};
-}
-
-/** Compares HashKV at the highest revision that all members have. */
-async function compareStores(
-	{ members }: ClusterState,
-	reports: readonly FactsReport[],
-	{ hash }: ClusterPorts,
-): Promise<Pick<MemberResult, 'findings' | 'unseen'>> {
-	const rows = members.flatMap((member) => {
-		const url = reports.find(({ facts }) => facts.id === member.id)?.url;
-		return url !== undefined && member.state !== null
-			? [{ name: titleOf(member), url: member.clientUrls.find((each) => !each.startsWith('unix')) ?? url, state: member.state }]
-			: [];
-	});
-	if (rows.length < 2) {
-		return NOTHING;
-	}
-	const revision = Math.min(...rows.map(({ state }) => state.revision));
-	const hashes = await Promise.all(
-		rows.map(async ({ name, url }) => ({ name, ...(await hash(url, revision).catch((error: unknown) => ({ problem: reasonOf(error) }))) })),
-	);
-	const hashed = hashes.flatMap((each) => ('hash' in each ? [each] : []));
-	const unseen = hashes.flatMap((each) =>
-		'problem' in each ? [{ where: each.name, why: `its store could not be compared with the others at revision ${revision}: ${each.problem}` }] : [],
-	);
-	if (new Set(hashed.map(({ compactRevision }) => compactRevision)).size > 1) {
-		const why = 'the stores were not compared, because the members have different compact revisions: run this command again';
-		return { findings: [], unseen: [...unseen, { where: '', why }] };
-	}
-	if (new Set(hashed.map((each) => each.hash)).size < 2) {
-		return { findings: [], unseen };
-	}
-	const finding: Finding = {
-		name: 'storesDiffer',
-		severity: 'critical',
-		where: '',
-		what: `The members have different data at revision ${revision}`,
-		why: `The hashes are ${hashed.map((each) => `${each.hash} on ${each.name}`).join(', ')}. Clients read different values depending on the member they use.`,
-		remedy: 'stop the member that differs from the majority, move its data directory away, and run quorate member replace NAME',
-	};
-	return { findings: [finding], unseen };
 }

@@ -1,10 +1,11 @@
 /** The `doctor` rules for the whole cluster: differences between members, and connectivity. Per-member rules are in member/rules.ts. */
+
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION } from '../../../base/election-factors.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/dashboard/data/metric-lines.ts';
 import { placementOf } from '../../../clients/dashboard/latency/placement.ts';
 import { showMs } from '../../../clients/dashboard/parts/format.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type Finding, listOf } from '../finding.ts';
+import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
 import { effectOfMismatch, UNREPORTED } from '../member/compared-options.ts';
 import type { MemberFacts } from '../member/facts.ts';
 import { describeGroups, groupsOf } from './groups.ts';
@@ -18,7 +19,9 @@ export interface FactsReport {
 	readonly receivedAt: number;
 }
 
-/** With fewer samples, the 99th percentile is meaningless. */
+const FSYNC_METRIC = 'etcd_disk_wal_fsync_duration_seconds';
+const NO_SCRAPE: Scrape = { at: 0, samples: new Map() };
+/** With fewer samples, the 99th percentile is meaningless, and the median is checked instead. */
 const FSYNC_SAMPLES_MIN = 500;
 const CLOCKS_MILLISECONDS = 2_000;
 const ENTRIES_BEHIND_MAX = 10_000;
@@ -157,29 +160,47 @@ function laggingMembers(members: readonly MemberRow[]): readonly Finding[] {
 	});
 }
 
-/** Checks each member's p99 fsync latency since startup. Skips members that already have a slowDisk alert. */
-export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: ReadonlyMap<string, readonly Scrape[]>): readonly Finding[] {
-	return members.flatMap((member) => {
-		const last = samples.get(member.id)?.at(-1);
-		const electionMs = member.state?.electionMs ?? Number.POSITIVE_INFINITY;
-		const which = { name: 'etcd_disk_wal_fsync_duration_seconds' };
-		const p99 = last === undefined ? null : quantileMs([{ at: 0, samples: new Map() }, last], which, 0.99);
-		const hasAlert = alerts.some((alert) => alert.name === 'slowDisk' && alert.member === member.id);
-		const isKnown = last !== undefined && totalOf(last.samples, `${which.name}_count`) >= FSYNC_SAMPLES_MIN;
-		if (p99 === null || !isKnown || hasAlert || p99 * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= electionMs / 2) {
-			return [];
+/** Most alerts and rules need the member's status report. A stale report has an alert of its own. */
+export function uncheckedStatus(member: MemberRow): Checked {
+	const where = titleOf(member);
+	if (member.state === null) {
+		return notChecked(where, 'its version, health and latencies were not checked, because it sent no status report');
+	}
+	return member.state.cpuWaitMs == null ? notChecked(where, 'its version or operating system does not report whether it is short of CPU') : PASSED;
+}
+
+/** Checks each member's fsync latency since startup. Skips members that already have a slowDisk alert, or that sent no status report. */
+export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: ReadonlyMap<string, readonly Scrape[]>): Checked {
+	const results = members.map((member): Checked => {
+		const { id, state } = member;
+		const where = titleOf(member);
+		if (state === null || alerts.some((alert) => alert.name === 'slowDisk' && alert.member === id)) {
+			return PASSED;
 		}
-		return [
+		const last = samples.get(id)?.at(-1) ?? NO_SCRAPE;
+		const hasMany = totalOf(last.samples, `${FSYNC_METRIC}_count`) >= FSYNC_SAMPLES_MIN;
+		const milliseconds = quantileMs([NO_SCRAPE, last], { name: FSYNC_METRIC }, hasMany ? 0.99 : 0.5);
+		if (milliseconds === null) {
+			return notChecked(where, 'its disk latency was not checked, because it has reported no fsync since it started');
+		}
+		if (milliseconds * FSYNCS_PER_ELECTION * ELECTION_MARGIN <= state.electionMs / 2) {
+			return PASSED;
+		}
+		if (state.isShortOfCpu) {
+			return notChecked(where, 'its disk latency cannot be measured while it is short of CPU');
+		}
+		return checked([
 			{
 				name: 'slowDisk',
 				severity: 'warning',
-				where: titleOf(member),
-				what: `The disk of ${titleOf(member)} is intermittently slow`,
-				why: `Its p99 fsync latency since startup is ${showMs(p99)} ms; aim for 10 ms or less. The election timeout is ${electionMs} ms.`,
+				where,
+				what: `The disk of ${where} is ${hasMany ? 'intermittently ' : ''}slow`,
+				why: `Its ${hasMany ? 'p99' : 'median'} fsync latency since startup is ${showMs(milliseconds)} ms; aim for 10 ms or less. The election timeout is ${state.electionMs} ms.`,
 				remedy: 'move the data directory to a dedicated or faster disk, or raise --election-timeout on all members',
-			} as const,
-		];
+			},
+		]);
 	});
+	return combined(...results);
 }
 
 /** Loopback URLs are a problem only if the members run on more than one machine. */
@@ -233,6 +254,19 @@ export function judgeDifferences(reports: readonly FactsReport[]): readonly Find
 		];
 	});
 	return [...options, ...judgeClocks(reports)];
+}
+
+/** Lists the options that `judgeDifferences` cannot compare: those that version 0.1.0 does not report, and those that only a later version knows. */
+export function uncheckedOptions(members: readonly MemberFacts[]): readonly Unchecked[] {
+	const names = members.length < 2 ? [] : [...new Set(members.flatMap(({ options }) => Object.keys(options)))];
+	const flagsOf = (options: readonly string[]): string => listOf([...new Set(options.map((name) => `--${effectOfMismatch(name)?.option ?? name}`))]);
+	const unknown = names.filter((name) => effectOfMismatch(name) === null);
+	const unreported = members.flatMap(({ name: where, options, security }) => {
+		const missing = security === undefined ? names.filter((name) => (options[name] ?? UNREPORTED[name]) === undefined) : [];
+		return missing.length === 0 ? [] : [{ where, why: `its version does not report these options, so they were not compared: ${flagsOf(missing)}` }];
+	});
+	const why = `this program is older than the members, and cannot compare these options: ${flagsOf(unknown)}`;
+	return [...unreported, ...(unknown.length === 0 ? [] : [{ where: '', why }])];
 }
 
 /** Each member read its clock between `sentAt` and `receivedAt`. These two times bound the member's offset from the local clock. */

@@ -1,6 +1,6 @@
 /** Compares the contents of the members' CA files, revocation lists and token keys. Ordinary options are compared in rules.ts. */
 import { type Finding, listOf, type Unchecked } from '../finding.ts';
-import type { MemberFacts, PortSecurity } from '../member/facts.ts';
+import { type MemberFacts, type PortSecurity, UNREADABLE_KEY } from '../member/facts.ts';
 import { describeGroups, groupsOf } from './groups.ts';
 
 const PORTS = {
@@ -22,11 +22,16 @@ export function judgeSecurity(members: readonly MemberFacts[]): readonly Finding
 	return [...ofPorts, ...tokenKeys(members)];
 }
 
-/** Lists the members that use TLS but run version 0.1.0, which does not report CAs and revocation lists. */
-export function uncheckedSecurity(members: readonly MemberFacts[]): readonly Unchecked[] {
-	const why = 'its version does not report its CAs and revocation lists: compare these files across the members manually';
-	const silent = members.filter(({ security, certificates }) => security === undefined && certificates.some(({ isSelfSigned }) => !isSelfSigned));
-	return members.length < 2 ? [] : silent.map(({ name }) => ({ where: name, why }));
+/** Lists the members whose token key is unreadable, and those that use TLS but run version 0.1.0, which does not report CAs and revocation lists. */
+export function uncheckedSecurity(members: readonly Pick<MemberFacts, 'name' | 'security' | 'certificates'>[]): readonly Unchecked[] {
+	return members.flatMap(({ name: where, security, certificates }) => {
+		if (security === undefined && certificates.some(({ isSelfSigned }) => !isSelfSigned)) {
+			return [{ where, why: 'its version does not report its CAs and revocation lists: check these files manually' }];
+		}
+		return security?.tokenKey?.endsWith(UNREADABLE_KEY)
+			? [{ where, why: 'its --auth-token key was not checked, because it cannot read the file' }]
+			: [];
+	});
 }
 
 function revocations(port: Port, members: readonly Read[]): readonly Finding[] {

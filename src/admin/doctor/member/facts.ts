@@ -2,6 +2,8 @@
 
 export const FACTS_PATH = '/debug/facts';
 export const FACTS_FORMAT = 1;
+/** Follows the signing method in `tokenKey` if the key file cannot be read. */
+export const UNREADABLE_KEY = 'with an unreadable key';
 
 export interface MemberFacts {
 	readonly format: typeof FACTS_FORMAT;

@@ -11,7 +11,7 @@ export function machineFacts(disk: DiskFacts | null): MachineFacts {
 	const limit = /^Max open files +(\d+)/m.exec(textOf('/proc/self/limits'))?.[1];
 	const kilobytes = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1] ?? 0);
 	return {
-		descriptors: limit === undefined ? null : { open: orNull(() => readdirSync('/proc/self/fd').length) ?? 0, limit: Number(limit) },
+		descriptors: limit === undefined ? null : orNull(() => ({ open: readdirSync('/proc/self/fd').length, limit: Number(limit) })),
 		memory: {
 			// Excludes the store's memory-mapped pages. They fill the memory if the store is large, but the kernel reclaims them.
 			residentBytes: kilobytes('RssAnon') * KIBIBYTE || process.memoryUsage.rss(),

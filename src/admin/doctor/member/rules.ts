@@ -2,7 +2,7 @@
 
 import { MILLISECONDS_PER_DAY } from '../../../base/duration.ts';
 import { showBytes } from '../../../clients/dashboard/parts/format.ts';
-import { type Finding, listOf } from '../finding.ts';
+import { type Checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import type { CertificateFacts, DiskFacts, MachineFacts, MemberFacts, SecurityFacts } from './facts.ts';
 
 /** Keyed by statfs type. */
@@ -82,6 +82,13 @@ export function judgeMachine(where: string, { descriptors, memory, disk, walDisk
 		...(disk === null ? [] : judgeDisk(where, disk)),
 		...(walDisk === null ? [] : judgeWalDisk(where, walDisk)),
 	];
+}
+
+/** Names the facts that `judgeMachine` skips because they are missing. */
+export function uncheckedMachine(where: string, { descriptors, memory, disk, walDisk }: MachineFacts): Checked {
+	const facts = { 'open file limit': descriptors, memory, 'data disk': disk, 'WAL disk': walDisk };
+	const missing = Object.entries(facts).flatMap(([name, value]) => (value === null ? [name] : []));
+	return missing.length === 0 ? PASSED : notChecked(where, `not checked, because its operating system did not report them: ${listOf(missing)}`);
 }
 
 function judgeDescriptors(where: string, descriptors: MachineFacts['descriptors']): readonly Finding[] {

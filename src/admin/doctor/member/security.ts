@@ -9,7 +9,7 @@ import { readPem } from '../../../net/tls/lenient-pem.ts';
 import { TlsMaterial } from '../../../net/tls/tls-material.ts';
 import { readTrust } from '../../../net/tls/trust-files.ts';
 import { SILENT } from '../../../protocol/interfaces/logger.ts';
-import type { PortSecurity, SecurityFacts } from './facts.ts';
+import { type PortSecurity, type SecurityFacts, UNREADABLE_KEY } from './facts.ts';
 
 const DIGEST_CHARACTERS = 12;
 
@@ -56,7 +56,7 @@ function tokenKeyOf(token: Config['auth']['token']): string | null {
 		const key = createPublicKey(readFileSync(token.publicKey || token.privateKey));
 		return `${token.signMethod} key ${digestOf(key.export({ type: 'spki', format: 'der' }))}`;
 	} catch {
-		return `${token.signMethod} with an unreadable key`;
+		return `${token.signMethod} ${UNREADABLE_KEY}`;
 	}
 }
 

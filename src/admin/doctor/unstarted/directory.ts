@@ -1,9 +1,10 @@
 /** Runs the startup checks on a stopped member's data directory, and checks the disk that holds it. Leaves the directory unchanged. */
 
-import { type Dirent, existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantile } from '../../../base/quantile.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import { showMs } from '../../../clients/dashboard/parts/format.ts';
 import { type DirectoryInspection, inspectDirectory } from '../../../storage/data-dir/data-directory.ts';
 import { findLockHolder } from '../../../storage/data-dir/lock.ts';
@@ -14,10 +15,12 @@ import { nearestExisting } from '../../../storage/data-dir/wal-plan.ts';
 import { separateWalOf } from '../../../storage/wal/files/location.ts';
 import { probeData } from '../../preflight/data-check.ts';
 import { measureFsync } from '../../preflight/fsync-latency.ts';
-import type { Finding } from '../finding.ts';
+import { type Checked, checked, combined, type Finding, notChecked, PASSED } from '../finding.ts';
+import type { DiskFacts } from '../member/facts.ts';
 import { diskFacts } from '../member/machine.ts';
 import { judgeMachine } from '../member/rules.ts';
 import { findingsOf } from './fatal-finding.ts';
+import { isAbsent, storeCheckpointIn } from './files.ts';
 
 export interface MemberDirectory {
 	readonly name: string;
@@ -28,12 +31,13 @@ export interface MemberDirectory {
 	readonly quotaBackendBytes: number;
 }
 
-export interface DirectoryResult {
+export interface DirectoryResult extends Checked {
 	/** Null if the directory is missing or unusable. */
 	readonly inspected: DirectoryInspection | null;
 	/** True if a running process holds the directory lock, so the data was not checked. */
 	readonly isHeld: boolean;
-	readonly findings: readonly Finding[];
+	/** True if the data was checked and is intact. */
+	readonly isVerified: boolean;
 }
 
 const FSYNC_SAMPLES = 50;
@@ -44,15 +48,18 @@ const OTHERS_WRITE = 0o022;
 export async function examineDirectory(member: MemberDirectory): Promise<DirectoryResult> {
 	const { name, dataDir } = member;
 	const path = resolve(dataDir);
-	if (!existsSync(path)) {
-		return { inspected: null, isHeld: false, findings: [...judgeDisk(member, nearestExisting(path)), ...(await examineWal(member, null))] };
+	if (isAbsent(path)) {
+		const parent = nearestExisting(path);
+		const results = [judgeDisk(name, path, diskFacts(parent, member.quotaBackendBytes)), judgeFsyncLatency(name, parent)];
+		return { inspected: null, isHeld: false, isVerified: false, ...combined(...results, await examineWal(member, null)) };
 	}
+	const skipped = notChecked(name, `the disk and the data in ${dataDir} were not checked`);
 	let inspected: DirectoryInspection | null = null;
 	const refusals = await findingsOf(name, () => {
 		inspected = inspectDirectory({ ...member, path: dataDir, takesOver: true });
 	});
 	if (refusals.length > 0) {
-		return { inspected, isHeld: false, findings: [...refusals, ...foreignFiles(name, path)] };
+		return { inspected, isHeld: false, isVerified: false, ...combined(checked(refusals), foreignFiles(name, path), skipped) };
 	}
 	let busy: Finding | null = null;
 	const lock = await findingsOf(name, async () => {
@@ -60,16 +67,21 @@ export async function examineDirectory(member: MemberDirectory): Promise<Directo
 		busy = isHeld ? running(name, dataDir, describeHolder(holder)) : null;
 	});
 	if (busy !== null || lock.length > 0) {
-		return { inspected, isHeld: busy !== null, findings: [...(busy === null ? [] : [busy]), ...lock, ...foreignFiles(name, path)] };
+		return {
+			inspected,
+			isHeld: busy !== null,
+			isVerified: false,
+			...combined(checked(busy === null ? lock : [busy]), foreignFiles(name, path), skipped),
+		};
 	}
-	const findings = [
-		...foreignFiles(name, path),
-		...judgeDisk(member, path),
-		...judgeFsyncLatency(name, path),
-		...(await examineWal(member, inspected)),
-		...(await probe(name, path)),
+	const results = [
+		foreignFiles(name, path),
+		judgeDisk(name, path, diskFacts(path, member.quotaBackendBytes)),
+		judgeFsyncLatency(name, path),
+		await examineWal(member, inspected),
 	];
-	return { inspected, isHeld: false, findings };
+	const data = await examineData(name, path, inspected);
+	return { inspected, isHeld: false, isVerified: data.findings.length + data.unseen.length === 0, ...combined(...results, data) };
 }
 
 function running(name: string, dataDir: string, holder: string): Finding {
@@ -78,21 +90,29 @@ function running(name: string, dataDir: string, holder: string): Finding {
 		severity: 'warning',
 		where: name,
 		what: `${dataDir} is in use by ${holder}`,
-		why: 'If that process is this member, it is already running and cannot be started twice. Its ports and data were not checked.',
+		why: 'If that process is this member, it is already running and cannot be started twice.',
 		remedy:
 			'do not start it again. On this machine, run quorate doctor --endpoints with its client URL. If it responds here but is reported as down ' +
 			'elsewhere, check the network and the firewall. If it does not respond here either, it is hung: restart the process',
 	};
 }
 
+function foreignFiles(name: string, path: string): Checked {
+	try {
+		return checked(findForeignFiles(name, path));
+	} catch (error) {
+		return notChecked(name, `the owners of the files in ${path} were not checked: ${reasonOf(error)}`);
+	}
+}
+
 /** Finds files that were created while the member ran as another user, such as root. The member's usual user cannot write to these files. */
-function foreignFiles(name: string, path: string): readonly Finding[] {
+function findForeignFiles(name: string, path: string): readonly Finding[] {
 	const directory = statSync(path);
 	// A group-writable volume (Kubernetes' fsGroup) is owned by root. In that case, take the expected owner from the identity file.
 	const identity = (directory.mode & OTHERS_WRITE) === 0 ? undefined : statSync(join(path, IDENTITY_FILE), { throwIfNoEntry: false });
 	const { uid } = identity ?? directory;
 	const reference = identity === undefined ? path : join(path, IDENTITY_FILE);
-	const foreign = filesBelow(path).filter((file) => file !== 'lost+found' && statSync(join(path, file), { throwIfNoEntry: false })?.uid !== uid);
+	const foreign = filesBelow(path).filter((file) => statSync(join(path, file), { throwIfNoEntry: false })?.uid !== uid);
 	if (foreign.length === 0) {
 		return [];
 	}
@@ -110,23 +130,22 @@ function foreignFiles(name: string, path: string): readonly Finding[] {
 
 /** Lists the top two directory levels, which cover all of quorate's files. */
 function filesBelow(path: string): readonly string[] {
-	return entriesOf(path).flatMap((entry) => {
-		const below = entry.isDirectory() ? entriesOf(join(path, entry.name)) : [];
-		return [entry.name, ...below.map(({ name }) => join(entry.name, name))];
-	});
+	return readdirSync(path, { withFileTypes: true })
+		.filter(({ name }) => name !== 'lost+found')
+		.flatMap((entry) => [entry.name, ...(entry.isDirectory() ? entriesOf(join(path, entry.name)) : []).map((name) => join(entry.name, name))]);
 }
 
-/** Returns no entries if the directory is unreadable, which is reported separately. */
-function entriesOf(path: string): readonly Dirent[] {
+/** Returns no entries if the directory is unreadable. The checks of the data report that, if it is one of quorate's directories. */
+function entriesOf(path: string): readonly string[] {
 	try {
-		return readdirSync(path, { withFileTypes: true });
+		return readdirSync(path);
 	} catch {
 		return [];
 	}
 }
 
 /** Runs the startup checks of --wal-dir, and checks the disk that holds or will hold the WAL. */
-async function examineWal({ name, dataDir, walDir }: MemberDirectory, inspected: DirectoryInspection | null): Promise<readonly Finding[]> {
+async function examineWal({ name, dataDir, walDir }: MemberDirectory, inspected: DirectoryInspection | null): Promise<Checked> {
 	const dataDirectory = resolve(dataDir);
 	const member = { dataDirectory, identity: inspected?.identity ?? null, needsTakeover: inspected?.needsTakeover ?? false };
 	let folder: string | null = null;
@@ -135,47 +154,81 @@ async function examineWal({ name, dataDir, walDir }: MemberDirectory, inspected:
 	});
 	if (folder === null) {
 		// The general remedy of the exit code is about the data directory.
-		return refusals.map((finding) => ({ ...finding, remedy: 'apply the remedy at the end of this message; see docs/how-to/wal-dir.md' }));
+		return checked(refusals.map((finding) => ({ ...finding, remedy: 'apply the remedy at the end of this message; see docs/how-to/wal-dir.md' })));
 	}
 	const path = nearestExisting(dirname(folder));
-	const disk = judgeMachine(name, { descriptors: null, memory: null, disk: null, walDisk: diskFacts(path, -1) });
-	const remedy = 'stop other heavy writers on that disk, or set --wal-dir to a faster disk';
-	return [...(existsSync(folder) ? foreignFiles(name, folder) : []), ...disk, ...judgeFsyncLatency(name, path).map((each) => ({ ...each, remedy }))];
+	const walDisk = diskFacts(path, -1);
+	return combined(
+		isAbsent(folder) ? PASSED : foreignFiles(name, folder),
+		walDisk === null ? unknownDisk(name, path) : checked(judgeMachine(name, { descriptors: null, memory: null, disk: null, walDisk })),
+		judgeFsyncLatency(name, path, 'set --wal-dir to a faster disk'),
+	);
 }
 
-function judgeDisk({ name, quotaBackendBytes }: MemberDirectory, path: string): readonly Finding[] {
-	return judgeMachine(name, { descriptors: null, memory: null, disk: diskFacts(path, quotaBackendBytes) });
+export function judgeDisk(name: string, path: string, disk: DiskFacts | null): Checked {
+	return disk === null ? unknownDisk(name, path) : checked(judgeMachine(name, { descriptors: null, memory: null, disk }));
 }
 
-function judgeFsyncLatency(name: string, path: string): readonly Finding[] {
-	const { values } = measureFsync(path, FSYNC_SAMPLES);
+function unknownDisk(name: string, path: string): Checked {
+	return notChecked(name, `the file system and the free space of ${path} were not checked, because statfs failed`);
+}
+
+function judgeFsyncLatency(name: string, path: string, move = 'move the data directory to a faster disk'): Checked {
+	const { values, trouble } = measureFsync(path, FSYNC_SAMPLES);
+	if (trouble !== null) {
+		return notChecked(name, `the fsync latency of ${path} was not measured: ${trouble}`);
+	}
 	const median = quantile(
 		values.toSorted((a, b) => a - b),
 		0.5,
 	);
-	if (values.length === 0 || median <= SLOW_MILLISECONDS) {
-		return [];
+	if (median <= SLOW_MILLISECONDS) {
+		return PASSED;
 	}
-	return [
+	return checked([
 		{
 			name: 'slowDisk',
 			severity: 'warning',
 			where: name,
 			what: `The disk of ${path} is slow`,
 			why: `The median fsync takes ${showMs(median)} ms; aim for ${SLOW_MILLISECONDS} ms or less. Every write waits for an fsync, and a stalled leader causes elections.`,
-			remedy: 'stop other heavy writers on that disk, or move the data directory to a faster disk',
+			remedy: `stop other heavy writers on that disk, or ${move}`,
 		},
-	];
+	]);
 }
 
-/** Verifies the log and the store in a child process, because LMDB may crash on a corrupt file. */
-async function probe(name: string, path: string): Promise<readonly Finding[]> {
+async function examineData(name: string, path: string, inspected: DirectoryInspection | null): Promise<Checked> {
+	if (inspected?.needsTakeover === true) {
+		return notChecked(name, `etcd's data in ${path} was not checked: the member verifies it when it takes it over`);
+	}
+	if (inspected?.identity == null) {
+		return PASSED;
+	}
+	let result = PASSED;
+	const findings = await findingsOf(name, async () => {
+		const isFinished = await probe(path);
+		// The probe passes over a store whose files it does not find.
+		const checkpoint = storeCheckpointIn(path);
+		if (typeof checkpoint === 'string') {
+			result = notChecked(name, `the store was not verified: ${checkpoint}`);
+		} else if (!isFinished) {
+			result = notChecked(
+				name,
+				`the log and the store were not verified: check that this user can read all files in ${path} and write to ${tmpdir()}`,
+			);
+		}
+	});
+	return combined(checked(findings), result);
+}
+
+/** Verifies the log and the whole store in a child process, because LMDB may crash on a corrupt file. Returns false if the check did not finish. */
+async function probe(path: string): Promise<boolean> {
 	const scratch = mkdtempSync(join(tmpdir(), 'quorate-doctor-'));
 	// If the check creates LMDB's lock file, remove it afterward. The member could not open a lock file that is owned by root.
 	const readers = join(path, 'log', 'lock.mdb');
-	const hadReaders = existsSync(readers);
+	const hadReaders = !isAbsent(readers);
 	try {
-		return await findingsOf(name, () => probeData(path, false, join(scratch, 'copy')));
+		return await probeData(path, true, join(scratch, 'copy'));
 	} finally {
 		rmSync(scratch, { recursive: true, force: true });
 		if (!hadReaders) {

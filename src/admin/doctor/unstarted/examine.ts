@@ -14,7 +14,8 @@ import { openCertificates } from '../../preflight/certificates.ts';
 import { checkOwnPeerUrls, SYSTEM_RESOLVER } from '../../preflight/own-peer-urls.ts';
 import { claimsOf } from '../../preflight/port-claims.ts';
 import { rejectNameOfOtherMember } from '../../preflight/renaming.ts';
-import { type Diagnosis, type Finding, sortedBySeverity } from '../finding.ts';
+import { uncheckedSecurity } from '../cluster/security.ts';
+import { type Checked, checked, combined, type Diagnosis, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { certificateFacts } from '../member/certificates.ts';
 import { fsyncDisabledFinding, judgeCertificates, judgeTlsFiles } from '../member/rules.ts';
 import { securityFacts } from '../member/security.ts';
@@ -26,8 +27,6 @@ import { examinePeers } from './peers.ts';
 
 /** Matches the startup warnings that `doctor` omits, because they are harmless or have their own finding. */
 const HARMLESS = /: ignored: |^--unsafe-no-fsync/;
-/** Matches the names of findings that make the log or the store unreadable. */
-const UNREADABLE = /^(log|store|dataDir|foreignFiles)/;
 
 export async function examineUnstarted(argv: readonly string[], environment: Environment): Promise<Diagnosis> {
 	const options = readStartOptions(argv, environment);
@@ -35,12 +34,12 @@ export async function examineUnstarted(argv: readonly string[], environment: Env
 		return examineDirectoryOnly(options.path);
 	}
 	if (options.kind === 'refused') {
-		return { seen: 'the configuration', findings: [options.finding], unseen: [] };
+		return { seen: 'the configuration', findings: [options.finding], unseen: [{ where: '', why: 'the data, ports and peers were not checked' }] };
 	}
 	const { config, warnings } = options;
 	const { name } = config;
-	const findings = [...warnings.filter((line) => !HARMLESS.test(line)).map((line) => warningFinding(name, line)), ...(await examineMember(config))];
-	return { seen: `the configuration, data, ports and peers of ${name}`, findings: sortedBySeverity(findings), unseen: [] };
+	const findings = warnings.filter((line) => !HARMLESS.test(line)).map((line) => warningFinding(name, line));
+	return { seen: `the configuration, data, ports and peers of ${name}`, ...combined(checked(findings), await examineMember(config)) };
 }
 
 /** Without a configuration, the member's identity comes from the directory. */
@@ -51,13 +50,13 @@ async function examineDirectoryOnly(dataDir: string): Promise<Diagnosis> {
 		identity = identityIn(dataDir);
 	});
 	if (refusals.length > 0) {
-		return { seen, findings: refusals, unseen: [] };
+		return { seen, findings: refusals, unseen: [{ where: '', why: `the disk and the data in ${dataDir} were not checked` }] };
 	}
 	if (identity === null) {
 		return { seen, findings: [withoutMember(dataDir)], unseen: [] };
 	}
-	const { findings } = await examineDirectory({ ...(identity as MemberIdentity), dataDir, quotaBackendBytes: -1 });
-	return { seen, findings: sortedBySeverity(findings), unseen: [] };
+	const { findings, unseen } = await examineDirectory({ ...(identity as MemberIdentity), dataDir, quotaBackendBytes: -1 });
+	return { seen, findings, unseen };
 }
 
 function withoutMember(dataDir: string): Finding {
@@ -76,33 +75,53 @@ function withoutMember(dataDir: string): Finding {
 	};
 }
 
-async function examineMember(config: Config): Promise<readonly Finding[]> {
+async function examineMember(config: Config): Promise<Checked> {
 	const { name } = config;
-	const { inspected, isHeld, findings: ofDirectory } = await examineDirectory(config);
+	const { inspected, isHeld, isVerified, ...ofDirectory } = await examineDirectory(config);
 	const identity = inspected?.identity ?? null;
-	const isReadable = !isHeld && !ofDirectory.some((finding) => UNREADABLE.test(finding.name));
-	const findings = [...ofDirectory, ...(identity !== null && isReadable ? await examineIdentity(config, identity) : [])];
+	const findings = identity !== null && isVerified ? await examineIdentity(config, identity) : [];
 	let tls: TlsMaterial | null = null;
 	const certificates = await findingsOf(name, async () => {
 		tls = (await openCertificates(config, SILENT)).peer;
 	});
-	const own = [
-		...findings,
-		...certificates,
-		...(identity === null ? await findingsOf(name, () => checkOwnPeerUrls(config, { ...SYSTEM_RESOLVER, attempts: 1 })) : []),
-		...(certificates.length === 0 ? judgeCertificates(name, certificateFacts(config), Date.now()) : []),
-		...(certificates.length === 0 ? judgeTlsFiles(name, await securityFacts(config)) : []),
-		...(config.unsafeNoFsync ? [fsyncDisabledFinding(name)] : []),
-		...(config.forceNewCluster ? [forcedClusterFinding(name)] : []),
-	];
+	const own = combined(
+		ofDirectory,
+		checked([
+			...findings,
+			...certificates,
+			...(identity === null ? await findingsOf(name, () => checkOwnPeerUrls(config, { ...SYSTEM_RESOLVER, attempts: 1 })) : []),
+			...(config.unsafeNoFsync ? [fsyncDisabledFinding(name)] : []),
+			...(config.forceNewCluster ? [forcedClusterFinding(name)] : []),
+		]),
+		certificates.length === 0 ? await examineSecurity(config) : notChecked(name, 'the names and dates in its certificates were not checked'),
+	);
 	if (isHeld) {
-		return own;
+		return combined(own, notChecked(name, 'its ports and peers were not checked'));
 	}
-	const claims = claimsOf(config).map(({ option, urls }) => ({ option, urls: urls.filter((url) => !url.startsWith('unix')) }));
-	const ports = await findingsOf(name, () => claimPorts(config.socketReusePort, claims));
-	const canQueryPeers = certificates.length === 0 && ports.length === 0 && !findings.some(({ name: found }) => found === 'dataDirForeign');
-	const neighbours = canQueryPeers ? await examinePeers({ config, identity, tls }) : [];
-	return [...own, ...ports, ...neighbours];
+	const ports = await examinePorts(config);
+	const canQueryPeers = certificates.length === 0 && ports.findings.length === 0 && !own.findings.some((each) => each.name === 'dataDirForeign');
+	const peers = canQueryPeers ? await examinePeers({ config, identity, tls, isVerified }) : notChecked(name, 'its peers were not checked');
+	return combined(own, ports, peers);
+}
+
+async function examineSecurity(config: Config): Promise<Checked> {
+	const { name } = config;
+	const [certificates, security] = [certificateFacts(config), await securityFacts(config)];
+	return {
+		findings: [...judgeCertificates(name, certificates, Date.now()), ...judgeTlsFiles(name, security)],
+		unseen: uncheckedSecurity([{ name, certificates, security }]),
+	};
+}
+
+/** Skips Unix sockets, because binding one would create or replace its file. */
+async function examinePorts(config: Config): Promise<Checked> {
+	const all = claimsOf(config);
+	const sockets = all.flatMap(({ urls }) => urls.filter((url) => url.startsWith('unix')));
+	const claims = all.map(({ option, urls }) => ({ option, urls: urls.filter((url) => !sockets.includes(url)) }));
+	return combined(
+		checked(await findingsOf(config.name, () => claimPorts(config.socketReusePort, claims))),
+		sockets.length === 0 ? PASSED : notChecked(config.name, `Unix sockets were not checked: ${listOf(sockets)}`),
+	);
 }
 
 async function examineIdentity(config: Config, identity: MemberIdentity): Promise<readonly Finding[]> {

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
 import { FatalError } from '../../../base/exit-codes.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
 import { bindUrls } from '../../../net/bind-url.ts';
 import type { PeerTls } from '../../../net/peers/http-client.ts';
@@ -9,7 +10,9 @@ import { fetchMembers } from '../../../net/peers/members-page.ts';
 import { bootstrapCluster } from '../../../runtime/cluster-bootstrap.ts';
 import { agreedMatch, matchMember, type ReportedCluster, refuseIfFounded } from '../../../state/members/joining.ts';
 import type { MemberIdentity } from '../../../storage/data-dir/member-identity.ts';
-import { type Finding, listOf } from '../finding.ts';
+import { isSystemError } from '../../../storage/fs/durable-files.ts';
+import { storedMembers } from '../../preflight/renaming.ts';
+import { type Checked, checked, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { fatalFinding, findingsOf } from './fatal-finding.ts';
 
 const QUERY_TIMEOUT_MILLISECONDS = 2_000;
@@ -26,11 +29,39 @@ export interface PeerQuery {
 	/** Null if the member has no data yet. */
 	readonly identity: MemberIdentity | null;
 	readonly tls: PeerTls;
+	/** True if the log and the store are known to be intact. Otherwise, reading them could crash this process. */
+	readonly isVerified: boolean;
 }
 
-export async function examinePeers(query: PeerQuery): Promise<readonly Finding[]> {
+export async function examinePeers(query: PeerQuery): Promise<Checked> {
 	const { config, identity } = query;
-	const urls = config.initialCluster.filter(({ name }) => name !== config.name).flatMap((member) => member.urls);
+	const listed = config.initialCluster.filter(({ name }) => name !== config.name).flatMap((member) => member.urls);
+	if (listed.length > 0) {
+		return checked(await queryPeers(query, listed));
+	}
+	if (identity === null) {
+		return config.discovery.kind === 'none' ? PASSED : notChecked(config.name, 'its peers were not checked, because it finds them by discovery');
+	}
+	// A member that has data ignores --initial-cluster, so it can have peers that the option does not list.
+	const stored = query.isVerified ? storedPeerUrls(config.dataDir, identity) : 'its member list cannot be read';
+	return typeof stored === 'string' ? notChecked(config.name, `its peers were not checked: ${stored}`) : checked(await queryPeers(query, stored));
+}
+
+/** Returns the reason as a string if the member list cannot be read. */
+function storedPeerUrls(dataDir: string, { memberId }: MemberIdentity): readonly string[] | string {
+	try {
+		const members = storedMembers(dataDir);
+		return members.length === 0 ? 'its store has no member list' : members.filter(({ id }) => id !== memberId).flatMap(({ peerUrls }) => peerUrls);
+	} catch (error) {
+		if (error instanceof FatalError || isSystemError(error)) {
+			return reasonOf(error);
+		}
+		throw error;
+	}
+}
+
+async function queryPeers(query: PeerQuery, urls: readonly string[]): Promise<readonly Finding[]> {
+	const { config, identity } = query;
 	const responses = await Promise.all(
 		urls.map(async (url): Promise<PeerResponse> => ({ url, cluster: await fetchMembers(url, query.tls, QUERY_TIMEOUT_MILLISECONDS) })),
 	);

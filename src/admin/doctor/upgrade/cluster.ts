@@ -1,12 +1,15 @@
 /** `upgrade --check` for a running cluster: checks the members' versions and flags, and whether the cluster tolerates a rolling restart. */
+import { reasonOf } from '../../../base/reason.ts';
 import { PROTOCOL_VERSION, QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
 import { readFlags } from '../../../config/read-flags.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { type ClusterPorts, isReportedDown, watch } from '../cluster/examine.ts';
-import { alertToFinding, titleOf } from '../cluster/rules.ts';
-import { type Diagnosis, type Finding, sortedBySeverity, type Unchecked } from '../finding.ts';
-import { judgePause, judgeVersions, upgradeSteps } from './rules.ts';
+import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
+import { type ClusterPorts, explainStatus, isReportedDown, watch } from '../cluster/examine.ts';
+import { alertToFinding, titleOf, uncheckedStatus } from '../cluster/rules.ts';
+import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
+import { compareVersions, judgePause, judgeVersions, ROLLBACK_NOTE, upgradeSteps } from './rules.ts';
 
+const FIRST_WITH_METRICS = '0.2.0';
 const CLUSTER_METRIC = /^quorate_cluster_protocol_version (\d+)$/m;
 const DOWNGRADE_METRIC = /^quorate_cluster_downgrade_target ([1-9]\d*)$/m;
 const MEMBER_METRIC = /^quorate_member_protocol_version\{[^\n]*?\bid="([0-9a-f]+)"[^\n]*\} ([1-9]\d*)$/gm;
@@ -16,54 +19,109 @@ const VARS_PATH = '/debug/vars';
 const OK = 200;
 const PROGRAM = /(?:^|\/)(?:main|launcher|quorate)(?:\.[jt]s)?$/;
 
-export async function checkClusterUpgrade(ports: Pick<ClusterPorts, 'events' | 'page'>): Promise<Diagnosis> {
+type UpgradePorts = Pick<ClusterPorts, 'events' | 'page' | 'endpoints'>;
+
+/** The version metrics, which cover all members. Releases before 0.2.0 lack them. */
+interface Protocols {
+	readonly cluster: number;
+	readonly downgradeTarget: number | null;
+	/** By member ID. Lacks the members that have not reported a protocol version. */
+	readonly members: ReadonlyMap<string, number>;
+}
+
+export async function checkClusterUpgrade(ports: UpgradePorts): Promise<Diagnosis> {
 	const { state } = await watch(ports);
 	const { members, alerts } = state;
 	const running = members.filter((member) => !isReportedDown(member, state));
-	const flagResults = await Promise.all(running.map((member) => checkFlags(member, ports)));
+	const flags = await Promise.all(
+		members.map((member) =>
+			running.includes(member) ? checkFlags(member, ports) : notChecked(titleOf(member), 'its flags were not checked: it is down'),
+		),
+	);
 	const critical = alerts.filter(({ severity }) => severity === 'critical').map((alert) => alertToFinding(alert, members));
-	const metrics = await Promise.all(running.map((member) => readMetrics(member, ports)));
+	const { protocols, problems } = await readProtocols(running, ports);
+	const lacksMetrics = members.every(({ state: own }) => own !== null && compareVersions(own.version, FIRST_WITH_METRICS) < 0);
+	const isUnknown = protocols === null && !lacksMetrics;
 	const steps =
 		critical.length > 0 ? ['fix the critical findings first: restarting a member now could cost the cluster its quorum'] : upgradeSteps(state);
 	return {
-		seen: `versions, flags and health of ${members.length} ${members.length === 1 ? 'member' : 'members'}`,
-		findings: sortedBySeverity([...critical, ...judgeVersions(state), ...judgePause(state), ...flagResults.flatMap(({ findings }) => findings)]),
-		unseen: flagResults.flatMap(({ unseen }) => unseen),
-		plan: [...describeVersions(members, metrics), ...steps],
+		seen: `versions, command-line flags and health of ${members.length} ${members.length === 1 ? 'member' : 'members'}`,
+		...combined(
+			checked([...critical, ...judgeVersions(state), ...judgePause(state)]),
+			...members.filter(({ state: own }) => own === null).map(uncheckedStatus),
+			...flags,
+			isUnknown
+				? notChecked('', `the cluster version and a pending downgrade were not checked: ${problems.join('; ') || 'no member responds'}`)
+				: PASSED,
+		),
+		plan: [
+			...describeVersions(members, protocols, isUnknown),
+			...(members.some(({ id }) => (protocols?.members.get(id) ?? 0) < COMPRESSION_VERSION) ? [ROLLBACK_NOTE] : []),
+			"check each member's data, configuration file and variables on its machine: quorate upgrade --check --config-file FILE",
+			...steps,
+		],
 	};
 }
 
-/** Returns an empty string if the member serves no metrics at its client URL. */
-async function readMetrics({ clientUrls }: MemberRow, { page }: Pick<ClusterPorts, 'page'>): Promise<string> {
-	const url = clientUrls.find((each) => !each.startsWith('unix'));
-	const response = url === undefined ? null : await page(url, '/metrics').catch(() => null);
-	return response?.status === OK ? response.text : '';
+/** Also tries --endpoints, because an advertised URL may serve only gRPC. */
+function urlsOf(members: readonly MemberRow[], { endpoints }: UpgradePorts): readonly string[] {
+	return [...new Set([...members.flatMap(({ clientUrls }) => clientUrls), ...endpoints])].filter((url) => !url.startsWith('unix'));
 }
 
-interface Checked {
-	readonly findings: readonly Finding[];
-	readonly unseen: readonly Unchecked[];
+/** Never rejects. */
+async function fetchText(url: string, path: string, { page }: UpgradePorts): Promise<{ readonly text: string } | { readonly problem: string }> {
+	try {
+		const { status, text } = await page(url, path);
+		return status === OK ? { text } : { problem: path === VARS_PATH ? explainStatus(status, url) : `${url}${path} returned HTTP ${status}` };
+	} catch (error) {
+		return { problem: `${url}: ${reasonOf(error)}` };
+	}
+}
+
+/** Reads the first /metrics page that has the version metrics. `problems` has the reason for each URL before that one. */
+async function readProtocols(
+	members: readonly MemberRow[],
+	ports: UpgradePorts,
+): Promise<{ readonly protocols: Protocols | null; readonly problems: readonly string[] }> {
+	const problems: string[] = [];
+	for (const url of urlsOf(members, ports)) {
+		const page = await fetchText(url, '/metrics', ports);
+		const text = 'text' in page ? page.text : '';
+		const [cluster, target] = [CLUSTER_METRIC, DOWNGRADE_METRIC].map((pattern) => pattern.exec(text)?.[1]);
+		if (cluster !== undefined) {
+			const byMember = new Map([...text.matchAll(MEMBER_METRIC)].map(([, id = '', version]) => [id, Number(version)]));
+			return { protocols: { cluster: Number(cluster), downgradeTarget: target === undefined ? null : Number(target), members: byMember }, problems };
+		}
+		problems.push('problem' in page ? page.problem : `${url}/metrics lacks quorate_cluster_protocol_version`);
+	}
+	return { protocols: null, problems };
 }
 
 /** Checks only the flag names, because values may be redacted. */
-async function checkFlags(member: MemberRow, { page }: Pick<ClusterPorts, 'page'>): Promise<Checked> {
+async function checkFlags(member: MemberRow, ports: UpgradePorts): Promise<Checked> {
 	const where = titleOf(member);
-	const url = member.clientUrls.find((each) => !each.startsWith('unix'));
-	const response = url === undefined ? null : await page(url, VARS_PATH).catch(() => null);
-	const args = response?.status === OK ? argsOf(response.text) : null;
-	if (args === null) {
-		const why = 'the member does not report its flags: on its machine, run quorate upgrade --check -- FLAGS';
-		return { findings: [], unseen: [{ where, why }] };
+	const problems: string[] = [];
+	for (const url of urlsOf([member], ports)) {
+		const page = await fetchText(url, VARS_PATH, ports);
+		const vars = 'text' in page ? readVars(page.text) : null;
+		if (vars?.id === member.id) {
+			const read = readFlags(vars.args);
+			return checked(read.ok ? [] : [rejectedFlagFinding(where, read.problem.line)]);
+		}
+		problems.push('problem' in page ? page.problem : `${url} does not report the flags of this member`);
 	}
-	const read = readFlags(args);
-	return { findings: read.ok ? [] : [rejectedFlagFinding(where, read.problem.line)], unseen: [] };
+	return notChecked(
+		where,
+		`its flags were not checked (${problems[0] ?? 'it has no TCP client URL'}): on its machine, run quorate upgrade --check -- FLAGS`,
+	);
 }
 
-function argsOf(text: string): readonly string[] | null {
+/** Returns the ID and the flags of the member that responded, or null if the page lacks them. */
+function readVars(text: string): { readonly id: string; readonly args: readonly string[] } | null {
 	try {
-		const { cmdline } = JSON.parse(text) as { readonly cmdline?: readonly string[] };
-		const program = cmdline?.findIndex((arg) => PROGRAM.test(arg)) ?? -1;
-		return program === -1 ? null : (cmdline?.slice(program + 1) ?? null);
+		const { cmdline = [], 'raft.status': status } = JSON.parse(text) as { cmdline?: readonly string[]; 'raft.status'?: { id: string } | null };
+		const program = cmdline.findIndex((arg) => PROGRAM.test(arg));
+		return program === -1 || status == null ? null : { id: status.id, args: cmdline.slice(program + 1) };
 	} catch {
 		return null;
 	}
@@ -80,23 +138,25 @@ function rejectedFlagFinding(where: string, line: string): Finding {
 	};
 }
 
-/** Formats each member's release and protocol version. `pages` holds the /metrics responses. Since 0.2.0, each response covers all members. */
-function describeVersions(members: readonly MemberRow[], pages: readonly string[]): readonly string[] {
-	const page = pages.find((each) => CLUSTER_METRIC.test(each)) ?? '';
-	const protocols = new Map([...page.matchAll(MEMBER_METRIC)].map(([, id, version]) => [id, version]));
-	const rows = members.map((member) => {
-		const protocol = protocols.get(member.id);
-		return `${titleOf(member)} ${member.state?.version ?? 'unknown'}${protocol === undefined ? '' : ` (protocol ${protocol})`}`;
-	});
-	const [cluster, target] = [CLUSTER_METRIC, DOWNGRADE_METRIC].map((pattern) => pattern.exec(page)?.[1]);
+function describeVersions(members: readonly MemberRow[], protocols: Protocols | null, isUnknown: boolean): readonly string[] {
+	const rows = members.map((member) => `${titleOf(member)} ${describeRelease(member.state?.version, protocols?.members.get(member.id))}`);
 	const own = `this program is ${QUORATE_VERSION} (protocol ${PROTOCOL_VERSION})`;
-	const level = cluster === undefined ? 'no member reports a cluster version' : `the cluster version is ${cluster} (${releaseOf(Number(cluster))})`;
+	const none = isUnknown ? 'the cluster version is unknown' : 'no member reports a cluster version';
+	const level = protocols === null ? none : `the cluster version is ${protocols.cluster} (${releaseOf(protocols.cluster)})`;
+	const target = protocols?.downgradeTarget ?? null;
 	return [
 		`versions: ${rows.join(', ')}; ${level}; ${own}`,
-		...(target === undefined
+		...(target === null
 			? []
-			: [
-					`a downgrade to ${releaseOf(Number(target))} is enabled and prevents the cluster version from rising: cancel it with quorate ctl downgrade cancel`,
-				]),
+			: [`a downgrade to ${releaseOf(target)} is enabled and prevents the cluster version from rising: cancel it with quorate ctl downgrade cancel`]),
 	];
+}
+
+/** A prerelease build can report the number of the previous release. Its protocol version tells what it supports. */
+function describeRelease(version: string | undefined, protocol: number | undefined): string {
+	if (protocol === undefined) {
+		return version ?? 'unknown';
+	}
+	const isPrerelease = version !== undefined && compareVersions(version, releaseOf(protocol)) < 0;
+	return `${version ?? 'unknown'} (protocol ${protocol}${isPrerelease ? `: a prerelease build of ${releaseOf(protocol)}` : ''})`;
 }

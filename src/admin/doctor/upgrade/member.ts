@@ -3,45 +3,43 @@
  * while the member is running, because it only reads a few small files.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { QUORATE_VERSION } from '../../../base/version.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Environment } from '../../../config/read-environment.ts';
 import { inspectDirectory } from '../../../storage/data-dir/data-directory.ts';
 import { planWal, type WalRequest } from '../../../storage/data-dir/wal-plan.ts';
-import { readCheckpoint } from '../../../storage/store/checkpoint-file.ts';
-import { type Diagnosis, type Finding, sortedBySeverity } from '../finding.ts';
+import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
 import { diskFacts } from '../member/machine.ts';
-import { judgeMachine } from '../member/rules.ts';
+import { judgeDisk } from '../unstarted/directory.ts';
 import { findingsOf } from '../unstarted/fatal-finding.ts';
+import { isAbsent, storeCheckpointIn } from '../unstarted/files.ts';
 import { identityIn } from '../unstarted/identity.ts';
 import { readStartOptions } from '../unstarted/options.ts';
+import { ROLLBACK_NOTE } from './rules.ts';
 
-type MemberDirectory = Pick<Config, 'name' | 'dataDir'> & { readonly walDir?: string };
+type MemberDirectory = Pick<Config, 'name' | 'dataDir'> & Partial<Pick<Config, 'walDir' | 'valueCompression'>>;
 
-const COMPRESSION_NOTE =
-	'once all members are upgraded, new values are compressed unless --value-compression=off is set: releases before 0.3.0 then need quorate ctl downgrade';
 const IGNORED = /: ignored: /;
 
 /** `argv` and `environment` are those of the member. */
 export async function checkMemberUpgrade(argv: readonly string[], environment: Environment): Promise<Diagnosis> {
 	const options = readStartOptions(argv, environment);
 	if (options.kind === 'refused') {
-		return { seen: 'the options', findings: [options.finding], unseen: [], plan: [] };
+		return { seen: 'the options', findings: [options.finding], unseen: [{ where: '', why: 'the data directory was not checked' }], plan: [] };
 	}
 	const isDirectoryOnly = options.kind === 'directory';
 	const member: MemberDirectory = isDirectoryOnly ? { name: '', dataDir: options.path } : options.config;
 	const { name, dataDir } = member;
 	const seen = `${isDirectoryOnly ? '' : 'the options and '}the data directory ${dataDir}`;
 	const ignored = isDirectoryOnly ? [] : options.warnings.filter((line) => IGNORED.test(line)).map((line) => withoutEffect(name, line));
-	if (!existsSync(dataDir)) {
-		return { seen, findings: ignored, unseen: [], plan: [`${dataDir} does not exist: ${QUORATE_VERSION} would create a new member`] };
-	}
 	const plan: string[] = [];
-	const data = await findingsOf(name, () => void plan.push(...planFor(member)));
-	const diskFindings = judgeMachine(name, { descriptors: null, memory: null, disk: diskFacts(dataDir, -1) });
-	return { seen, findings: sortedBySeverity([...ignored, ...data, ...diskFindings]), unseen: [], plan };
+	let data = PASSED;
+	const refusals = await findingsOf(name, () => {
+		data = planFor(member, plan);
+	});
+	const disk = isAbsent(dataDir) ? PASSED : judgeDisk(name, dataDir, diskFacts(dataDir, -1));
+	return { seen, ...combined(checked([...ignored, ...refusals]), data, disk), plan };
 }
 
 function withoutEffect(where: string, line: string): Finding {
@@ -49,24 +47,44 @@ function withoutEffect(where: string, line: string): Finding {
 	return { name: 'optionIgnored', severity: 'warning', where, what: line, why, remedy: 'check that you do not depend on the option, and remove it' };
 }
 
-/** Throws FatalError for unsupported data, as startup would. */
-function planFor({ name, dataDir, walDir }: MemberDirectory): readonly string[] {
+/** Appends the steps to `plan`. Throws FatalError for unsupported data, as startup would. */
+function planFor({ name, dataDir, walDir, valueCompression }: MemberDirectory, plan: string[]): Checked {
 	const path = resolve(dataDir);
+	// The likely cause is a wrong path or working directory, in which case the member's real data is unchecked.
+	const withoutData = (state: string): Checked => {
+		plan.push(`${dataDir} ${state}: ${QUORATE_VERSION} would create a new member`);
+		return notChecked(name, `no data was checked, because ${path} ${state}`);
+	};
+	if (isAbsent(path)) {
+		return withoutData('does not exist');
+	}
 	const identity = identityIn(path);
 	const { needsTakeover, isFromEtcd } = inspectDirectory({ path: dataDir, name, takesOver: true });
 	const wal = walDir === undefined ? [] : planForWal({ dataDirectory: path, walDir, identity, needsTakeover });
 	if (needsTakeover) {
-		return [
-			`${QUORATE_VERSION} takes over etcd's data in ${dataDir}: keys, leases, users and members`,
+		plan.push(
+			`${QUORATE_VERSION} takes over etcd's data in ${dataDir}: keys, leases, users and members. It verifies etcd's files only then`,
 			"stop all etcd members first; etcd's files are left unchanged, so you can roll back by starting etcd again",
 			...wal,
-		];
+		);
+		return PASSED;
 	}
 	if (identity === null) {
-		return [`${dataDir} has no data: ${QUORATE_VERSION} would create a new member`];
+		return withoutData('has no data');
 	}
-	const kept = isFromEtcd ? ["etcd's old files in the directory are left unchanged"] : [];
-	return [...planForStore(path), ...wal, ...kept];
+	const checkpoint = storeCheckpointIn(path);
+	if (typeof checkpoint === 'string') {
+		return notChecked(name, `the format of the store was not checked: ${checkpoint}`);
+	}
+	plan.push(
+		checkpoint.trees === null
+			? `${QUORATE_VERSION} opens the data and writes checkpoints in a newer format: earlier versions may then reject the directory`
+			: `${QUORATE_VERSION} opens the data without converting it`,
+		...(valueCompression === 'off' ? [] : [ROLLBACK_NOTE]),
+		...wal,
+		...(isFromEtcd ? ["etcd's old files in the directory are left unchanged"] : []),
+	);
+	return PASSED;
 }
 
 function planForWal(request: WalRequest): readonly string[] {
@@ -76,13 +94,4 @@ function planForWal(request: WalRequest): readonly string[] {
 	}
 	const downgrade = `releases before 0.2.0 start only after it is moved back with --wal-dir=${request.dataDirectory}`;
 	return [`${QUORATE_VERSION} ${mustMove ? 'moves the WAL to' : 'uses the WAL in'} ${target}: ${downgrade}`];
-}
-
-function planForStore(path: string): readonly string[] {
-	const current = join(path, 'store', 'CURRENT');
-	const generation = existsSync(current) ? readFileSync(current, 'utf8').trim() : '';
-	const checkpoint = generation === '' ? null : readCheckpoint(join(path, 'store', generation, 'checkpoint'));
-	return checkpoint !== null && checkpoint.trees === null
-		? [`${QUORATE_VERSION} opens the data and writes checkpoints in a newer format: earlier versions may then reject the directory`]
-		: [`${QUORATE_VERSION} opens the data without converting it`, COMPRESSION_NOTE];
 }

@@ -1,11 +1,16 @@
 /** The `upgrade --check` rules: version compatibility, write availability during restarts, and the upgrade order. */
-import { QUORATE_VERSION } from '../../../base/version.ts';
+import { QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
 import { titleOf } from '../cluster/rules.ts';
 import { type Finding, listOf } from '../finding.ts';
 
 /** The oldest version that can exchange messages and snapshots with this one. */
 const OLDEST_MEMBER = '0.1.0';
+
+export const ROLLBACK_NOTE =
+	`once all members are upgraded, new values are compressed, and a plain rollback to a release before ${releaseOf(COMPRESSION_VERSION)} ` +
+	`(protocol ${COMPRESSION_VERSION}) is impossible: run quorate ctl downgrade first, or upgrade with --value-compression=off on every member`;
 
 /** Negative if `a` is older. Compares the three version numbers and ignores any suffix. */
 export function compareVersions(a: string, b: string): number {

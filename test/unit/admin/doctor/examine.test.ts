@@ -25,7 +25,7 @@ async function unseenBecause(problem: string): Promise<readonly string[]> {
 		endpoints: [],
 		hash: () => Promise.reject(new Error(problem)),
 	});
-	return unseen.map(({ why }) => why);
+	return unseen.map(({ why }) => why).filter((why) => why.startsWith('http:'));
 }
 
 test('doctor: cluster: a slow member is not mistaken for a gRPC-only member', async () => {

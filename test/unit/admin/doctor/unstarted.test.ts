@@ -1,11 +1,12 @@
 /** Tests common reasons why a member does not start: doctor names each one, and leaves the data directory unchanged. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import type { Diagnosis } from '../../../../src/admin/doctor/finding.ts';
 import { examineUnstarted } from '../../../../src/admin/doctor/unstarted/examine.ts';
 import { writeJoined } from '../../../../src/storage/data-dir/joined-file.ts';
 import { decodeIdentity, IDENTITY_FILE } from '../../../../src/storage/data-dir/member-identity.ts';
@@ -31,8 +32,8 @@ async function data(): Promise<string> {
 	return join(directory, 'stopped');
 }
 
-/** Returns the findings for member m, with these flags on top of the required ones. */
-async function found(flags: Readonly<Record<string, string>>, environment: Readonly<Record<string, string>> = {}): Promise<readonly string[]> {
+/** Examines member m, with these flags on top of the required ones. */
+function examine(flags: Readonly<Record<string, string>>, environment: Readonly<Record<string, string>> = {}): Promise<Diagnosis> {
 	const [client, peer] = ports;
 	const all = {
 		name: 'm',
@@ -44,7 +45,15 @@ async function found(flags: Readonly<Record<string, string>>, environment: Reado
 		...flags,
 	};
 	const args = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
-	return foundIn(await examineUnstarted(args, environment));
+	return examineUnstarted(args, environment);
+}
+
+async function found(...member: Parameters<typeof examine>): Promise<readonly string[]> {
+	return foundIn(await examine(...member));
+}
+
+async function unseen(...member: Parameters<typeof examine>): Promise<string> {
+	return (await examine(...member)).unseen.map(({ why }) => why).join('\n');
 }
 
 describe('doctor: a member that does not start', () => {
@@ -54,7 +63,8 @@ describe('doctor: a member that does not start', () => {
 		const names = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => !name.endsWith('lock.mdb'));
 		const content = () => names.map((name) => [name, statSync(join(directory, name)).mtimeMs]);
 		const original = content();
-		assert.deepEqual(await found({ 'data-dir': directory }), []);
+		const diagnosis = await examine({ 'data-dir': directory });
+		assert.deepEqual([foundIn(diagnosis), diagnosis.unseen], [[], []]);
 		assert.deepEqual(content(), original);
 	});
 
@@ -154,5 +164,39 @@ describe('doctor: a member that does not start', () => {
 		// The fake peer responds but never dials back.
 		assert.deepEqual(await found({ 'data-dir': directory, 'initial-cluster': cluster }), ['critical oneWay m']);
 		await new Promise((resolve) => server.close(resolve));
+	});
+});
+
+describe('doctor: checks of a stopped member that cannot run', () => {
+	test('doctor: unstarted: unseen: a store without its data file', async () => {
+		const directory = await data();
+		rmSync(join(directory, 'store', readFileSync(join(directory, 'store', 'CURRENT'), 'utf8').trim(), 'data.mdb'));
+		assert.match(await unseen({ 'data-dir': directory }), /the store was not verified: .*data\.mdb/);
+	});
+
+	test('doctor: unstarted: unseen: data whose check does not finish', async () => {
+		const directory = await data();
+		rmSync(join(directory, 'log', 'data.mdb'));
+		mkdirSync(join(directory, 'log', 'data.mdb'));
+		assert.match(await unseen({ 'data-dir': directory }), /the log and the store were not verified/);
+	});
+
+	test("doctor: unstarted: unseen: etcd's data", async () => {
+		const directory = makeTempDirectory('unstarted');
+		mkdirSync(join(directory, 'member', 'wal'), { recursive: true });
+		writeFileSync(join(directory, 'member', 'wal', '0.wal'), 'not a WAL');
+		assert.match(await unseen({ 'data-dir': directory }), /etcd's data in .* was not checked/);
+	});
+
+	test('doctor: unstarted: unseen: a disk on which no file can be created', async () => {
+		assert.match(await unseen({ 'data-dir': '/proc/none' }), /the fsync latency of \/proc was not measured/);
+	});
+
+	test('doctor: unstarted: unseen: Unix sockets', async () => {
+		assert.match(await unseen({ 'listen-metrics-urls': 'unix://metrics:1' }), /Unix sockets were not checked/);
+	});
+
+	test('doctor: unstarted: unseen: the checks that follow a failed one', async () => {
+		assert.match(await unseen({ 'heartbeat-interval': '0' }), /the data, ports and peers were not checked/);
 	});
 });

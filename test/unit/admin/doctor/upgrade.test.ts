@@ -1,6 +1,6 @@
 /** Tests `quorate upgrade --check` on data, options and members of other versions. test/cluster/doctor.test.ts tests it on a running cluster. */
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -87,7 +87,31 @@ test('upgrade: the flags of a busy member are checked, but a member that is down
 		events: async function* () {
 			yield { members: ['busy', 'down', 'loaded'].map(rowOf), alerts, causes: [] };
 		},
-		page: async () => ({ status: 200, text: JSON.stringify({ cmdline: ['quorate', '--no-such-flag'] }) }),
+		endpoints: [],
+		page: async (url) => ({
+			status: 200,
+			text: JSON.stringify({ cmdline: ['quorate', '--no-such-flag'], 'raft.status': { id: /\/(\w+)/.exec(url)?.[1] } }),
+		}),
 	});
 	assert.deepEqual(foundIn(diagnosis), ['critical etcdMembersDown down', 'critical optionRefused busy', 'critical optionRefused loaded']);
+});
+
+test('upgrade: a data directory that is missing, empty or without its store has not passed', async () => {
+	const [empty, withoutStore] = [makeTempDirectory('upgrade'), await data()];
+	rmSync(join(withoutStore, 'store'), { recursive: true });
+	for (const directory of [join(empty, 'none'), empty, withoutStore]) {
+		const { unseen } = await checkMemberUpgrade([`--data-dir=${directory}`], {});
+		assert.match(unseen.map(({ why }) => why).join(), /no data was checked|the store was not checked/, directory);
+	}
+});
+
+test('upgrade: a path that cannot be read is not mistaken for a missing directory', async () => {
+	const file = join(makeTempDirectory('upgrade'), 'file');
+	writeFileSync(file, '');
+	assert.deepEqual(foundIn(await checkMemberUpgrade([`--data-dir=${file}/data`], {})), ['critical dataDirUnusable']);
+});
+
+test('upgrade: with --value-compression=off, the plan does not warn about the rollback', async () => {
+	const { plan = [] } = await checkMemberUpgrade(['--name=m', `--data-dir=${await data()}`, '--value-compression=off'], {});
+	assert.doesNotMatch(plan.join(), /compressed/);
 });

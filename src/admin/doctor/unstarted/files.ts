@@ -1,0 +1,30 @@
+/** Locates a member's files. Unlike existsSync, these functions do not mistake a path that this user cannot read for a missing one. */
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { reasonOf } from '../../../base/reason.ts';
+import { isMissing, isSystemError } from '../../../storage/fs/durable-files.ts';
+import { type Checkpoint, readCheckpoint } from '../../../storage/store/checkpoint-file.ts';
+
+export function isAbsent(path: string): boolean {
+	try {
+		statSync(path);
+		return false;
+	} catch (error) {
+		return isMissing(error);
+	}
+}
+
+/** Returns the store's checkpoint, or the reason why the store's files cannot be read. Throws FatalError if the checkpoint is corrupt. */
+export function storeCheckpointIn(dataDirectory: string): Checkpoint | string {
+	try {
+		const store = join(dataDirectory, 'store');
+		const generation = join(store, readFileSync(join(store, 'CURRENT'), 'utf8').trim());
+		statSync(join(generation, 'data.mdb'));
+		return readCheckpoint(join(generation, 'checkpoint')) ?? `${generation} has no checkpoint`;
+	} catch (error) {
+		if (isSystemError(error)) {
+			return reasonOf(error);
+		}
+		throw error;
+	}
+}
