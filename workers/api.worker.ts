@@ -76,6 +76,8 @@ import { minTtlSeconds } from '../src/state/lease/ttl-bounds.ts';
 import { list, removedIds } from '../src/state/members/table.ts';
 import { readStoreState } from '../src/state/mvcc/store-state.ts';
 import { WorkerSnapshotExports } from '../src/storage/etcd/snapshot-exports.ts';
+import { addonRemedy } from '../src/storage/lmdb/addon/status.ts';
+import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
 import { LmdbReaders } from '../src/storage/lmdb/reader-provider.ts';
 import { separateWalOf } from '../src/storage/wal/files/location.ts';
 
@@ -138,6 +140,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		...shared,
 		worker: actor,
 		activity: workers.query('activity', activity),
+		addonRemedy: hasFixedAddon() ? null : addonRemedy(),
 		files: await readDashboardFiles(),
 		fetchReport: (member) => callPeer(STATE, {}, addresseeOf(member), STATE_MILLISECONDS),
 		fetchRttHistory: (member) => callPeer(RTT_HISTORY, {}, addresseeOf(member), PEER_QUERY_MILLISECONDS),

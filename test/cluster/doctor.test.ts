@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { alterValue } from '../support/alter-store.ts';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
 import { Cluster, useCluster, withCluster } from '../support/cluster.ts';
+import { nextState } from '../support/dashboard-events.ts';
 import { quorateDoctor } from '../support/doctor.ts';
 import { eventually } from '../support/eventually.ts';
 import { freePort } from '../support/free-ports.ts';
@@ -133,6 +134,32 @@ test('cluster: doctor: a response that ends before the first report is unseen, a
 	await once(server, 'listening');
 	const { code, unseen } = await quorateDoctor(['--endpoints', `http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
 	assert.deepEqual([code, unseen], [3, [{ where: '', why: 'nothing was checked: the member closed the connection' }]]);
+});
+
+test('cluster: doctor: a member and an installation without the patched LMDB addon are reported, with the remedy', async () => {
+	const env = { PREBUILDS_ONLY: '1' };
+	const member = await startMember({ env, flags: { 'unsafe-allow-unpatched-lmdb': 'true' } });
+	try {
+		const endpoints = ['--endpoints', member.clientUrl];
+		const local = ['--data-dir', makeTempDirectory('no-member')];
+		const results = await Promise.all([
+			quorateDoctor(endpoints),
+			quorateDoctor(endpoints, ['upgrade', '--check'], env),
+			quorateDoctor(local, ['doctor'], env),
+			quorateDoctor(local, ['upgrade', '--check'], env),
+		]);
+		const [own, ofMember] = ['unset PREBUILDS_ONLY', 'on its machine, unset PREBUILDS_ONLY, and restart it'];
+		const remedies = (all: readonly { name: string; remedy: string }[]) =>
+			all.filter(({ name }) => name === 'unpatchedLmdb').map(({ remedy }) => remedy);
+		assert.deepEqual(
+			results.map(({ findings }) => remedies(findings)),
+			[[ofMember], [own, ofMember], [own], [own]],
+		);
+		await eventually(async () => remedies((await nextState(member)).alerts).join() === ofMember, { what: "the dashboard's alert" });
+	} finally {
+		member.client.close();
+		await member.stop();
+	}
 });
 
 fullTest('cluster: doctor: names the CPU if other processes starve a member', async () => {

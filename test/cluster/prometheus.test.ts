@@ -47,7 +47,7 @@ let prometheus: ServerProcess | undefined;
 let url: string;
 
 before(async () => {
-	cluster = await startCluster(3);
+	cluster = await startCluster(3, { env: { PREBUILDS_ONLY: '1' }, flags: { 'unsafe-allow-unpatched-lmdb': 'true' } });
 	directory = makeTempDirectory('prometheus');
 	const [port] = await freePorts(1);
 	url = `http://127.0.0.1:${port}`;
@@ -107,6 +107,8 @@ test("cluster: prometheus: every panel and alert of etcd's mixin, and every metr
 	// Rates need a few scrapes.
 	await eventually(poll, { what: 'every expression to return data', withinMs: WITHIN_MS, everyMs: 500 }).catch(() => assert.deepEqual(empty, []));
 });
+
+test('cluster: prometheus: an alert fires for members without the patched LMDB addon', () => fires(url, 'quorateUnpatchedLmdb'));
 
 test("cluster: prometheus: scrapes every member, evaluates the dashboard's queries, and fires alerts when members are down", async () => {
 	await eventually(async () => (await valuesOf(url, 'sum(etcd_server_has_leader{job="quorate"})')).join() === '3', {

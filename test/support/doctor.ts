@@ -21,9 +21,13 @@ export interface Diagnosed extends Diagnosis {
 	readonly found: readonly string[];
 }
 
-export async function quorateDoctor(extraArgs: readonly string[], subcommand: readonly string[] = ['doctor']): Promise<Diagnosed> {
+export async function quorateDoctor(
+	extraArgs: readonly string[],
+	subcommand: readonly string[] = ['doctor'],
+	env: Readonly<Record<string, string>> = {},
+): Promise<Diagnosed> {
 	const { command, args } = quorateCommand([...subcommand, '--json', ...extraArgs], 'launcher');
-	const { code, stdout, stderr } = await run(command, args);
+	const { code, stdout, stderr } = await run(command, args, { env });
 	assert.equal(stderr, '');
 	const diagnosis = JSON.parse(stdout) as Diagnosis;
 	return { ...diagnosis, code, found: foundIn(diagnosis) };

@@ -46,6 +46,7 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 		...alarms(states, members, nameOf),
 		...down(members, silent),
 		...unreachableFromLeader(states, members, nameOf),
+		...unpatchedAddons(states, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...cpuShortage(members.filter((member) => !silent.includes(member))),
@@ -173,6 +174,19 @@ function unreachableFromLeader(states: readonly MemberState[], members: readonly
 		cause: unanswered === null ? 'The leader has no connection to it.' : `A probe has been waiting for a response for ${Math.round(unanswered)} ms.`,
 		remedy: 'check whether its process is suspended, swapping or short of CPU, then check the network between the two members',
 	}));
+}
+
+function unpatchedAddons(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
+	return states
+		.filter(({ addonRemedy }) => typeof addonRemedy === 'string')
+		.map(({ id, addonRemedy }) => ({
+			name: 'unpatchedLmdb',
+			severity: 'critical',
+			member: id,
+			what: `${nameOf(id)} runs without the patched LMDB addon`,
+			cause: 'The published LMDB binary can corrupt a store of any size.',
+			remedy: `on its machine, ${addonRemedy}, and restart it`,
+		}));
 }
 
 function floodAlert({ member, address, perSecond, allPerSecond, busy, pending }: Flood, nameOf: NameOf): Alert {

@@ -57,6 +57,7 @@ export interface OwnStateOptions {
 
 export interface OwnStatePorts {
 	readonly worker: DashboardWorker;
+	readonly addonRemedy: string | null;
 	/** Returns one element per API worker. */
 	readonly activity: () => Promise<readonly Activity[]>;
 	readonly storeSizes: () => { readonly fileBytes: number; readonly usedBytes: number };
@@ -184,6 +185,7 @@ export class OwnState {
 			usedBytes,
 			quotaBytes,
 			overload: activity.overload,
+			addonRemedy: this.#ports.addonRemedy,
 			cpuWaitMs,
 			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),

@@ -191,6 +191,15 @@ groups:
           summary: "The storage of {{ $labels.instance }} is stalled."
           description: "The member rejects requests until its disk responds again. Check for a frozen file system or a failed device."
 
+      - alert: quorateUnpatchedLmdb
+        expr: quorate_lmdb_addon_patched{job=~".*(quorate|etcd).*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} runs without the patched LMDB addon."
+          description: "The published LMDB binary can corrupt a store of any size. Run `quorate doctor` for the command that fixes it."
+
       - alert: quorateLeaderLeftBadDisk
         expr: increase(quorate_leader_transfers_total{job=~".*(quorate|etcd).*", reason=~"slow_disk|stalled_disk|full_disk"}[15m]) > 0
         for: 1m

@@ -2,6 +2,7 @@
 import { reasonOf } from '../../../base/reason.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked } from '../finding.ts';
+import { judgeAddon } from '../member/addon.ts';
 import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
@@ -47,6 +48,7 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 		...combined(
 			checked(judgeAlerts({ state, responding: new Set(responding.map(({ id }) => id)), own: results.flatMap(({ own }) => own ?? []) })),
 			checked(judgeCluster(state)),
+			...members.map(judgeAddon),
 			...members.map(uncheckedStatus),
 			judgeFsyncLatency(state, samples),
 			...atEndpoints,

@@ -4,6 +4,7 @@
  */
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Finding, listOf } from '../finding.ts';
+import { isAddonAlert } from '../member/addon.ts';
 import { alertToFinding, connectionRemedy, refusalAt, titleOf } from './rules.ts';
 
 export const MEMBER_DOWN = 'etcdMembersDown';
@@ -25,7 +26,8 @@ interface FailedDial {
 
 /** Converts the alerts to findings. A "down" member that responds on its client port is reported as unreachable instead. */
 export function judgeAlerts({ state, responding, own }: Reachability): readonly Finding[] {
-	const { members, alerts } = state;
+	const { members } = state;
+	const alerts = state.alerts.filter((alert) => !isAddonAlert(alert));
 	const reporting = [...members.filter(({ id, isStale }) => !isStale && !own.some((row) => row.id === id)), ...own];
 	const down = new Set(alerts.filter(({ name }) => name === MEMBER_DOWN).map(({ member }) => member));
 	const cutOff = members.filter(({ id, isStale }) => down.has(id) && responding.has(id) && (isStale || failedDials(id, reporting).length > 0));

@@ -16,6 +16,7 @@ import { claimsOf } from '../../preflight/port-claims.ts';
 import { rejectNameOfOtherMember } from '../../preflight/renaming.ts';
 import { uncheckedSecurity } from '../cluster/security.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
+import { judgeInstallation } from '../member/addon.ts';
 import { certificateFacts } from '../member/certificates.ts';
 import { fsyncDisabledFinding, judgeCertificates, judgeTlsFiles } from '../member/rules.ts';
 import { securityFacts } from '../member/security.ts';
@@ -29,6 +30,11 @@ import { examinePeers } from './peers.ts';
 const HARMLESS = /: ignored: |^--unsafe-no-fsync/;
 
 export async function examineUnstarted(argv: readonly string[], environment: Environment): Promise<Diagnosis> {
+	const diagnosis = await examineConfigured(argv, environment);
+	return { ...diagnosis, ...combined(judgeInstallation(), diagnosis) };
+}
+
+async function examineConfigured(argv: readonly string[], environment: Environment): Promise<Diagnosis> {
 	const options = readStartOptions(argv, environment);
 	if (options.kind === 'directory') {
 		return examineDirectoryOnly(options.path);

@@ -7,6 +7,7 @@ import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
 import { type ClusterPorts, explainStatus, isReportedDown, watch } from '../cluster/examine.ts';
 import { alertToFinding, titleOf, uncheckedStatus } from '../cluster/rules.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
+import { isAddonAlert, judgeAddon, judgeInstallation } from '../member/addon.ts';
 import { compareVersions, judgePause, judgeVersions, ROLLBACK_NOTE, upgradeSteps } from './rules.ts';
 
 const FIRST_WITH_METRICS = '0.2.0';
@@ -38,7 +39,7 @@ export async function checkClusterUpgrade(ports: UpgradePorts): Promise<Diagnosi
 			running.includes(member) ? checkFlags(member, ports) : notChecked(titleOf(member), 'its flags were not checked: it is down'),
 		),
 	);
-	const critical = alerts.filter(({ severity }) => severity === 'critical').map((alert) => alertToFinding(alert, members));
+	const critical = alerts.filter((alert) => alert.severity === 'critical' && !isAddonAlert(alert)).map((alert) => alertToFinding(alert, members));
 	const { protocols, problems } = await readProtocols(running, ports);
 	const lacksMetrics = members.every(({ state: own }) => own !== null && compareVersions(own.version, FIRST_WITH_METRICS) < 0);
 	const isUnknown = protocols === null && !lacksMetrics;
@@ -49,6 +50,9 @@ export async function checkClusterUpgrade(ports: UpgradePorts): Promise<Diagnosi
 		...combined(
 			checked([...critical, ...judgeVersions(state), ...judgePause(state)]),
 			...members.filter(({ state: own }) => own === null).map(uncheckedStatus),
+			judgeInstallation(),
+			// The upgrade replaces the addon of a member that does not report it.
+			checked(members.flatMap((member) => judgeAddon(member).findings)),
 			...flags,
 			isUnknown
 				? notChecked('', `the cluster version and a pending downgrade were not checked: ${problems.join('; ') || 'no member responds'}`)

@@ -10,6 +10,7 @@ import type { Environment } from '../../../config/read-environment.ts';
 import { inspectDirectory } from '../../../storage/data-dir/data-directory.ts';
 import { planWal, type WalRequest } from '../../../storage/data-dir/wal-plan.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
+import { judgeInstallation } from '../member/addon.ts';
 import { diskFacts } from '../member/machine.ts';
 import { judgeDisk } from '../unstarted/directory.ts';
 import { findingsOf } from '../unstarted/fatal-finding.ts';
@@ -39,7 +40,7 @@ export async function checkMemberUpgrade(argv: readonly string[], environment: E
 		data = planFor(member, plan);
 	});
 	const disk = isAbsent(dataDir) ? PASSED : judgeDisk(name, dataDir, diskFacts(dataDir, -1));
-	return { seen, ...combined(checked([...ignored, ...refusals]), data, disk), plan };
+	return { seen, ...combined(judgeInstallation(), checked([...ignored, ...refusals]), data, disk), plan };
 }
 
 function withoutEffect(where: string, line: string): Finding {

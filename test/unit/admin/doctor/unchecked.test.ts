@@ -59,7 +59,7 @@ function portsOf(changes: Changes): ClusterPorts {
 	const { version = QUORATE_VERSION, endpoints = ['http://a1.test'], statusOf = () => 200 } = changes;
 	const members = IDS.map((id) => {
 		const healthy = { id, version, role: id === 'a1' ? 'leader' : 'follower', electionMs: 1_000, revision: 5, links: [], progress: [] };
-		const state = { ...healthy, cpuWaitMs: 0.1, isAddonPatched: true, metrics: fsyncs(0.001), ...(id === 'a1' ? changes.state : {}) };
+		const state = { ...healthy, cpuWaitMs: 0.1, addonRemedy: null, metrics: fsyncs(0.001), ...(id === 'a1' ? changes.state : {}) };
 		const urls = { peerUrls: [`http://${id}.test:2380`], clientUrls: [`http://${id}.test`] };
 		return { id, name: id, ...urls, isStale: false, ageMs: 0, state: id === 'a1' && changes.state === null ? null : state };
 	});
@@ -94,6 +94,7 @@ const DOCTOR: readonly (readonly [string, Changes, RegExp])[] = [
 	['an unreadable token key', { facts: { security: { ...SECURITY, tokenKey: 'RS256 with an unreadable key' } } }, /^a1: its --auth-token key/],
 	['an option that 0.1.0 does not report', { facts: { options: {}, security: undefined } }, /^a1: .*not compared: --cors$/],
 	['an option of a later release', { facts: { options: { later: '1' } } }, /cannot compare these options: --later$/],
+	['the LMDB addon of an earlier release', { state: { addonRemedy: undefined } }, /^a1: .*patched LMDB addon/],
 	['a missing fsync metric', { state: { metrics: [] } }, /^a1: its disk latency was not checked/],
 	['the disk of a member that is short of CPU', { state: { isShortOfCpu: true, metrics: fsyncs(1) } }, /^a1: its disk latency cannot be measured/],
 	['an unknown wait for a CPU', { state: { cpuWaitMs: undefined } }, /^a1: .*whether it is short of CPU$/],
