@@ -13,7 +13,7 @@ interface Sample {
 }
 
 /** A member is short of CPU from this mean wait on. On a machine with idle CPUs, the wait is well under a millisecond. */
-export const SHORTAGE_MILLISECONDS = 5;
+export const SHORTAGE_MILLISECONDS = 2;
 /** The same window as for the fsync latency in slow-causes.ts. */
 const WINDOW_MILLISECONDS = 5_000;
 const NANOSECONDS_PER_MILLISECOND = 1_000_000;
