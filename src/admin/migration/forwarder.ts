@@ -141,6 +141,9 @@ export class Forwarder implements Router {
 		const isHeld = (): boolean => local.migration?.phase === 'fencing' || local.migration?.phase === 'sealing';
 		let code = CODES.source_unavailable.code;
 		for (let left = this.#requestMilliseconds; left > 0; left = deadline - performance.now()) {
+			if (left < this.#requestMilliseconds && write.clientCall?.isOver === true) {
+				return failure(CODES.timeout.code);
+			}
 			const source = clients();
 			if (isWritable(local.migration) || isUnusable(local.migration)) {
 				return isWritable(local.migration) ? null : failure(CODES.migration_incomplete.code);

@@ -29,6 +29,8 @@ export interface Write {
 	readonly kind: CommandKind;
 	readonly body: Uint8Array;
 	readonly identity: Identity;
+	/** The write is not held or retried once this call is over. */
+	readonly clientCall?: ProposalDone['clientCall'];
 }
 
 /** The promises never reject. A result of null means that the cutover has happened, so that this cluster must serve the request itself. */
@@ -94,7 +96,7 @@ export class MigratingWorker implements ApiWorker {
 			return;
 		}
 		void this.#router()
-			.then((router) => router.write(write))
+			.then((router) => router.write({ ...write, clientCall: done.clientCall }))
 			.then((result) => (result === null ? this.#real.propose(write.kind, write.body, done, write.identity) : done(result.code, result.response)));
 	}
 

@@ -51,3 +51,16 @@ for (const [phase, code] of [
 		assert.equal((await new Forwarder({ requestMilliseconds: 5_000 }, ports).lease(7n, true)).code, code);
 	});
 }
+
+test('a write that the source did not receive is not sent again once its client has given up', async () => {
+	let attempts = 0;
+	const unary = async () => {
+		attempts += 1;
+		throw new RpcError(GRPC.unavailable, 'connection refused', 'unsent');
+	};
+	const { engine } = new MigratingStore();
+	const local = { migration: { phase: 'following' }, revision: 1, read: (work) => engine.read(work), until: async () => true };
+	const forwarder = new Forwarder({ requestMilliseconds: 500 }, { local, clients: () => ({ anonymous: { channel: { unary } } }), term: () => 1 });
+	await forwarder.write({ kind: COMMAND_KIND.put, body: new Uint8Array(0), identity: { sourceToken: 'token' }, clientCall: { isOver: true } });
+	assert.equal(attempts, 1);
+});
