@@ -15,8 +15,21 @@ export const MIGRATION_ROWS = {
 	'migration-faults': {
 		shows:
 			'kills and partitions in each phase of a migration never leave two writable stores; differences, compactions and restores of etcd are handled',
-		files: ['test/proofs/migration-faults.test.ts', 'test/cluster/migration-recovery.test.ts', 'test/cluster/migration-operations.test.ts'],
+		files: [
+			'test/proofs/migration-faults.test.ts',
+			'test/proofs/migration-catch-up.test.ts',
+			'test/cluster/migration-recovery.test.ts',
+			'test/cluster/migration-operations.test.ts',
+		],
 		environment: { ETCD_VERSIONS },
+		inBothPlacements: true,
+		programs: [GO],
+	},
+	'migration-sources': {
+		shows:
+			'etcd clusters with a past (restores, upgrades, replaced members, the flags of k3s) are migrated through a mass deletion and a mass lease expiry',
+		files: ['test/proofs/migration-sources.test.ts'],
+		environment: {},
 		inBothPlacements: true,
 		programs: [GO],
 	},

@@ -162,9 +162,11 @@ export class Follower {
 			throw new NeedsSnapshot(`etcd's watch went from revision ${position.main} to ${main}`);
 		}
 		const sub = main === position.main ? position.sub + 1 : 0;
-		Object.assign(position, { main, sub });
+		position.main = main;
+		position.sub = sub;
 		if (main > accepted.main || (main === accepted.main && sub > accepted.sub)) {
-			Object.assign(accepted, position);
+			accepted.main = main;
+			accepted.sub = sub;
 			this.#batches.add({ main, sub, tombstone, kv });
 		}
 	}

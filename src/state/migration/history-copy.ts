@@ -4,6 +4,7 @@
  *   main u48 | sub u32 | tombstone u8 | length u32 | mvccpb.KeyValue
  */
 import { assert } from '../../base/assert.ts';
+import { ByteArena } from '../../base/byte-arena.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
@@ -23,11 +24,12 @@ const SUB_AT = 6;
 const TOMBSTONE_AT = 10;
 const LENGTH_AT = 11;
 const HEADER_BYTES = 15;
+const arena = new ByteArena(2 ** 14);
 const encoder = new TextEncoder();
 
 export function encodeRecord({ main, sub, tombstone, kv }: NewRecord): Uint8Array {
 	const length = keyValueSize(kv);
-	const bytes = new Uint8Array(HEADER_BYTES + length);
+	const bytes = arena.take(HEADER_BYTES + length);
 	writeUint48(bytes, 0, main);
 	writeUint32(bytes, SUB_AT, sub);
 	bytes[TOMBSTONE_AT] = tombstone ? 1 : 0;

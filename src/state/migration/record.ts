@@ -156,6 +156,7 @@ export function warningsOf({ phase, source, fences, problem, report }: Migration
 	const silence = `etcd does not respond (${problem}), so its leases cannot expire here: once etcd is stopped, run quorate migrate finish`;
 	return [
 		...(authBypass === '' ? [] : [`${authBypass}: keep etcd stopped or isolated after the cutover`]),
+		...(phase === 'done' ? [] : (report.uncompared ?? [])).map((text) => `a member's hash was not compared: ${text}`),
 		...(phase !== 'switched' ? [] : problem === '' ? (report.leaseWarnings ?? []) : [silence]),
 	];
 }

@@ -5,6 +5,7 @@ import { compareHashes } from '../../../../src/admin/migration/comparison.ts';
 import { OtherMembers } from '../../../../src/admin/migration/other-members.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
+import { warningsOf } from '../../../../src/state/migration/record.ts';
 import { MigratingStore } from '../../state/migration/store.ts';
 
 const GIGABYTE = 1e9;
@@ -38,7 +39,7 @@ async function compare({ bytesInUse = GIGABYTE, endpoints = 'abc', leader = 'a',
 		peerHashes: async () => peers,
 	};
 	const found = await compareHashes(session, { whileBlocked: (_, work) => work() });
-	return { calls: calls.join(' '), difference: found?.difference, uncompared: store.migration.report.uncompared };
+	return { calls: calls.join(' '), difference: found?.difference, warnings: warningsOf(store.migration) };
 }
 
 const CASES = [
@@ -61,7 +62,8 @@ for (const [name, options, expected] of [
 	["etcd's leader", { ttl: 10, leader: 'c' }, 'etcd at c is the leader, and its hash could make leases expire'],
 	["etcd's leader as the session's member", { ttl: 10 }, 'etcd at a is the leader, and its hash could make leases expire'],
 ] as const) {
-	test(`comparison: ${name} is reported as not compared`, async () => assert.deepEqual((await compare(options)).uncompared, [expected]));
+	test(`comparison: ${name} is reported as not compared`, async () =>
+		assert.deepEqual((await compare(options)).warnings, [`a member's hash was not compared: ${expected}`]));
 }
 
 test('comparison: a member of etcd that responds but returns no hash blocks the cutover', async () => {
