@@ -13,6 +13,7 @@ import { AS_USER, makeProject, shell } from '../support/user-shell.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const NPM_VERSIONS = ['10.9.11', '11.19.1'];
+const NO_COMPILER = 'CC=/nonexistent/cc CXX=/nonexistent/c++';
 const PUT_AND_WATCH = `
 import { Client } from 'quorate/client';
 const client = new Client({ endpoints: [process.argv[2]] });
@@ -76,6 +77,16 @@ function testsWith(version: string): void {
 		});
 	}
 
+	test(`npm ${version}: without a compiler, the tarball serves with the patched addon`, async (t) => {
+		const prefix = newProject(t);
+		await withNpm(`${NO_COMPILER} npm install -g --prefix '${prefix}' ./quorate-*.tgz`, packed);
+		await expectToServe(globalIn(prefix));
+	});
+
+	if (version === NPM_VERSIONS.at(-1)) {
+		testsWithoutCompiler(withNpm);
+	}
+
 	// npm 10 fails with ENOTEMPTY before it runs any script of the package.
 	const canReplace = !version.startsWith('10.');
 	test(`npm ${version}: install -g git+URL over an installation ${canReplace ? 'replaces it' : 'fails and leaves it intact'}`, async (t) => {
@@ -85,6 +96,35 @@ function testsWith(version: string): void {
 		await (canReplace ? installing : assert.rejects(installing, /ENOTEMPTY/));
 		await expectToServe(globalIn(prefix));
 	});
+}
+
+function testsWithoutCompiler(withNpm: (script: string, cwd: string) => Promise<string>): void {
+	const ways = {
+		'a checkout': (prefix) => [
+			`git clone --quiet '${repository}' checkout && cd checkout && npm install`,
+			`${prefix}/checkout/dist/src/cli/launcher.js`,
+		],
+		'install -g git+URL': (prefix) => [`npm install -g --prefix '${prefix}' ${url}`, globalIn(prefix).command],
+		'install git+URL': (prefix) => [`npm install ${url}`, join(prefix, 'node_modules/.bin/quorate')],
+	};
+	for (const [title, way] of Object.entries(ways)) {
+		test(`without a compiler, a member from ${title} refuses to start, and prints a command that fixes it`, async (t) => {
+			const prefix = newProject(t);
+			const [install, command] = way(prefix);
+			await withNpm(`export ${NO_COMPILER}; ${install}`, prefix);
+			const refusal = await shell(`node '${command}' --data-dir data 2>&1 || echo "exit code $?"`, { cwd: prefix });
+			assert.match(refusal, /exit code 1$/m);
+			await withNpm(/npm run addon --prefix '[^']+'/.exec(refusal)[0], work);
+			const member = await startMember({ wrap: asUser('node', command) });
+			member.client.close();
+			await member.stop();
+		});
+	}
+}
+
+/** Returns a `wrap` option that runs a member with this command. */
+function asUser(...command: readonly string[]) {
+	return (_: string, args: readonly string[]) => ({ command: 'env', args: [...AS_USER, ...command, ...args.filter((arg) => /^--.*=/.test(arg))] });
 }
 
 interface Installation {
@@ -112,9 +152,9 @@ async function expectToServe({ directory, command }: Installation): Promise<void
 		paths.filter((path) => !realpathSync(path).startsWith(inside)),
 		[],
 	);
-	const wrap = (_: string, args: readonly string[]) => ({ command: 'env', args: [...AS_USER, command, ...args.filter((arg) => /^--.*=/.test(arg))] });
-	const member = await startMember({ wrap });
+	const member = await startMember({ wrap: asUser(command) });
 	try {
+		assert.match(await (await fetch(`${member.clientUrl}/metrics`)).text(), /^quorate_lmdb_addon_patched 1$/m);
 		writeFileSync(join(directory, 'app.mjs'), PUT_AND_WATCH);
 		assert.equal(await shell(`node app.mjs ${member.clientUrl}`, { cwd: directory }), 'hello\n');
 		assert.equal(await shell(`'${command}' ctl --endpoints ${member.clientUrl} get greeting`), 'greeting\nhello\n');

@@ -14,6 +14,15 @@ export const PACKAGE_ROWS = {
 		environment: {},
 		programs: ['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program })),
 	},
+	arm64: {
+		shows: 'the arm64 archive and npm tarball in packages/ run under QEMU with the patched addon, and lose no write when killed under load',
+		files: ['test/proofs/arm64.test.ts'],
+		environment: {},
+		programs: [
+			{ program: 'qemu-aarch64', arguments: ['--version'], package: 'qemu-user' },
+			{ program: 'aarch64-linux-gnu-g++', arguments: ['--version'], package: 'g++-aarch64-linux-gnu' },
+		],
+	},
 	'npm-install': {
 		shows:
 			'with npm 10 and 11, installations from a Git URL (global and into a project) and from the tarball (with and without install scripts) serve a put and a watch',
