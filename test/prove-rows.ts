@@ -86,6 +86,11 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/compat/rolling.test.ts'],
 		environment: { ROUNDS: '3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 	},
+	'mixed-c930bd53': {
+		shows: 'the same as mixed-versions, with commit c930bd53',
+		files: ['test/compat/rolling.test.ts'],
+		environment: { RELEASE: 'c930bd53', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+	},
 	downgrade: {
 		shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
 		files: ['test/compat/upgrades-page.test.ts'],

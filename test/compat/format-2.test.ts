@@ -1,5 +1,5 @@
 /**
- * Checks that this build reads the compressed values written by commit 54acdbee, the first with data format 2 (docs/how-to/upgrades.md). The sample is
+ * Checks that this build reads the compressed values written by commit 54acdbee, an early build with data format 2. The sample is
  * the data directory of a member that was killed after PUTS puts. Its first values were compressed without a dictionary, and the others with one.
  */
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 /**
- * Rolling upgrade and downgrade between release 0.1.0 (commit 97e76144) and this build, under load. Each version leads and sends snapshots to the
+ * Rolling upgrade and downgrade between an earlier release (RELEASE) and this build, under load. Each version leads and sends snapshots to the
  * other. ROUNDS is the number of cycles, PUTS the number of puts between two steps, and PLACEMENTS the placements to test.
  */
 import assert from 'node:assert/strict';
@@ -18,7 +18,8 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const PUTS = Number(process.env['PUTS'] ?? 20);
 /** An empty entry uses the default placement of the tests. */
 const PLACEMENTS = (process.env['PLACEMENTS'] ?? '').split(',');
-const OLD: Release = '97e76144';
+const OLD = (process.env['RELEASE'] ?? '97e76144') as Release;
+const OLD_PROTOCOL = { '97e76144': 2, c930bd53: 5 }[OLD];
 const FLAGS = { 'snapshot-count': '100', 'snapshot-catchup-entries': '100', 'corrupt-check-time': '2s' };
 
 class Roll {
@@ -76,15 +77,15 @@ class Roll {
 async function rollForwardAndBack(roll: Roll, [m1, m2, m3]: readonly Member[]): Promise<void> {
 	assert.ok(m1 !== undefined && m2 !== undefined && m3 !== undefined, 'three members');
 	await roll.switchTo(m1, 'current');
-	await roll.assertVersion(m1, 2);
+	await roll.assertVersion(m1, OLD_PROTOCOL);
 	await roll.sendSnapshot(m2, m1);
-	await roll.assertVersion(m1, 2);
+	await roll.assertVersion(m1, OLD_PROTOCOL);
 	await roll.sendSnapshot(m1, m3);
 	await roll.switchTo(m2, 'current');
 	await roll.switchTo(m3, 'current');
 	await roll.assertVersion(m3, PROTOCOL_VERSION);
 	await roll.switchTo(m1, OLD);
-	await roll.assertVersion(m2, 2);
+	await roll.assertVersion(m2, OLD_PROTOCOL);
 	await roll.switchTo(m2, OLD);
 	await roll.switchTo(m3, OLD);
 }
@@ -101,7 +102,7 @@ async function assertEqualFullHashes({ members }: Cluster): Promise<void> {
 }
 
 for (const placement of PLACEMENTS) {
-	test(`compat: rolling: forward from 0.1.0 and back under load, nothing is lost and no member exits ${placement}`.trim(), async () => {
+	test(`compat: rolling: forward from ${OLD} and back under load, nothing is lost and no member exits ${placement}`.trim(), async () => {
 		const installations = await Installations.of({ m1: OLD, m2: OLD, m3: OLD });
 		await withCluster(3, { flags: { ...FLAGS, ...(placement === '' ? {} : { placement }) }, wrap: installations.wrap }, async (cluster) => {
 			const { members } = cluster;

@@ -12,7 +12,7 @@ import { eventually } from './eventually.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'current';
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | 'current';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
@@ -22,6 +22,7 @@ const BUILD_MS = 10 * 60_000;
 const BUILD_STEPS = {
 	'9ac9c4e': 'node src/rpc/proto/generate.mjs && tsc -p tsconfig.build.json --noCheck && node src/rpc/proto/copy-generated.mjs',
 	'97e76144': 'node src/rpc/proto/generate.mjs && node src/cli/bundle.mjs',
+	c930bd53: 'node src/protocol/etcdpb/proto/generate.mjs && node src/cli/bundle.mjs',
 } as const;
 
 /** Returns the command that runs a member of the release. The release is built once per checkout, in the temporary directory. */
