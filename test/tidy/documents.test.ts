@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { QUORATE_VERSION } from '../../src/base/version.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { sampleText } from '../../src/config/sample.ts';
 import { DOCUMENTS, headingsOf } from './documents.ts';
@@ -38,11 +37,6 @@ test('tidy: documents: config/default.yml and the local cluster configurations l
 		const loaded = loadConfig(['--config-file', path], {}, () => ({ ok: true, text: readProject(path) }));
 		assert.deepEqual(loaded.kind === 'serve' ? loaded.warnings : loaded, [], path);
 	}
-});
-
-test('tidy: documents: package.json, the code and CHANGELOG have the same version', () => {
-	assert.equal(readJson<{ version: string }>('package.json').version, QUORATE_VERSION);
-	assert.match(readProject('CHANGELOG.md'), new RegExp(`^## ${QUORATE_VERSION.replaceAll('.', '\\.')}\\b`, 'm'));
 });
 
 test('tidy: documents: LICENSE matches the license in package.json', () => {

@@ -84,6 +84,9 @@ export function filesOfRelease(root: string, version: string): ReadonlyMap<strin
 	if (!UNRELEASED.test(changelog) && !canPromote) {
 		throw new Error('CHANGELOG.md has no section "## Unreleased": describe the changes first');
 	}
+	if (!read('docs/how-to/upgrades.md').includes(`\n| ${withoutSuffix(version)} |`)) {
+		throw new Error(`the table in docs/how-to/upgrades.md has no row for ${withoutSuffix(version)}: add its protocol version and formats`);
+	}
 	const heading = UNRELEASED.test(changelog) ? UNRELEASED : `## ${current}`;
 	return new Map([...filesWithVersion(root, version), ['CHANGELOG.md', changelog.replace(heading, `## ${version}`)]]);
 }

@@ -11,6 +11,7 @@ const FILES = {
 	'package.json': '{ "name": "quorate", "version": "1.2.0" }\n',
 	'src/base/version.ts': "export const QUORATE_VERSION = '1.2.0';\nconst FIRST_RELEASES = ['1.0.0'] as const;\n",
 	'CHANGELOG.md': '## Unreleased\n\n## 1.2.0\n',
+	'docs/how-to/upgrades.md': '| Release |\n| 1.3.0 |\n',
 	'docs/install.md': 'quorate_1.2.0_amd64.deb quorate-1.2.0-linux-x64.tar.gz quorate:1.2.0, since quorate 1.2.0\n',
 };
 const SETTINGS = { 'user.name': 'Git User', 'user.email': 'git@example.org', 'commit.gpgSign': 'false', 'tag.gpgSign': 'false' };
@@ -98,6 +99,7 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
 	'an existing tag': { change: (root) => git(root, 'tag', 'v1.3.0'), message: /v1\.3\.0 already exists/ },
 	'a detached HEAD': { change: (root) => git(root, 'checkout', '--detach'), message: /detached/ },
 	'a changelog without new changes': { files: { 'CHANGELOG.md': '## 1.2.0\n' }, message: /no section "## Unreleased"/ },
+	'a version that the upgrade table lacks': { version: '1.4.0', message: /has no row for 1\.4\.0/ },
 	'a local mail address': { environment: { DEBEMAIL: 'root@localhost' }, message: /set DEBEMAIL/ },
 	'a version other than the one that the feature gates name': {
 		files: { 'src/base/version.ts': "const FIRST_RELEASES = ['1.0.0', '2.0.0'] as const;\n" },
