@@ -15,6 +15,6 @@ export function checkLmdbAddon({ unsafeAllowUnpatchedLmdb }: Pick<Config, 'unsaf
 	}
 	throw new FatalError(
 		'bad_config',
-		`${cause}, and the published binary can corrupt a store of any size. To fix this, ${addonRemedy()} (to start anyway, set --unsafe-allow-unpatched-lmdb)`,
+		`${cause}, and the published binary can corrupt the store. To fix this, ${addonRemedy()} (to start anyway, set --unsafe-allow-unpatched-lmdb)`,
 	);
 }
