@@ -11,7 +11,17 @@ import { makeProject, shell } from '../support/user-shell.ts';
 
 const PACKAGE = fileURLToPath(new URL(`../../packages/quorate-${QUORATE_VERSION}`, import.meta.url));
 /** The cross compiler's packages provide the C libraries. */
-const QEMU = ['-L', '/usr/aarch64-linux-gnu'];
+const QEMU = ['qemu-aarch64', '-U', 'LD_PRELOAD', '-L', '/usr/aarch64-linux-gnu'];
+/**
+ * Debian 12's QEMU fails with ENOMEM to map a file at a size above the machine's memory, as LMDB does. This library is preloaded into QEMU itself,
+ * so that the kernel reserves no memory for its mappings.
+ */
+const NO_RESERVE = `#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+void *mmap64(void *at, size_t size, int protection, int flags, int file, off_t offset) {
+	return (void *)syscall(SYS_mmap, at, size, protection, flags | MAP_NORESERVE, file, offset);
+}`;
 const INSTALLATIONS = {
 	archive: {
 		install: `tar --extract --file '${PACKAGE}-linux-arm64.tar.gz'`,
@@ -31,12 +41,13 @@ for (const [title, { install, node, launcher, placement }] of Object.entries(INS
 	test(`arm64: the ${title} serves the README's commands, and loses no acknowledged write in a kill`, async () => {
 		const cwd = makeProject();
 		await shell(install, { cwd });
+		await shell(`echo '${NO_RESERVE}' | cc -x c -shared -fPIC -o no-reserve.so -`, { cwd });
 		const program = (await shell(`echo ${node} ${launcher}`, { cwd })).trim().split(' ');
 		const member = await startMember({
 			flags: { placement },
 			wrap: (_, args) => ({
-				command: 'qemu-aarch64',
-				args: [...QEMU, ...program.map((path) => join(cwd, path)), ...args.filter((arg) => /^--.*=/.test(arg))],
+				command: 'env',
+				args: [`LD_PRELOAD=${cwd}/no-reserve.so`, ...QEMU, ...program.map((path) => join(cwd, path)), ...args.filter((arg) => /^--.*=/.test(arg))],
 			}),
 		});
 		const url = member.clientUrl;
