@@ -164,23 +164,30 @@ class Draft {
 			if (op.request_delete_range) {
 				return this.remove(op.request_delete_range);
 			}
+			if (op.request_txn) {
+				return this.txn(op.request_txn);
+			}
 			const kvs = select(this.keys, op.request_range ?? {});
 			return `range ${kvs.length} ${formatKvs(kvs)}`;
 		});
 		return `${succeeded} [${results.join('; ')}]`;
 	}
 
+	/** A comparison must hold for every key in its range. An empty range is compared like one missing key. */
 	#holds(compare: etcdserverpb.Compare.$Properties): boolean {
-		const kv = this.keys.get(textOf(compare.key));
-		if (compare.target === 3) {
-			return kv !== undefined && kv.value === textOf(compare.value);
-		}
-		if (compare.target === 1) {
-			return (kv?.create ?? 0) === numberOf(compare.create_revision);
-		}
-		const [held, wanted] = compare.target === 2 ? [kv?.mod ?? 0, numberOf(compare.mod_revision)] : [kv?.version ?? 0, numberOf(compare.version)];
-		return compare.result === 1 ? held > wanted : compare.result === 2 ? held < wanted : held === wanted;
+		const kvs = select(this.keys, compare);
+		return kvs.length === 0 ? holdsFor(undefined, compare) : kvs.every((kv) => holdsFor(kv, compare));
 	}
+}
+
+function holdsFor(kv: Kv | undefined, compare: etcdserverpb.Compare.$Properties): boolean {
+	const target = compare.target ?? 0;
+	if (target === 3) {
+		return kv !== undefined && kv.value === textOf(compare.value);
+	}
+	const held = [kv?.version, kv?.create, kv?.mod][target] ?? 0;
+	const wanted = numberOf([compare.version, compare.create_revision, compare.mod_revision][target]);
+	return compare.result === 1 ? held > wanted : compare.result === 2 ? held < wanted : held === wanted;
 }
 
 export function select(keys: Keys, { key, range_end }: KeyRange): Kv[] {
