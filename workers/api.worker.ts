@@ -116,6 +116,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		executor,
 		readers,
 		logger,
+		clock: processClock,
 		announceServing,
 		freeBytes: () => readers.sizes().freeBytes,
 		onCommitted: () => migration.refresh(),
@@ -136,7 +137,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	const slow = await openSlowCalls(config, parts, workers);
 	const states = () => ({ backups: backupManager?.state ?? null, overload: frontEnd?.overload() ?? null });
 	const activity = (): Activity => ({ ...slow.activity(), callers: shared.callers.totals(), ...states() });
-	const opened = openDashboard(dashboardOptions(config, self), {
+	dashboard = openDashboard(dashboardOptions(config, self), {
 		...shared,
 		worker: actor,
 		activity: workers.query('activity', activity),
@@ -145,14 +146,13 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		fetchReport: (member) => callPeer(STATE, {}, addresseeOf(member), STATE_MILLISECONDS),
 		fetchRttHistory: (member) => callPeer(RTT_HISTORY, {}, addresseeOf(member), PEER_QUERY_MILLISECONDS),
 	});
-	dashboard = opened;
 	const backups = await openBackupRoutes(config, { backupManager, actor, workers });
 	const otherRoutes = [slow.route, openVars(self, actor), openFacts(config, self, readers), logLevelRoute(setLogLevel), ...backups, ...v2];
 	const options = { ...frontEndOptions(config, self, workerId), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: tls };
 	const accept = async (): Promise<void> => {
 		periodicTasks.begin();
 		migration.refresh();
-		const routes = [...opened.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(requestProfile)] : [])];
+		const routes = [...dashboard.routes, ...otherRoutes, ...(config.enablePprof ? [pprofRoute(requestProfile)] : [])];
 		const ports = { worker: actor, account, ...shared, changes, snapshots, logger, watchCalls: slow.watch, routes, workers, clock: processClock };
 		await claimSharedPorts(config, workerId);
 		frontEnd = logServing(await openApiFrontEnd(options, { ...ports, migration }), workerId, logger);
@@ -175,7 +175,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		afterIteration: null,
 		accept,
 		leave: periodicTasks.leave,
-		stopAccepting: () => stopAccepting(opened, frontEnd),
+		stopAccepting: () => stopAccepting(dashboard, frontEnd),
 		close,
 	};
 };

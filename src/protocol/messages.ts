@@ -39,6 +39,7 @@ type Input<K extends RaftInput['kind']> = Extract<RaftInput, { readonly kind: K 
 export type Propose = Input<'propose'>;
 /** The response is `read_granted` or `refused`. An API worker sends one per iteration, for all its waiting reads. */
 export type ReadIndex = Input<'read_index'>;
+export type Resend = Input<'resend'>;
 /** Transfers leadership to `target`, or to the best successor if `target` is NO_MEMBER. Success shows up only as a `role_changed` message. */
 export interface TransferLeader {
 	readonly kind: 'transfer_leader';
@@ -59,6 +60,10 @@ export interface ReadGranted {
 	readonly kind: 'read_granted';
 	readonly requestId: RequestId;
 	readonly index: Index;
+}
+/** The connection to the leader was established again. Proposals that were forwarded before may have been lost. */
+export interface LeaderReconnected {
+	readonly kind: 'leader_reconnected';
 }
 /** Sent to all API and watch workers, the store and the peer actor when the role, term or leader changes. */
 export interface RoleChanged extends RaftRole {
@@ -170,6 +175,7 @@ export interface Tuned {
 	readonly electionMilliseconds: number;
 }
 export type Checkpointed = Input<'checkpointed'>;
+export type WatchersChanged = Input<'watchers_changed'>;
 export type Restored = Input<'restored'>;
 export type RestoreFailed = Input<'restore_failed'>;
 
@@ -195,31 +201,6 @@ export interface AwaitStore {
 	readonly index: Index;
 	/** One key per read, or null unless every read is a single-key get. */
 	readonly keys: readonly Uint8Array[] | null;
-}
-
-// ---- api, peer -> store
-
-/** Renews leases, or queries their remaining TTL. Only the leader's lessor can serve it. The response is `lease_response`. */
-export interface LeaseRequestMessage {
-	readonly kind: 'lease_request';
-	readonly requestId: RequestId;
-	readonly by: 'api' | 'peer';
-	/** int64. */
-	readonly ids: readonly bigint[];
-	readonly renew: boolean;
-}
-
-// ---- store -> api, peer
-
-/** One array element per requested lease, or none if `code` is not 0. On `not_leader`, retry at the current leader. */
-export interface LeaseResponseMessage {
-	readonly kind: 'lease_response';
-	readonly requestId: RequestId;
-	readonly code: number;
-	/** Remaining TTL in seconds. */
-	readonly remaining: readonly number[];
-	/** Granted TTL in seconds, or 0 if the lease does not exist. */
-	readonly granted: readonly number[];
 }
 
 // ---- store -> api
@@ -332,6 +313,7 @@ export interface Received {
 	readonly from: Slot;
 	readonly bytes: Uint8Array;
 }
+export type LinkUp = Input<'link_up'>;
 export type LinkDown = Input<'link_down'>;
 export type Unreachable = Input<'unreachable'>;
 export interface RttMeasured {

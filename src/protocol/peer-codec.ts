@@ -45,6 +45,8 @@ const KINDS: { readonly [K in PeerMessage['kind']]: { readonly tag: number; read
 		committed: { tag: 15, fields: { index: 6, entryTerm: 6 } },
 		timing_request: { tag: 16, fields: { stamp: 6 } },
 		timing_reply: { tag: 17, fields: { stamp: 6, silence: 6, fsync: 6, electionTicks: 6 } },
+		heartbeat_status: { tag: 18, fields: { read: 8, match: 6, hasWatchers: 1 } },
+		commit_promise: { tag: 19, fields: { index: 6 } },
 	};
 
 const KIND_BY_TAG = new Map<number, PeerMessage['kind']>(Object.entries(KINDS).map(([kind, { tag }]) => [tag, kind as PeerMessage['kind']]));
@@ -168,6 +170,10 @@ function readMessage(reader: ByteReader, kind: PeerMessage['kind']): PeerMessage
 			return { kind, commit: reader.u48() as Index, read: reader.u64() };
 		case 'heartbeat_reply':
 			return { kind, read: reader.u64() };
+		case 'heartbeat_status':
+			return { kind, read: reader.u64(), match: reader.u48() as Index, hasWatchers: reader.bool() };
+		case 'commit_promise':
+			return { kind, index: reader.u48() as Index };
 		case 'timeout_now':
 			return { kind };
 		case 'forward_propose':

@@ -1,5 +1,6 @@
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
 import type { DiskChanged, QuorumFreeSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
+import type { LeaseRequestMessage, LeaseResponseMessage } from './lease-messages.ts';
 import type * as m from './messages.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
@@ -7,43 +8,54 @@ export interface Routes {
 	readonly api: {
 		readonly raft:
 			| m.Propose
+			| m.Resend
 			| m.ReadIndex
 			| m.TransferLeader
 			| DiskChanged
 			| StoreOverdue
 			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchAcked | m.WatchClose;
-		readonly store:
-			| m.AwaitStore
-			| m.LeaseRequestMessage
-			| m.RevisionPinned
-			| QuorumFreeSpace
-			| StoreMoveSeen
-			| m.Query<'api', 'space' | 'defragment'>;
+		readonly store: m.AwaitStore | LeaseRequestMessage | m.RevisionPinned | QuorumFreeSpace | StoreMoveSeen | m.Query<'api', 'space' | 'defragment'>;
 		readonly peer: DiskChanged | m.Query<'api', 'stats' | 'rtt_history'> | m.QueryResult<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;
 		readonly store: m.Apply | m.WalSynced | m.Restore | m.SpoolSnapshot | m.RoleChanged | m.Refused | m.ReadGranted;
 		readonly peer: m.Send | m.SendReport | m.RoleChanged | m.DiscardSnapshot | m.QueryResult<'progress'>;
-		readonly api: m.Refused | m.ReadGranted | StorageStalled | m.RoleChanged | m.QueryResult<'status' | 'progress' | 'stages' | 'placement'>;
+		readonly api:
+			| m.Refused
+			| m.ReadGranted
+			| m.LeaderReconnected
+			| StorageStalled
+			| m.RoleChanged
+			| m.QueryResult<'status' | 'progress' | 'stages' | 'placement'>;
 		readonly watch: m.RoleChanged;
 	};
 	readonly log: { readonly raft: m.LogOpened | m.Persisted | m.Fetched; readonly peer: m.Send };
 	readonly store: {
-		readonly raft: m.StoreOpened | m.Applied | m.Tuned | m.Checkpointed | m.Restored | m.RestoreFailed | m.MembersChanged | m.Propose | m.ReadIndex;
+		readonly raft:
+			| m.StoreOpened
+			| m.Applied
+			| m.Tuned
+			| m.Checkpointed
+			| m.Restored
+			| m.RestoreFailed
+			| m.MembersChanged
+			| m.WatchersChanged
+			| m.Propose
+			| m.ReadIndex;
 		readonly api:
 			| m.Settled
 			| m.StoreReady
 			| m.MemberStatusChanged
 			| m.TenantsChanged
 			| StoreMoved
-			| m.LeaseResponseMessage
+			| LeaseResponseMessage
 			| m.QueryResult<'space' | 'defragment'>;
 		readonly peer:
 			| m.MembersChanged
 			| m.SnapshotSpooled
-			| m.LeaseResponseMessage
+			| LeaseResponseMessage
 			| m.Query<'store', 'hashes' | 'compaction_hashes'>
 			| m.QueryResult<'hash'>;
 		readonly watch: m.Changed | m.Subscribed | StoreMoved;
@@ -51,6 +63,7 @@ export interface Routes {
 	readonly peer: {
 		readonly raft:
 			| m.Received
+			| m.LinkUp
 			| m.LinkDown
 			| m.Unreachable
 			| m.RttMeasured
@@ -58,7 +71,7 @@ export interface Routes {
 			| m.SnapshotReceived
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
-		readonly store: m.LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
+		readonly store: LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
 	readonly watch: { readonly api: m.WatchResponses; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };

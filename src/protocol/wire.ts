@@ -7,7 +7,8 @@ type Row<M> = { readonly tag: number; readonly fields: readonly Field<M>[] };
 /** The tag and field order of each inter-thread message. Adding a message kind without a row here is a compile error. Tags are never reused. */
 export const WIRE = {
 	propose: { tag: 1, fields: ['onlyTerm', 'requestId', 'entryKind', 'data'] },
-	read_index: { tag: 2, fields: ['requestId'] },
+	read_index: { tag: 2, fields: ['requestId', 'witness'] },
+	resend: { tag: 126, fields: ['requestId', 'entryKind', 'data'] },
 	transfer_leader: { tag: 3, fields: ['target', 'reason'] },
 	refused: { tag: 5, fields: ['requestId', 'code'] },
 	read_granted: { tag: 6, fields: ['requestId', 'index'] },
@@ -37,6 +38,9 @@ export const WIRE = {
 	snapshot_spooled: { tag: 24, fields: ['to', 'index', 'term', 'path', 'ok'] },
 	send: { tag: 25, fields: ['frames'] },
 	received: { tag: 26, fields: ['from', 'bytes'] },
+	link_up: { tag: 127, fields: ['member', 'takesPromises'] },
+	leader_reconnected: { tag: 90, fields: [] },
+	watchers_changed: { tag: 91, fields: ['hasWatchers'] },
 	link_down: { tag: 27, fields: ['member'] },
 	unreachable: { tag: 121, fields: ['member'] },
 	rtt_measured: { tag: 122, fields: ['member', 'milliseconds'] },
@@ -81,7 +85,7 @@ export const WIRE = {
 	watch_acked: { tag: 44, fields: ['workerId', 'streams', 'bytes'] },
 	watch_close: { tag: 45, fields: ['workerId', 'stream'] },
 	watch_responses: { tag: 46, fields: ['streams', 'responses'] },
-	lease_request: { tag: 50, fields: ['requestId', 'by', 'ids', 'renew'] },
+	lease_request: { tag: 50, fields: ['requestId', 'by', 'ids', 'renew', 'witness'] },
 	revision_pinned: { tag: 52, fields: ['workerId', 'oldest'] },
 	query: { tag: 76, fields: ['requestId', 'by', 'topic', 'about'] },
 	query_result: { tag: 77, fields: ['requestId', 'result'] },

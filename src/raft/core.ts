@@ -20,6 +20,7 @@ import { type MemberProgress, progressOf } from './member-progress.ts';
 import { adoptMembership } from './membership.ts';
 import type { PersistBatch, RaftOutput, RaftRole } from './output.ts';
 import type { StartedTransfer } from './placement/report.ts';
+import { commitPromised, isPromiseDue } from './promises.ts';
 import { onPropose, onReadIndex } from './proposals.ts';
 import { onReceived } from './received.ts';
 import { Replica } from './replica.ts';
@@ -29,7 +30,8 @@ import type { Membership } from './state.ts';
 import { onTuned, tickTuning } from './tuning/probes.ts';
 import type { Timing } from './tuning/timing.ts';
 
-type Hint = Extract<RaftInput, { readonly kind: 'notify_commit' | 'link_down' | 'unreachable' | 'priorities' | 'tuned' | 'drain' | 'transfer' }>;
+type HintKind = 'notify_commit' | 'link_up' | 'link_down' | 'unreachable' | 'watchers_changed' | 'priorities' | 'tuned' | 'drain' | 'transfer';
+type Hint = Extract<RaftInput, { readonly kind: HintKind }>;
 
 export interface CoreStatus {
 	readonly term: Term;
@@ -115,14 +117,14 @@ export class RaftCore {
 			return true;
 		}
 		if (state.role !== 'leader') {
-			return state.role !== 'follower' && !ledger.isIdle;
+			return (state.role !== 'follower' || state.promised > log.commit) && !ledger.isIdle;
 		}
 		// The leader's own fsync can advance the commit index only if it is the only voter, or if a follower has persisted more entries.
 		let match = isOnlyVoter ? log.last : 0;
 		for (const progress of state.progress.values()) {
 			match = Math.max(match, progress.match);
 		}
-		return match > log.persisted;
+		return match > log.persisted || (log.last > log.persisted && isPromiseDue(this.#replica, state));
 	}
 
 	/** Returns the replication progress of every member, or null if this member is not the leader. */
@@ -178,8 +180,13 @@ function dispatch(replica: Replica, input: RaftInput): void {
 		case 'propose':
 			onPropose(replica, input);
 			return;
+		case 'resend':
+			if (replica.state.role === 'follower' && replica.leader !== NO_MEMBER) {
+				replica.forwarding.resend(input.requestId, input.entryKind, input.data);
+			}
+			return;
 		case 'read_index':
-			onReadIndex(replica, input.requestId);
+			onReadIndex(replica, input.requestId, input.witness);
 			return;
 		case 'received':
 			onReceived(replica, input.envelope);
@@ -229,6 +236,12 @@ function dispatchHint(replica: Replica, input: Hint): void {
 				replica.state.notifyUpTo = Math.max(replica.state.notifyUpTo, input.upTo) as Index;
 			}
 			return;
+		case 'link_up':
+			onLinkUp(replica, input.member, input.takesPromises);
+			return;
+		case 'watchers_changed':
+			replica.hasWatchers = input.hasWatchers;
+			return;
 		case 'link_down':
 			onLinkDown(replica, input.member);
 			onLeaderLinkDown(replica, input.member);
@@ -256,6 +269,17 @@ function dispatchHint(replica: Replica, input: Hint): void {
 	}
 }
 
+function onLinkUp(replica: Replica, member: Slot, takesPromises: boolean): void {
+	if (takesPromises) {
+		replica.takingPromises.add(member);
+	} else {
+		replica.takingPromises.delete(member);
+	}
+	if (member === replica.leader) {
+		replica.forwarding.retryReads();
+	}
+}
+
 function onTick(replica: Replica): void {
 	replica.ledger.tick();
 	tickTuning(replica);
@@ -280,5 +304,7 @@ function onPersisted(replica: Replica, batch: number, lastIndex: Index, lastTerm
 	onVoteDurable(replica);
 	if (replica.state.role === 'leader') {
 		maybeCommit(replica, replica.state);
+	} else {
+		commitPromised(replica);
 	}
 }

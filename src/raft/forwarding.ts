@@ -1,8 +1,9 @@
 /**
  * Forwards a follower's proposals and ReadIndex requests to the leader, batched into one message of each kind per iteration.
  *
- * A forwarded proposal is never resent. It is either applied, or rejected by the recipient, or its outcome stays unknown. Reads have no side effects
- * and are safe to retry. They are resent if the reply times out, and rejected if the leader changes.
+ * A forwarded proposal is either applied, or rejected by the recipient, or its outcome stays unknown. It is resent only to the same leader in the same
+ * term, under the same sequence number, so that the leader can drop a duplicate. Reads have no side effects and are safe to retry. They are resent if
+ * the reply times out or the connection was lost, and rejected if the leader changes.
  */
 import type { RequestId, Slot, Term } from '../base/brand.ts';
 import { CODES, codeRow } from '../base/error-codes.ts';
@@ -17,6 +18,7 @@ import type { EntryKind } from './state.ts';
 const FORWARDED_MAX = 65_536;
 
 interface Sent {
+	readonly term: Term;
 	readonly sequence: number;
 	/** An element becomes null once its proposal has been rejected. */
 	readonly requestIds: (RequestId | null)[];
@@ -38,6 +40,7 @@ export class Forwarding {
 	#proposals: Uint8Array[] = [];
 	readonly #sent = new Fifo<Sent>();
 	#sentCount = 0;
+	readonly #resends = new Map<RequestId, { readonly kind: EntryKind; readonly data: Uint8Array }>();
 	/** The ID of the last forwarded read. The initial value is random, so that a reply meant for an earlier run of this member cannot match. */
 	#context: number;
 	#readsWaiting: RequestId[] = [];
@@ -57,6 +60,11 @@ export class Forwarding {
 		this.#proposals.push(data);
 	}
 
+	/** The caller supplies the data again, so that it is not kept in memory twice. Has no effect unless the proposal was sent in the current term. */
+	resend(requestId: RequestId, kind: EntryKind, data: Uint8Array): void {
+		this.#resends.set(requestId, { kind, data });
+	}
+
 	read(requestId: RequestId): void {
 		if (this.#readsCount >= READS_PENDING_MAX) {
 			this.#draft.refuse(requestId, CODES.too_many_requests.code);
@@ -68,6 +76,7 @@ export class Forwarding {
 
 	/** Sends the queued proposals and reads to the leader. Called at the end of each iteration. */
 	flush(leader: Slot, term: Term): void {
+		this.#flushResends(leader, term);
 		this.#flushProposals(leader, term);
 		if (this.#readsWaiting.length > 0) {
 			this.#context++;
@@ -78,18 +87,22 @@ export class Forwarding {
 		}
 	}
 
-	/** Retries all reads that have timed out. The retry uses a new context, so that a stale reply cannot match it. */
 	tick(): void {
 		if (this.#readsSent.size === 0) {
 			return;
 		}
 		this.#readsAge++;
 		if (this.#readsAge >= this.#options.readTicks) {
-			for (const requestIds of this.#readsSent.values()) {
-				this.#readsWaiting.push(...requestIds);
-			}
-			this.#readsSent.clear();
+			this.retryReads();
 		}
+	}
+
+	/** The retry uses a new context, so that a stale reply cannot match it. */
+	retryReads(): void {
+		for (const requestIds of this.#readsSent.values()) {
+			this.#readsWaiting.push(...requestIds);
+		}
+		this.#readsSent.clear();
 	}
 
 	/** Rejects unsent proposals and all pending reads. Called when the leader or the term changes. */
@@ -101,6 +114,7 @@ export class Forwarding {
 		this.#requestIds = [];
 		this.#kinds = [];
 		this.#proposals = [];
+		this.#resends.clear();
 		// Sent proposals stay in #sent, because the former leader may still reject them, which proves that they were not appended.
 		for (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {
 			for (const requestId of requestIds) {
@@ -149,6 +163,23 @@ export class Forwarding {
 		}
 	}
 
+	#flushResends(leader: Slot, term: Term): void {
+		if (this.#resends.size === 0) {
+			return;
+		}
+		const { boot } = this.#options;
+		this.#sent.forEach((sent) => {
+			sent.requestIds.forEach((requestId, i) => {
+				const proposal = requestId === null || sent.term !== term ? undefined : this.#resends.get(requestId);
+				if (proposal !== undefined) {
+					const { kind, data } = proposal;
+					this.#draft.send(leader, term, { kind: 'forward_propose', boot, sequence: sent.sequence + i, kinds: [kind], proposals: [data] });
+				}
+			});
+		});
+		this.#resends.clear();
+	}
+
 	#flushProposals(leader: Slot, term: Term): void {
 		let lo = 0;
 		while (lo < this.#proposals.length) {
@@ -165,7 +196,7 @@ export class Forwarding {
 				kinds: this.#kinds.slice(lo, hi),
 				proposals: this.#proposals.slice(lo, hi),
 			});
-			this.#remember(this.#requestIds.slice(lo, hi));
+			this.#remember(term, this.#requestIds.slice(lo, hi));
 			lo = hi;
 		}
 		if (lo > 0) {
@@ -175,52 +206,12 @@ export class Forwarding {
 		}
 	}
 
-	#remember(requestIds: RequestId[]): void {
-		this.#sent.push({ sequence: this.#sequence, requestIds });
+	#remember(term: Term, requestIds: RequestId[]): void {
+		this.#sent.push({ term, sequence: this.#sequence, requestIds });
 		this.#sequence += requestIds.length;
 		this.#sentCount += requestIds.length;
 		while (this.#sentCount > FORWARDED_MAX) {
 			this.#sentCount -= this.#sent.shift()?.requestIds.length ?? this.#sentCount;
-		}
-	}
-}
-
-/** Number of boot IDs (process runs) remembered per member. Messages from older runs can no longer be in flight. */
-const BOOTS_PER_MEMBER_MAX = 8;
-
-/**
- * Deduplicates forwarded proposals on the receiving side. Peer connections preserve order, so a sequence number at or below the highest one seen is a
- * duplicate. A duplicate must be ignored. Rejecting it would be wrong too, because the first copy may have been appended.
- */
-export class ForwardDeduplicator {
-	readonly #highest = new Map<Slot, Map<number, number>>();
-
-	/** Records proposals [sequence, sequence + count) and returns how many at the start of that range are duplicates. */
-	admit(from: Slot, boot: number, sequence: number, count: number): number {
-		const boots = this.#bootsOf(from);
-		const highest = boots.get(boot) ?? 0;
-		const repeated = Math.min(count, Math.max(0, highest + 1 - sequence));
-		if (repeated < count) {
-			boots.set(boot, sequence + count - 1);
-			this.#forgetOldest(boots);
-		}
-		return repeated;
-	}
-
-	#bootsOf(from: Slot): Map<number, number> {
-		const known = this.#highest.get(from);
-		if (known !== undefined) {
-			return known;
-		}
-		const boots = new Map<number, number>();
-		this.#highest.set(from, boots);
-		return boots;
-	}
-
-	#forgetOldest(boots: Map<number, number>): void {
-		const oldest = boots.keys().next();
-		if (boots.size > BOOTS_PER_MEMBER_MAX && oldest.done !== true) {
-			boots.delete(oldest.value);
 		}
 	}
 }

@@ -2,6 +2,7 @@
 import type { Index, RequestId, Slot, Term } from '../base/brand.ts';
 import type { Envelope } from './message.ts';
 import type { TransferReason } from './placement/report.ts';
+import type { Witness } from './reads.ts';
 import type { Entry, EntryKind, Membership } from './state.ts';
 
 export type RaftInput =
@@ -18,8 +19,13 @@ export type RaftInput =
 			readonly entryKind: EntryKind;
 			readonly data: Uint8Array;
 	  }
-	/** ReadIndex: requests the index that a linearizable read must wait for. The result appears in the `granted` or `refused` output. */
-	| { readonly kind: 'read_index'; readonly requestId: RequestId }
+	/** Repeats a proposal that may have been lost with the connection to the leader. It is appended at most once. */
+	| { readonly kind: 'resend'; readonly requestId: RequestId; readonly entryKind: EntryKind; readonly data: Uint8Array }
+	/**
+	 * ReadIndex: requests the index that a linearizable read must wait for. The result appears in the `granted` or `refused` output. A granted index
+	 * may be uncommitted, so a read that still waits for it after a leader change must be repeated.
+	 */
+	| { readonly kind: 'read_index'; readonly requestId: RequestId; readonly witness: Witness | null }
 	/** A message from another member. The core must not throw, whatever the message contains. */
 	| { readonly kind: 'received'; readonly envelope: Envelope }
 	/** The log has fsynced this batch and all earlier ones. `lastIndex` and `lastTerm` echo the batch's last entry, as a consistency check. */
@@ -47,6 +53,10 @@ export type RaftInput =
 	| { readonly kind: 'snapshot_sent'; readonly to: Slot; readonly index: Index; readonly ok: boolean }
 	/** Sends the commit index to followers that still lack it. The caller issues this input shortly after an `unsentCommit` output. */
 	| { readonly kind: 'notify_commit'; readonly upTo: Index }
+	/** A connection to a member was established. `takesPromises` is true if its release understands commit promises. */
+	| { readonly kind: 'link_up'; readonly member: Slot; readonly takesPromises: boolean }
+	/** The first watch on this member has begun, or the last one has ended. */
+	| { readonly kind: 'watchers_changed'; readonly hasWatchers: boolean }
 	/** The connection to a member was lost. This is only a hint to start probing: the member may still be alive. */
 	| { readonly kind: 'link_down'; readonly member: Slot }
 	/** The first redial after a `link_down` has failed, so the member's process has probably ended. */

@@ -2,14 +2,15 @@
 import { type Index, NO_MEMBER, type Slot } from '../base/brand.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { maybeSendTimeoutNow, stepDownNow, tickTransfer } from './leadership-transfer.ts';
-import type { AppendRejected } from './message.ts';
+import type { AppendRejected, HeartbeatReply, HeartbeatStatus } from './message.ts';
 import type { Progress } from './progress.ts';
-import { isVoter, quorumReached } from './quorum.ts';
+import { isQuorumOfTwo, isVoter, quorumReached } from './quorum.ts';
+import type { ReadIndexRequest, Witness } from './reads.ts';
 import type { Replica } from './replica.ts';
 import { maybePaceCatchUp, replicateTo, sendHeartbeat } from './replication.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND } from './state.ts';
-import { becomeFollower, refuseRead } from './transitions.ts';
+import { becomeFollower } from './transitions.ts';
 import { heartbeatTicks, tickTuner } from './tuning/probes.ts';
 
 export function tickLeader(replica: Replica, state: LeaderState): void {
@@ -76,21 +77,45 @@ function beginReadRound(replica: Replica, state: LeaderState): number {
 		return 0;
 	}
 	replica.readRounds++;
-	state.reads.begin(replica.readRounds, replica.log.commit);
+	state.reads.begin(replica.readRounds, commitBound(replica, state));
 	return replica.readRounds;
 }
 
+/** Returns the highest index that any member may have committed so far. */
+function commitBound(replica: Replica, state: LeaderState): Index {
+	let bound: number = replica.log.commit;
+	for (const { promised } of state.progress.values()) {
+		bound = Math.max(bound, promised);
+	}
+	return bound as Index;
+}
+
+/**
+ * Grants the reads whose round a quorum has acknowledged. A round also waits until the leader's commit index covers what the followers may have
+ * committed on a promise: either the promised entries commit, or those followers report their match index. Reads thus never wait for a slow fsync
+ * while the followers respond.
+ */
 export function confirmReads(replica: Replica, state: LeaderState): void {
-	const newest = state.reads.newestContext;
+	const newest = state.reads.openContext;
+	if (newest === 0) {
+		return;
+	}
+	const { commit } = replica.log;
 	const confirmed = quorumReached(replica.membership, (slot) => (slot === replica.self ? newest : (state.progress.get(slot)?.readAcked ?? 0)));
-	state.reads.confirm(confirmed, (request, index) => {
-		if (request.origin === 'local') {
-			replica.draft.grant(request.requestId, index);
-		} else {
-			recordAwaited(state, request.from, index);
-			replica.draft.send(request.from, replica.term, { kind: 'read_reply', context: request.context, index });
-		}
-	});
+	let reported = newest;
+	for (const progress of state.progress.values()) {
+		reported = progress.promised > commit ? Math.min(reported, progress.readAckedWithMatch) : reported;
+	}
+	state.reads.confirm({ confirmed, reported, commit }, (request, index) => grantRead(replica, state, request, index));
+}
+
+function grantRead(replica: Replica, state: LeaderState, request: ReadIndexRequest, index: Index): void {
+	if (request.origin === 'local') {
+		replica.draft.grant(request.requestId, index);
+	} else {
+		recordAwaited(state, request.from, index);
+		replica.draft.send(request.from, replica.term, { kind: 'read_reply', context: request.context, index });
+	}
 }
 
 /** Records that a client of `member` is waiting for the entry at `index` to be applied there. */
@@ -111,6 +136,7 @@ export function maybeCommit(replica: Replica, state: LeaderState): void {
 	if (reached > log.commit && log.termAt(reached) === replica.term) {
 		log.commitTo(reached);
 		state.uncommitted.freeUpTo(reached);
+		confirmReads(replica, state);
 	}
 }
 
@@ -144,10 +170,18 @@ export function onAppendRejected(replica: Replica, state: LeaderState, from: Slo
 	}
 }
 
-export function onHeartbeatReply(replica: Replica, state: LeaderState, from: Slot, read: number): void {
+export function onHeartbeatReply(replica: Replica, state: LeaderState, from: Slot, reply: HeartbeatReply | HeartbeatStatus): void {
 	const progress = markActive(state, from);
+	const { read } = reply;
 	if (progress === null || read > state.reads.newestContext) {
 		return;
+	}
+	if (reply.kind === 'heartbeat_status') {
+		if (reply.match > progress.match) {
+			onAppendAccepted(replica, state, from, reply.match);
+		}
+		progress.hasWatchers = reply.hasWatchers;
+		progress.readAckedWithMatch = Math.max(progress.readAckedWithMatch, read);
 	}
 	if (progress.mayForceAppend && (progress.match < replica.log.last || progress.state.mode === 'probe')) {
 		// The follower is alive but has made no progress since the last heartbeat. Assume that an append or its reply was lost.
@@ -157,10 +191,8 @@ export function onHeartbeatReply(replica: Replica, state: LeaderState, from: Slo
 			progress.state.paused = false;
 		}
 	}
-	if (read > progress.readAcked) {
-		progress.readAcked = read;
-		confirmReads(replica, state);
-	}
+	progress.readAcked = Math.max(progress.readAcked, read);
+	confirmReads(replica, state);
 }
 
 function markActive(state: LeaderState, from: Slot): Progress | null {
@@ -172,10 +204,15 @@ function markActive(state: LeaderState, from: Slot): Progress | null {
 	return progress;
 }
 
-/** Queues a ReadIndex request forwarded by another member. */
-export function readAtLeader(replica: Replica, state: LeaderState, from: Slot, context: number): void {
-	const request = { origin: 'remote', from, context } as const;
-	if (!state.reads.add(request)) {
-		refuseRead(replica, request);
+/**
+ * Queues a ReadIndex request for the next round, or grants it at once if the leader and the witness are a quorum in the current term. Returns false
+ * if too many reads are pending.
+ */
+export function readAtLeader(replica: Replica, state: LeaderState, request: ReadIndexRequest, witness: Witness | null): boolean {
+	const isConfirmed = witness?.term === replica.term && isQuorumOfTwo(replica.membership, [replica.self, witness.member]);
+	if (isConfirmed && replica.log.commit >= state.termStart) {
+		grantRead(replica, state, request, commitBound(replica, state));
+		return true;
 	}
+	return state.reads.add(request);
 }

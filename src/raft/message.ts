@@ -56,11 +56,23 @@ export interface HeartbeatReply {
 	readonly kind: 'heartbeat_reply';
 	readonly read: number;
 }
+/** Replaces HeartbeatReply if the leader understands commit promises. `match` is as in AppendAccepted, or 0 if the sender does not know it. */
+export interface HeartbeatStatus {
+	readonly kind: 'heartbeat_status';
+	readonly read: number;
+	readonly match: Index;
+	readonly hasWatchers: boolean;
+}
+/** The entries up to `index` are committed once the receiver has fsynced them (promises.ts). Valid only in the envelope's term. */
+export interface CommitPromise {
+	readonly kind: 'commit_promise';
+	readonly index: Index;
+}
 /** Makes the target of a leadership transfer start an election immediately (thesis 3.10). */
 export interface TimeoutNow {
 	readonly kind: 'timeout_now';
 }
-/** Proposals from a follower's clients, in order. The receiver drops sequence numbers at or below the highest seen for that `boot`. */
+/** Proposals from a follower's clients, in order. The receiver drops the sequence numbers that it has already seen for that `boot`. */
 export interface ForwardPropose {
 	readonly kind: 'forward_propose';
 	/** Random 48-bit ID of the sender's process. */
@@ -83,7 +95,7 @@ export interface ForwardRead {
 	readonly kind: 'forward_read';
 	readonly context: number;
 }
-/** An `index` of 0 means that the read was rejected. */
+/** An `index` of 0 means that the read was rejected. If the receiver understands commit promises, `index` may not be committed yet. */
 export interface ReadReply {
 	readonly kind: 'read_reply';
 	readonly context: number;
@@ -124,6 +136,8 @@ export type PeerMessage =
 	| AppendRejected
 	| Heartbeat
 	| HeartbeatReply
+	| HeartbeatStatus
+	| CommitPromise
 	| TimeoutNow
 	| ForwardPropose
 	| ForwardRefused

@@ -42,8 +42,14 @@ export class Progress {
 	commitSentEarly = 0 as Index;
 	/** Highest index that a client of that member is waiting for, after a write or a linearizable read. */
 	awaited = 0 as Index;
+	/** True if the member last reported that it has watchers, which wait for every entry. */
+	hasWatchers = false;
+	/** Highest index promised to the member (promises.ts). The member may have committed up to it. */
+	promised = 0 as Index;
 	/** The newest ReadIndex round that the member has acknowledged in this term. */
 	readAcked = 0;
+	/** The newest round that it has acknowledged together with its match index. */
+	readAckedWithMatch = 0;
 	/** The first index of the pending log read that loads entries for this member. Null if no read is pending. */
 	fetching: Index | null = null;
 	/** Forces an append even without new entries, to establish or recheck the match index. */

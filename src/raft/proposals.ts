@@ -1,13 +1,15 @@
 /** Handles proposals and ReadIndex requests, both local and forwarded. A leader processes them, and a follower forwards them. */
 import { assert } from '../base/assert.ts';
-import { type Index, NO_MEMBER, type RequestId, type Slot } from '../base/brand.ts';
+import { NO_MEMBER, type RequestId, type Slot } from '../base/brand.ts';
 import { CODES } from '../base/error-codes.ts';
 import type { RaftInput } from './input.ts';
 import { readAtLeader, recordAwaited } from './leader.ts';
 import type { Envelope, ForwardPropose, ForwardRead } from './message.ts';
+import type { Witness } from './reads.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND, type EntryKind } from './state.ts';
+import { refuseRead } from './transitions.ts';
 
 type Propose = Extract<RaftInput, { readonly kind: 'propose' }>;
 
@@ -66,8 +68,11 @@ export function onForwardPropose(replica: Replica, envelope: Envelope, message: 
 	const count = message.proposals.length;
 	// Proposals from a removed member are rejected.
 	const isMember = replica.members.has(from);
-	const repeated = replica.forwardDeduplicator.admit(from, message.boot, message.sequence, count);
-	for (let i = repeated; i < count; i++) {
+	const window = replica.forwardDeduplicator.windowOf(from, message.boot);
+	for (let i = 0; i < count; i++) {
+		if (!window.admit(message.sequence + i)) {
+			continue;
+		}
 		const kind = message.kinds[i] as EntryKind;
 		const data = message.proposals[i] as Uint8Array;
 		const code = replica.state.role === 'leader' && isMember ? appendFor(replica, replica.state, from, { kind, data }) : CODES.leader_changed.code;
@@ -98,10 +103,10 @@ function refuseForwarded(replica: Replica, from: Slot, boot: number, sequence: n
 	replica.draft.send(from, replica.term, { kind: 'forward_refused', boot, sequence, count: 1, code });
 }
 
-export function onReadIndex(replica: Replica, requestId: RequestId): void {
+export function onReadIndex(replica: Replica, requestId: RequestId, witness: Witness | null): void {
 	const { state, draft } = replica;
 	if (state.role === 'leader') {
-		if (!state.reads.add({ origin: 'local', requestId })) {
+		if (!readAtLeader(replica, state, { origin: 'local', requestId }, witness)) {
 			draft.refuse(requestId, CODES.too_many_requests.code);
 		}
 	} else if (replica.leader === NO_MEMBER) {
@@ -111,10 +116,12 @@ export function onReadIndex(replica: Replica, requestId: RequestId): void {
 	}
 }
 
-export function onForwardRead(replica: Replica, envelope: Envelope, message: ForwardRead): void {
-	if (replica.state.role === 'leader' && replica.members.has(envelope.from)) {
-		readAtLeader(replica, replica.state, envelope.from, message.context);
-	} else {
-		replica.draft.send(envelope.from, replica.term, { kind: 'read_reply', context: message.context, index: 0 as Index });
+export function onForwardRead(replica: Replica, { from, term }: Envelope, { context }: ForwardRead): void {
+	const { state } = replica;
+	const request = { origin: 'remote', from, context } as const;
+	// An immediate reply may name an uncommitted index. Earlier releases would go on waiting for that index after a leader change has removed it.
+	const witness = replica.takingPromises.has(from) ? { member: from, term } : null;
+	if (state.role !== 'leader' || !replica.members.has(from) || !readAtLeader(replica, state, request, witness)) {
+		refuseRead(replica, request);
 	}
 }

@@ -4,7 +4,7 @@
  * reused within a process. A reply to a round also confirms all earlier rounds.
  */
 import { assert } from '../base/assert.ts';
-import type { Index, RequestId, Slot } from '../base/brand.ts';
+import type { Index, RequestId, Slot, Term } from '../base/brand.ts';
 import { READS_PENDING_MAX } from '../base/limits.ts';
 import { Fifo } from './fifo.ts';
 
@@ -13,9 +13,24 @@ export type ReadIndexRequest =
 	| { readonly origin: 'local'; readonly requestId: RequestId }
 	| { readonly origin: 'remote'; readonly from: Slot; readonly context: number };
 
+/** States that `member` was still in `term` after the read had begun. That is all that its heartbeat reply would prove. */
+export interface Witness {
+	readonly member: Slot;
+	readonly term: Term;
+}
+
+interface Acknowledgments {
+	/** The newest round that a quorum has acknowledged. */
+	readonly confirmed: number;
+	/** The newest round for which every follower with an uncommitted promise has reported its match index. */
+	readonly reported: number;
+	/** The leader's commit index, which takes those match indexes into account. */
+	readonly commit: Index;
+}
+
 interface Round {
 	readonly context: number;
-	/** The commit index when the round began. The round's reads wait until this index is applied. */
+	/** The highest index that any member may have committed when the round began. */
 	readonly index: Index;
 	readonly requests: readonly ReadIndexRequest[];
 }
@@ -59,13 +74,16 @@ export class ReadQueue {
 		this.#newest = context;
 	}
 
-	/** Confirms round `context` and all earlier rounds. Called once a quorum has acknowledged that round. */
-	confirm(context: number, visit: (request: ReadIndexRequest, index: Index) => void): void {
-		for (let round = this.#rounds.peek(); round !== null && round.context <= context; round = this.#rounds.peek()) {
+	/** Ends the rounds that are complete. Their reads must wait until `index` is applied. */
+	confirm({ confirmed, reported, commit }: Acknowledgments, visit: (request: ReadIndexRequest, index: Index) => void): void {
+		for (let round = this.#rounds.peek(); round !== null && round.context <= confirmed; round = this.#rounds.peek()) {
+			if (round.index > commit && round.context > reported) {
+				return;
+			}
 			this.#rounds.shift();
 			this.#count -= round.requests.length;
 			for (const request of round.requests) {
-				visit(request, round.index);
+				visit(request, Math.min(round.index, commit) as Index);
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import { onCommitted, onPreVoteReply, onVoteReply } from './candidate.ts';
 import { onAppendRequest, onHeartbeat, onTimeoutNow } from './follower.ts';
 import { onAppendAccepted, onAppendRejected, onHeartbeatReply } from './leader.ts';
 import type { Envelope } from './message.ts';
+import { onCommitPromise } from './promises.ts';
 import { onForwardPropose, onForwardRead } from './proposals.ts';
 import type { Replica } from './replica.ts';
 import { becomeFollower, followTerm } from './transitions.ts';
@@ -135,9 +136,13 @@ function dispatchMessage(replica: Replica, envelope: Envelope): void {
 			}
 			return;
 		case 'heartbeat_reply':
+		case 'heartbeat_status':
 			if (leading !== null) {
-				onHeartbeatReply(replica, leading, from, message.read);
+				onHeartbeatReply(replica, leading, from, message);
 			}
+			return;
+		case 'commit_promise':
+			onCommitPromise(replica, from, message.index);
 			return;
 		case 'forward_propose':
 			onForwardPropose(replica, envelope, message);

@@ -5,7 +5,8 @@ import { FatalError } from '../base/exit-codes.ts';
 import type { Random } from '../base/random.ts';
 import { ApplyWindow } from './apply-window.ts';
 import type { BootState, RaftConfig } from './config.ts';
-import { ForwardDeduplicator, Forwarding } from './forwarding.ts';
+import { ForwardDeduplicator } from './forward-deduplicator.ts';
+import { Forwarding } from './forwarding.ts';
 import { OutputDraft } from './output-draft.ts';
 import { DEFAULT_PRIORITY, type StartedTransfer } from './placement/report.ts';
 import { isOnlyVoter, isVoter, membersOf } from './quorum.ts';
@@ -61,6 +62,10 @@ export class Replica {
 	membershipUpTo: Index;
 	/** Number of ReadIndex rounds that this process has started, across all terms. */
 	readRounds = 0;
+	/** The members whose release understands commit promises (promises.ts), as of their last connection. Safety does not depend on this set. */
+	readonly takingPromises = new Set<Slot>();
+	/** True while a client has a watch on this member. */
+	hasWatchers = false;
 	isOnlyVoter = false;
 	/** True once the member has begun to shut down. */
 	isDraining = false;

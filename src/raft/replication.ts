@@ -7,6 +7,7 @@ import type { Index, Slot } from '../base/brand.ts';
 import { CatchUpPace } from './catch-up-pace.ts';
 import type { FetchPurpose } from './input.ts';
 import type { Progress } from './progress.ts';
+import { maybeSendPromise } from './promises.ts';
 import { isVoter } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
@@ -51,6 +52,7 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
 			}
 			maybeSendCommit(replica, state, member, progress);
 			maybeSendCommitEarly(replica, member, progress);
+			maybeSendPromise(replica, state, member, progress);
 			return;
 		}
 	}
@@ -62,6 +64,8 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
  */
 function maybeSendCommit({ log, config, draft, term }: Replica, state: LeaderState, member: Slot, progress: Progress): void {
 	const commit = Math.min(log.commit, progress.match) as Index;
+	// The member has committed the promised entries that it has acknowledged.
+	progress.commitSent = Math.max(progress.commitSent, Math.min(commit, progress.promised)) as Index;
 	const entryTerm = commit > progress.commitSent ? log.termAt(commit) : null;
 	if (entryTerm === null) {
 		return;

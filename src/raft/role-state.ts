@@ -19,6 +19,8 @@ export interface FollowerState {
 	isLeaderSuspected: boolean;
 	/** The value of `silence` at which this member campaigns early, or NEVER. */
 	campaignAt: number;
+	/** The highest index that the leader has promised in this term (promises.ts), or 0. */
+	promised: Index;
 	/** The election timeout. It is randomized on each role change so that split votes are rare (thesis 3.4). */
 	readonly timeoutTicks: number;
 }
@@ -59,7 +61,7 @@ export interface LeaderState {
 export type RoleState = FollowerState | CandidateState | LeaderState;
 
 export function followerState(leader: Slot, { silence, timeoutTicks }: Pick<FollowerState, 'silence' | 'timeoutTicks'>): FollowerState {
-	return { role: 'follower', leader, silence, hasTimeoutNow: false, isLeaderSuspected: false, campaignAt: NEVER, timeoutTicks };
+	return { role: 'follower', leader, silence, hasTimeoutNow: false, isLeaderSuspected: false, campaignAt: NEVER, promised: 0 as Index, timeoutTicks };
 }
 
 export function leaderState(config: RaftConfig, termStart: Index): LeaderState {

@@ -29,6 +29,10 @@ function isValidMessage(message: PeerMessage, term: number): boolean {
 			return isNatural(message.commit) && isNatural(message.read);
 		case 'heartbeat_reply':
 			return isNatural(message.read);
+		case 'heartbeat_status':
+			return isNatural(message.read) && isNatural(message.match);
+		case 'commit_promise':
+			return isNatural(message.index);
 		case 'forward_propose':
 			return isValidForward(message);
 		case 'forward_refused':

@@ -20,6 +20,7 @@ import { checkMembershipResponses } from './checkers/membership-responses.ts';
 import { MembershipRules } from './checkers/membership-rules.ts';
 import { Monotone } from './checkers/monotone.ts';
 import { PersistedBeforeAcknowledged } from './checkers/persisted-before-acknowledged.ts';
+import { ReadsAreConfirmed } from './checkers/reads-are-confirmed.ts';
 import { RecoveredLog } from './checkers/recovered-log.ts';
 import { ResponsesMatchLog } from './checkers/responses-match-log.ts';
 import { ShadowLogs } from './checkers/shadow-logs.ts';
@@ -65,6 +66,7 @@ export class Checkers {
 			new PersistedBeforeAcknowledged(),
 			this.#checkpoints,
 			new CommittedIsDurable(shadows, this.facts, () => this.#world?.members.map((member) => member.observed) ?? []),
+			new ReadsAreConfirmed(this.facts),
 			new RecoveredLog(),
 			new Monotone(),
 			this.#rules,

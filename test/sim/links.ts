@@ -44,6 +44,8 @@ export class SimLinks implements PeerLinks {
 	readonly #network: Network;
 	readonly #roster: PeerRoster;
 	events: PeerEvents | null = null;
+	/** The peers whose connection was last reported as established. */
+	readonly connected = new Set<Slot>();
 	/** The peers to dial. `#headers` caches the handshake headers for each. */
 	#others = new Map<Slot, PeerAddress>();
 	readonly #headers = new Map<string, IncomingHttpHeaders>();

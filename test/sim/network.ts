@@ -171,6 +171,7 @@ export class Network {
 		const rtt = this.#delay() + this.#delay() + 2 * this.#distance(from.slot, to.slot);
 		timeline.after(rtt, () => {
 			if (this.#admitting(from, to, headers) !== null && !this.isCut(to.slot, from.slot) && this.#isUp(from)) {
+				this.#noticeConnection(from, to.slot);
 				from.mailbox.run(() => from.events?.rttMeasured(to.slot, rtt / MILLISECOND));
 			}
 		});
@@ -271,15 +272,28 @@ export class Network {
 		return Math.abs((a % SITES) - (b % SITES)) * this.#plan.siteMicroseconds;
 	}
 
-	/** Notifies the sender of a lost connection after a random delay, and then of a failed redial if the receiver is down or cut off. */
+	#noticeConnection(from: SimLinks, to: Slot): void {
+		if (!from.connected.has(to)) {
+			from.connected.add(to);
+			from.mailbox.run(() => from.events?.linkUp(to, to !== this.#plan.oldSlot && from.slot !== this.#plan.oldSlot));
+		}
+	}
+
+	/** Notifies the sender of a lost connection after a random delay, and then of the result of its redial. */
 	#noticeLoss(from: Slot, to: Slot): void {
 		const { timeline, dice } = this.#ports;
 		timeline.after(dice.skewed(20_000), () => {
 			const links = this.#ports.linksOf(from);
+			links?.connected.delete(to);
 			links?.mailbox.run(() => links.events?.linkDown(to));
 			timeline.after(REDIAL + this.#delay(), () => {
-				if (links !== null && this.#isUp(links) && (!this.#ports.slots().includes(to) || this.isCut(from, to))) {
+				if (links === null || !this.#isUp(links)) {
+					return;
+				}
+				if (!this.#ports.slots().includes(to) || this.isCut(from, to)) {
 					links.mailbox.run(() => links.events?.unreachable(to));
+				} else {
+					this.#noticeConnection(links, to);
 				}
 			});
 		});

@@ -82,6 +82,10 @@ function fields(message: PeerMessage): string {
 			return ` context=${message.context} index=${message.index}`;
 		case 'committed':
 			return ` entry=${message.index}/${message.entryTerm}`;
+		case 'heartbeat_status':
+			return ` read=${message.read} match=${message.match}`;
+		case 'commit_promise':
+			return ` index=${message.index}`;
 		case 'timing_request':
 			return ` stamp=${message.stamp}`;
 		case 'timing_reply':

@@ -37,7 +37,11 @@ interface Snippet {
 }
 
 const SNIPPETS: readonly Snippet[] = [
-	{ title: 'the right message on the right route compiles', code: `api.post('raft', { kind: 'read_index', requestId }, 0);`, error: null },
+	{
+		title: 'the right message on the right route compiles',
+		code: `api.post('raft', { kind: 'read_index', witness: null, requestId }, 0);`,
+		error: null,
+	},
 	{
 		title: 'a route that is not in the table',
 		code: `api.post('log', { kind: 'compact', upTo: toIndex(1) });`,
@@ -45,7 +49,7 @@ const SNIPPETS: readonly Snippet[] = [
 	},
 	{
 		title: 'a message that does not belong to the route',
-		code: `log.post('raft', { kind: 'read_index', requestId });`,
+		code: `log.post('raft', { kind: 'read_index', witness: null, requestId });`,
 		error: /TS2322.*"read_index"/,
 	},
 	{
@@ -55,12 +59,12 @@ const SNIPPETS: readonly Snippet[] = [
 	},
 	{
 		title: 'a message with an extra field',
-		code: `api.post('raft', { kind: 'read_index', requestId, urgent: true });`,
+		code: `api.post('raft', { kind: 'read_index', witness: null, requestId, urgent: true });`,
 		error: /'urgent' does not exist/,
 	},
 	{
 		title: 'undefined where an absent value must be null',
-		code: `api.post('raft', { kind: 'read_index', requestId: undefined });`,
+		code: `api.post('raft', { kind: 'read_index', witness: null, requestId: undefined });`,
 		error: /TS2322.*'undefined'/,
 	},
 	{ title: 'a raw number as a term', code: `export const term: Term = 3;`, error: /'number' is not assignable to type 'Term'/ },
@@ -72,7 +76,7 @@ const SNIPPETS: readonly Snippet[] = [
 	},
 	{
 		title: 'a slot as a request ID',
-		code: `api.post('raft', { kind: 'read_index', requestId: slot });`,
+		code: `api.post('raft', { kind: 'read_index', witness: null, requestId: slot });`,
 		error: /'Slot' is not assignable to type 'RequestId'/,
 	},
 	{

@@ -14,7 +14,7 @@ import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../../protocol/command.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
-import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
+import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
@@ -98,9 +98,16 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#status = new MemberStatus({ leaderlessTicks: options.leaderlessTicks, publication, announceServing: ports.announceServing });
 		this.#proposals = new PendingProposals(this.#admission, {
 			send: (proposal, term) => this.#send(proposal, term),
+			resend: (proposal, term, requestId) =>
+				outbox.post('raft', { kind: 'resend', requestId, entryKind: entryKindOf(proposal.kind), data: this.#encode(proposal, term, requestId) }),
 			term: () => this.leaderView.term,
 		});
-		this.#reads = new PendingReads({ repeatTicks: options.readRepeatTicks }, this.#admission, this.#store, outbox);
+		this.#reads = new PendingReads(
+			{ repeatTicks: options.readRepeatTicks, clock: ports.clock ?? STOPPED_CLOCK },
+			this.#admission,
+			this.#store,
+			outbox,
+		);
 		this.#queries = new PendingQueries(() => this.#admission.nextId());
 		this.#statusQueries = new StatusQueries(this.#admission, this.#queries, outbox);
 		this.stages = new WriteStages(
@@ -112,7 +119,9 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			selfSlot: options.selfSlot,
 			leader: () => this.leaderView.leader,
 			post: (message) => outbox.post('store', message),
-			queryLeader: (leader, query, done) => this.#queryLeader(leader, query, done),
+			memberAt: (slot) => this.reader.read(list).find((member) => member.slot === slot) ?? null,
+			queryStatus: (done) => this.queryStatus(done),
+			queryLeader: ports.queryLeader,
 			wake,
 		});
 		this.#versions = this.#makeVersions();
@@ -298,6 +307,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			counter('etcd_debugging_store_watch_requests_total', 'v2 watch requests received.', requests),
 			gauge('etcd_server_is_learner', '1 if this member is a learner, otherwise 0.', Number(this.isLearner), 'max'),
 			...this.stages.metrics(),
+			...this.#reads.metrics(),
 			...(this.#options.publication === null || !this.isServing || this.isStopping ? [] : this.#versions.metrics()),
 			...this.disk.metrics(),
 		];
@@ -333,6 +343,9 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				break;
 			case 'role_changed':
 				this.#roleChanged(message);
+				break;
+			case 'leader_reconnected':
+				this.#proposals.resendAll();
 				break;
 			case 'query_result':
 				this.#queries.resolve(message.requestId, message.result);
@@ -476,12 +489,10 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	/** Proposes the command under a new request ID, and returns that ID. */
-	#send({ kind, body, isEarlyAck, identity }: NewProposal, term: Term): RequestId {
-		const requestId = this.#admission.nextId(isEarlyAck);
-		const origin = { slot: this.selfSlot, boot: this.#options.boot, requestId };
-		// A certificate's common name can exceed the maximum length of a user name. In that case, treat the client as anonymous.
-		const sender = identity.user.length > AUTH_NAME_BYTES_MAX ? ANONYMOUS : identity;
-		const data = encodeCommand({ kind, origin, term, identity: sender, body }, this.#allocate);
+	#send(proposal: NewProposal, term: Term): RequestId {
+		const { kind } = proposal;
+		const requestId = this.#admission.nextId(proposal.isEarlyAck);
+		const data = this.#encode(proposal, term, requestId);
 		if (kind === COMMAND_KIND.publish) {
 			this.#status.publicationSent(requestId);
 		}
@@ -489,15 +500,11 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		return requestId;
 	}
 
-	/** `done` receives null if the leader could not be reached. */
-	#queryLeader(leader: Slot, query: LeaseRequest, done: (response: LeaseResponse | null) => void): void {
-		const member = this.reader.read(list).find(({ slot }) => slot === leader);
-		if (member === undefined) {
-			// The leader is not in the local members table yet. Defer the callback, because the caller is in the middle of an iteration.
-			this.#ports.executor.run(() => done(null));
-		} else {
-			this.#ports.queryLeader(member, query, done);
-		}
+	#encode({ kind, body, identity }: NewProposal, term: Term, requestId: RequestId): Uint8Array {
+		const origin = { slot: this.selfSlot, boot: this.#options.boot, requestId };
+		// A certificate's common name can exceed the maximum length of a user name. In that case, treat the client as anonymous.
+		const sender = identity.user.length > AUTH_NAME_BYTES_MAX ? ANONYMOUS : identity;
+		return encodeCommand({ kind, origin, term, identity: sender, body }, this.#allocate);
 	}
 
 	#settled(message: Settled): void {
@@ -553,8 +560,11 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#status.roleChanged(message);
 		this.#elections.record(message, this.#admission.now);
 		this.#leases.leaderChanged();
+		this.#reads.leaderChanged();
 		if (this.#status.hasLeader) {
 			this.#statusQueries.leaderChanged(message.leader, message.leader !== this.#options.selfSlot);
+			// This member may have campaigned during a connection reset, and returned to the same leader.
+			this.#proposals.resendAll();
 			this.#retry();
 		}
 	}

@@ -14,8 +14,10 @@ import { NO_MEMBER, type Slot } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
 import { NumberMap } from '../../base/number-map.ts';
-import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage } from '../../protocol/messages.ts';
+import type { LeaseResponse, SendLeaseRequest } from '../../protocol/interfaces/leader-leases.ts';
+import type { LeaseRequestMessage, LeaseResponseMessage } from '../../protocol/lease-messages.ts';
+import type { RaftStatus } from '../../protocol/messages.ts';
+import type { MemberRecord } from '../../state/members/record.ts';
 import type { Admission } from './admission.ts';
 import { isLeaderUnavailable } from './proposals.ts';
 
@@ -33,7 +35,9 @@ export interface LeaseRequestsPorts {
 	readonly selfSlot: Slot;
 	readonly leader: () => Slot;
 	readonly post: (message: LeaseRequestMessage) => void;
-	readonly queryLeader: (leader: Slot, query: LeaseRequest, done: (response: LeaseResponse | null) => void) => void;
+	readonly memberAt: (slot: Slot) => MemberRecord | null;
+	readonly queryStatus: (done: (status: RaftStatus | null) => void) => void;
+	readonly queryLeader: SendLeaseRequest;
 	/** Schedules an iteration, which sends the queued requests. */
 	readonly wake: () => void;
 }
@@ -128,7 +132,7 @@ export class LeaseRequests {
 	#sendToLocalStore(request: PendingRequest): void {
 		const requestId = this.#admission.nextId();
 		this.#localInFlight.set(requestId, request);
-		this.#ports.post({ kind: 'lease_request', requestId, by: 'api', ids: [request.id], renew: request.renew });
+		this.#ports.post({ kind: 'lease_request', requestId, by: 'api', ids: [request.id], renew: request.renew, witness: null });
 	}
 
 	#sendToLeader(leader: Slot, queued: readonly PendingRequest[], renew: boolean): void {
@@ -138,13 +142,23 @@ export class LeaseRequests {
 		if (batch.length === 0) {
 			return;
 		}
+		const member = this.#ports.memberAt(leader);
+		if (member === null) {
+			// The leader is not in the local members table yet.
+			this.#parked.push(...batch);
+			return;
+		}
 		this.#remoteInFlight.set(renew, batch);
-		this.#ports.queryLeader(leader, { ids: batch.map(({ id }) => id), renew }, (response) => {
-			if (this.#remoteInFlight.get(renew) === batch) {
-				this.#remoteInFlight.delete(renew);
-				this.#handleResponse(batch, response);
-				this.#ports.wake();
-			}
+		// This worker's copy of the term may be stale, so the witness needs the raft actor's.
+		this.#ports.queryStatus((status) => {
+			const witness = status === null ? null : { member: this.#ports.selfSlot, term: status.term };
+			this.#ports.queryLeader(member, { ids: batch.map(({ id }) => id), renew, witness }, (response) => {
+				if (this.#remoteInFlight.get(renew) === batch) {
+					this.#remoteInFlight.delete(renew);
+					this.#handleResponse(batch, response);
+					this.#ports.wake();
+				}
+			});
 		});
 	}
 

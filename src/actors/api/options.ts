@@ -1,5 +1,6 @@
-/** The options and dependencies (ports) of the api actor. Durations are in timer ticks, because actors have no clock. */
+/** The options and dependencies (ports) of the api actor. Durations are in timer ticks. */
 import type { Slot } from '../../base/brand.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { SendLeaseRequest } from '../../protocol/interfaces/leader-leases.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -41,6 +42,8 @@ export interface ApiActorPorts {
 	readonly executor: Executor;
 	readonly readers: ReaderProvider;
 	readonly logger: Logger;
+	/** Used only for metrics. Defaults to a stopped clock. */
+	readonly clock?: Clock;
 	/** Disk space that the store may still use. If omitted, it is unknown. */
 	readonly freeBytes?: () => number | null;
 	/** Queries the lessor of a remote leader. */

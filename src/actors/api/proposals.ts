@@ -29,6 +29,8 @@ import type { Admission } from './admission.ts';
 export interface ProposalPorts {
 	/** Sends a proposal that is bound to `term` under a new request ID, and returns that ID. */
 	readonly send: (proposal: NewProposal, term: Term) => RequestId;
+	/** Repeats an attempt. Raft ensures that at most one copy is appended. */
+	readonly resend: (proposal: NewProposal, term: Term, requestId: RequestId) => void;
 	/** The latest term that Raft has reported. */
 	readonly term: () => Term;
 }
@@ -167,6 +169,16 @@ export class PendingProposals {
 		for (const entry of parked) {
 			if (this.#open.has(entry)) {
 				this.#attempt(entry);
+			}
+		}
+	}
+
+	/** Called when contact with the leader is restored, because the proposals in flight may have been lost with a connection. */
+	resendAll(): void {
+		for (const entry of this.#open.all()) {
+			const isCurrent = entry.term === ANY_TERM || entry.term === this.#ports.term();
+			if (entry.requestId !== null && isCurrent && entry.done.clientCall?.isOver !== true) {
+				this.#ports.resend(entry, entry.term, entry.requestId);
 			}
 		}
 	}

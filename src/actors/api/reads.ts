@@ -10,8 +10,11 @@ import { Arrivals, type Arriving, NOT_ARRIVED } from '../../base/arrivals.ts';
 import { assert } from '../../base/assert.ts';
 import type { Index, RequestId } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { BUCKETS, Histogram } from '../../base/histogram.ts';
+import { histogram, type Metric } from '../../base/metric.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { StoreReady } from '../../protocol/messages.ts';
 import type { Outbox } from '../actor.ts';
 import type { Admission } from './admission.ts';
@@ -30,7 +33,14 @@ interface Round {
 	/** One ID per attempt: a request to the leader can be lost, and is then resent. The first response wins. */
 	readonly requestIds: RequestId[];
 	readonly reads: readonly Read[];
+	readonly beganAt: number;
 	sentTick: number;
+}
+
+interface AtStore {
+	readonly reads: readonly Read[];
+	/** When the read index was granted. Null for serializable reads. */
+	readonly grantedAt: number | null;
 }
 
 interface StoreView {
@@ -49,16 +59,20 @@ export class PendingReads {
 	#queued: Read[] = [];
 	/** Reads rejected for lack of a leader. They are retried after a tick or a leader change, since an immediate retry would spin. */
 	#parked: Read[] = [];
-	readonly #atStore = new Map<RequestId, readonly Read[]>();
+	readonly #atStore = new Map<RequestId, AtStore>();
+	readonly #clock: Clock;
+	readonly #quorumStage = new Histogram(BUCKETS.from100usTo52s);
+	readonly #applyStage = new Histogram(BUCKETS.from100usTo52s);
 	/** The tick at which the oldest unanswered request for an already applied index was sent, or null. Used to detect a stalled store. */
 	#storeRequestedAt: number | null = null;
 	/** Counts ReadIndex requests that had to be resent. */
 	slow = 0;
 	failed = 0;
 
-	constructor(options: { readonly repeatTicks: number }, admission: Admission, store: StoreView, outbox: Outbox<'api'>) {
+	constructor(options: { readonly repeatTicks: number; readonly clock: Clock }, admission: Admission, store: StoreView, outbox: Outbox<'api'>) {
 		assert(options.repeatTicks > 0, 'repeatTicks must be positive');
 		this.#repeatTicks = options.repeatTicks;
+		this.#clock = options.clock;
 		this.#admission = admission;
 		this.#store = store;
 		this.#outbox = outbox;
@@ -80,10 +94,7 @@ export class PendingReads {
 	/** Adds reads that must see the entries up to `index`. The caller must have admitted them. */
 	addAt(index: Index, reads: readonly NewRead[]): void {
 		if (reads.length > 0) {
-			this.#awaitStore(
-				index,
-				reads.map((read) => this.#track(read)),
-			);
+			this.#awaitStore(index, { reads: reads.map((read) => this.#track(read)), grantedAt: null });
 		}
 	}
 
@@ -92,9 +103,15 @@ export class PendingReads {
 		const reads = this.#queued.filter((read) => this.#pending.has(read));
 		this.#queued = [];
 		if (reads.length > 0) {
-			const round: Round = { requestIds: [], reads, sentTick: now };
+			const round: Round = { requestIds: [], reads, beganAt: this.#clock(), sentTick: now };
 			this.#sendReadIndex(round, now);
 		}
+	}
+
+	/** A former leader may have granted an index that is never committed. Its reads also go to the new leader, and end with whichever is first. */
+	leaderChanged(): void {
+		const granted = [...this.#atStore.values()].flatMap(({ reads, grantedAt }) => (grantedAt === null ? [] : reads));
+		this.#parked = [...new Set([...this.#parked, ...granted])];
 	}
 
 	retryParked(): void {
@@ -110,17 +127,23 @@ export class PendingReads {
 			return;
 		}
 		this.#forget(round);
+		const grantedAt = this.#clock();
+		this.#quorumStage.observe(grantedAt - round.beganAt);
 		if (index <= this.#store.visible) {
+			this.#applyStage.observe(0);
 			this.#finishAll(round.reads, 0);
 		} else {
-			this.#awaitStore(index, round.reads);
+			this.#awaitStore(index, { reads: round.reads, grantedAt });
 		}
 	}
 
 	storeReady({ requestId, revision, kvs }: StoreReady): void {
 		this.#storeRequestedAt = null;
-		const reads = this.#atStore.get(requestId) ?? [];
+		const { reads = [], grantedAt = null } = this.#atStore.get(requestId) ?? {};
 		this.#atStore.delete(requestId);
+		if (grantedAt !== null) {
+			this.#applyStage.observe(this.#clock() - grantedAt);
+		}
 		reads.forEach((read, i) => {
 			this.#finish(read, CODES.ok.code, kvs === null ? null : { revision, kv: kvs[i] ?? null });
 		});
@@ -158,7 +181,7 @@ export class PendingReads {
 				this.#sendReadIndex(round, now);
 			}
 		}
-		for (const [requestId, reads] of this.#atStore) {
+		for (const [requestId, { reads }] of this.#atStore) {
 			if (!reads.some((read) => this.#pending.has(read))) {
 				this.#atStore.delete(requestId);
 			}
@@ -175,16 +198,26 @@ export class PendingReads {
 		this.#atStore.clear();
 	}
 
+	metrics(): readonly Metric[] {
+		const help =
+			'Duration of each stage of a batch of linearizable reads: until the read index is known (quorum), and until it is applied here (apply).';
+		const stages = [
+			[{ stage: 'quorum' }, this.#quorumStage],
+			[{ stage: 'apply' }, this.#applyStage],
+		] as const;
+		return [histogram('quorate_read_stage_seconds', help, stages)];
+	}
+
 	#track({ deadline, done, key }: NewRead): Read {
 		const read: Read = { deadline, done, key, arrival: NOT_ARRIVED };
 		this.#pending.add(read);
 		return read;
 	}
 
-	#awaitStore(index: Index, reads: readonly Read[]): void {
+	#awaitStore(index: Index, waiting: AtStore): void {
 		const requestId = this.#admission.nextId();
-		const keys = reads.map(({ key }) => key);
-		this.#atStore.set(requestId, reads);
+		const keys = waiting.reads.map(({ key }) => key);
+		this.#atStore.set(requestId, waiting);
 		if (index <= this.#store.applied) {
 			this.#storeRequestedAt ??= this.#admission.now;
 		}
@@ -193,7 +226,7 @@ export class PendingReads {
 
 	#sendReadIndex(round: Round, now: number): void {
 		const requestId = this.#admission.nextId();
-		this.#outbox.post('raft', { kind: 'read_index', requestId });
+		this.#outbox.post('raft', { kind: 'read_index', requestId, witness: null });
 		assert(!this.#rounds.has(requestId), () => `request ID ${requestId} is already in use`);
 		round.requestIds.push(requestId);
 		round.sentTick = now;

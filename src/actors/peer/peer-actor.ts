@@ -105,6 +105,10 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#outbox.post('raft', { kind: 'received', from, bytes });
 	}
 
+	linkUp(member: Slot, takesPromises: boolean): void {
+		this.#outbox.post('raft', { kind: 'link_up', member, takesPromises });
+	}
+
 	linkDown(member: Slot): void {
 		this.#outbox.post('raft', { kind: 'link_down', member });
 	}
@@ -133,8 +137,8 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		});
 	}
 
-	onLeaseRequest({ ids, renew }: LeaseRequest, done: (result: LeaseResponse) => void): void {
-		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'lease_request', requestId, by: 'peer', ids, renew });
+	onLeaseRequest({ ids, renew, witness }: LeaseRequest, done: (result: LeaseResponse) => void): void {
+		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'lease_request', requestId, by: 'peer', ids, renew, witness });
 		this.#queries.send({ topic: 'leases', pendingMax: QUERIES_MAX }, post, (result: LeaseResponse | null) => done(result ?? NO_LEASES));
 	}
 

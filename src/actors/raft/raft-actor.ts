@@ -3,7 +3,7 @@
  * each iteration, it posts the core's output to the other actors in a fixed order.
  */
 import { unreachable } from '../../base/assert.ts';
-import { type Index, NO_MEMBER, RAFT_WORKER_ID, STORE_WORKER_ID, type Term, workerIdOf } from '../../base/brand.ts';
+import { type Index, NO_MEMBER, RAFT_WORKER_ID, type Slot, STORE_WORKER_ID, type Term, workerIdOf } from '../../base/brand.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { Metric } from '../../base/metric.ts';
@@ -12,7 +12,17 @@ import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts'
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { LogOpened, MembersChanged, QueryResults, ReadGranted, Received, Refused, StoreOpened } from '../../protocol/messages.ts';
+import type {
+	LinkUp,
+	LogOpened,
+	MembersChanged,
+	QueryResults,
+	ReadGranted,
+	Received,
+	Refused,
+	StoreOpened,
+	WatchersChanged,
+} from '../../protocol/messages.ts';
 import { decodeEnvelope } from '../../protocol/peer-codec.ts';
 import { isPlacementReport } from '../../protocol/placement-codec.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -76,6 +86,9 @@ export class RaftActor implements Actor<'raft'> {
 	/** Cancels the scheduled message that sends followers the new commit index (the commit notice). Null if none is scheduled. */
 	#cancelCommitNotice: (() => void) | null = null;
 	#isLeader = false;
+	#leader: Slot = NO_MEMBER;
+	/** Hints that arrived before the core started. Only the latest one about each subject is kept. */
+	readonly #earlyHints = new Map<Slot | 'watchers', LinkUp | WatchersChanged>();
 	#silence = 0;
 	/** The last entry that was sent to the store, and the last index that the store knows to be in the WAL. */
 	#dispatched = 0;
@@ -133,6 +146,9 @@ export class RaftActor implements Actor<'raft'> {
 			);
 			this.#tuning.opened(this.#core);
 			this.#placement.opened(this.#core);
+			for (const hint of this.#earlyHints.values()) {
+				this.#core.step(hint);
+			}
 		}
 	}
 
@@ -324,6 +340,11 @@ export class RaftActor implements Actor<'raft'> {
 				this.#placement.planner.measurements.writes += message.onlyTerm === null ? 1 : 0;
 				core.step(message);
 				return;
+			case 'link_up':
+				this.#onLinkUp(core, message);
+				return;
+			case 'resend':
+			case 'watchers_changed':
 			case 'read_index':
 			case 'checkpointed':
 			case 'restored':
@@ -338,6 +359,13 @@ export class RaftActor implements Actor<'raft'> {
 		}
 	}
 
+	#onLinkUp(core: RaftCore, message: LinkUp): void {
+		core.step(message);
+		for (let workerId = 0; message.member === this.#leader && workerId < this.#options.apiWorkers; workerId++) {
+			this.#outbox.post('api', { kind: 'leader_reconnected' }, workerId);
+		}
+	}
+
 	#stepReceived(core: RaftCore, message: Received): void {
 		if (isPlacementReport(message.bytes) && this.#placement.received(core, message.from, message.bytes)) {
 			return;
@@ -347,7 +375,7 @@ export class RaftActor implements Actor<'raft'> {
 			this.#logger.log('warn', 'dropped a malformed peer message', { from: message.from, bytes: message.bytes.length });
 			return;
 		}
-		if (this.#isLeader && envelope.message.kind === 'append_accepted') {
+		if (this.#isLeader && (envelope.message.kind === 'append_accepted' || envelope.message.kind === 'heartbeat_status')) {
 			this.#stages.acknowledged(envelope.from, envelope.message.match);
 		}
 		core.step({ kind: 'received', envelope });
@@ -376,6 +404,8 @@ export class RaftActor implements Actor<'raft'> {
 			this.#respond({ kind: 'refused', requestId, code: CODES.no_leader.code });
 		} else if (message.kind === 'query') {
 			this.#onQuery(message);
+		} else if (message.kind === 'link_up' || message.kind === 'watchers_changed') {
+			this.#earlyHints.set(message.kind === 'link_up' ? message.member : 'watchers', message);
 		} else if (message.kind === 'tuned') {
 			this.#tuning.tuned(null, message.electionMilliseconds);
 		} else if (message.kind === 'snapshot_received') {
@@ -396,6 +426,7 @@ export class RaftActor implements Actor<'raft'> {
 	#postRole({ role, term, leader }: RaftRole): void {
 		this.#logger.log('info', `became ${role}`, { term, leader });
 		this.#isLeader = role === 'leader';
+		this.#leader = leader;
 		this.#stages.leaderChanged(this.#isLeader);
 		this.#meter.recordLeader(leader);
 		this.#placement.planner.leaderChanged(leader, term);

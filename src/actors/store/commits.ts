@@ -95,12 +95,18 @@ export class StoreCommits {
 			// A new subscriber is sent only future records. Commit, so that it can read the earlier records from LMDB.
 			this.commit();
 			this.#subscribers.add(workerId);
+			this.#reportWatchers();
 		}
 		this.#ports.outbox.post('watch', { kind: 'subscribed' }, workerId);
 	}
 
 	unsubscribe(workerId: number): void {
 		this.#subscribers.delete(workerId);
+		this.#reportWatchers();
+	}
+
+	#reportWatchers(): void {
+		this.#ports.outbox.post('raft', { kind: 'watchers_changed', hasWatchers: this.#subscribers.size > 0 });
 	}
 
 	request(request: AwaitStore): void {

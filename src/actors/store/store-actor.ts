@@ -335,9 +335,9 @@ export class StoreActor implements Actor<'store'> {
 				commands: this.#commands,
 				read: (work) => environment.engine.read(work),
 				isSuspended: () => this.#entries.isMigrating,
-				requestReadIndex: () => {
+				requestReadIndex: (witness) => {
 					const requestId = this.#commands.nextRequestId();
-					outbox.post('raft', { kind: 'read_index', requestId });
+					outbox.post('raft', { kind: 'read_index', requestId, witness });
 					return requestId;
 				},
 				respond: (by, message) => (by === 'api' ? outbox.post('api', message, workerIdOf(message.requestId)) : outbox.post('peer', message)),

@@ -20,6 +20,8 @@ import type { PeerTiming } from './timing.ts';
 export const PEER_PROTOCOL = 'quorate-raft/1';
 /** A member that understands placement reports sets this header in its upgrade response. Earlier releases would log each report as malformed. */
 export const REPORTS_HEADER = 'x-quorate-reports';
+/** The same for commit promises and the heartbeat replies that go with them (raft/promises.ts). */
+export const PROMISES_HEADER = 'x-quorate-promises';
 
 const GONE = 410;
 /** Limits the size of one write, so that the frames after it stay in the queue, where they can still be replaced. */
@@ -38,7 +40,7 @@ export interface PeerLinkOptions {
 }
 
 export interface PeerLinkEvents {
-	up(): void;
+	up(takesPromises: boolean): void;
 	/** Called with the RTT when a probe is answered. */
 	probeAnswered(milliseconds: number): void;
 	/** Called when a dial gets status 410, which means that this member has been removed from the cluster. */
@@ -242,7 +244,7 @@ export class PeerLink {
 		});
 		socket.on('end', () => this.#lose(socket, 'connection closed by the peer'));
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
-		this.#events.up();
+		this.#events.up(result.headers[PROMISES_HEADER] !== undefined);
 		this.flush();
 	}
 

@@ -23,7 +23,8 @@ export interface OutgoingPeerPorts {
 	readonly removed: () => void;
 	/** Called when an established connection is lost. Not called again until one of the two links has reconnected. */
 	readonly lost: (member: Slot) => void;
-	/** These two are called for the control link only. */
+	/** These three are called for the control link only. */
+	readonly connected: (member: Slot, takesPromises: boolean) => void;
 	readonly unreachable: (member: Slot) => void;
 	readonly measured: (member: Slot, milliseconds: number) => void;
 	readonly traffic: Traffic;
@@ -129,7 +130,7 @@ export class OutgoingPeer {
 			request: (attempt: number) => request(this.address, STREAM_PATHS[channel], attempt),
 		};
 		return new PeerLink(options, {
-			up: () => this.#up(channel),
+			up: (takesPromises) => this.#up(channel, takesPromises),
 			probeAnswered: (milliseconds) => {
 				this.#latency.succeed(milliseconds);
 				this.#ports.traffic.observeRtt(milliseconds);
@@ -149,13 +150,14 @@ export class OutgoingPeer {
 		});
 	}
 
-	#up(channel: Channel): void {
+	#up(channel: Channel, takesPromises: boolean): void {
 		this.#isLossReported = false;
 		this.#logged.delete(channel);
 		this.#log('info', 'established a connection to a peer', channel, {});
 		if (channel === CHANNEL.control) {
 			// This message is copied from etcd, because start scripts take it as proof that the member still belongs to its cluster.
 			this.#log('info', 'established TCP streaming connection with remote peer', channel, { 'remote-peer-id': this.address.id });
+			this.#ports.connected(this.address.slot, takesPromises);
 		}
 	}
 

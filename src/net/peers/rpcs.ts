@@ -3,7 +3,7 @@
  * is validated. Only members may call these RPCs. The public routes are in server.ts and members-page.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Index, Slot } from '../../base/brand.ts';
+import type { Index, Slot, Term } from '../../base/brand.ts';
 import { codeRow } from '../../base/error-codes.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
@@ -190,14 +190,15 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 	path: '/raft/leases',
 	subject: 'leases',
 	keepsConnection: true,
-	write: ({ renew, ids }) => ({ body: JSON.stringify({ renew, ids: ids.map(String) }) }),
+	write: ({ renew, ids, witness }) => ({ body: JSON.stringify({ renew, ids: ids.map(String), witness }) }),
 	read: (body) => {
-		const { renew, ids } = parseObject(body) ?? {};
+		const { renew, ids, witness } = parseObject(body) ?? {};
 		if (typeof renew !== 'boolean' || !Array.isArray(ids) || ids.length === 0 || ids.length > LEASES_PER_REQUEST_MAX) {
 			return null;
 		}
 		const parsed = ids.map((id: unknown) => (typeof id === 'string' && LEASE_ID.test(id) ? BigInt(id) : null));
-		return parsed.every((id) => id !== null && id <= INT64_MAX && id >= -INT64_MAX - 1n) ? { ids: parsed as bigint[], renew } : null;
+		const isValid = parsed.every((id) => id !== null && id <= INT64_MAX && id >= -INT64_MAX - 1n);
+		return isValid ? { ids: parsed as bigint[], renew, witness: readWitness(witness) } : null;
 	},
 	handle: (events, request, respond) => events.onLeaseRequest(request, respond),
 	check: (text, { ids }) => {
@@ -207,6 +208,12 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 		return isValid && remaining.length === rows && granted.length === rows ? { code, remaining, granted } : null;
 	},
 };
+
+/** Earlier releases send no witness. */
+function readWitness(value: unknown): LeaseRequest['witness'] {
+	const { member, term } = (value ?? {}) as Readonly<Record<string, unknown>>;
+	return Number.isSafeInteger(member) && Number.isSafeInteger(term) ? { member: member as Slot, term: term as Term } : null;
+}
 
 export interface RpcTarget {
 	/** Tried in order until one responds. */

@@ -12,7 +12,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
-import { PEER_PROTOCOL, REPORTS_HEADER } from './link.ts';
+import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
@@ -84,6 +84,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		'Connection: Upgrade',
 		`Upgrade: ${PEER_PROTOCOL}`,
 		`${REPORTS_HEADER}: 1`,
+		`${PROMISES_HEADER}: 1`,
 		...ownHeaderLines(ports),
 	];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);

@@ -27,6 +27,8 @@ export type IncomingSnapshot = Omit<SnapshotReceived, 'kind'>;
 export interface PeerEvents {
 	/** A frame from a member whose cluster ID and member ID are verified. `bytes` has its own ArrayBuffer. */
 	received(from: Slot, bytes: Uint8Array): void;
+	/** The control connection to a member was established. `takesPromises` is true if its release understands commit promises. */
+	linkUp(member: Slot, takesPromises: boolean): void;
 	/** An established connection broke, and frames may have been lost. If both connections to a peer break, this is called once. */
 	linkDown(member: Slot): void;
 	/** The first redial after linkDown() has failed without a response. */

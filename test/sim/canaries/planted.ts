@@ -5,6 +5,7 @@
  */
 import type { PlantedBug, PortBug } from './bug.ts';
 import { PLANTED_LEADERSHIP } from './planted-leadership.ts';
+import { PLANTED_PROMISES } from './planted-promises.ts';
 import { PLANTED_REPLICAS } from './planted-replicas.ts';
 import { PLANTED_SESSIONS } from './planted-sessions.ts';
 import { PLANTED_TUNING } from './planted-tuning.ts';
@@ -145,8 +146,8 @@ export const PLANTED: readonly PlantedBug[] = [
 		name: 'reused-read-context',
 		about: 'the response to one ReadIndex round also confirms the next round: etcd-io/etcd#20418, stale reads after a pause',
 		file: 'src/raft/reads.ts',
-		find: 'round.context <= context;',
-		replace: 'round.context <= context + 1;',
+		find: 'round.context <= confirmed;',
+		replace: 'round.context <= confirmed + 1;',
 		seedsMax: 600,
 		caughtBy: 6,
 		focus: 'reads',
@@ -374,6 +375,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		focus: null,
 	},
 	...PLANTED_REPLICAS,
+	...PLANTED_PROMISES,
 	...PLANTED_LEADERSHIP,
 	...PLANTED_SESSIONS,
 	...PLANTED_TUNING,

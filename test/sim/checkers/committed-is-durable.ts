@@ -1,11 +1,12 @@
 /**
- * Checks the commit rule. Only a leader commits entries, and only once a quorum has them on disk. Its own copy counts only after the fsync
- * (etcd-io/etcd#14370). It commits by counting replicas only for entries of its own term (figure 8 of the paper). Other members learn of commits from
- * a leader.
+ * Checks the commit rule. An entry is committed only once a quorum has it on disk. The leader's own copy counts only after the fsync
+ * (etcd-io/etcd#14370). Replicas are counted only for entries of the leader's term (figure 8 of the paper). Other members learn of commits from a
+ * leader, or commit on its promise. Only a leader commits a membership change.
  */
 import type { Slot } from '../../../src/base/brand.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { Envelope } from '../../../src/raft/message.ts';
+import { ENTRY_KIND } from '../../../src/raft/state.ts';
 import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
@@ -23,6 +24,10 @@ export class CommittedIsDurable extends NoopObserver {
 	readonly #leaderTerms = new Map<Slot, number>();
 	/** The term of a leader that has stepped down. It is kept until the member's next append, which may be the first to report its last commit. */
 	readonly #formerLeaderTerms = new Map<Slot, number | undefined>();
+	/** For each member, the highest index that the leader of each term has promised to it. */
+	readonly #promises = new Map<Slot, Map<number, number>>();
+	/** The membership changes that any log has had, as index/term. */
+	readonly #changes = new Set<string>();
 	/** The highest index known to be committed. Entry 1, the initial membership, is committed without a vote. */
 	#highestCommit = 1;
 	#checked = 1;
@@ -48,21 +53,49 @@ export class CommittedIsDurable extends NoopObserver {
 				this.#leaderTerms.delete(member.slot);
 			}
 		} else if (message.kind === 'append') {
+			message.kinds.forEach((kind, i) => {
+				if (kind === ENTRY_KIND.membership) {
+					this.#changes.add(`${message.first + i}/${message.terms[i]}`);
+				}
+			});
 			this.#onCommitIndex(member, message.commit, this.#leaderTerms.get(member.slot) ?? this.#formerLeaderTerms.get(member.slot));
 			this.#formerLeaderTerms.delete(member.slot);
 		} else if (message.kind === 'apply') {
-			this.#onCommitMention(member, message.first + message.terms.length - 1);
+			const last = message.first + message.terms.length - 1;
+			if (last > this.#highestCommit && !this.#leaderTerms.has(member.slot) && !this.#formerLeaderTerms.has(member.slot)) {
+				this.#checkPromise(member, last);
+			}
+			this.#onCommitMention(member, last);
 		}
 	}
 
-	override onSend(member: ObservedMember, { term, message }: Envelope): void {
+	override onSend(member: ObservedMember, { to, term, message }: Envelope): void {
 		if (message.kind === 'append_request') {
 			this.#onCommitIndex(member, message.commit, term);
 		} else if (message.kind === 'heartbeat') {
 			this.#onCommitMention(member, message.commit);
 		} else if (message.kind === 'committed') {
 			this.#onCommitMention(member, message.index);
+		} else if (message.kind === 'commit_promise') {
+			this.#promises.set(to, (this.#promises.get(to) ?? new Map()).set(term, message.index));
 		}
+	}
+
+	/** The member must have been promised the index, and must have an entry of the promise's term on disk, at that index or after it. */
+	#checkPromise({ slot, log }: ObservedMember, index: number): void {
+		for (let each = this.#highestCommit + 1; each <= index; each++) {
+			const isChange = this.#changes.has(`${each}/${this.#shadows.termAt(slot, each)}`);
+			verify(!isChange, PROPERTY, () => `member ${slot} commits the membership change in entry ${each} before any leader has`);
+		}
+		const { terms, last } = log.promised;
+		const isPromised = [...(this.#promises.get(slot) ?? [])].some(
+			([term, promised]) => promised >= index && last >= index && terms.some((run) => run.term === term),
+		);
+		verify(
+			isPromised,
+			PROPERTY,
+			() => `member ${slot} considers entry ${index} committed, but no leader has reported that, and no promise covers it`,
+		);
 	}
 
 	/**
@@ -78,16 +111,18 @@ export class CommittedIsDurable extends NoopObserver {
 		if (commit <= this.#highestCommit) {
 			return;
 		}
-		this.#highestCommit = commit;
 		const { slot } = member;
-		verify(leaderTerm !== undefined, PROPERTY, () => `member ${slot} considers entry ${commit} committed, but no leader has reported that`);
 		const term = this.#shadows.termAt(slot, commit);
-		verify(
-			term === leaderTerm,
-			PROPERTY,
-			() => `member ${slot}, leader of term ${leaderTerm}, commits entry ${commit} of term ${term} by counting replicas`,
-		);
-		this.#checkDisks(member, commit);
+		if (leaderTerm === undefined) {
+			this.#checkPromise(member, commit);
+		} else {
+			verify(
+				term === leaderTerm,
+				PROPERTY,
+				() => `member ${slot}, leader of term ${leaderTerm}, commits entry ${commit} of term ${term} by counting replicas`,
+			);
+		}
+		this.#onCommitMention(member, commit);
 	}
 
 	#checkDisks({ slot }: ObservedMember, index: number): void {

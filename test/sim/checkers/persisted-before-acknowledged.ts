@@ -20,9 +20,11 @@ export class PersistedBeforeAcknowledged extends NoopObserver {
 			this.#checkVote(member, term, to);
 		} else if (message.kind === 'vote_request') {
 			this.#checkVote(member, term, member.slot);
-		} else if (message.kind === 'append_accepted') {
+		} else if (message.kind === 'append_accepted' || (message.kind === 'heartbeat_status' && message.match > 0)) {
 			const state = durableState(contents);
-			const durableLast = Math.max(state.last, contents.before.index);
+			// A heartbeat reply may report an installed snapshot before the log is reset. After a crash, the log's mark completes that reset.
+			const installed = message.kind === 'heartbeat_status' && contents.mark?.index === message.match ? message.match : 0;
+			const durableLast = Math.max(state.last, contents.before.index, installed);
 			verify(state.term >= term, PROPERTY, () => `member ${member.slot} acknowledges entries in term ${term}, but its durable term is ${state.term}`);
 			// A later leader may have truncated the log since. The acknowledgment then has a stale term and no effect.
 			verify(

@@ -67,7 +67,7 @@ Their availability depends on the operating system.
 | \`grpc_service\`, \`grpc_method\`, \`grpc_type\`, \`grpc_code\` | The gRPC service and method, the call type (unary or stream), and the returned status. |
 | \`op\`, \`version\`, \`success\` | The type of the applied command, its API version (v2 or v3), and whether it succeeded. |
 | \`prefix\` | A key prefix. The series with an empty value covers all keys outside the listed prefixes. |
-| \`stage\` | A stage of a write: \`queue\`, \`flush\` (the WAL fsync), \`quorum\`, \`apply\` or \`answer\` (the response). |
+| \`stage\` | A stage of a write: \`queue\`, \`flush\` (the WAL fsync), \`quorum\`, \`apply\` or \`answer\` (the response). A read has \`quorum\` and \`apply\`. |
 | \`quantile\` | \`0.5\`, \`0.99\`, or \`1\` for the maximum. |
 | \`actor\`, \`role\`, \`thread\` | The name of an [actor](glossary.md#inside-a-member) (\`api/0\`), its kind (\`api\`), and its thread. A thread's name lists the actors that run on it (\`raft/0+log/0\`). |
 `;

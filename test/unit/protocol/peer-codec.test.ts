@@ -60,6 +60,8 @@ const message: fc.Arbitrary<PeerMessage> = fc.oneof(
 	fc.record({ kind: fc.constant('forward_read' as const), context }),
 	fc.record({ kind: fc.constant('read_reply' as const), context, index }),
 	fc.record({ kind: fc.constant('committed' as const), index, entryTerm: term }),
+	fc.record({ kind: fc.constant('heartbeat_status' as const), read: context, match: index, hasWatchers: fc.boolean() }),
+	fc.record({ kind: fc.constant('commit_promise' as const), index }),
 	fc.record({ kind: fc.constant('timing_request' as const), stamp: uint48 }),
 	fc.record({ kind: fc.constant('timing_reply' as const), stamp: uint48, silence: uint48, fsync: uint48, electionTicks: uint48 }),
 );

@@ -30,12 +30,15 @@ const message = fc
 			'forward_read',
 			'read_reply',
 			'committed',
+			'heartbeat_status',
+			'commit_promise',
 			'timing_request',
 			'timing_reply',
 		),
 		lastIndex: number,
 		lastTerm: number,
 		force: fc.boolean(),
+		hasWatchers: fc.boolean(),
 		granted: fc.boolean(),
 		previousIndex: number,
 		previousTerm: number,
@@ -108,6 +111,7 @@ function play(member: LoneMember, events: readonly Event[]): void {
 			member.step({ kind: 'tuned', electionTicks: 1 + member.log.length });
 		} else if (one === 'lose') {
 			member.step({ kind: 'link_down', member: 2 as Slot });
+			member.step({ kind: 'link_up', member: 2 as Slot, takesPromises: true });
 			member.core.takeTimeoutProposal();
 		} else if (one === 'apply') {
 			const upTo = member.sentToStore.at(-1)?.index ?? applied;

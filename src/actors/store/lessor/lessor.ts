@@ -6,7 +6,7 @@
  * When many leases expire at once, only a few expiry commands are in flight at a time, so that client writes can interleave. Each command covers a
  * bounded number of leases and keys, except that all keys of one lease are always deleted atomically.
  */
-import type { Index, RequestId, Term } from '../../../base/brand.ts';
+import type { Index, Term } from '../../../base/brand.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import {
@@ -20,12 +20,12 @@ import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { encodeLeaseCheckpoint, encodeLeaseExpire } from '../../../protocol/etcdpb/lease-codec.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/messages.ts';
+import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/lease-messages.ts';
 import type { Checkpoint, LeaseChange } from '../../../state/lease/execute.ts';
 import { LeaseSchedule } from '../../../state/lease/lease-schedule.ts';
 import { LEASES } from '../../../state/mvcc/lease-tree.ts';
 import type { LeaderOutcome, LeaderProposer } from '../leader-commands.ts';
-import { type LessorRequest, LessorRequests } from './requests.ts';
+import { type LessorRequest, LessorRequests, type LessorRequestsPorts } from './requests.ts';
 
 export interface LessorOptions {
 	readonly tickMilliseconds: number;
@@ -38,7 +38,7 @@ export interface LessorPorts {
 	readonly read: <T>(work: (view: ReadView) => T) => T;
 	/** True during a migration from etcd, which expires the leases itself. Afterward, every lease starts with its full TTL. Defaults to false. */
 	readonly isSuspended?: () => boolean;
-	readonly requestReadIndex: () => RequestId;
+	readonly requestReadIndex: LessorRequestsPorts['requestReadIndex'];
 	readonly respond: (by: LeaseRequestMessage['by'], message: LeaseResponseMessage) => void;
 	readonly executor: Executor;
 	readonly logger: Logger;

@@ -1,6 +1,7 @@
 /**
  * Holds lease renewals and TTL queries until leadership is confirmed. The lessor responds only after a ReadIndex round that started after the request
- * arrived, so that a deposed leader cannot renew leases (etcd-io/etcd#15247). The requests of one iteration share a round.
+ * arrived, so that a deposed leader cannot renew leases (etcd-io/etcd#15247). The requests of one iteration share a round. A request from a follower
+ * has its own, because that follower's confirmation (the witness) holds only for it. If the two members are a quorum, its round needs no heartbeats.
  *
  *   queued --end of iteration--> in a round --granted--> waiting for apply --> confirmed: the lessor resolves each lease
  *       any state --leadership lost--> not_leader: the caller retries with the new leader
@@ -11,7 +12,7 @@ import type { Index, RequestId } from '../../../base/brand.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import { LEASE_REQUESTS_MAX } from '../../../base/limits.ts';
 import { NumberMap } from '../../../base/number-map.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/messages.ts';
+import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/lease-messages.ts';
 
 /** A request for one of the leases in a `lease_request` message. The response is sent once all of them are resolved, or on the first failure. */
 export interface LessorRequest {
@@ -23,7 +24,7 @@ export interface LessorRequest {
 }
 
 export interface LessorRequestsPorts {
-	readonly requestReadIndex: () => RequestId;
+	readonly requestReadIndex: (witness: LeaseRequestMessage['witness']) => RequestId;
 	readonly confirmed: (request: LessorRequest) => void;
 	readonly respond: (by: LeaseRequestMessage['by'], message: LeaseResponseMessage) => void;
 }
@@ -65,7 +66,11 @@ export class LessorRequests {
 		};
 		this.#pending.add(pending);
 		this.#count += length;
-		this.#queued.push(pending);
+		if (message.witness === null) {
+			this.#queued.push(pending);
+		} else {
+			this.#rounds.set(this.#ports.requestReadIndex(message.witness), [pending]);
+		}
 	}
 
 	refuse({ by, requestId }: LeaseRequestMessage, code: number): void {
@@ -75,7 +80,7 @@ export class LessorRequests {
 	/** Starts one ReadIndex round for the requests of this iteration. */
 	flush(): void {
 		if (this.#queued.length > 0) {
-			this.#rounds.set(this.#ports.requestReadIndex(), this.#queued);
+			this.#rounds.set(this.#ports.requestReadIndex(null), this.#queued);
 			this.#queued = [];
 		}
 	}

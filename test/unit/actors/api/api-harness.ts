@@ -89,6 +89,14 @@ export class ApiHarness {
 		return taken;
 	}
 
+	/** Ends an iteration, and responds to its status queries as the raft actor would in this term. */
+	iterate(term = 1): void {
+		this.actor.endIteration();
+		for (const { requestId } of this.take('query')) {
+			this.actor.receive({ kind: 'query_result', requestId, result: { term } });
+		}
+	}
+
 	/** Takes the only pending proposal. */
 	takeProposal(): Propose {
 		const taken = this.take('propose');
@@ -109,7 +117,7 @@ export class ApiHarness {
 
 	leader(leader: Slot, term = 1): void {
 		this.actor.receive({ kind: 'role_changed', role: leader === SELF ? 'leader' : 'follower', term: term as Term, leader, silence: 0 });
-		this.actor.endIteration();
+		this.iterate(term);
 	}
 
 	settled(upTo: number, results: readonly (readonly [RequestId, number, string])[] = [], generation = 1, visible = upTo, isUrgent = false): void {

@@ -5,7 +5,7 @@ import type { Slot } from '../../../../src/base/brand.ts';
 import { toIndex } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../../../src/base/limits.ts';
-import type { LeaseRequestMessage } from '../../../../src/protocol/messages.ts';
+import type { LeaseRequestMessage } from '../../../../src/protocol/lease-messages.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
 import { ApiHarness, NO_MEMBER, REQUEST_TICKS, SELF } from './api-harness.ts';
 
@@ -32,7 +32,7 @@ test('api: leases: on the leader, requests go to the local store, one message pe
 	harness.leader(SELF);
 	request(7n);
 	request(8n, false);
-	harness.actor.endIteration();
+	harness.iterate();
 	const messages = takeRequests(harness);
 	assert.deepEqual(
 		messages.map(({ by, ids, renew }) => [by, ids, renew]),
@@ -57,9 +57,9 @@ test('api: leases: a remote leader is queried on its peer port, with one batch o
 	request(7n);
 	request(8n);
 	request(9n, false);
-	harness.actor.endIteration();
+	harness.iterate();
 	request(10n);
-	harness.actor.endIteration();
+	harness.iterate();
 	assert.deepEqual(
 		harness.queries.map(({ leader, query }) => [leader.id, query.ids, query.renew]),
 		[
@@ -72,7 +72,7 @@ test('api: leases: a remote leader is queried on its peer port, with one batch o
 		[0, 3, 4],
 		[0, 0, 0],
 	]);
-	harness.actor.endIteration();
+	harness.iterate();
 	assert.deepEqual(harness.queries[2]?.query.ids, [10n]);
 });
 
@@ -82,11 +82,11 @@ test('api: leases: a batch has a bounded number of leases, and the rest follow',
 	for (let id = 1n; id <= BigInt(LEASES_PER_REQUEST_MAX) + 5n; id++) {
 		request(id);
 	}
-	harness.actor.endIteration();
+	harness.iterate();
 	const rows = Array.from({ length: LEASES_PER_REQUEST_MAX }, () => 1);
 	assert.equal(harness.queries[0]?.query.ids.length, LEASES_PER_REQUEST_MAX);
 	harness.queries[0]?.done({ code: 0, remaining: rows, granted: rows });
-	harness.actor.endIteration();
+	harness.iterate();
 	assert.equal(harness.queries[1]?.query.ids.length, 5);
 });
 
@@ -95,11 +95,12 @@ test('api: leases: a request is retried after a tick if there is no response, or
 		const { harness, results, request } = openWorker();
 		harness.leader(OTHER);
 		request(7n);
-		harness.actor.endIteration();
+		harness.iterate();
 		harness.queries[0]?.done(response);
-		harness.actor.endIteration();
+		harness.iterate();
 		assert.equal(harness.queries.length, 1);
 		harness.ticks(1);
+		harness.iterate();
 		assert.equal(harness.queries.length, 2);
 		harness.queries[1]?.done({ code: 0, remaining: [1], granted: [2] });
 		assert.deepEqual(results, [[0, 1, 2]]);
@@ -110,7 +111,7 @@ test("api: leases: pending requests are resent to a new leader, and the old lead
 	const { harness, results, request } = openWorker();
 	harness.leader(OTHER);
 	request(7n);
-	harness.actor.endIteration();
+	harness.iterate();
 	harness.leader(THIRD);
 	assert.deepEqual(harness.queries[1]?.leader.id, 'a3');
 	harness.queries[0]?.done({ code: 0, remaining: [9], granted: [9] });
@@ -122,7 +123,7 @@ test("api: leases: pending requests are resent to a new leader, and the old lead
 test('api: leases: without a leader, a request waits for one and eventually times out', () => {
 	const { harness, results, request } = openWorker();
 	request(7n);
-	harness.actor.endIteration();
+	harness.iterate();
 	harness.leader(NO_MEMBER);
 	harness.ticks(REQUEST_TICKS - 1);
 	assert.deepEqual(results, []);
@@ -136,7 +137,7 @@ test('api: leases: a rejection for any reason other than a missing leader is fin
 	const { harness, results, request } = openWorker();
 	harness.leader(OTHER);
 	request(7n);
-	harness.actor.endIteration();
+	harness.iterate();
 	harness.queries[0]?.done({ code: CODES.too_many_requests.code, remaining: [], granted: [] });
 	assert.deepEqual(results, [[CODES.too_many_requests.code, 0, 0]]);
 });
@@ -145,7 +146,7 @@ test('api: leases: a draining worker completes pending requests, and accepts no 
 	const { harness, results, request } = openWorker();
 	harness.leader(OTHER);
 	request(7n);
-	harness.actor.endIteration();
+	harness.iterate();
 	harness.actor.drain();
 	assert.equal(harness.actor.isDrained(), false);
 	request(8n);
@@ -159,11 +160,19 @@ test('api: leases: a renewal in flight waits through an election, and then goes 
 	const { harness, results, request } = openWorker();
 	harness.leader(OTHER);
 	request(7n);
-	harness.actor.endIteration();
+	harness.iterate();
 	harness.leader(NO_MEMBER, 2);
 	harness.queries[0]?.done(null);
 	harness.ticks(2);
 	harness.leader(THIRD, 2);
 	harness.queries[1]?.done({ code: 0, remaining: [9], granted: [9] });
 	assert.deepEqual([harness.queries.map(({ leader }) => leader.slot), results], [[OTHER, THIRD], [[0, 9, 9]]]);
+});
+
+test("api: leases: a request to a remote leader carries the raft actor's current term", () => {
+	const { harness, request } = openWorker();
+	harness.leader(OTHER, 4);
+	request(7n);
+	harness.iterate(5);
+	assert.deepEqual(harness.queries[0].query.witness, { member: SELF, term: 5 });
 });

@@ -3,7 +3,8 @@ import type { Index, RequestId, Slot, Term } from '../../../../src/base/brand.ts
 import { workerIdOf } from '../../../../src/base/brand.ts';
 import { COMMAND_KIND, decodeCommand } from '../../../../src/protocol/command.ts';
 import { decodeLeaseCheckpoint, decodeLeaseExpire, encodeLeaseGrant } from '../../../../src/protocol/etcdpb/lease-codec.ts';
-import type { LeaseResponseMessage, Propose } from '../../../../src/protocol/messages.ts';
+import type { LeaseResponseMessage } from '../../../../src/protocol/lease-messages.ts';
+import type { Propose } from '../../../../src/protocol/messages.ts';
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { command, requestId, SLOT, StoreHarness } from './store-harness.ts';
@@ -88,7 +89,7 @@ export class Leader {
 	request(ids: readonly bigint[], renew = true, by: 'api' | 'peer' = 'api'): RequestId {
 		this.#requests += 1;
 		const id = requestId(0, this.#requests);
-		this.store.actor.receive({ kind: 'lease_request', requestId: id, by, ids, renew });
+		this.store.actor.receive({ kind: 'lease_request', requestId: id, by, ids, renew, witness: null });
 		return id;
 	}
 

@@ -400,3 +400,13 @@ test('peer network: a member of an earlier release, which lacks the reports head
 	}
 	assert.doesNotMatch(chunks.values.join(''), /report/);
 });
+
+test('peer network: each connection reports whether the member understands commit promises', LIMIT, async () => {
+	const [a, b] = [await cluster.open(1), await cluster.open(2)];
+	const url = await cluster.openFakePeer(upgradeResponse('abc3'), () => {});
+	const members = [addressOf(a), addressOf(b), { slot: 3 as Slot, id: 'abc3', urls: [url], name: '' }];
+	b.network.links.setMembers(CLUSTER_ID, members.slice(0, 2), []);
+	a.network.links.setMembers(CLUSTER_ID, members, []);
+	await a.ups.until((all) => new Map(all).size === 2);
+	assert.deepEqual(Object.fromEntries(a.ups.values), { 2: true, 3: false });
+});

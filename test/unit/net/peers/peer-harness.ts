@@ -57,6 +57,7 @@ export interface TestMember {
 	readonly network: PeerNetwork;
 	readonly url: string;
 	readonly received: Recorder<Received>;
+	readonly ups: Recorder<readonly [Slot, boolean]>;
 	readonly downs: Recorder<Slot>;
 	readonly unreachables: Recorder<Slot>;
 	/** The members to which an RTT was measured. */
@@ -106,6 +107,7 @@ export class TestCluster {
 			network,
 			url,
 			received: new Recorder(),
+			ups: new Recorder(),
 			downs: new Recorder(),
 			unreachables: new Recorder(),
 			measured: new Recorder(),
@@ -117,6 +119,7 @@ export class TestCluster {
 		};
 		network.links.subscribe({
 			received: (from, bytes) => member.received.add({ from, bytes }),
+			linkUp: (other, takesPromises) => member.ups.add([other, takesPromises]),
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			unreachable: (other) => member.unreachables.add(other),
 			rttMeasured: (other) => member.measured.add(other),

@@ -40,9 +40,13 @@ async function serve(body: string): Promise<string> {
 test('peer RPCs: leases: a request reaches the lessor with its 64-bit IDs intact, and the response returns', async () => {
 	const [one] = [await cluster.open(1), await cluster.open(2)];
 	introduce(...cluster.members);
-	const response = await callAt([UNREACHABLE_URL, one.url], LEASES, { ids: IDS, renew: true });
+	const response = await callAt([UNREACHABLE_URL, one.url], LEASES, { ids: IDS, renew: true, witness: { member: 2, term: 5 } });
 	assert.deepEqual(response, { code: 0, remaining: IDS.map(() => 3), granted: IDS.map(() => 9) });
-	assert.deepEqual(one.leaseRequests, [{ ids: IDS, renew: true }]);
+	assert.deepEqual(one.leaseRequests, [{ ids: IDS, renew: true, witness: { member: 2, term: 5 } }]);
+});
+
+test('peer RPCs: leases: a request from an earlier release has no witness', () => {
+	assert.deepEqual(LEASES.read('{"renew":true,"ids":["7"]}'), { ids: [7n], renew: true, witness: null });
 });
 
 test('peer RPCs: leases: many requests share few connections', async () => {

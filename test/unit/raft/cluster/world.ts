@@ -130,7 +130,7 @@ export class World implements Environment {
 				member.propose(this.#nextRequest());
 				const read = this.#nextRequest();
 				this.oracle.requestsRead(read);
-				member.step({ kind: 'read_index', requestId: read });
+				member.step({ kind: 'read_index', requestId: read, witness: null });
 			}
 			member.iterate();
 		}
@@ -205,7 +205,7 @@ export class World implements Environment {
 		} else if (dice < 940) {
 			const read = this.#nextRequest();
 			this.oracle.requestsRead(read);
-			member.step({ kind: 'read_index', requestId: read });
+			member.step({ kind: 'read_index', requestId: read, witness: null });
 			this.#maybeIterate(member);
 		} else if (dice < 955) {
 			member.checkpoint();

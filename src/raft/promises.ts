@@ -1,0 +1,73 @@
+/**
+ * Commit promises. A promise tells a follower that the entries up to an index are committed once it has fsynced them, because enough other voters
+ * already have. The follower then commits without waiting for its acknowledgment to reach the leader, which saves one RTT. It may respond to a client
+ * before the leader knows of the commit, so reads must account for every promise (reads.ts). docs/internals/consensus.md has the safety argument.
+ */
+import type { Index, Slot } from '../base/brand.ts';
+import type { Progress } from './progress.ts';
+import { quorumReached } from './quorum.ts';
+import type { Replica } from './replica.ts';
+import type { LeaderState } from './role-state.ts';
+
+export function maybeSendPromise(replica: Replica, state: LeaderState, member: Slot, progress: Progress): void {
+	const index = nextPromise(replica, state, { member, progress, persisted: replica.log.persisted });
+	if (index !== null) {
+		progress.promised = index;
+		replica.draft.send(member, replica.term, { kind: 'commit_promise', index });
+	}
+}
+
+/** True if the leader will send a promise when its pending fsyncs end. */
+export function isPromiseDue(replica: Replica, state: LeaderState): boolean {
+	for (const [member, progress] of state.progress) {
+		if (progress.state.mode === 'replicate' && nextPromise(replica, state, { member, progress, persisted: replica.log.last }) !== null) {
+			return true;
+		}
+	}
+	return false;
+}
+
+interface Recipient {
+	readonly member: Slot;
+	readonly progress: Progress;
+	/** The last index that counts as durable on the leader. */
+	readonly persisted: Index;
+}
+
+/** Returns the highest index that the member's fsync would commit, or null if no new promise is due. */
+function nextPromise(replica: Replica, state: LeaderState, { member, progress, persisted }: Recipient): Index | null {
+	const { log } = replica;
+	const known = Math.max(log.commit, progress.promised);
+	const sent = progress.next - 1;
+	// Without a waiting client or a watcher, the member can learn the commit index from the next append, which costs no message.
+	const isWanted = progress.hasWatchers || progress.awaited > known;
+	// A member that applied its own removal would exit, although the leader may still need its acknowledgment.
+	const isChanging = replica.membershipUpTo > log.applied;
+	if (!isWanted || sent <= known || isChanging || !replica.takingPromises.has(member)) {
+		return null;
+	}
+	const durable = (slot: Slot): number => (slot === replica.self ? persisted : (state.progress.get(slot)?.match ?? 0));
+	const index = Math.min(
+		sent,
+		quorumReached(replica.membership, (slot) => (slot === member ? sent : durable(slot))),
+	);
+	return index > known ? (index as Index) : null;
+}
+
+/** The caller has checked that the message is of the current term. A promise may overtake its entries, and is dropped when the term ends. */
+export function onCommitPromise(replica: Replica, from: Slot, index: Index): void {
+	const { state } = replica;
+	if (state.role === 'follower' && state.leader === from && index > state.promised) {
+		state.promised = index;
+		commitPromised(replica);
+	}
+}
+
+/** Commits the promised entries that this follower has fsynced. */
+export function commitPromised({ state, log, term, install }: Replica): void {
+	const index = Math.min(state.role === 'follower' ? state.promised : 0, log.persisted) as Index;
+	// An entry of the leader's term proves that the logs match up to it. Replicas of an older entry do not commit it (thesis figure 3.7).
+	if (index > log.commit && install === null && log.matches(index, term)) {
+		log.commitTo(index);
+	}
+}
