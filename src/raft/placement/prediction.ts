@@ -1,6 +1,7 @@
 /**
  * Predicts the mean write latency with a given member as leader, in milliseconds. A write travels from the member that received it to the leader and
- * back, and in between waits for the fastest quorum of fsyncs. The prediction leaves out CPU time and the client's own RTT, which no leader changes.
+ * back, and in between waits for the fastest quorum of fsyncs. That member's own fsync needs no further RTT (raft/promises.ts). The prediction leaves
+ * out CPU time and the client's own RTT, which no leader changes.
  */
 import type { Slot } from '../../base/brand.ts';
 import { quorumReached } from '../quorum.ts';
@@ -19,9 +20,10 @@ export function isIdle(reports: Reports): boolean {
 
 /** Returns Infinity if `leader` has no measured RTT to a quorum, or to a member that receives writes. */
 export function predictLatency(leader: Slot, reports: Reports, membership: Membership): number {
-	const fsyncedAfter = (voter: Slot): number => rttBetween(reports, [leader, voter]) + (reports.get(voter)?.fsyncMilliseconds ?? 0);
+	const fsyncedAfter = (voter: Slot, writer: Slot): number =>
+		rttBetween(reports, [voter === writer ? voter : leader, voter]) + (reports.get(voter)?.fsyncMilliseconds ?? 0);
 	// quorumReached finds the highest value of a quorum, and the negation turns that into the earliest time.
-	const commit = -quorumReached(membership, (voter) => -fsyncedAfter(voter));
+	const commitAt = (writer: Slot): number => -quorumReached(membership, (voter) => -fsyncedAfter(voter, writer));
 	const isEven = isIdle(reports);
 	let weights = 0;
 	let total = 0;
@@ -29,10 +31,11 @@ export function predictLatency(leader: Slot, reports: Reports, membership: Membe
 		const weight = isEven ? Number(membership.voters.includes(member)) : writesPerSecond;
 		if (weight > 0) {
 			weights += weight;
-			total += weight * rttBetween(reports, [member, leader]);
+			total += weight * (rttBetween(reports, [member, leader]) + commitAt(member));
 		}
 	}
-	return weights === 0 ? commit : commit + total / weights;
+	const atLeader = commitAt(leader);
+	return weights === 0 || !Number.isFinite(atLeader) ? atLeader : total / weights;
 }
 
 /** Both members measure the RTT. The lower value has less queueing in it. */

@@ -109,7 +109,12 @@ test('raft: placement: planner: a leader stays if all disks are equally slow', (
 });
 
 test('raft: placement: planner: with automatic placement, leadership follows the writes', () => {
-	equal(new Cluster({ 3: { writesPerSecond: 100 } }, { isAutomatic: true }).nextTransfer(), 'to 3 for latency after 30 s');
+	const writer = { writesPerSecond: 100, rtts: bySlot({ 1: 10, 2: 1 }), fsyncMilliseconds: 3 };
+	equal(new Cluster({ 3: writer }, { isAutomatic: true }).nextTransfer(), 'to 3 for latency after 30 s');
+});
+
+test('raft: placement: planner: three equidistant voters keep their leader, because a write takes one round trip everywhere', () => {
+	equal(new Cluster({ 3: { writesPerSecond: 100 } }, { isAutomatic: true }).nextTransfer(), null);
 });
 
 test('raft: placement: planner: an idle cluster has a recommendation, but does not act on it', () => {

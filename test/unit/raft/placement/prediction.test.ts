@@ -31,16 +31,17 @@ function predictions(changes: Changes, membership = membershipOf(ALL)): readonly
 }
 
 test('raft: placement: prediction: a write waits for the third-fastest fsync, plus the RTT from its member to the leader', () => {
-	deepEqual(predictions({ 3: { writesPerSecond: 100 } }), [31 + 30, 31 + 30, 31, 31 + 2, 71 + 70]);
+	// With a leader in A, the writer's own fsync completes the quorum.
+	deepEqual(predictions({ 3: { writesPerSecond: 100 } }), [3 + 30, 3 + 30, 31, 31 + 2, 71 + 70]);
 });
 
 test('raft: placement: prediction: the RTTs to the writers are weighted by their write rates', () => {
-	// With leader 1, a quarter of the writes travel for 70 ms. With leader 3, the other three quarters travel for 30 ms as well.
-	deepEqual(predictions({ 1: { writesPerSecond: 30 }, 5: { writesPerSecond: 10 } }), [31 + 17.5, 31 + 19, 31 + 40, 31 + 40, 71 + 52.5]);
+	// With leader 1, a quarter of the writes take 73 ms, and the others 31 ms. With leaders 2 to 4, those others take 33 ms.
+	deepEqual(predictions({ 1: { writesPerSecond: 30 }, 5: { writesPerSecond: 10 } }), [41.5, 43, 43, 43, 71 + 52.5]);
 });
 
 test('raft: placement: prediction: an idle cluster assumes the same load on every voter', () => {
-	deepEqual(predictions({ 5: { writesPerSecond: 0.1 } }), [57.4, 57.4, 57.4, 57.4, 127]);
+	deepEqual(predictions({ 5: { writesPerSecond: 0.1 } }), [40.6, 40.6, 40.6, 40.6, 127]);
 });
 
 test('raft: placement: prediction: a cluster is idle below 0.2 writes per second in total', () => {
