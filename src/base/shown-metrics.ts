@@ -23,6 +23,7 @@ const SHOWN = [
 	'quorate_member_slot',
 	'quorate_migration_lag_revisions',
 	'quorate_raft_',
+	'quorate_read_stage_seconds',
 	'quorate_store_apply_seconds',
 	'quorate_store_comparison_',
 	'quorate_thread_busy_seconds_total',

@@ -9,6 +9,7 @@ import { titleOf } from '../parts/member-title.ts';
 import { Elections } from './elections.tsx';
 import { Followers } from './followers.tsx';
 import { PlacementView } from './placement-view.tsx';
+import { ReadStages } from './read-stages.tsx';
 import { partsOf, type Replication } from './replication.ts';
 import { RttHistoryView } from './rtt-history-view.tsx';
 import { StarView } from './star-view.tsx';
@@ -41,6 +42,7 @@ export function LatencyView({ state, live, replication, alerts, params }: Latenc
 				</section>
 				{leader !== null && <WriteStages leader={leader} replication={replication} live={live} />}
 			</div>
+			<ReadStages members={state.members} live={live} />
 			{!isAlone && <PlacementView state={state} />}
 			{!isAlone && (
 				<RttHistoryView

@@ -35,6 +35,7 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 				stages: follower.stages,
 			})),
 	];
+	const isOneRoundTrip = [1, 2].includes(replication.followers.filter(({ member }) => !member.learner).length);
 	const longest = Math.max(...rows.map(({ stages }) => sumOf(stages)));
 	return (
 		<section aria-label="Write latency breakdown">
@@ -60,7 +61,7 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 			<p class="faint note">
 				{own.length === 0
 					? `No writes in the last few seconds${replication.followers.length === 0 ? '' : ', so the bars show only the network RTT'}.`
-					: "Means of the last few seconds, without the network to the client. The leader's fsync counts only if the commit waited for it. A follower's bar runs from sending a write until its fsync is confirmed."}
+					: `Means of the last few seconds, without the network to the client. The leader's fsync counts only if the commit waited for it. A follower's bar runs from sending a write until its fsync is confirmed.${isOneRoundTrip ? ' A write that a client sends to that follower takes about as long.' : ''}`}
 			</p>
 		</section>
 	);
