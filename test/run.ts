@@ -6,12 +6,13 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync, statSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { resolve, sep } from 'node:path';
 import { groupFiles } from './file-groups.ts';
 import { combineOutcomes, type Outcome, runFiles } from './run-files.ts';
 import { installClients } from './setup.ts';
+import { isBuilt } from './support/built.ts';
 import { DATA_FOLDER, makeFolderInMemory } from './support/data-folder.ts';
 import { PLACEMENT_INDEPENDENT, VARIANTS } from './variants.ts';
 
@@ -28,8 +29,6 @@ const CONCURRENCY = availableParallelism() + 3;
 const GROUP_SECONDS_MAX = 600;
 /** These tests need a real disk: they are about fsync, or about the disk under a member. */
 const ON_DISK = /^test\/crash\/|\bdoctor\b/;
-/** The last file that `npm run build` writes. */
-const LAST_BUILT = 'dist/src/cli/testing/types/cli/testing/cluster.d.ts';
 
 async function main(filters: readonly string[]): Promise<void> {
 	const outcomes: Outcome[] = [];
@@ -89,13 +88,6 @@ function build(): Outcome {
 	const { status, stdout, stderr } = spawnSync('npm', ['run', 'build'], { encoding: 'utf8' });
 	console.log(status === 0 ? 'ok     check: build' : `FAILED check: build\n${stdout}${stderr}`);
 	return outcomeOf(status === 0);
-}
-
-/** True if the build is newer than all its sources. Directories are checked too, to detect deleted files. */
-function isBuilt(): boolean {
-	const changedAt = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-	const sources = globSync(['src/**', 'workers/**', 'config/**', 'package.json', 'package-lock.json', 'tsconfig*.json']);
-	return Math.max(...sources.map(changedAt)) < changedAt(LAST_BUILT);
 }
 
 function outcomeOf(hasPassed: boolean): Outcome {

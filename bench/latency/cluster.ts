@@ -25,6 +25,8 @@ export interface ClusterOptions {
 	/** Additional flags for each member, including the leading dashes. */
 	readonly flags: readonly string[];
 	readonly layout?: Layout;
+	/** The built checkout of quorate to run. Defaults to this one. */
+	readonly checkout?: string;
 }
 
 /** What a `Scenario` cannot describe. Members are identified by their index. */
@@ -126,7 +128,7 @@ export class BenchCluster {
 			const { flags = [], env = {}, directory: parent = directory } = options.layout?.member?.(i) ?? {};
 			const initial = i < founders ? [clusterOf(founders)] : [clusterOf(count), '--initial-cluster-state', 'existing'];
 			const own = ['--name', `m${i}`, '--data-dir', join(parent, `m${i}`), ...urls, ...peers, '--initial-cluster', ...initial];
-			const { command, args } = commandOf(etcd, [...own, ...flags, ...options.flags]);
+			const { command, args } = commandOf({ etcd, checkout: options.checkout ?? '.' }, [...own, ...flags, ...options.flags]);
 			const server = new ServerProcess({ name: `m${i}`, command, args, env, isReady: (line) => READY_LINE.test(line) });
 			return { server, client: new KvClient(`http://${endpoint}`), endpoint, peerUrl: peerUrl(i), peerPort, proxyPort: ports[2 * count + i] ?? 0 };
 		});
@@ -252,9 +254,12 @@ function foundersOf({ scenario, layout }: ClusterOptions): number {
 }
 
 /** `etcd` is the path of the etcd binary, or null to run quorate. */
-function commandOf(etcd: string | null, flags: readonly string[]): { readonly command: string; readonly args: readonly string[] } {
+function commandOf(
+	{ etcd, checkout }: { readonly etcd: string | null; readonly checkout: string },
+	flags: readonly string[],
+): { readonly command: string; readonly args: readonly string[] } {
 	if (etcd === null) {
-		return { command: process.execPath, args: [resolve(LAUNCHER), ...flags] };
+		return { command: process.execPath, args: [resolve(checkout, LAUNCHER), ...flags] };
 	}
 	// The quota is raised only so that a long benchmark does not hit NOSPACE.
 	return { command: etcd, args: [...flags, '--quota-backend-bytes', String(ETCD_QUOTA_BYTES)] };

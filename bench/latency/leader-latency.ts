@@ -1,11 +1,12 @@
 /**
  * `npm run bench -- leader-latency`: measures latency at constant request rates on several cluster topologies, and the fail-over time after the
- * leader is killed, optionally against etcd. bench/README.md explains the output.
+ * leader is killed, optionally against etcd. Without arguments it runs the short overview. bench/README.md explains the output.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { benchCases } from '../leadership/command.ts';
 import { runClient } from '../load/client.ts';
 import { setUp } from '../load/set-up.ts';
+import { benchOverview } from '../overview/overview.ts';
 import { BenchCluster, type SystemName } from './cluster.ts';
 import { killLeader } from './fail-over.ts';
 import { measureGroup } from './groups.ts';
@@ -19,6 +20,9 @@ import { describeAll, describeFailOvers, describeKnees, describeRates } from './
 const PRELOAD_CLIENTS = 100;
 
 export async function benchLeaderLatency(args: readonly string[]): Promise<void> {
+	if (args.length === 0 || args.includes('--overview')) {
+		return benchOverview(args);
+	}
 	if (args.some((arg) => /^--cases(=|$)/.test(arg))) {
 		return benchCases(args);
 	}

@@ -29,7 +29,8 @@ export interface LatencyOptions {
 	readonly out: string | null;
 }
 
-export const LATENCY_HELP = `npm run bench -- leader-latency [options]
+export const LATENCY_HELP = `npm run bench -- leader-latency [options]     without options: the overview, which takes under three minutes
+  --overview           run the overview, which has its own options: --overview --help
   --against etcd       also measure etcd, in alternating runs
   --members LIST       cluster sizes: 1, 3 or 5 (1,3)
   --scenarios LIST     scenarios for those sizes (all): N, N-follower, N-slow, N-down, N-1ms, N-10ms, N-50ms, N-150ms

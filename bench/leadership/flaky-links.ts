@@ -1,6 +1,6 @@
 /** The case that counts elections while all members are healthy, but their links have delay, jitter, loss and connection resets. */
 import type { Link } from '../load/link-delay.ts';
-import { atLeast, audit, merged, pauses, writeP50 } from './evaluate.ts';
+import { atLeast, atMost, audit, countOf, merged, pauses, writeP50 } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, withTrial } from './trial.ts';
 
 const LINK: Link = { roundTrip: 50, jitter: 10, loss: 0.01 };
@@ -60,6 +60,7 @@ function measure(context: Context): Promise<Evaluate> {
 			const verdicts = [
 				atLeast('resets that closed a connection', effective, Math.max(1, Math.ceil(resets.length * EFFECTIVE_SHARE_MIN))),
 				atLeast('lost packets', losses, 1),
+				atMost('failed writes', countOf(recording.operations, 'put', 'failed'), 0),
 			];
 			return merged({ figures, verdicts }, audit(recording));
 		};

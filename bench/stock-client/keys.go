@@ -57,18 +57,40 @@ func (d *driver) fill(count, valueBytes int, pair func(int, *rand.Rand) (string,
 	group.Wait()
 }
 
-// runKeys sends simple puts to random keys, or linearizable gets that visit all keys in a scattered order.
+// runKeys sends puts or conditional puts to random keys, linearizable gets that visit all keys in a scattered order, or
+// renewals of one lease. A renewal counts as a read.
 func (d *driver) runKeys(c command) result {
 	var visited atomic.Int64
+	var lease clientv3.LeaseID
+	if c.Mode == "renew" {
+		ctx, cancel := context.WithTimeout(context.Background(), seconds(c.Timeout))
+		defer cancel()
+		granted, err := d.clients[0].Grant(ctx, 3600)
+		check(err)
+		lease = granted.ID
+	}
 	send := func(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
-		if c.Mode == "get" {
+		if c.Mode == "renew" {
+			_, err := client.KeepAliveOnce(ctx, lease)
+			return outcome{err: err}
+		}
+		if c.Mode == "get" || (c.Mode == "put-or-get" && random.IntN(2) == 0) {
 			response, err := client.Get(ctx, c.key(int(visited.Add(1)*stride%int64(c.Keys))))
 			if err == nil && len(response.Kvs) != 1 {
 				err = errors.New("a key is missing")
 			}
 			return outcome{err: err}
 		}
-		response, err := client.Put(ctx, c.key(random.IntN(c.Keys)), string(randomText(c.ValueBytes, random)))
+		key, value := c.key(random.IntN(c.Keys)), string(randomText(c.ValueBytes, random))
+		if c.Mode == "txn" {
+			exists := clientv3.Compare(clientv3.ModRevision(key), ">", 0)
+			response, err := client.Txn(ctx).If(exists).Then(clientv3.OpPut(key, value)).Commit()
+			if err != nil {
+				return outcome{isWrite: true, err: err}
+			}
+			return outcome{isWrite: true, prefix: c.Prefix, revision: response.Header.Revision}
+		}
+		response, err := client.Put(ctx, key, value)
 		if err != nil {
 			return outcome{isWrite: true, err: err}
 		}

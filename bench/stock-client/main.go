@@ -22,7 +22,8 @@ import (
 )
 
 type command struct {
-	// connect, compact, fill-mix, mix, pod-updates, fill, put or get; or route, drain, watch or history (record.go);
+	// connect, compact, fill-mix, mix, pod-updates, fill, put, get, txn, renew or put-or-get;
+	// or route, drain, watch or history (record.go);
 	// or corpus or sample (corpus.go); or fill-corpus, fill-leases, recover, lease-updates or secret-puts (scale.go);
 	// or proxy or proxy-status (proxy.go).
 	Mode string `json:"mode"`
@@ -120,7 +121,7 @@ func (d *driver) execute(c command) any {
 		d.fillKeys(c)
 	case "fill-mix":
 		d.fillMix()
-	case "put", "get":
+	case "put", "get", "txn", "renew", "put-or-get":
 		return d.runKeys(c)
 	case "mix", "pod-updates":
 		return d.runMix(c)

@@ -24,6 +24,14 @@ export function buildEtcd(version = ETCD_VERSION): Promise<string> {
 	return build('etcd', version.startsWith('3.4.') ? sourceOf34(version, '') : { module: 'go.etcd.io/etcd/server/v3', version });
 }
 
+export function isEtcdBuilt(): boolean {
+	return existsSync(join(folderOf(ETCD_VERSION), 'etcd'));
+}
+
+function folderOf(version: string): string {
+	return join(tmpdir(), `quorate-etcd-${version}`);
+}
+
 /** Builds the tool that has `snapshot restore` in this version: etcdctl in 3.4, and etcdutl later. */
 export function buildRestoreTool(version: string): Promise<string> {
 	if (version === DEBIAN) {
@@ -61,7 +69,7 @@ function sourceOf34(version: string, folder: string): GoSource {
 }
 
 async function build(name: string, { module, version, moduleVersion = version, packagePath = module }: GoSource): Promise<string> {
-	const folder = join(tmpdir(), `quorate-etcd-${version}`);
+	const folder = folderOf(version);
 	const program = join(folder, name);
 	if (existsSync(program)) {
 		return program;

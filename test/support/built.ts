@@ -1,0 +1,12 @@
+/** Checks whether dist/ is up to date. */
+import { globSync, statSync } from 'node:fs';
+
+/** The last file that `npm run build` writes. */
+const LAST_BUILT = 'dist/src/cli/testing/types/cli/testing/cluster.d.ts';
+
+/** True if the build is newer than all its sources. Directories are checked too, to detect deleted files. */
+export function isBuilt(): boolean {
+	const changedAt = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+	const sources = globSync(['src/**', 'workers/**', 'config/**', 'package.json', 'package-lock.json', 'tsconfig*.json']);
+	return Math.max(...sources.map(changedAt)) < changedAt(LAST_BUILT);
+}
