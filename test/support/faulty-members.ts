@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { makeTempDirectory } from './cleanup.ts';
 import { Cluster } from './cluster.ts';
 import { DiskFaults } from './disk-faults.ts';
-import { clusterSpec, Member, makeAddresses, withFreshPorts } from './member.ts';
+import { clusterSpec, Member, type MemberOptions, makeAddresses, withFreshPorts } from './member.ts';
 import { Relay } from './relay.ts';
 
 export interface FaultyNode {
@@ -20,8 +20,8 @@ export interface FaultyMembers {
 }
 
 /** `flags` apply to every member. */
-export async function startFaultyMembers(flags: Readonly<Record<string, string>> = {}): Promise<FaultyMembers> {
-	const { directory, nodes } = await withFreshPorts(() => start(flags));
+export async function startFaultyMembers(flags: Readonly<Record<string, string>> = {}, wrap?: MemberOptions['wrap']): Promise<FaultyMembers> {
+	const { directory, nodes } = await withFreshPorts(() => start(flags, wrap));
 	const cluster = new Cluster(
 		nodes.map(({ member }) => member),
 		{ flags },
@@ -38,7 +38,7 @@ export async function startFaultyMembers(flags: Readonly<Record<string, string>>
 }
 
 /** Leaves nothing running if it fails, and uses a new directory each time, so that it can be retried. */
-async function start(flags: Readonly<Record<string, string>>): Promise<{ readonly directory: string; readonly nodes: readonly FaultyNode[] }> {
+async function start(flags: Readonly<Record<string, string>>, wrap: MemberOptions['wrap']): Promise<{ readonly directory: string; readonly nodes: readonly FaultyNode[] }> {
 	const directory = makeTempDirectory('faulty');
 	const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
 	const relays = await Promise.all(addresses.map(({ peerUrl }) => Relay.open(peerUrl)));
@@ -49,7 +49,7 @@ async function start(flags: Readonly<Record<string, string>>): Promise<{ readonl
 		const faults = new DiskFaults(address.dataDir);
 		// A long election timeout, because these tests check the dashboard and not elections.
 		const all = { 'initial-advertise-peer-urls': relay.url, 'election-timeout': '3000', ...flags };
-		return { member: new Member(clusterSpec(address, { flags: all, env: faults.environment }, initialCluster), address), relay, faults };
+		return { member: new Member(clusterSpec(address, { flags: all, env: faults.environment, wrap }, initialCluster), address), relay, faults };
 	});
 	try {
 		await Promise.all(nodes.map(({ member }) => member.start()));

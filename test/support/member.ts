@@ -7,6 +7,7 @@ import { flagsFromEnvironment } from './flags-from-environment.ts';
 import { freePorts } from './free-ports.ts';
 import { isFullForm } from './full-form.ts';
 import { KvClient } from './kv-client.ts';
+import { Relay, TEST_RTT } from './relay.ts';
 import { NotReadyError, ServerProcess, type ServerSpec } from './server-process.ts';
 
 export interface MemberOptions {
@@ -25,6 +26,8 @@ export interface MemberAddresses {
 	readonly name: string;
 	readonly clientUrl: string;
 	readonly peerUrl: string;
+	/** The URL that the other members use, if it differs from `peerUrl`. */
+	readonly relayUrl?: string;
 	readonly dataDir: string;
 }
 
@@ -123,17 +126,19 @@ export function etcdSpec(addresses: MemberAddresses, options: MemberOptions, ini
 
 export async function makeAddresses(names: readonly string[], directory: string): Promise<readonly MemberAddresses[]> {
 	const ports = await freePorts(2 * names.length);
-	return names.map((name, i) => ({
+	const addresses = names.map((name, i) => ({
 		name,
 		clientUrl: `http://127.0.0.1:${ports[2 * i]}`,
 		peerUrl: `http://127.0.0.1:${ports[2 * i + 1]}`,
 		dataDir: join(directory, name),
 	}));
+	const withRelay = async (each: MemberAddresses) => ({ ...each, relayUrl: (await Relay.open(each.peerUrl)).unref().url });
+	return TEST_RTT > 0 && names.length > 1 ? Promise.all(addresses.map(withRelay)) : addresses;
 }
 
 /** Formats the members as a value for --initial-cluster. */
-export function formatInitialCluster(members: readonly Pick<MemberAddresses, 'name' | 'peerUrl'>[]): string {
-	return members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+export function formatInitialCluster(members: readonly Pick<MemberAddresses, 'name' | 'peerUrl' | 'relayUrl'>[]): string {
+	return members.map(({ name, peerUrl, relayUrl }) => `${name}=${relayUrl ?? peerUrl}`).join(',');
 }
 
 /** Retries `attempt`, which must pick new ports each time, if it fails because a port is in use. */
@@ -170,7 +175,7 @@ function flagsOf(addresses: MemberAddresses, options: MemberOptions, initialClus
 		'listen-client-urls': addresses.clientUrl,
 		'advertise-client-urls': addresses.clientUrl,
 		'listen-peer-urls': addresses.peerUrl,
-		'initial-advertise-peer-urls': addresses.peerUrl,
+		'initial-advertise-peer-urls': addresses.relayUrl ?? addresses.peerUrl,
 		'initial-cluster': initialCluster,
 		...more,
 		...options.flags,

@@ -1,13 +1,16 @@
 /** A TCP relay that simulates a network partition: while it is cut, bytes stop in both directions and neither side gets an error. */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 
+/** With TEST_RTT, the peer connections of test clusters pass through relays, which add this RTT in milliseconds to Raft's messages. */
+export const TEST_RTT = Number(process.env['TEST_RTT'] ?? 0);
+
 export class Relay {
 	readonly #server: Server;
 	/** Both ends of each connection, with the first bytes that its client sent. */
 	readonly #sockets = new Map<Socket, { head: string }>();
 	#cut: RegExp | null = null;
 	/** The delay of bytes that travel to the server. */
-	delayMilliseconds = 0;
+	delayMilliseconds = TEST_RTT / 2;
 
 	static async open(targetUrl: string): Promise<Relay> {
 		const { hostname, port } = new URL(targetUrl);
@@ -17,8 +20,8 @@ export class Relay {
 	}
 
 	private constructor(host: string, port: number) {
-		this.#server = createServer((client) => {
-			const upstream = connect({ host, port });
+		this.#server = createServer({ noDelay: true }, (client) => {
+			const upstream = connect({ host, port, noDelay: true });
 			const connection = { head: '' };
 			this.#sockets.set(client, connection).set(upstream, connection);
 			client.once('data', (bytes: Buffer) => {
@@ -49,6 +52,12 @@ export class Relay {
 		for (const socket of this.#sockets.keys()) {
 			socket.resume();
 		}
+	}
+
+	/** Lets the process exit without closing the relay. */
+	unref(): this {
+		this.#server.unref();
+		return this;
 	}
 
 	close(): void {

@@ -1,12 +1,14 @@
 /**
  * Runs etcd's robustness traffic and checkers (the Go program in this folder) against three members. Each round starts a new cluster and injects
- * every fault once, in random order. ROBUSTNESS_ROUNDS is the number of rounds for each workload.
+ * every fault once, in random order. ROBUSTNESS_ROUNDS is the number of rounds for each workload. RELEASE names an earlier release, which one member
+ * runs in odd rounds, and two members in even rounds.
  */
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type Child, startProgram } from '../../support/child-process.ts';
 import { type FaultyMembers, startFaultyMembers } from '../../support/faulty-members.ts';
+import { Installations, type Release } from '../../support/releases.ts';
 import { run } from '../../support/run.ts';
 import { FAULTS, snapshotsReceived, untilProgress } from './faults.ts';
 
@@ -18,6 +20,7 @@ interface Result {
 }
 
 const ROUNDS = Number(process.env['ROBUSTNESS_ROUNDS'] ?? 2);
+const OLD = process.env['RELEASE'] as Release | undefined;
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** Ignored by git, so that later runs reuse the build. */
 const PROGRAM = fileURLToPath(new URL('../../../.prove/robustness', import.meta.url));
@@ -59,8 +62,9 @@ async function validate(driver: Child): Promise<Result> {
 	return result;
 }
 
-async function runRound(workload: string, label: string): Promise<void> {
-	const members = await startFaultyMembers(FLAGS);
+async function runRound(workload: string, round: number, label: string): Promise<void> {
+	const mixed = OLD === undefined ? null : await Installations.of({ m1: OLD, m2: round % 2 === 0 ? OLD : 'current', m3: 'current' });
+	const members = await startFaultyMembers(FLAGS, mixed?.wrap);
 	const { cluster } = members;
 	const driver = startProgram(PROGRAM, [workload, ...cluster.members.map((member) => member.clientUrl)]);
 	try {
@@ -86,6 +90,6 @@ async function runRound(workload: string, label: string): Promise<void> {
 for (let round = 1; round <= ROUNDS; round++) {
 	for (const workload of ['Kubernetes', 'EtcdPutDeleteLease']) {
 		const label = `${workload}, round ${round} of ${ROUNDS}`;
-		test(`proofs: robustness: ${label}: etcd's checkers accept the history and reject planted errors`, () => runRound(workload, label));
+		test(`proofs: robustness: ${label}: etcd's checkers accept the history and reject planted errors`, () => runRound(workload, round, label));
 	}
 }
