@@ -65,10 +65,10 @@ export class Candidacy {
 				return;
 			}
 			this.#entry = outcome.value;
-			if (this.#isOver) {
-				this.#leave();
-			} else {
+			if (!this.#isOver) {
 				this.#joined(outcome.value);
+			} else if (outcome.value.isNew) {
+				this.#queue.cleanUpLate(outcome.value);
 			}
 		});
 	}

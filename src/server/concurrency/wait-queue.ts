@@ -125,20 +125,22 @@ export class WaitQueue {
 		});
 	}
 
-	/**
-	 * Deletes the key of a call that has ended. If the first attempt fails, the client may have repeated the call on another member and got the lock
-	 * with this key. Later attempts therefore spare a key that is first in the queue. A key that is not deleted expires with its lease.
-	 */
+	/** Deletes the key of a call that has just ended. A key that is not deleted expires with its lease. */
 	cleanUp(entry: QueueKey): void {
 		const firstAttempt = { isOver: false };
 		this.#keys.withCall(firstAttempt).txn(removalOf(entry), (outcome) => {
 			if (!outcome.ok) {
-				const all = { key: this.prefix, range_end: this.#rangeEnd, target: COMPARE_TARGET.create };
-				const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
-				this.#keys.withCall({ isOver: false }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
+				this.cleanUpLate(entry);
 			}
 		});
 		firstAttempt.isOver = true;
+	}
+
+	/** Spares a key that is first in the queue, because by now the client may have repeated its call on another member and got the lock with it. */
+	cleanUpLate(entry: QueueKey): void {
+		const all = { key: this.prefix, range_end: this.#rangeEnd, target: COMPARE_TARGET.create };
+		const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
+		this.#keys.withCall({ isOver: false }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
 	}
 
 	/** Passes `done` the oldest key (null if the queue is empty) and the revision of the read. */
