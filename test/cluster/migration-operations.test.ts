@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
+import { SILENT } from '../../src/protocol/interfaces/logger.ts';
+import { readMigration } from '../../src/state/migration/record.ts';
+import { openDaemonStore } from '../../src/storage/store/daemon-store.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { mustEtcdctl } from '../support/etcdctl.ts';
 import { eventually } from '../support/eventually.ts';
@@ -78,6 +81,8 @@ describe('migration with backups', () => {
 		state.pair = await startPair({ ...SMALL, flags: { 'backup-target': target, 'backup-log-interval': '1s' } });
 		await awaitBackup(1);
 		await follow(state.pair);
+		// The lease keeps the migration in the phase `switched`.
+		await state.pair.caller(state.pair.quorate[0]).call('Lease/LeaseGrant', { TTL: 3_600 });
 		state.revision = await state.pair.caller(state.pair.quorate[0]).put('/moved', '');
 	});
 	after(() => state.pair?.end());
@@ -98,5 +103,19 @@ describe('migration with backups', () => {
 			return /archive ends|does not reach|no base|has no/.test(stderr) ? null : { stderr };
 		};
 		assert.match((await eventually(restore, { what: 'the log to be archived', everyMs: 1_000 })).stderr, /before the cutover/);
+	});
+
+	test('migration: a point-in-time restore to after the cutover ends the migration, so that leases can expire', async () => {
+		const revision = await state.pair.caller(state.pair.quorate[0]).put('/executed', '');
+		const restore = async () => {
+			const { dataDir } = await newAddresses('restored');
+			const { code } = await quorate('import', '--from', target, '--at-revision', String(revision), '--data-dir', dataDir);
+			return code === 0 ? dataDir : null;
+		};
+		const dataDir = await eventually(restore, { what: 'the log to be archived', everyMs: 1_000 });
+		const store = openDaemonStore(dataDir, false, { executor: { run: (work) => work() }, now: () => 0, logger: SILENT });
+		const phase = store.engine.read(readMigration)?.phase;
+		store.close();
+		assert.deepEqual([(await state.pair.awaitStatus('a status', () => true)).phase, phase], ['switched', 'done']);
 	});
 });

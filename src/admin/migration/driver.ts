@@ -109,14 +109,15 @@ export class Driver {
 	}
 
 	/** Takes the steps that need no connection to the source, so that held writes continue even if the source is unreachable. */
-	async #recover({ phase, attempt, source }: Migration, step: Session['step']): Promise<void> {
+	async #recover(migration: Migration, step: Session['step']): Promise<void> {
+		const { phase, attempt, source } = migration;
 		const { error = null, migration: then = null } = this.#last ?? {};
 		const hasDiverged = error instanceof Diverged || (error instanceof WrongCluster && this.#wrongClusters >= source.endpoints.length);
 		if (phase === 'fencing' || (phase === 'checking' && then?.phase === 'checking' && then.attempt === attempt)) {
 			await step({ kind: 'refuse', reason: error === null ? 'the leader or the credentials changed during the cutover' : reasonOf(error) });
 		} else if (phase === 'sealing' && (error !== null || this.#failures > 0)) {
 			await step({ kind: 'switch' });
-		} else if (phase === 'switched' && this.#retirement.isStopped(source.endpoints)) {
+		} else if (phase === 'switched' && this.#retirement.isStopped(migration)) {
 			await this.#retirement.guard.renewAll();
 			await step({ kind: 'finish' });
 		} else if (hasDiverged && (phase === 'loading' || phase === 'following')) {

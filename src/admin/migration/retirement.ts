@@ -1,6 +1,7 @@
 /** The driver's work after the cutover is committed. It ends once the source can no longer acknowledge a lease renewal that matters. */
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import type { Migration } from '../../state/migration/record.ts';
 import { revokeRoles } from './access.ts';
 import { LeaseGuard } from './lease-guard.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
@@ -23,10 +24,11 @@ export class Retirement {
 		this.guard = new LeaseGuard(local);
 	}
 
-	/** True if the source has no quorum. A member that is merely silent does not count, because clients may still reach it. */
-	isStopped(endpoints: readonly string[]): boolean {
+	/** True if the source has no quorum. A member that is merely silent or not listed does not count, because clients may still reach it. */
+	isStopped({ source: { endpoints }, report: { sourceVoters = 0 } }: Migration): boolean {
 		const now = performance.now();
-		return endpoints.filter((each) => now - (this.#stoppedSince.get(each) ?? now) > STOPPED_MILLISECONDS).length > endpoints.length / 2;
+		const stopped = endpoints.filter((each) => now - (this.#stoppedSince.get(each) ?? now) > STOPPED_MILLISECONDS);
+		return stopped.length > Math.max(endpoints.length, sourceVoters) / 2;
 	}
 
 	/** Returns when all leases have run out on the source. Throws if the session's member of the source fails. */

@@ -39,7 +39,7 @@ export async function responderOf(member: SourceClient): Promise<Responder> {
 export async function surveySource(
 	source: Pages,
 	options: SurveyOptions,
-): Promise<Required<Pick<Report, 'obstacles' | 'sourceWatchers' | 'unchecked' | 'authBypass'>>> {
+): Promise<Required<Pick<Report, 'obstacles' | 'sourceWatchers' | 'sourceVoters' | 'unchecked' | 'authBypass'>>> {
 	const { responders, voters, discardsV2, isAuthEnabled, allowsAuthBypass } = options;
 	const missing = voters.filter(({ id }) => !responders.some(({ memberId }) => memberId === id)).map(({ id, name }) => name || id);
 	const [v2, metrics] = await Promise.all([
@@ -54,6 +54,7 @@ export async function surveySource(
 			...(authBypass === '' || allowsAuthBypass ? [] : [`${authBypass}: ${AUTH_BYPASS_ADVICE}`]),
 		],
 		sourceWatchers: metrics.reduce((sum, { watchers }) => sum + watchers, 0),
+		sourceVoters: voters.length,
 		unchecked: [
 			...missing.map((name) => `etcd's member ${name} for watching clients, because it responds at no URL in --source`),
 			...metrics.flatMap(({ unchecked }) => unchecked),

@@ -32,6 +32,8 @@ export interface Report {
 	readonly obstacles: readonly string[];
 	/** The number of watch streams that other clients have open on the source. */
 	readonly sourceWatchers: number;
+	/** The number of the source's voters, which may exceed the number of endpoints. */
+	readonly sourceVoters?: number;
 	/** The checks of the source that could not run. Each text continues "could not check". */
 	readonly unchecked?: readonly string[];
 	/** Describes how the fence affects the source's authorization. Empty if it does not. */

@@ -18,7 +18,7 @@ import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { BootstrapBody } from '../../../state/members/commands.ts';
 import { bootstrap } from '../../../state/members/table.ts';
-import { isWritable, readMigration } from '../../../state/migration/record.ts';
+import { isWritable, readMigration, writeCredentials, writeMigration } from '../../../state/migration/record.ts';
 import { beginCompaction } from '../../../state/mvcc/compaction.ts';
 import { type StoreState, writeStoreState } from '../../../state/mvcc/store-state.ts';
 import { beginLog } from '../../../storage/etcd/new-log.ts';
@@ -208,6 +208,12 @@ function bootstrapCluster(view: WriteView, state: StoreState, { founding, withou
 	if (withoutAuth) {
 		clear(view, TREE.auth);
 		clear(view, TREE.v2, isV2Access);
+	}
+	// The new cluster lacks the key for etcd's credentials. It could never confirm that a lease has run out on etcd, and would renew it forever.
+	const migration = readMigration(view);
+	if (migration?.phase === 'switched') {
+		writeMigration(view, { ...migration, phase: 'done' });
+		writeCredentials(view, null);
 	}
 	bootstrap(view, founding, state.appliedIndex as Index);
 	if (bumpRevision > 0) {

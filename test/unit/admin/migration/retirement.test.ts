@@ -161,6 +161,15 @@ for (const ttl of [2, 15, 90]) {
 		}));
 }
 
+test('retirement: leases stay protected if the stopped members are a minority of the voters', () =>
+	withSite(15, async (site) => {
+		site.store.drive({ kind: 'report', report: { ...site.store.migration.report, sourceVoters: 5 } });
+		site.local.refresh();
+		site.link = 'stopped';
+		await site.pass(200);
+		assert.deepEqual([site.store.migration.phase, site.endsAt > site.now], ['switched', true]);
+	}));
+
 test('retirement: a lease that no client renews ends one TTL after the cutover', () =>
 	withSite(90, async (site) => {
 		await assertEndsInTime(site, 91);

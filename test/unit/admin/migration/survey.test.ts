@@ -32,6 +32,8 @@ for (const [what, options, expected] of UNCHECKED) {
 	test(`survey: reports as unchecked ${what}`, async () => assert.match((await survey(options)).unchecked.join('; '), expected));
 }
 
+test('survey: counts the voters that are not listed', async () => assert.equal((await survey({ voters: BOTH })).sourceVoters, 2));
+
 test('survey: with auth, the versions before 3.5.36 and unknown versions are an obstacle', async () => {
 	const blocked = [];
 	for (const version of ['3.4.45', '3.5.4', '3.5.35', '3.5.36', '3.5.100', '3.6.0-rc.1', '3.10.0', 'custom']) {
