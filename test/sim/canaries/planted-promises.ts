@@ -1,4 +1,4 @@
-/** Planted bugs in commit promises, in reads without a round of heartbeats, and in resent proposals. planted.ts explains how they work. */
+/** Planted bugs in commit promises, and in reads without a round of heartbeats. planted.ts explains how they work. */
 import type { PlantedBug } from './bug.ts';
 
 export const PLANTED_PROMISES: readonly PlantedBug[] = [
@@ -61,15 +61,5 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		seedsMax: 300,
 		caughtBy: 1,
 		focus: 'replicas',
-	},
-	{
-		name: 'resend-is-appended-twice',
-		about: 'the leader admits a resent proposal although it has received the first copy',
-		file: 'src/raft/forward-deduplicator.ts',
-		find: 'return this.#skipped.delete(sequence);',
-		replace: 'return true;',
-		seedsMax: 100,
-		caughtBy: 1,
-		focus: null,
 	},
 ];

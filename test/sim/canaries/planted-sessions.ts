@@ -56,7 +56,7 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		name: 'renewal-without-a-round',
 		about: 'a leader that may have been deposed renews a lease: etcd-io/etcd#15247',
 		file: 'src/actors/store/lessor/requests.ts',
-		find: 'this.#rounds.set(this.#ports.requestReadIndex(), this.#queued);',
+		find: 'this.#rounds.set(this.#ports.requestReadIndex(null), this.#queued);',
 		replace: 'this.#granted.push({ index: 0 as Index, messages: this.#queued });\n\t\t\tthis.appliedTo(0 as Index);',
 		seedsMax: 300,
 		caughtBy: 6,
