@@ -84,7 +84,7 @@ export class Subject {
 			system: this.system,
 			rtt,
 			at: 'follower',
-			title: 'pause at a failover',
+			title: 'failover pause',
 			milliseconds,
 		}));
 	}
