@@ -38,7 +38,10 @@ export async function startFaultyMembers(flags: Readonly<Record<string, string>>
 }
 
 /** Leaves nothing running if it fails, and uses a new directory each time, so that it can be retried. */
-async function start(flags: Readonly<Record<string, string>>, wrap: MemberOptions['wrap']): Promise<{ readonly directory: string; readonly nodes: readonly FaultyNode[] }> {
+async function start(
+	flags: Readonly<Record<string, string>>,
+	wrap: MemberOptions['wrap'],
+): Promise<{ readonly directory: string; readonly nodes: readonly FaultyNode[] }> {
 	const directory = makeTempDirectory('faulty');
 	const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
 	const relays = await Promise.all(addresses.map(({ peerUrl }) => Relay.open(peerUrl)));
