@@ -4,8 +4,9 @@ import { encodeRecord } from '../../state/migration/history-copy.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import type { Session } from './session.ts';
 
-/** A step ends with the record that exceeds either limit. */
+/** A step ends with the record that exceeds this size. */
 export const STEP_BYTES = 2 ** 20;
+/** Bounds the time for which a store applies one step. A single revision is applied at once in any case, so this limit never splits one. */
 const STEP_RECORDS = 4_096;
 
 export class RecordBatches {
@@ -66,7 +67,7 @@ export class RecordBatches {
 			if (next === undefined ? main <= this.#completeRevision : next.main > main) {
 				whole = i + 1;
 			}
-			if (size >= STEP_BYTES || i + 1 >= STEP_RECORDS) {
+			if (size >= STEP_BYTES || (whole > 0 && i + 1 >= STEP_RECORDS)) {
 				return whole === 0 && next !== undefined ? { count: i + 1, isPartial: true } : { count: whole, isPartial: false };
 			}
 		}

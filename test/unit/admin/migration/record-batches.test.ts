@@ -41,3 +41,14 @@ test('the parts of an interrupted driver are not applied', async () => {
 test('nothing is proposed while the disk is short', async () => {
 	await assert.rejects(batchesOf(new MigratingStore(), 'abc', true).propose(), /short of disk space/);
 });
+
+test('a revision of many small records is proposed in one step', async () => {
+	const store = new MigratingStore();
+	const batches = batchesOf(store, '');
+	for (let sub = 0; sub < 10_000; sub++) {
+		batches.add(putRecord(`k${sub}`, 2, sub));
+	}
+	batches.complete();
+	await batches.propose();
+	assert.equal(store.keys().size, 10_000);
+});
