@@ -7,7 +7,6 @@ export default async function run(job: OffloadJob): Promise<OffloadResult> {
 		const digest = exportStore(job);
 		return digest === null ? { ok: false, reason: 'the export was canceled' } : { ok: true, text: digest };
 	}
-	(await import('../src/runtime/threads/low-priority.ts')).lowerThreadPriority();
 	if (job.kind === 'write_snapshot') {
 		const { checkStoreRecord } = await import('../src/state/mvcc/check-record.ts');
 		return (await import('../src/storage/store/snapshot-job.ts')).runSnapshotJob(job, checkStoreRecord);

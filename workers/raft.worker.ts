@@ -19,7 +19,6 @@ import { raftTicks } from '../src/config/ticks.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
-import { throttleExecutor } from '../src/storage/fs/cpu-throttle.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
 import { separateWalOf, WAL_OWNER } from '../src/storage/wal/files/location.ts';
 
@@ -70,7 +69,6 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 			logger,
 			clock: processClock,
 			defer: later,
-			throttled: throttleExecutor(executor),
 			storage: { probe: freeze === null ? null : (done) => freeze.probe(done) },
 		},
 	);

@@ -9,7 +9,6 @@ import { maintenanceOptions } from '../src/runtime/maintenance-options.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { BackgroundBudget } from '../src/runtime/scheduling/background-budget.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
-import { throttleExecutor } from '../src/storage/fs/cpu-throttle.ts';
 import { disableFsync } from '../src/storage/fs/fsync.ts';
 import { withWalHeadroom } from '../src/storage/fs/full-disk.ts';
 import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
@@ -30,7 +29,6 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
 	const walDirectory = separateWalOf(config.dataDir)?.path ?? null;
 	const background = new BackgroundBudget(executor);
-	const throttled = throttleExecutor(background.writeHeavy);
 	const actor = new StoreActor(
 		{
 			selfId: self.memberId,
@@ -44,7 +42,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 			prefixesMax: config.metricsPrefixes,
 			maintenance: maintenanceOptions(config, () => withWalHeadroom(environment.headroomBytes(), walDirectory)),
 		},
-		{ outbox, environment, defragmenter: environment, executor, background, throttled, slice: background, logger, clock: processClock },
+		{ outbox, environment, defragmenter: environment, executor, background, slice: background, logger, clock: processClock },
 	);
 	const close = async (): Promise<void> => {
 		actor.close();

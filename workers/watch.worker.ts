@@ -2,8 +2,8 @@
 import type { NotifyStore } from '../src/actors/watch/subscription.ts';
 import { WatchActor } from '../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../src/base/bytes.ts';
+import { ticksOf } from '../src/base/duration.ts';
 import { WATCH_SLICE_RECORDS } from '../src/base/limits.ts';
-import { ticksOf } from '../src/base/ticks.ts';
 import { makeHeaderIds } from '../src/protocol/etcdpb/response-header.ts';
 import type { Executor } from '../src/protocol/interfaces/executor.ts';
 import { processClock } from '../src/runtime/process-clock.ts';

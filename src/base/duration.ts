@@ -21,3 +21,8 @@ export function parseDuration(text: string): number | null {
 	}
 	return text !== '' && read === text.length ? total : null;
 }
+
+/** Returns a function that converts milliseconds to ticks. It rounds up, so that no timeout fires early. */
+export function ticksOf(tickMilliseconds: number): (milliseconds: number) => number {
+	return (milliseconds) => Math.ceil(milliseconds / tickMilliseconds);
+}

@@ -4,14 +4,12 @@
  * it kills itself, because Node may hang during a normal exit (docs/internals/platform.md).
  */
 import { writeSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { assert } from '../base/assert.ts';
 import { toFailure } from '../runtime/failure.ts';
 import { scanStore } from '../storage/store/integrity-scan.ts';
 import { probeLog, probeStore } from '../storage/store/probe.ts';
 
 const STANDARD_OUTPUT = 1;
-const LOWEST_PRIORITY = 19;
 
 function report(line: object): void {
 	writeSync(STANDARD_OUTPUT, `${JSON.stringify(line)}\n`);
@@ -33,7 +31,6 @@ async function main([task, directory, extent, copyTo]: readonly string[]): Promi
 			report({ at: 'store' });
 			probeStore(directory, { isWhole: extent === 'whole', copyTo });
 		} else {
-			setPriority(LOWEST_PRIORITY);
 			await scanStore(directory, report);
 		}
 		report({ ended: true });

@@ -2,7 +2,7 @@
  * Converts timeouts to ticks. A tick is normally one heartbeat interval. With --tuning=auto, the heartbeat interval changes at runtime, so Raft uses
  * a short tick of fixed length instead. Leases and all other components still use one heartbeat interval per tick.
  */
-import { ticksOf } from '../base/ticks.ts';
+import { ticksOf } from '../base/duration.ts';
 import type { Config } from './config.ts';
 
 export function electionTicks({ electionTimeout, heartbeatInterval }: Pick<Config, 'electionTimeout' | 'heartbeatInterval'>): number {

@@ -447,7 +447,7 @@ export interface QueryResults {
 	readonly versions: string;
 	/** From the store: its hash at revision `about`, or at the current revision if that is 0. */
 	readonly hash: PeerHash;
-	/** From the store: the hash that it stored when it compacted at revision `about`. */
+	/** From the store: the hash of the changes that its compaction at revision `about` visited. */
 	readonly compaction_hash: PeerHash;
 	/** From the store: space usage and write rates by prefix. */
 	readonly space: SpaceStats;

@@ -7,14 +7,11 @@ import type { Index } from '../base/brand.ts';
 import { SNAPSHOT_HOLD_BYTES, SNAPSHOT_HOLD_ENTRIES_MAX, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX } from '../base/limits.ts';
 import type { Progress } from './progress.ts';
 import type { Replica } from './replica.ts';
-import { sendLimit } from './replication.ts';
 
 /** Compact early once the large entries that could be dropped total 16 MiB. The value is in units of 8 KiB (large-entries.ts). */
 const EXTRA_WEIGHT_MAX = 2_048;
 /** The same threshold for a single-member cluster (4 MiB). It is lower to keep the WAL small, since no follower needs the entries. */
 const EXTRA_WEIGHT_ALONE_MAX = 512;
-/** Pacing (catch-up-pace.ts) ends at this fraction of snapshotHoldBytes, so that it does not make another snapshot necessary. */
-const PACED_HOLD_SHARE_MAX = 1 / 2;
 
 export function onCheckpointed(replica: Replica, index: Index): void {
 	const { log, config, state, ledger } = replica;
@@ -58,11 +55,8 @@ function maybeEndCatchUp({ log, config, timing }: Replica, progress: Progress, a
 	}
 	const hasCaughtUp = progress.state.mode === 'replicate' && progress.match >= at.usual;
 	const isGone = !progress.isActive(at.now, SNAPSHOT_HOLD_SILENT_ELECTIONS_MAX * timing.electionTicks);
-	const heldShare = (log.appendedBytes - progress.catchUpBeganAt) / (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES);
-	if (heldShare > PACED_HOLD_SHARE_MAX) {
-		progress.pace = null;
-	}
-	if (hasCaughtUp || isGone || heldShare > 1) {
+	const heldBytes = log.appendedBytes - progress.catchUpBeganAt;
+	if (hasCaughtUp || isGone || heldBytes > (config.snapshotHoldBytes ?? SNAPSHOT_HOLD_BYTES)) {
 		progress.catchUpBeganAt = null;
 	}
 }
@@ -89,9 +83,8 @@ function settledTo(replica: Replica): Index {
 	const { log, state, timing } = replica;
 	let index = Math.min(log.dispatched, log.persisted) as Index;
 	if (state.role === 'leader') {
-		for (const [member, progress] of state.progress) {
-			const isFarBehind = progress.state.mode === 'snapshot' || sendLimit(replica, state, member, progress) < log.last;
-			if (progress.match < index && !isFarBehind && progress.isActive(state.now, timing.electionTicks)) {
+		for (const progress of state.progress.values()) {
+			if (progress.match < index && progress.state.mode !== 'snapshot' && progress.isActive(state.now, timing.electionTicks)) {
 				index = progress.match;
 			}
 		}

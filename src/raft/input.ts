@@ -75,6 +75,4 @@ export interface FetchPurpose {
 	readonly member: Slot;
 	readonly lo: Index;
 	readonly hi: Index;
-	/** Set for a learner's paced backlog (catch-up-pace.ts). Such a fetch may be delayed while the machine is busy. */
-	readonly isPaced?: true;
 }

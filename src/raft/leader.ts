@@ -7,7 +7,7 @@ import type { Progress } from './progress.ts';
 import { isQuorumOfTwo, isVoter, quorumReached } from './quorum.ts';
 import type { ReadIndexRequest, Witness } from './reads.ts';
 import type { Replica } from './replica.ts';
-import { maybePaceCatchUp, replicateTo, sendHeartbeat } from './replication.ts';
+import { replicateTo, sendHeartbeat } from './replication.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND } from './state.ts';
 import { becomeFollower } from './transitions.ts';
@@ -149,7 +149,6 @@ export function onAppendAccepted(replica: Replica, state: LeaderState, from: Slo
 	const hasAdvanced = progress.accepted(match);
 	const isCurrent = hasAdvanced || match === progress.match;
 	if (isCurrent && (progress.state.mode === 'probe' || (progress.state.mode === 'snapshot' && match >= replica.log.before.index))) {
-		maybePaceCatchUp(replica, state, progress);
 		progress.becomeReplicate();
 	}
 	if (hasAdvanced) {

@@ -13,7 +13,6 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Index } from '../base/brand.ts';
-import type { CatchUpPace } from './catch-up-pace.ts';
 import type { RaftConfig } from './config.ts';
 import { Inflight } from './inflight.ts';
 
@@ -58,10 +57,6 @@ export class Progress {
 	mayForceAppend = true;
 	/** While the member catches up from a snapshot: the log's `appendedBytes` when that snapshot was requested. Otherwise null. */
 	catchUpBeganAt: number | null = null;
-	/** The leader's tick count when it last requested a snapshot for the member. */
-	snapshotRequestedAt = 0;
-	/** Set if the member's last snapshot left a large backlog. */
-	pace: CatchUpPace | null = null;
 	#matchAtTick = 0 as Index;
 	/** The number of consecutive failed snapshots, and the earliest leader tick at which the next one may be sent. */
 	#snapshotsFailed = 0;

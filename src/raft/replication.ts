@@ -4,11 +4,9 @@
  */
 import { assert } from '../base/assert.ts';
 import type { Index, Slot } from '../base/brand.ts';
-import { CatchUpPace } from './catch-up-pace.ts';
 import type { FetchPurpose } from './input.ts';
 import type { Progress } from './progress.ts';
 import { maybeSendPromise } from './promises.ts';
-import { isVoter } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 import type { Entry } from './state.ts';
@@ -41,7 +39,7 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
 			return;
 		case 'replicate': {
 			let going = true;
-			while (going && progress.next <= sendLimit(replica, state, member, progress) && !mode.inflight.isFull) {
+			while (going && progress.next <= log.last && !mode.inflight.isFull) {
 				going = sendNext(replica, state, member, progress);
 			}
 			// Announce a committed membership change now: a removed member gets no later appends. Skip this while the in-flight window is full.
@@ -92,20 +90,6 @@ function maybeSendCommitEarly({ log, draft, term }: Replica, member: Slot, progr
 	}
 }
 
-/** Called before a member enters replicate mode. A backlog that fits into the in-flight window is not paced. */
-export function maybePaceCatchUp({ log, config }: Replica, { now }: LeaderState, progress: Progress): void {
-	if (progress.state.mode === 'snapshot') {
-		const bytes = log.appendedBytes - (progress.catchUpBeganAt ?? log.appendedBytes);
-		const backlog = { entries: log.last - progress.match, bytes, ticks: now - progress.snapshotRequestedAt };
-		progress.pace = bytes > config.inflightBytesMax ? new CatchUpPace(backlog, config, now) : null;
-	}
-}
-
-/** Returns the last index that may be sent now. Voters are never paced, because the quorum may depend on them. */
-export function sendLimit({ log, membership }: Replica, state: LeaderState, member: Slot, { pace }: Progress): Index {
-	return pace === null || isVoter(membership, member) ? log.last : pace.limit(log.last, state.now);
-}
-
 /** Sends as many entries as fit in one message. Returns false if they must first be read from disk, or if the member needs a snapshot. */
 function sendNext(replica: Replica, state: LeaderState, member: Slot, progress: Progress): boolean {
 	const { log, config, draft } = replica;
@@ -116,12 +100,10 @@ function sendNext(replica: Replica, state: LeaderState, member: Slot, progress: 
 		needSnapshot(replica, state, member, progress);
 		return false;
 	}
-	const limit = sendLimit(replica, state, member, progress);
-	const hi = (Math.max(progress.next, limit) + 1) as Index;
-	const entries = log.slice(progress.next, hi, config.appendBytesMax);
+	const entries = log.slice(progress.next, (log.last + 1) as Index, config.appendBytesMax);
 	if (entries === null) {
 		progress.fetching = progress.next;
-		draft.fetch({ member, lo: progress.next, hi: Math.min(hi, log.memoryFirst) as Index, ...(limit < log.last && { isPaced: true }) });
+		draft.fetch({ member, lo: progress.next, hi: log.memoryFirst });
 		return false;
 	}
 	sendEntries(replica, member, progress, entries);
@@ -171,7 +153,6 @@ function needSnapshot(replica: Replica, state: LeaderState, member: Slot, progre
 	// The store will take the snapshot at this index or a later one.
 	progress.becomeSnapshot(replica.log.applied);
 	progress.catchUpBeganAt = replica.log.appendedBytes;
-	progress.snapshotRequestedAt = state.now;
 	replica.draft.snapshotTo(member);
 }
 

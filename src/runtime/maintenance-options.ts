@@ -1,9 +1,8 @@
 /** Derives the store's maintenance options from the configuration, converting durations to ticks. */
 import type { AutoCompactorOptions } from '../actors/store/auto-compactor.ts';
 import type { MaintenanceOptions } from '../actors/store/maintenance.ts';
-import { MILLISECONDS_PER_HOUR } from '../base/duration.ts';
+import { MILLISECONDS_PER_HOUR, ticksOf } from '../base/duration.ts';
 import { hashTimeoutMilliseconds, STORE_WHOLE_CHECK_BYTES_MAX } from '../base/limits.ts';
-import { ticksOf } from '../base/ticks.ts';
 import type { Config } from '../config/config.ts';
 
 type Configured = Pick<Config, 'autoCompaction' | 'quotaBackendBytes' | 'corruptCheckTime' | 'compactHashCheckTime' | 'heartbeatInterval'>;

@@ -30,7 +30,6 @@ const WRITERS = 8;
 const OVERDUE = 'backup is overdue';
 /** Polls slowly, because scanning all log lines is expensive. */
 const POLL_MS = 250;
-/** Generous, because backup processes run at the lowest priority. */
 const TIMEOUT_MS = 300_000;
 /** Puts within this time before or after a kill are excluded from the latency comparison. */
 const SETTLED_MS = 5_000;

@@ -29,7 +29,7 @@ export const MACHINES = [1, 2, 3] as const;
 export const SPARE = 4;
 export const BUCKET = 'my-backups';
 export const DIRECTORY = '/mnt/backups/quorate';
-/** Backups run at the lowest priority, and can take minutes on a busy machine. */
+/** Backups can take minutes on a busy machine. */
 export const WITHIN_MS = 600_000;
 /** Longer timeouts for busy machines. They must be flags, because etcdctl 3.4 starts a command's timeout before it reads its environment. */
 const ETCDCTL_WITH_LONG_TIMEOUTS = 'etcdctl() { command etcdctl --dial-timeout 60s --command-timeout 120s "$@"; }';

@@ -9,8 +9,8 @@ export class CountedSlice implements WorkSlice {
 		this.#records = records;
 	}
 
-	begin(): void {
-		this.#left = this.#records;
+	begin(recordsMin = 0): void {
+		this.#left = Math.max(this.#records, recordsMin);
 	}
 
 	isSpent(records: number): boolean {

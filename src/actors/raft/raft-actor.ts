@@ -10,7 +10,6 @@ import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
 import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type {
 	LinkUp,
@@ -65,8 +64,6 @@ export interface RaftActorPorts {
 	readonly clock?: Clock;
 	/** Runs a task after a short delay, and returns a cancel function. If omitted, followers are sent each new commit index immediately. */
 	readonly defer?: Defer;
-	/** Runs work that pauses while the CPUs are saturated. If omitted, nothing is paused. */
-	readonly throttled?: Executor;
 	/** If set, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread too. */
 	readonly storage?: { readonly probe: DiskProbe | null };
 }
@@ -81,7 +78,6 @@ export class RaftActor implements Actor<'raft'> {
 	readonly #placement: RaftPlacement;
 	readonly #stages: WriteStages;
 	readonly #defer: Defer | null;
-	readonly #throttled: Executor | null;
 	readonly #storage: StallDetector | null;
 	/** Cancels the scheduled message that sends followers the new commit index (the commit notice). Null if none is scheduled. */
 	#cancelCommitNotice: (() => void) | null = null;
@@ -104,7 +100,6 @@ export class RaftActor implements Actor<'raft'> {
 		this.#outbox = ports.outbox;
 		this.#random = ports.random;
 		this.#defer = ports.defer ?? null;
-		this.#throttled = ports.throttled ?? null;
 		this.#logger = ports.logger;
 		this.#stages = new WriteStages(ports.clock ?? STOPPED_CLOCK);
 		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
@@ -245,16 +240,10 @@ export class RaftActor implements Actor<'raft'> {
 		return this.#core?.status().isTransferring !== true && this.#synced >= this.#dispatched;
 	}
 
-	/** The log may change before a throttled fetch runs. That is safe, because the core validates fetched entries against the current log. */
-	#fetch({ member, lo, hi, isPaced }: FetchPurpose): void {
+	#fetch({ member, lo, hi }: FetchPurpose): void {
 		const { applyBytesMax, appendBytesMax } = this.#options.config;
 		const bytesMax = member === NO_MEMBER ? applyBytesMax : appendBytesMax;
-		const post = (): void => this.#outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax });
-		if (isPaced === true && this.#throttled !== null) {
-			this.#throttled.run(post);
-		} else {
-			post();
-		}
+		this.#outbox.post('log', { kind: 'fetch', member, lo, hi, bytesMax });
 	}
 
 	#postApply(entries: readonly Entry[], synced: Index): void {

@@ -4,9 +4,8 @@
  */
 
 import { RAFT_WORKER_ID, toRequestId } from '../../base/brand.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { MILLISECONDS_PER_SECOND, ticksOf } from '../../base/duration.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
-import { ticksOf } from '../../base/ticks.ts';
 import { COMMAND_KIND, encodeCommand } from '../../protocol/command.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { RaftConfig } from '../../raft/config.ts';

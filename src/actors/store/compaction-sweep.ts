@@ -3,6 +3,8 @@
  * `physical` set gets its response once the sweep reaches its revision. The sweep pauses at the oldest revision that a read has pinned.
  */
 
+import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
+import { SWEPT_PER_WRITTEN } from '../../base/pacing.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
@@ -15,9 +17,6 @@ import type { StoreMeter } from './metrics.ts';
 export interface CompactionSweepPorts {
 	readonly environment: StoreEnvironment;
 	readonly executor: Executor;
-	/** Like `executor`, but pauses while the CPUs are saturated. */
-	readonly throttled: Executor;
-	readonly isSpaceLow: () => boolean;
 	readonly slice: WorkSlice;
 	readonly meter: StoreMeter;
 	/** False while a snapshot is being installed. */
@@ -37,9 +36,9 @@ export class CompactionSweep {
 	readonly #ports: CompactionSweepPorts;
 	readonly #pins = new Map<number, Pin>();
 	#pending = false;
-	#compactRevision = -1;
-	/** True if a compaction arrived before the previous one was swept, or once space is low. The sweep then ignores the CPU load. */
-	#isUrgent = false;
+	/** The number of records that the sweep must visit to keep pace with the first #written records that clients have written. */
+	#owed = 0;
+	#written = 0;
 	/** True while a pin prevents further progress. */
 	#isBlocked = false;
 	#scheduled = false;
@@ -50,17 +49,15 @@ export class CompactionSweep {
 		this.#ports = ports;
 	}
 
-	/** True while a sweep is pending and not urgent. Latency then comes before its speed: its slices are short, and checkpoints are small. */
-	get isThrottled(): boolean {
-		return this.#pending && !this.#isUrgent;
+	get isPending(): boolean {
+		return this.#pending;
 	}
 
 	/** Called after each batch. */
 	executed(state: StoreState, deferred: readonly DeferredResponse[]): void {
-		if (state.compactRevision > this.#compactRevision) {
-			this.#compactRevision = state.compactRevision;
-			this.#isUrgent = this.#pending || this.#ports.isSpaceLow();
-		}
+		const { written } = this.#ports.meter.space;
+		this.#owed = this.#pending ? this.#owed + SWEPT_PER_WRITTEN * (written - this.#written) : 0;
+		this.#written = written;
 		this.#pending = isSweepPending(state);
 		if (deferred.length > 0) {
 			this.#deferred = [...this.#deferred, ...deferred];
@@ -70,8 +67,6 @@ export class CompactionSweep {
 	/** Called when the store was opened or replaced. Deferred responses of the previous store are dropped. */
 	reopen(state: StoreState): void {
 		this.#pending = isSweepPending(state);
-		this.#compactRevision = state.compactRevision;
-		this.#isUrgent = this.#pending && this.#ports.isSpaceLow();
 		this.#isBlocked = false;
 		this.#deferred = [];
 	}
@@ -87,7 +82,6 @@ export class CompactionSweep {
 	}
 
 	tick(): void {
-		this.#isUrgent ||= this.#pending && this.#ports.mayWrite() && this.#ports.isSpaceLow();
 		for (const [workerId, pin] of this.#pins) {
 			pin.ticks++;
 			if (pin.ticks > this.#pinTicksMax) {
@@ -99,7 +93,7 @@ export class CompactionSweep {
 	schedule(): void {
 		if (this.#pending && !this.#isBlocked && !this.#scheduled && !this.#ports.environment.sweepMustWait) {
 			this.#scheduled = true;
-			(this.#isUrgent ? this.#ports.executor : this.#ports.throttled).run(() => {
+			this.#ports.executor.run(() => {
 				this.#scheduled = false;
 				this.#run();
 			});
@@ -111,12 +105,17 @@ export class CompactionSweep {
 		if (!this.#pending || !mayWrite() || environment.sweepMustWait) {
 			return;
 		}
-		slice.begin(this.isThrottled);
+		slice.begin(this.#owed);
+		const isSpent = (records: number): boolean => {
+			this.#owed = Math.max(0, this.#owed - records);
+			return slice.isSpent(records);
+		};
 		const began = meter.now();
 		const heldAt = Math.min(Number.MAX_SAFE_INTEGER, ...[...this.#pins.values()].map(({ oldest }) => oldest));
+		const hashesBase = environment.usedBytes() <= STORE_WHOLE_CHECK_BYTES_MAX;
 		const state = environment.engine.write((view) => {
 			const before = readStoreState(view);
-			this.#isBlocked = !compactSlice(view, before, slice, { heldAt, tally: meter.swept });
+			this.#isBlocked = !compactSlice(view, before, { isSpent }, { heldAt, tally: meter.swept, hashesBase });
 			writeStoreState(view, before);
 			return before;
 		});

@@ -8,6 +8,7 @@
 import type { RequestId, Term } from '../../base/brand.ts';
 import { hexToId, idToHex } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { pauseAfter } from '../../base/pacing.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { encodeRaise } from '../../protocol/etcdpb/alarm-codec.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -31,7 +32,7 @@ export interface CorruptionCheckerOptions {
 	readonly firstTicks: number;
 	/** A check that takes longer than this is abandoned. */
 	readonly timeoutTicks: number;
-	/** A larger store is not hashed again after a compaction. The hashes that the members' sweeps stored are compared instead. */
+	/** A larger store is not hashed again after a compaction. The members compare only the changes that their sweeps have visited. */
 	readonly rehashedBytesMax: number;
 }
 
@@ -67,9 +68,6 @@ interface Check {
 	own: MemberHash | null;
 	others: readonly MemberHash[] | null;
 }
-
-/** The periodic check starts at most once in this many times the duration of its last hash, so that a large store is not hashed continuously. */
-const PERIOD_FACTOR = 10;
 
 export class CorruptionChecker {
 	readonly #options: CorruptionCheckerOptions;
@@ -166,7 +164,7 @@ export class CorruptionChecker {
 		}
 		hasher.request(compaction ?? 0, (hash, hashRevision) => {
 			if (compaction === null) {
-				this.#backoffUntil = check.begunAt + PERIOD_FACTOR * (this.#now - check.begunAt);
+				this.#backoffUntil = this.#now + pauseAfter('comparison', this.#now - check.begunAt);
 			}
 			if (this.#check === check) {
 				this.#hashed(check, hash, hashRevision);

@@ -7,7 +7,7 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
-import { findCompactionHash } from '../../state/mvcc/compaction-hash.ts';
+import { findChangesHash } from '../../state/mvcc/compaction-hash.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 
@@ -53,10 +53,10 @@ export class StoreHasher {
 		}
 	}
 
-	/** Returns the hash that the sweep stored for the compaction at `revision`, or an error if it has not stored one (yet). */
+	/** Returns the hash of the changes that the sweep visited for the compaction at `revision`, or an error if that sweep is not the last one. */
 	ofCompaction(revision: number): PeerHash {
 		const { environment, mayRead } = this.#ports;
-		const stored = mayRead() ? environment.engine.read((view) => findCompactionHash(view, revision)) : null;
+		const stored = mayRead() ? environment.engine.read((view) => findChangesHash(view, revision)) : null;
 		if (stored === null) {
 			return refused(CODES.compacted.code);
 		}

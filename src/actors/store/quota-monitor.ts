@@ -29,8 +29,6 @@ export interface QuotaMonitorPorts {
 
 /** The fraction of the quota below which the alarm is cleared. */
 const CLEARED_BELOW = 0.9;
-/** The fraction of the available space above which space counts as low. */
-const LOW_ABOVE = 0.75;
 /** Consecutive checks that must find enough space. */
 const CHECKS_REQUIRED = 3;
 
@@ -76,10 +74,4 @@ export class QuotaMonitor {
 		const { quotaBytes } = this.#options;
 		return (quotaBytes < 0 || usedBytes < CLEARED_BELOW * quotaBytes) && (this.#freeBytes() ?? RECOVERED_AT_BYTES) >= RECOVERED_AT_BYTES;
 	}
-}
-
-/** True if the store is close to its quota, or to filling the disk. */
-export function isSpaceLow({ quotaBytes, freeBytes }: QuotaMonitorOptions, usedBytes: number): boolean {
-	const diskBytes = usedBytes + (freeBytes() ?? Number.POSITIVE_INFINITY);
-	return usedBytes > LOW_ABOVE * (quotaBytes > 0 ? Math.min(quotaBytes, diskBytes) : diskBytes);
 }

@@ -7,11 +7,10 @@
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import { type Index, NO_MEMBER, type Term, workerIdOf } from '../../base/brand.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { MILLISECONDS_PER_SECOND, ticksOf } from '../../base/duration.ts';
 import type { EngineReader } from '../../base/engine.ts';
 import { APPLY_INFLIGHT_BYTES_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
-import { ticksOf } from '../../base/ticks.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
@@ -41,7 +40,6 @@ import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
 import { prefixMetrics } from './prefix-metrics.ts';
-import { isSpaceLow } from './quota-monitor.ts';
 import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
@@ -69,10 +67,8 @@ export interface StorePorts {
 	/** If omitted, Defragment requests have no effect. */
 	readonly defragmenter?: Defragmenter;
 	readonly executor: Executor;
-	/** Runs low-priority work such as hashes. Its `writeHeavy` runs the sweep. Both default to `executor`. */
-	readonly background?: Executor & { readonly writeHeavy: Executor };
-	/** Runs a sweep that is not urgent. Defaults to `executor`. */
-	readonly throttled?: Executor;
+	/** Runs background jobs such as the sweep and hashes. Defaults to `executor`. */
+	readonly background?: Executor;
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
 	/** Defaults to a clock that never advances. */
@@ -139,10 +135,7 @@ export class StoreActor implements Actor<'store'> {
 			announce: () => this.#announceAll(),
 		});
 		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds)(PIN_MILLISECONDS_MAX), {
-			...ports,
-			executor: ports.background?.writeHeavy ?? ports.executor,
-			throttled: ports.throttled ?? ports.executor,
-			isSpaceLow: () => isSpaceLow(options.maintenance.quota, ports.environment.usedBytes()),
+			...background,
 			meter: this.#meter,
 			mayWrite: () => this.#mayRunBackgroundWork() && !ports.environment.mustWait,
 			release: (deferred) => this.#release(deferred),
@@ -250,7 +243,7 @@ export class StoreActor implements Actor<'store'> {
 	}
 
 	#maybeCheckpoint(): void {
-		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue(this.#sweep.isThrottled)) {
+		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue(this.#sweep.isPending)) {
 			this.#commits.commit();
 			this.#checkpoints.start(this.#applied);
 		}

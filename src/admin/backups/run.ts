@@ -1,6 +1,5 @@
 /** Runs a job in the backup child process (process.ts) and returns its outcome. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { setPriority } from 'node:os';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
@@ -77,7 +76,6 @@ export interface Failed {
 export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true; readonly value: Value } | Failed;
 
 const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
-const LOWEST_PRIORITY = 19;
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
 function startWork(job: Job): ChildProcess {
@@ -87,10 +85,6 @@ function startWork(job: Job): ChildProcess {
 		timeout: WORK_MILLISECONDS_MAX,
 		killSignal: 'SIGKILL',
 	});
-	if (job.task === 'make' && child.pid !== undefined) {
-		// The child cannot lower its own priority: on Linux the priority is per thread, and Node starts several threads before it runs any script.
-		setPriority(child.pid, LOWEST_PRIORITY);
-	}
 	child.stdin?.on('error', () => {});
 	// Leave stdin open. It closes when this process exits, which makes the child exit too.
 	child.stdin?.write(`${JSON.stringify(job)}\n`);

@@ -4,10 +4,12 @@
  *
  * etcd also skips a peer that does not respond within the request timeout. Here, the member then starts to serve, and the check continues.
  */
+
 import { setTimeout as delay, setImmediate } from 'node:timers/promises';
 import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { pauseAfter } from '../../base/pacing.ts';
 import { REBUILD } from '../../base/rebuild.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { list } from '../../state/members/table.ts';
@@ -43,8 +45,6 @@ interface Progress {
 
 const PAGE_RECORDS = 64;
 const SLICE_MILLISECONDS = 1;
-/** The pause after a slice in the background, as a multiple of the slice's duration. This limits hashing to a quarter of the thread. */
-const PAUSE_FACTOR = 3;
 
 /** Resolves when the member may serve clients. Rejects if a mismatch is found before then. */
 export async function checkBeforeServing(check: InitialCheck): Promise<StartedCheck> {
@@ -105,7 +105,7 @@ async function hashStore(reader: EngineReader, revision: number, progress: Progr
 		if (page.kind !== 'more') {
 			return page.kind === 'hash_kv' ? page : null;
 		}
-		await (progress.phase === 'waiting' ? setImmediate() : delay(PAUSE_FACTOR * (performance.now() - began)));
+		await (progress.phase === 'waiting' ? setImmediate() : delay(pauseAfter('check', performance.now() - began)));
 	}
 	return null;
 }

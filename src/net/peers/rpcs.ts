@@ -173,10 +173,10 @@ export const HASH: PeerRpc<number, PeerHash> = {
 	},
 };
 
-/** Returns the hash that the member stored when it compacted at a revision. Older releases do not serve this path. */
+/** Returns the hash of the changes between the member's compaction at a revision and its previous one. Older releases do not serve this path. */
 export const COMPACTION_HASH: PeerRpc<number, PeerHash> = {
 	...HASH,
-	path: '/raft/compaction-hash',
+	path: '/raft/changes-hash',
 	handle: (events, revision, respond) => events.onHashRequest(revision, respond, true),
 };
 

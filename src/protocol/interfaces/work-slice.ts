@@ -3,8 +3,8 @@
  * replicated state may depend on the work done per slice, which varies between runs. Implemented by scheduling/background-budget.ts.
  */
 export interface WorkSlice {
-	/** A short slice does not grow with the load of the thread. */
-	begin(isShort?: boolean): void;
+	/** The slice is extended, up to a fixed limit, until `recordsMin` items have been processed. */
+	begin(recordsMin?: number): void;
 	/** True if the slice is used up. `records` is the number of items processed since the last call. */
 	isSpent(records: number): boolean;
 }

@@ -18,7 +18,7 @@ import { listAlarms } from '../../state/alarms/table.ts';
 import { proposerFor } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
-import { findCompactionHash } from '../../state/mvcc/compaction-hash.ts';
+import { findCompactionHash, LastCompactionHash } from '../../state/mvcc/compaction-hash.ts';
 import { HashKv, type HashKvResult } from '../../state/mvcc/hash-kv.ts';
 import { hashSmallTrees } from '../../state/mvcc/hash-small-trees.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
@@ -157,7 +157,7 @@ function hashKvAt(context: ServiceContext, revision: number, call: RpcCall): voi
 	const respond = (result: HashKvResult): void => call.succeed(encodeHashKvResponse(headerAt(context, result.revision), result));
 	const { kept, state } = context.worker.reader.read((view) => ({ kept: findCompactionHash(view, revision), state: readStoreState(view) }));
 	if (kept === null) {
-		hashPage(context, new HashKv(revision), call, respond);
+		hashPage(context, context.worker.reader.read((view) => LastCompactionHash.at(view, revision)) ?? new HashKv(revision), call, respond);
 	} else {
 		const { hash, compactRevision } = kept;
 		respond({ kind: 'hash_kv', revision: state.revision, hash, compactRevision, hashRevision: revision });
@@ -173,7 +173,7 @@ function hash(context: ServiceContext, call: RpcCall): void {
 }
 
 /** Hashes PAGE_RECORDS records per read transaction, then yields. This keeps transactions short and lets the worker serve other requests. */
-function hashPage(context: ServiceContext, work: HashKv, call: RpcCall, done: (result: HashKvResult, view: ReadView) => void): void {
+function hashPage(context: ServiceContext, work: Pick<HashKv, 'step'>, call: RpcCall, done: (result: HashKvResult, view: ReadView) => void): void {
 	if (call.isOver) {
 		return;
 	}

@@ -1,9 +1,9 @@
 /**
- * Computes and stores the hash of the keyspace as it was just before a compaction. As in etcd, HashKV at a compaction revision returns the stored
- * hash, which the corruption check compares across members. The ten newest hashes are kept in one record of the `meta` tree.
+ * Computes the hash of the keyspace as it was just before a compaction. As in etcd, HashKV at a compaction revision returns this hash.
  *
  * The hash combines two parts. The sweep (the deletion pass in compaction.ts) hashes the changes since the previous compaction before it drops them.
- * The base (the older records that survive the compaction) is hashed after the sweep finishes.
+ * The base consists of the older records that survive the compaction. In a small store, the sweep hashes the base too, and the ten newest hashes are
+ * kept. In a large store, the base is hashed only on request, which is possible until the next sweep begins. All state is in one `meta` record:
  *
  *   crc u32 | the nine u48 fields of Run | for each stored hash, u48 each: revision, previous compaction + 1, hash
  */
@@ -11,12 +11,14 @@ import { assert } from '../../base/assert.ts';
 import { crc32 } from '../../base/crc32.ts';
 import { joinCrc32c } from '../../base/crc32c.ts';
 import { type ReadView, skim, type WriteView } from '../../base/engine.ts';
+import { CODES } from '../../base/error-codes.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
+import type { HashKvOutcome } from './hash-kv.ts';
 import { BUCKET_HASH, hashedBytes, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
-import type { StoreState } from './store-state.ts';
+import { currentRevision, readStoreState, type StoreState } from './store-state.ts';
 
 export interface CompactionHash {
 	readonly revision: number;
@@ -25,7 +27,7 @@ export interface CompactionHash {
 	readonly hash: number;
 }
 
-/** Hash state of the sweep in progress. */
+/** Hash state of the sweep in progress, or else of the last one. */
 interface Run {
 	/** Revision of the previous compaction. */
 	readonly previous: number;
@@ -34,7 +36,7 @@ interface Run {
 	changesBytes: number;
 	nextMain: number;
 	nextSub: number;
-	/** The compaction revision for which the base is being hashed (0 if not started), the partial hash, and the revision of the next base record. */
+	/** The compaction revision up to which the sweep has deleted (0 until then), the partial hash, and the revision of the next base record. */
 	baseFor: number;
 	base: number;
 	baseMain: number;
@@ -54,8 +56,10 @@ const CRC_BYTES = 4;
 const NUMBER_BYTES = 6;
 const RUN_NUMBERS = 9;
 const HASH_NUMBERS = 3;
+const BASE_START = { base: BUCKET_HASH, baseMain: 0, baseSub: 0 };
+const STEP_BYTES = 4 * 2 ** 20;
 
-/** Returns null if there was no compaction at this revision, if its hash was evicted, or if an older release performed it without hashing. */
+/** Returns null if there was no compaction at this revision, or if its hash was evicted or not stored. */
 export function findCompactionHash(view: ReadView, revision: number): CompactionHash | null {
 	// A client can compact at revision 0, but here 0 means the current revision.
 	return revision === 0 ? null : (readNumbers(view).kept.find((hash) => hash.revision === revision) ?? null);
@@ -64,7 +68,7 @@ export function findCompactionHash(view: ReadView, revision: number): Compaction
 /** An instance lasts for one step of a sweep. It loads the hash state when the step starts and writes it back when the step ends. */
 export class SweepHash {
 	readonly #kept: CompactionHash[];
-	#run: Run | null;
+	readonly #run: Run | null;
 
 	/** Computes no hash for this compaction if an older release has already deleted some records without hashing them. */
 	constructor(view: ReadView, state: StoreState) {
@@ -89,33 +93,27 @@ export class SweepHash {
 		}
 	}
 
-	/** Hashes the next batch of base records. Must be called after the sweep has finished. Returns true once the hash is complete. */
-	addBase(view: ReadView, revision: number, page: BasePage): boolean {
+	/**
+	 * Hashes the next batch of base records, unless `page` is null. Must be called after the sweep has finished. Returns true once nothing is left to
+	 * do. A newer compaction does not restart the base, or frequent compactions could keep the sweep from ending.
+	 */
+	addBase(view: ReadView, revision: number, page: BasePage | null): boolean {
 		const run = this.#run;
 		if (run === null) {
 			return true;
 		}
-		if (run.baseFor !== revision) {
-			Object.assign(run, { baseFor: revision, base: BUCKET_HASH, baseMain: 0, baseSub: 0 });
+		if (page === null || (run.baseFor !== 0 && run.baseFor !== revision)) {
+			run.baseFor = revision;
+			return true;
 		}
-		let { records, bytes } = page;
-		skim(view, TREE.history, revisionKey(run.baseMain, run.baseSub), revisionKey(run.previous + 1, 0), (key, record) => {
-			const { main, sub } = readRevisionKey(key);
-			verifyRecord(main, sub, record, 0, record.length);
-			assert(!isTombstoneAt(record, 0), () => `tombstone at ${main}.${sub} survived the compaction at ${revision}`);
-			run.base = hashRecord(run.base, main, sub, record);
-			run.baseMain = main;
-			run.baseSub = sub + 1;
-			records -= 1;
-			bytes -= record.length;
-			return records > 0 && bytes > 0;
-		});
-		if (records <= 0 || bytes <= 0) {
-			return false;
+		if (run.baseFor === 0) {
+			Object.assign(run, { ...BASE_START, baseFor: revision });
 		}
-		this.#kept.push({ revision, compactRevision: run.previous, hash: joinCrc32c(run.base, run.changes, run.changesBytes) });
-		this.#run = null;
-		return true;
+		const hash = hashBase(view, run, page);
+		if (hash !== null) {
+			this.#kept.push({ revision, compactRevision: run.previous, hash });
+		}
+		return hash !== null;
 	}
 
 	write(view: WriteView): void {
@@ -132,6 +130,59 @@ export class SweepHash {
 		writeUint32(bytes, 0, crc32(bytes, crc32(KEY), CRC_BYTES));
 		view.put(TREE.meta, KEY, bytes);
 	}
+}
+
+/** Computes the hash of the last compaction in steps, as HashKv does. It fails as compacted if the next sweep begins in the meantime. */
+export class LastCompactionHash {
+	readonly #run: Run;
+
+	private constructor(run: Run) {
+		this.#run = { ...run, ...BASE_START };
+	}
+
+	/** Returns null unless the last sweep has ended at `revision`. */
+	static at(view: ReadView, revision: number): LastCompactionHash | null {
+		const run = lastRunAt(view, revision);
+		return run === null ? null : new LastCompactionHash(run);
+	}
+
+	step(view: ReadView, records: number): HashKvOutcome {
+		const { baseFor: hashRevision, previous: compactRevision } = this.#run;
+		if (lastRunAt(view, hashRevision) === null) {
+			return { kind: 'refusal', code: CODES.compacted.code };
+		}
+		const hash = hashBase(view, this.#run, { records, bytes: STEP_BYTES });
+		return hash === null ? { kind: 'more' } : { kind: 'hash_kv', revision: currentRevision(view), hash, compactRevision, hashRevision };
+	}
+}
+
+/** Returns the hash of only the changes between the last two compactions, or null unless the last sweep has ended at `revision`. */
+export function findChangesHash(view: ReadView, revision: number): CompactionHash | null {
+	const run = lastRunAt(view, revision);
+	return run === null ? null : { revision, compactRevision: run.previous, hash: run.changes };
+}
+
+function lastRunAt(view: ReadView, revision: number): Run | null {
+	const { sweptRevision, sweepMain, sweepSub } = readStoreState(view);
+	const { run } = readNumbers(view);
+	return revision > 0 && run?.baseFor === revision && sweptRevision === revision && sweepMain === revision && sweepSub === 0 ? run : null;
+}
+
+/** Adds the next batch of base records to `run`. Returns the whole hash after the last batch. */
+function hashBase(view: ReadView, run: Run, page: BasePage): number | null {
+	let { records, bytes } = page;
+	skim(view, TREE.history, revisionKey(run.baseMain, run.baseSub), revisionKey(run.previous + 1, 0), (key, record) => {
+		const { main, sub } = readRevisionKey(key);
+		verifyRecord(main, sub, record, 0, record.length);
+		assert(!isTombstoneAt(record, 0), () => `tombstone at ${main}.${sub} survived the compaction at ${run.baseFor}`);
+		run.base = hashRecord(run.base, main, sub, record);
+		run.baseMain = main;
+		run.baseSub = sub + 1;
+		records -= 1;
+		bytes -= record.length;
+		return records > 0 && bytes > 0;
+	});
+	return records > 0 && bytes > 0 ? joinCrc32c(run.base, run.changes, run.changesBytes) : null;
 }
 
 function beginRun(previous: number): Run {

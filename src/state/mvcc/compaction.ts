@@ -6,14 +6,14 @@
  * is the key's newest version, the key is removed from the `latest` tree too. A tombstone exactly at R stays until the next compaction, because a
  * watch that starts at R must see it. The store's newest record is therefore never dropped.
  * The sweep visits only the records from the previous compaction's revision up to R, so its cost does not depend on the store size. For each record,
- * it drops the preceding version of the key. It drops the record itself only if that is a tombstone below R. Finally, the surviving records are read
- * once, also in slices, to compute the hash (compaction-hash.ts).
+ * it drops the preceding version of the key. It drops the record itself only if that is a tombstone below R. Only in a small store are the surviving
+ * records then read, to complete the hash (compaction-hash.ts).
  */
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import { type ReadView, skim, type WriteView } from '../../base/engine.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { SweepHash } from './compaction-hash.ts';
+import { type BasePage, SweepHash } from './compaction-hash.ts';
 import { headerOf, keyOf, readRevisionKey, removeHistory, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import type { StoreState } from './store-state.ts';
@@ -29,7 +29,7 @@ interface SweptRecord {
 
 const PAGE_RECORDS = 32;
 const PAGE_BYTES = 128 * 2 ** 10;
-const DEFAULTS = { heldAt: Number.MAX_SAFE_INTEGER, latest: LATEST, pageRecords: PAGE_RECORDS };
+const DEFAULTS = { heldAt: Number.MAX_SAFE_INTEGER, latest: LATEST, pageRecords: PAGE_RECORDS, hashesBase: true };
 
 export function isSweepPending(state: StoreState): boolean {
 	return state.sweptRevision < state.compactRevision;
@@ -79,6 +79,8 @@ export interface SliceBudget {
 export interface SliceOptions {
 	/** The oldest revision pinned by a read in progress. The sweep does not go beyond this revision. */
 	readonly heldAt: number;
+	/** If false, the compaction's hash is completed only on request. */
+	readonly hashesBase: boolean;
 	/** Only tests override `latest` and `pageRecords`. */
 	readonly latest: LatestTree;
 	readonly pageRecords: number;
@@ -91,7 +93,7 @@ export interface SliceOptions {
  * only while a sweep is pending. Returns false if the sweep is blocked by a read that has pinned a revision.
  */
 export function compactSlice(view: WriteView, state: StoreState, budget: SliceBudget, options: Partial<SliceOptions> = {}): boolean {
-	const { heldAt, latest, pageRecords, tally } = { ...DEFAULTS, tally: { dropped: 0 }, ...options };
+	const { heldAt, latest, pageRecords, tally, hashesBase } = { ...DEFAULTS, tally: { dropped: 0 }, ...options };
 	assert(isSweepPending(state), 'no sweep is pending');
 	const end = Math.min(state.compactRevision, heldAt);
 	const hash = new SweepHash(view, state);
@@ -111,7 +113,7 @@ export function compactSlice(view: WriteView, state: StoreState, budget: SliceBu
 		isSpent = !isDone && budget.isSpent(page.records.length);
 	}
 	const isBlocked = isDone && end < state.compactRevision;
-	if (isDone && !isBlocked && finishHash(view, state, { hash, budget, pageRecords })) {
+	if (isDone && !isBlocked && finishHash(view, state, { hash, budget, page: hashesBase ? { records: pageRecords, bytes: PAGE_BYTES } : null })) {
 		state.sweptRevision = state.compactRevision;
 		state.sweepMain = state.compactRevision;
 		state.sweepSub = 0;
@@ -123,13 +125,13 @@ export function compactSlice(view: WriteView, state: StoreState, budget: SliceBu
 interface Finish {
 	readonly hash: SweepHash;
 	readonly budget: SliceBudget;
-	readonly pageRecords: number;
+	readonly page: BasePage | null;
 }
 
 /** Returns false if the budget ran out before the hash was complete. */
-function finishHash(view: ReadView, state: StoreState, { hash, budget, pageRecords }: Finish): boolean {
-	while (!hash.addBase(view, state.compactRevision, { records: pageRecords, bytes: PAGE_BYTES })) {
-		if (budget.isSpent(pageRecords)) {
+function finishHash(view: ReadView, state: StoreState, { hash, budget, page }: Finish): boolean {
+	while (!hash.addBase(view, state.compactRevision, page)) {
+		if (budget.isSpent(page?.records ?? 0)) {
 			return false;
 		}
 	}

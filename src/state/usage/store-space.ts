@@ -6,8 +6,11 @@ import { WatchedPrefixes } from './watched-prefixes.ts';
 export class StoreSpace implements KeyObserver {
 	readonly map = new SpaceMap();
 	readonly watched = new WatchedPrefixes();
+	/** The number of key versions written, including deletions. */
+	written = 0;
 
 	changed(key: Uint8Array, keys: -1 | 0 | 1, bytes: number): void {
+		this.written += 1;
 		this.map.changed(key, keys, bytes);
 		this.watched.changed(key, keys, bytes);
 	}

@@ -9,7 +9,7 @@ type Fadvise = (descriptor: number, offset: number, bytes: number, advice: numbe
 const POSIX_FADV_DONTNEED = 4;
 /** The start of a file stays cached, so that a small snapshot is not read from the disk. */
 const KEPT_BYTES = 64 * 2 ** 20;
-/** Eviction stays one step behind, because dirty pages cannot be evicted. A step covers what PacedFsync leaves unsynced. */
+/** Eviction stays one step behind, because dirty pages cannot be evicted. A step covers what PeriodicFsync leaves unsynced. */
 const STEP_BYTES = 8 * 2 ** 20;
 
 let fadvise: Promise<Fadvise | null> | null = null;

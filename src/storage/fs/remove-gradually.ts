@@ -2,14 +2,13 @@
  * Deletes a large file without stalling the disk. Freeing all of its blocks at once delays the WAL's fsyncs, by seconds per 10 GB on a file system
  * with discard (TRIM). The file is therefore unlinked while it is open, and then truncated in steps.
  */
+
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CpuThrottle } from './cpu-throttle.ts';
+import { pauseAfter } from '../../base/pacing.ts';
 import { fdatasyncAsync } from './fsync.ts';
 
 const STEP_BYTES = 4 * 2 ** 20;
-/** After each step, the disk is left to others for this multiple of the step's duration. */
-const PAUSE_FACTOR = 3;
 
 /** Resolves once the name is gone. The space is freed in the background. The file may be missing, but must not be open or mapped elsewhere. */
 export async function removeGradually(file: string): Promise<void> {
@@ -25,14 +24,12 @@ export async function removeGradually(file: string): Promise<void> {
 async function shrinkAndClose(handle: FileHandle): Promise<void> {
 	try {
 		const { size, nlink } = await handle.stat();
-		const throttle = new CpuThrottle();
 		// A file that still has a name, such as a hard link in a copy of the data directory, must stay intact.
 		for (let left = size - STEP_BYTES; left > 0 && nlink === 0; left -= STEP_BYTES) {
 			const began = performance.now();
 			await handle.truncate(left);
 			await fdatasyncAsync(handle.fd);
-			await sleep(PAUSE_FACTOR * (performance.now() - began));
-			await throttle.giveWay();
+			await sleep(pauseAfter('deletion', performance.now() - began));
 		}
 	} finally {
 		await handle.close();

@@ -22,10 +22,9 @@ import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
-import { CpuThrottle } from '../fs/cpu-throttle.ts';
 import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
-import { PacedFsync } from '../fs/paced-fsync.ts';
+import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
@@ -373,13 +372,11 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	async #load(file: string, expected: AppliedPoint, next: StoreGeneration): Promise<AppliedPoint | null> {
 		const { executor, logger, now } = this.#ports;
 		const report = logProgress(logger, 'still installing a snapshot', expected.index, now);
-		const fsyncs = new PacedFsync(() => next.fsync());
-		const throttle = new CpuThrottle();
+		const fsyncs = new PeriodicFsync(() => next.fsync());
 		let loadedBytes = 0;
 		const loaded = async (bytes: number, totalBytes: number): Promise<void> => {
 			await runOnExecutor(executor, () => next.engine.commit());
 			await fsyncs.wrote(bytes - loadedBytes);
-			await throttle.giveWay();
 			loadedBytes = bytes;
 			report(bytes, totalBytes);
 		};

@@ -3,10 +3,12 @@
  * process (cli/check-data.ts). It reads in throttled slices (batches), each in its own read transaction, so that LMDB can keep reusing pages. If no
  * LMDB commit happened while a tree was read, the number of records found must match the stored count.
  */
+
 import { closeSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FatalError } from '../../base/exit-codes.ts';
+import { pauseAfter } from '../../base/pacing.ts';
 import { REBUILD } from '../../base/rebuild.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { BackgroundCheck } from '../../state/mvcc/background-check.ts';
@@ -17,8 +19,6 @@ import { type LiveReader, openLiveStore } from './live-reader.ts';
 
 /** Records per slice. Reading this many takes a few milliseconds. */
 const SLICE_RECORDS = 1_000;
-/** The pause after a slice, as a multiple of the slice's duration. This limits the scan to a quarter of a core. */
-const PAUSE_FACTOR = 3;
 const PAUSE_MILLISECONDS_MIN = 5;
 const PROGRESS_MILLISECONDS = 60_000;
 
@@ -62,7 +62,7 @@ async function scanTree({ reader, descriptor }: LiveReader, check: BackgroundChe
 			return records;
 		}
 		progress(records);
-		await delay(Math.max(PAUSE_MILLISECONDS_MIN, PAUSE_FACTOR * (performance.now() - began)));
+		await delay(Math.max(PAUSE_MILLISECONDS_MIN, pauseAfter('check', performance.now() - began)));
 	}
 }
 

@@ -4,11 +4,10 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim, type Tree } from '../../base/engine.ts';
-import { CpuThrottle } from '../fs/cpu-throttle.ts';
 import { crc32 } from '../fs/crc32.ts';
 import { DropBehind } from '../fs/drop-behind.ts';
 import { fdatasyncAsync } from '../fs/fsync.ts';
-import { PacedFsync } from '../fs/paced-fsync.ts';
+import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
 import {
 	CHUNK_BYTES,
@@ -46,9 +45,8 @@ export async function writeSnapshot(path: string, view: ReadView, header: Snapsh
 
 /** The file need not be durable. It is fsynced only to limit its dirty pages. */
 async function writeChunks(file: FileHandle, header: SnapshotHeader, chunks: ChunkReader, { wrote }: SnapshotHooks): Promise<boolean> {
-	const fsyncs = new PacedFsync(() => fdatasyncAsync(file.fd));
+	const fsyncs = new PeriodicFsync(() => fdatasyncAsync(file.fd));
 	const cache = new DropBehind(file.fd);
-	const throttle = new CpuThrottle();
 	try {
 		await file.writeFile(encodeHeader(header));
 		let [bytes, payloadsCrc] = [0, 0];
@@ -57,7 +55,6 @@ async function writeChunks(file: FileHandle, header: SnapshotHeader, chunks: Chu
 			await file.writeFile(encodeChunkHead(payload));
 			await file.writeFile(payload);
 			await fsyncs.wrote(payload.length);
-			await throttle.giveWay();
 			bytes += payload.length;
 			await cache.reached(bytes);
 			if (!wrote(bytes)) {

@@ -93,7 +93,7 @@ test("config: environment: the released ETCD_ variables of quorate's options sti
 	const former = { ETCD_SNAPSHOT_SEND_RATE: '2000000', ETCD_VALUE_COMPRESSION: 'off' };
 	assert.deepEqual(valuesWith(former), valuesWith({ QUORATE_SNAPSHOT_SEND_RATE: '1000000', QUORATE_VALUE_COMPRESSION: 'off' }));
 	assert.notDeepEqual(valuesWith(former), valuesWith({}));
-	assert.deepEqual(valuesWith({ QUORATE_SNAPSHOT_SEND_RATE: '100', QUORATE_VALUE_COMPRESSION: 'zstd', ...former }), valuesWith({}));
+	assert.deepEqual(valuesWith({ QUORATE_SNAPSHOT_SEND_RATE: '0', QUORATE_VALUE_COMPRESSION: 'zstd', ...former }), valuesWith({}));
 });
 
 test('config: environment: an unknown variable only causes a warning', () => {

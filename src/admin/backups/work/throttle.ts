@@ -1,15 +1,11 @@
-/**
- * Throttles the backup process with short pauses. The lowest scheduling priority is not enough, because a busy thread is not preempted immediately
- * and still competes for CPU caches and the disk. During a pause, the member serves requests without any interference from the backup.
- */
+/** Throttles the backup process with short pauses, in which the member has the CPU caches and the disk to itself. */
+import { pauseAfter } from '../../../base/pacing.ts';
 
 /** Called after each small unit of work. Blocks until the work may continue. */
 export type Pause = () => void;
 
 /** How long to work between pauses. It is short, so that a waiting client request is barely delayed. */
 const WORK_MILLISECONDS = 4;
-/** Pause length as a multiple of the time worked. A factor of 2 makes a backup take three times as long. */
-const PAUSE_FACTOR = 2;
 /** Caps the pause after a long step that cannot be split. */
 const PAUSE_MILLISECONDS_MAX = 100;
 
@@ -21,7 +17,7 @@ export function createThrottle(): Pause {
 	return () => {
 		const worked = performance.now() - began;
 		if (worked >= WORK_MILLISECONDS) {
-			Atomics.wait(never, 0, 0, Math.min(PAUSE_MILLISECONDS_MAX, PAUSE_FACTOR * worked));
+			Atomics.wait(never, 0, 0, Math.min(PAUSE_MILLISECONDS_MAX, pauseAfter('backup', worked)));
 			began = performance.now();
 		}
 	};

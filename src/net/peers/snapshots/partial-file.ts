@@ -3,7 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { releaseBytes } from '../../../base/large-bytes.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
 import { DropBehind } from '../../../storage/fs/drop-behind.ts';
-import { PacedFsync } from '../../../storage/fs/paced-fsync.ts';
+import { PeriodicFsync } from '../../../storage/fs/periodic-fsync.ts';
 import type { ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { SNAPSHOT_CHECKSUM_BYTES } from './sender.ts';
 
@@ -35,7 +35,7 @@ export class PartialFile {
 	 */
 	async append(body: AsyncIterable<Uint8Array>): Promise<Appended> {
 		const handle = await open(this.path, 'a', 0o600);
-		const fsyncs = new PacedFsync(() => handle.datasync());
+		const fsyncs = new PeriodicFsync(() => handle.datasync());
 		try {
 			const appended = await this.#copy(body, handle, fsyncs);
 			await fsyncs.settle();
@@ -49,7 +49,7 @@ export class PartialFile {
 		}
 	}
 
-	async #copy(body: AsyncIterable<Uint8Array>, handle: FileHandle, fsyncs: PacedFsync): Promise<Appended> {
+	async #copy(body: AsyncIterable<Uint8Array>, handle: FileHandle, fsyncs: PeriodicFsync): Promise<Appended> {
 		const buffer = Buffer.allocUnsafe(WRITE_BYTES);
 		const cache = new DropBehind(handle.fd);
 		let filled = 0;

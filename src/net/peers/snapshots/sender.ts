@@ -12,7 +12,6 @@ import { copyBytes } from '../../../base/bytes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
-import { CpuThrottle } from '../../../storage/fs/cpu-throttle.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
 import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { logProgress, type ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
@@ -160,9 +159,7 @@ class OutgoingTransfer {
 		const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - offset));
 		const pacer = new SendPacer(this.#ports.bytesPerSecond);
 		const cache = new DropBehind(handle.fd);
-		const throttle = new CpuThrottle();
 		for (let at = offset; at < size; ) {
-			await throttle.giveWay();
 			const milliseconds = pacer.delayOf(CHUNK_BYTES, performance.now());
 			if (milliseconds > 0) {
 				await sleep(milliseconds);

@@ -8,23 +8,22 @@ class Thread {
 	worked = 0;
 	readonly slices: (readonly [string, number])[] = [];
 	readonly timers: (() => void)[] = [];
-	readonly pauses: number[] = [];
 	readonly budget = new BackgroundBudget(
 		{ run: (work) => work() },
-		{ now: () => this.now, worked: () => this.worked, after: (milliseconds, work) => this.pauses.push(milliseconds) + this.timers.push(work) },
+		{ now: () => this.now, worked: () => this.worked, after: (_milliseconds, work) => this.timers.push(work) },
 	);
 
-	job(name: string, slices: number, isWriteHeavy = false): void {
-		(isWriteHeavy ? this.budget.writeHeavy : this.budget).run(() => {
+	job(name: string, slices: number, recordsMin = 0): void {
+		this.budget.run(() => {
 			const began = this.now;
-			this.budget.begin();
-			while (!this.budget.isSpent()) {
+			this.budget.begin(recordsMin);
+			do {
 				this.now += 0.25;
 				this.worked += 0.25;
-			}
+			} while (!this.budget.isSpent(1));
 			this.slices.push([name, this.now - began]);
 			if (slices > 1) {
-				this.job(name, slices - 1, isWriteHeavy);
+				this.job(name, slices - 1);
 			}
 		});
 	}
@@ -62,30 +61,15 @@ for (const [what, milliseconds, isBusy, expected] of [
 	});
 }
 
-for (const [isWriteHeavy, expected] of [
-	[true, [1, 6, 1]],
-	[false, [1, 1, 1]],
+for (const [what, recordsMin, expected] of [
+	['is extended until the required records are done', 20, 5],
+	['is not shortened once the required records are done', 1, 1],
+	['is extended to at most 10 ms', 1_000, 10],
 ] as const) {
-	test(`background budget: before, under and after load, the pauses are ${expected.join(', ')} ms (write-heavy: ${isWriteHeavy})`, () => {
+	test(`background budget: a slice ${what}`, () => {
 		const thread = new Thread();
-		thread.job('a', 1_000, isWriteHeavy);
-		const pauseAfter = (isBusy: boolean) => {
-			for (let i = 0; i < 150; i++) {
-				thread.pause(1, isBusy);
-			}
-			return thread.pauses.at(-1);
-		};
-		assert.deepEqual([false, true, false].map(pauseAfter), expected);
+		thread.job('a', 1, recordsMin);
+		thread.pause(1, false);
+		assert.deepEqual(thread.slices, [['a', expected]]);
 	});
 }
-
-test('background budget: a short slice ends after 1 ms on a saturated thread', () => {
-	const thread = new Thread();
-	thread.pause(12, true);
-	thread.budget.begin(true);
-	const isSpent = [0.75, 0.25].map((milliseconds) => {
-		thread.now += milliseconds;
-		return thread.budget.isSpent();
-	});
-	assert.deepEqual(isSpent, [false, true]);
-});

@@ -19,6 +19,7 @@ export class Subject {
 	readonly engine: Engine;
 	readonly latest: LatestTree;
 	compressor: ValueCompressor | undefined;
+	hashesBase = true;
 
 	constructor(keyLimit?: number, engine: Engine = new MemoryEngine(STORE_TREE_NAMES)) {
 		this.engine = engine;
@@ -58,7 +59,7 @@ export class Subject {
 	sweep(budget: number, heldAt = Number.MAX_SAFE_INTEGER): boolean {
 		return this.write((view, state) => {
 			if (isSweepPending(state)) {
-				compactSlice(view, state, { isSpent: () => true }, { heldAt, latest: this.latest, pageRecords: budget });
+				compactSlice(view, state, { isSpent: () => true }, { heldAt, latest: this.latest, pageRecords: budget, hashesBase: this.hashesBase });
 			}
 			return isSweepPending(state);
 		});

@@ -2,15 +2,10 @@
  * Fsyncs a large file in small portions while it is being written. Otherwise its dirty pages accumulate, and the WAL's fsyncs on the same disk wait
  * behind the kernel's write-back or one large final fsync. Writing continues during an fsync, so at most two portions are not on the disk.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 
-const PORTION_BYTES = 2 * 2 ** 20;
-/** After each fsync, the disk is left to others for this multiple of the fsync's duration. */
-const PAUSE_FACTOR = 2;
-/** Bounds the slowdown on a slow disk to 10 s per GiB. */
-const PAUSE_MILLISECONDS_MAX = 20;
+const PORTION_BYTES = 4 * 2 ** 20;
 
-export class PacedFsync {
+export class PeriodicFsync {
 	readonly #fsync: () => Promise<void>;
 	#running: Promise<void> = Promise.resolve();
 	#unsyncedBytes = 0;
@@ -25,7 +20,7 @@ export class PacedFsync {
 		if (this.#unsyncedBytes >= PORTION_BYTES) {
 			await this.#running;
 			this.#unsyncedBytes = 0;
-			this.#running = this.#fsyncAndPause();
+			this.#running = this.#fsync();
 			// A failure is reported by the next call, and must not count as an unhandled rejection until then.
 			this.#running.catch(() => {});
 		}
@@ -34,11 +29,5 @@ export class PacedFsync {
 	/** Waits for the running fsync, and rejects if it failed. Must be awaited before the file is closed. The last portion is not fsynced. */
 	settle(): Promise<void> {
 		return this.#running;
-	}
-
-	async #fsyncAndPause(): Promise<void> {
-		const began = performance.now();
-		await this.#fsync();
-		await sleep(Math.min(PAUSE_FACTOR * (performance.now() - began), PAUSE_MILLISECONDS_MAX));
 	}
 }
