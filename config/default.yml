@@ -368,9 +368,9 @@ dns-servers: ""
 # the leader. One of redirect, forward.
 v2-write-routing: "redirect"
 
-# Maximum rate at which the leader sends a snapshot to a member, so that the transfer leaves network and disk bandwidth
-# for requests. 0 means no limit. From 0 to 1000000 MB/s.
-snapshot-send-rate: 100
+# Maximum rate at which the leader sends a snapshot to a member. A limit leaves network bandwidth for requests, but
+# delays the recovery of a voter. 0 means no limit. From 0 to 1000000 MB/s.
+snapshot-send-rate: 0
 
 # Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
 # zstd, off.
@@ -491,7 +491,8 @@ turn-milliseconds: 10
 # 1 to 1000000 requests.
 lane-requests-max: 4096
 
-# Maximum total size of the requests in flight per API worker. From 1048576 to 4294967296 bytes.
+# Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.
+# From 1048576 to 4294967296 bytes.
 lane-bytes-max: 67108864
 
 # Where to store scheduled backups: an existing directory, or s3://BUCKET/FOLDER. Must be the same on every member.

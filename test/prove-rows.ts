@@ -228,6 +228,12 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/memory-limit.test.ts'],
 		environment: { KEYS: '100000', SECONDS: '300' },
 	},
+	'memory-budget': {
+		shows:
+			'a store of 2 GB in 256 MiB (single) and 1 GiB (own) gets unpaged lists, stalled watchers, 1,000 clients with 1 MB puts, a snapshot, a backup, a defragmentation and a deletion of everything: the member survives, and a light client is always served. Needs root',
+		files: ['test/proofs/memory-budget.test.ts'],
+		environment: {},
+	},
 	'snapshot-roundtrip': {
 		shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",
 		files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/import.test.ts'],

@@ -11,13 +11,14 @@ import type { Reconciler } from '../src/admin/statefulset/reconciler.ts';
 import type { MemberIds } from '../src/admin/statefulset/startup-plan.ts';
 import { NO_MEMBER, toSlot } from '../src/base/brand.ts';
 import { ticksOf } from '../src/base/duration.ts';
-import { hashTimeoutMilliseconds } from '../src/base/limits.ts';
+import { hashTimeoutMilliseconds, WORKER_BYTES_MAX } from '../src/base/limits.ts';
 import type { Metric } from '../src/base/metric.ts';
 import { PROTOCOL_VERSION, QUORATE_VERSION } from '../src/base/version.ts';
 import { clusterWideOptions } from '../src/config/cluster-wide-options.ts';
 import { clusterWideSecurity } from '../src/config/cluster-wide-security.ts';
 import { withoutSecrets } from '../src/config/command-line.ts';
 import type { Config } from '../src/config/config.ts';
+import { divideMemory } from '../src/config/memory-budget.ts';
 import { electionTicks } from '../src/config/ticks.ts';
 import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../src/net/bind-url.ts';
 import { fetchVersion } from '../src/net/peers/fetch-version.ts';
@@ -44,7 +45,9 @@ import type { Logger } from '../src/protocol/interfaces/logger.ts';
 import { openJsonLogger, setLogLevel } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import { commandLine, descriptorLimit } from '../src/runtime/process-facts.ts';
+import { memoryBytes, throttledSeconds } from '../src/runtime/process-limits.ts';
 import { fairQueue } from '../src/runtime/scheduling/fair-queue.ts';
+import { limitSharedBytes } from '../src/runtime/shared-limits/shared-bytes.ts';
 import { WorkerGroup } from '../src/runtime/shared-limits/worker-group.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import type { Self } from '../src/runtime/threads/control.ts';
@@ -130,7 +133,7 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 	const changes = openChanges(config, actor, addresseeOf);
 	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker: actor, offload, logger, workers, clock: processClock, key: facts.passwordKey });
-	const shared = { loads: new LargeResponses(), callers: new Callers(), storeSizes: () => readers.sizes(), scrape };
+	const shared = { loads: openLargeResponses(config), callers: new Callers(), storeSizes: () => readers.sizes(), scrape, throttledSeconds };
 	const loadOf = shared.loads.of.bind(shared.loads);
 	const v2 = openV2(config, { worker: actor, changes, account, later: fairQueue.later, workers, loadOf }, readers);
 	const periodicTasks = await openPeriodicTasks(config, self, { ...parts, changes });
@@ -179,6 +182,10 @@ export const open: OpenActor<'api'> = async ({ config, self, workerId, facts, ou
 		close,
 	};
 };
+
+function openLargeResponses(config: Config): LargeResponses {
+	return new LargeResponses(limitSharedBytes(divideMemory(memoryBytes(), config).responses));
+}
 
 function stopAccepting(dashboard: Dashboard, frontEnd: FrontEnd | null): void {
 	dashboard.close();
@@ -488,6 +495,7 @@ function frontEndOptions(config: Config, { memberId, clusterId }: Self, workerId
 		...config,
 		memberId,
 		clusterId,
+		memory: { ...divideMemory(memoryBytes(), config), total: memoryBytes() },
 		optionsOfAll: clusterWideOptions(config),
 		joinSecurity: () => ({ options: clusterWideSecurity(config), client: readTrust(config.clientTls), peer: readTrust(config.peerTls) }),
 		listenUrls: ours(config.listenClientUrls),
@@ -538,7 +546,7 @@ function actorOptions(
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
 		watchWorkerId: workerId % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
-		bytesMax: config.laneBytesMax,
+		bytesMax: config.laneBytesMax === WORKER_BYTES_MAX ? divideMemory(memoryBytes(), config).requests : config.laneBytesMax,
 		disk: {
 			tickMilliseconds: config.heartbeatInterval,
 			measureTicks: ticks(CHECK_MILLISECONDS),

@@ -7,17 +7,17 @@ import { MILLISECONDS_PER_SECOND } from '../src/base/duration.ts';
 import {
 	APPEND_BYTES_MAX,
 	APPLY_BYTES_MAX,
-	APPLY_INFLIGHT_BYTES_MAX,
 	INFLIGHT_APPENDS_MAX,
 	INFLIGHT_BYTES_MAX,
-	TAIL_BYTES_MAX,
 	TAIL_SETTLED_BYTES_MAX,
 	UNCOMMITTED_BYTES_MAX,
 } from '../src/base/limits.ts';
 import { SeededRandom } from '../src/base/random.ts';
+import { divideMemory } from '../src/config/memory-budget.ts';
 import { raftTicks } from '../src/config/ticks.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
+import { memoryBytes } from '../src/runtime/process-limits.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
 import { separateWalOf, WAL_OWNER } from '../src/storage/wal/files/location.ts';
@@ -34,6 +34,7 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 	};
 	// FreezeProbe detects a frozen file system. It is useless on the store's thread, because a freeze blocks that thread and its timers.
 	const freeze = hasAllOf('store', 1) ? null : openFreezeProbe(config.dataDir);
+	const budget = divideMemory(memoryBytes(), config);
 	const actor = new RaftActor(
 		{
 			config: {
@@ -52,8 +53,8 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 				inflightBytesMax: INFLIGHT_BYTES_MAX,
 				uncommittedBytesMax: UNCOMMITTED_BYTES_MAX,
 				applyBytesMax: APPLY_BYTES_MAX,
-				applyInflightBytesMax: APPLY_INFLIGHT_BYTES_MAX,
-				tailBytesMax: TAIL_BYTES_MAX,
+				applyInflightBytesMax: budget.applying,
+				tailBytesMax: budget.tail,
 				tailSettledBytesMax: TAIL_SETTLED_BYTES_MAX,
 				boot: self.boot,
 			},

@@ -1,12 +1,15 @@
 /** Entry point of a watch worker: the watch actor with its own store reader. */
+
 import type { NotifyStore } from '../src/actors/watch/subscription.ts';
 import { WatchActor } from '../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../src/base/bytes.ts';
 import { ticksOf } from '../src/base/duration.ts';
 import { WATCH_SLICE_RECORDS } from '../src/base/limits.ts';
+import { divideMemory } from '../src/config/memory-budget.ts';
 import { makeHeaderIds } from '../src/protocol/etcdpb/response-header.ts';
 import type { Executor } from '../src/protocol/interfaces/executor.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
+import { memoryBytes } from '../src/runtime/process-limits.ts';
 import { fairQueue } from '../src/runtime/scheduling/fair-queue.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { LmdbReaders } from '../src/storage/lmdb/reader-provider.ts';
@@ -25,6 +28,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, 
 			progressTicks: ticksOf(config.heartbeatInterval)(config.watchProgressNotifyInterval),
 			fragmentBytes: config.maxRequestBytes + FRAGMENT_OVERHEAD_BYTES,
 			sliceRecords: WATCH_SLICE_RECORDS,
+			unackedBytesMax: divideMemory(memoryBytes(), config).events,
 		},
 		{ outbox, readers: new LmdbReaders(config.dataDir), executor, clock: processClock, notifyStore },
 	);

@@ -123,7 +123,16 @@ export const CODES = {
 	/** While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
 	v2_share_exceeded: own(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota'),
 	/** The writes of the request have taken effect. etcd's gRPC library reports the same status. */
-	response_too_large: own(120, GRPC.resourceExhausted, 'etcdserver: the request was executed, but its response is larger than 2 GiB'),
+	response_too_large: own(
+		120,
+		GRPC.resourceExhausted,
+		'etcdserver: the request was executed, but its response is too large; request fewer key-values at a time',
+	),
+	over_memory_budget: own(
+		135,
+		GRPC.resourceExhausted,
+		'etcdserver: the response does not fit in the memory of this member; set a limit and read the range in pages',
+	),
 	/** Errors of a migration from etcd. The request had no effect. The texts of the first two are followed by the reason. */
 	migration_refused: own(130, GRPC.failedPrecondition, 'etcdserver: migration'),
 	source_refused: own(131, GRPC.failedPrecondition, 'etcdserver: the etcd cluster that is being migrated rejected the request'),

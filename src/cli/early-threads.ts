@@ -1,11 +1,10 @@
 /** Decides which actors share a thread, and starts the threads. This runs before the rest of the server is loaded. */
 
-import { availableParallelism } from 'node:os';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
 import { defaultApiWorkers, MAIN_PLACEMENT, type Machine, makePlacement, type PlacementGroups } from '../config/placement.ts';
 import { isSharedByWorkers } from '../net/bind-url.ts';
-import { memoryBytes } from '../runtime/process-memory.ts';
+import { cores, memoryBytes } from '../runtime/process-limits.ts';
 import { openActorPools } from '../runtime/threads/actor-pools.ts';
 import type { ThreadTask } from '../runtime/threads/control.ts';
 import type { ThreadPool } from '../runtime/threads/thread-pool.ts';
@@ -19,7 +18,7 @@ export interface EarlyThreads {
 
 export function startThreads(config: Config): EarlyThreads {
 	const { placement, watchLanes } = config;
-	const machine = { cores: availableParallelism(), memoryBytes: memoryBytes() };
+	const machine = { cores: cores(), memoryBytes: memoryBytes() };
 	const resolved = resolveApiWorkers(config, machine);
 	const result = makePlacement({ placement, workers: { api: resolved.apiLanes, watch: watchLanes }, machine });
 	if (!result.ok) {

@@ -1,8 +1,11 @@
-/** Process metrics that etcd exports but prom-client lacks. They are read from /proc, and are omitted on systems without /proc. */
-import { readFile } from 'node:fs/promises';
+/** Process metrics that prom-client lacks. They are read from /proc, and are omitted on systems without /proc. */
+
+import { readdir, readFile } from 'node:fs/promises';
 import { counter, gauge, type Metric } from '../base/metric.ts';
+import { throttledSeconds } from './process-limits.ts';
 
 const LIMITS = '/proc/self/limits';
+const THREADS = '/proc/self/task';
 const NETWORK = '/proc/self/net/netstat';
 /** The value that Go reports for an unlimited resource. */
 const UNLIMITED = 2 ** 64;
@@ -10,10 +13,36 @@ const UNLIMITED = 2 ** 64;
 export class ProcessMetrics {
 	/** Read once, since the limits do not change. */
 	readonly #limits = textOf(LIMITS);
+	/** The nanoseconds that each thread had waited at the last scrape. The total includes threads that have ended. */
+	#waits = new Map<string, number>();
+	#waitedNanoseconds = 0;
 
 	/** `processText` is the output of prom-client. */
 	async read(processText: string): Promise<readonly Metric[]> {
-		return [...limitMetrics(await this.#limits, /^process_open_fds (\d+)/m.exec(processText)?.[1]), ...networkMetrics(await textOf(NETWORK))];
+		return [
+			...limitMetrics(await this.#limits, /^process_open_fds (\d+)/m.exec(processText)?.[1]),
+			...networkMetrics(await textOf(NETWORK)),
+			...(await this.#cpuMetrics()),
+		];
+	}
+
+	async #cpuMetrics(): Promise<readonly Metric[]> {
+		const threads = await readdir(THREADS).catch(() => []);
+		const texts = await Promise.all(threads.map((thread) => textOf(`${THREADS}/${thread}/schedstat`)));
+		const before = this.#waits;
+		this.#waits = new Map();
+		for (const [i, thread] of threads.entries()) {
+			const waited = Math.max(Number(texts[i]?.split(' ')[1] ?? 0), before.get(thread) ?? 0);
+			this.#waits.set(thread, waited);
+			this.#waitedNanoseconds += waited - (before.get(thread) ?? 0);
+		}
+		if (texts.every((text) => text === '')) {
+			return [];
+		}
+		return [
+			counter('process_cpu_wait_seconds_total', 'Time for which the threads had work, but waited for a CPU.', this.#waitedNanoseconds / 1e9),
+			counter('process_cpu_throttled_seconds_total', "Time for which the container's CPU limit stopped the process.", throttledSeconds()),
+		];
 	}
 }
 

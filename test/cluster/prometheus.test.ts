@@ -97,7 +97,9 @@ test("cluster: prometheus: every panel and alert of etcd's mixin, and every metr
 		await client.put('a', '1');
 		await client.get('a');
 	}
-	const names = [...DASHBOARD_METRICS, ...ETCD_NAMES].map((name) => `{__name__=~"${name}(_bucket)?",job="quorate"}`);
+	const names = [...DASHBOARD_METRICS, ...ETCD_NAMES, 'process_cpu_wait_seconds_total', 'process_cpu_throttled_seconds_total'].map(
+		(name) => `{__name__=~"${name}(_bucket)?",job="quorate"}`,
+	);
 	let empty: readonly string[] = [...ETCD_DASHBOARD, ...ETCD_ALERTS, ...names];
 	const poll = async (): Promise<boolean> => {
 		const results = await Promise.all(empty.map(async (expression) => [expression, await valuesOf(url, expression)] as const));

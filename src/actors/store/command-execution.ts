@@ -106,6 +106,8 @@ export interface ExecutionContext {
 	readonly watched?: PrefixCounts;
 	/** If omitted, values are stored as they are. */
 	readonly compressor?: ValueCompressor | undefined;
+	/** The limit on the key-values in the response. Defaults to gRPC's limit. */
+	readonly resultBytesMax?: number | undefined;
 }
 
 /**
@@ -286,7 +288,7 @@ function keyspace<Operation extends AlarmCheckedCommand, Result extends { readon
 		}
 		const result = execute(leaseContext(context), operation);
 		if (isRefusal(result)) {
-			return refused(result.code);
+			return context.ids === null && result.code === CODES.response_too_large.code ? done(EMPTY_BYTES) : refused(result.code);
 		}
 		return done(context.ids === null ? EMPTY_BYTES : encode({ ids: context.ids, revision: result.revision, term: context.term }, result));
 	};
@@ -296,8 +298,9 @@ function checkRevoke({ auth, identity, view }: AuthContext, { id }: RevokeOperat
 	return checkLeaseWrite(auth, identity, view, id);
 }
 
-function leaseContext({ view, state, leaseChanges, counts, compressor }: ExecutionContext): LeaseContext {
-	return { view, state, latest: LATEST, changes: leaseChanges, counts, compressor };
+function leaseContext({ view, state, leaseChanges, counts, compressor, ids, resultBytesMax }: ExecutionContext): LeaseContext {
+	// A member that sends no response reads no key-values for it.
+	return { view, state, latest: LATEST, changes: leaseChanges, counts, compressor, resultBytesMax: ids === null ? -1 : resultBytesMax };
 }
 
 /** Executes a command that the lessor proposed. Such commands have no response body. */

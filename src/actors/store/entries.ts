@@ -36,6 +36,8 @@ export interface Self {
 	/** Member ID in hex. */
 	readonly id: string;
 	readonly boot: number;
+	/** The limit on the key-values in the responses of one batch. Defaults to gRPC's limit for each response. */
+	readonly resultBytesMax?: number | undefined;
 }
 
 /** The response to a physical compaction, held until the compacted history has been deleted. */
@@ -74,6 +76,9 @@ const DEFERRABLE: ReadonlySet<number> = new Set([
 /** The changes that can affect the cluster version. */
 const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'names', 'versions']);
 
+/** Results of this size are returned even after large ones have used up the limit of their batch. */
+const SMALL_RESULT_BYTES = 64 * 2 ** 10;
+
 export class StoreEntries {
 	readonly #self: Self;
 	readonly #logger: Logger;
@@ -87,6 +92,7 @@ export class StoreEntries {
 	#auth = NO_AUTH;
 	#formatGoal: FormatGoal = 'hold';
 	#isMigrating = false;
+	#batchResponseBytes = 0;
 	readonly #compressor: ValueCompressor | undefined;
 	readonly #authTables = new AuthTableCache();
 
@@ -145,6 +151,7 @@ export class StoreEntries {
 		const leaseChanges: LeaseChange[] = [];
 		const changes: Changed[] = [];
 		let needsCommit = false;
+		this.#batchResponseBytes = 0;
 		for (const { first, terms, kinds, payloads } of batches) {
 			for (let i = 0; i < payloads.length; i++) {
 				const index = (first + i) as Index;
@@ -246,6 +253,7 @@ export class StoreEntries {
 						counts: this.#meter.keyspace,
 						watched: this.#meter.space.watched,
 						compressor: this.#formatGoal === 'compress' ? this.#compressor : undefined,
+						resultBytesMax: this.#resultBytesLeft(),
 					},
 					command.kind,
 					command.body,
@@ -260,6 +268,7 @@ export class StoreEntries {
 		}
 		if (ids !== null) {
 			const { requestId } = command.origin;
+			this.#batchResponseBytes += executed.response.length;
 			if (command.kind === COMMAND_KIND.replace_member && executed.changed === 'members') {
 				this.#replacing = { requestId, response: executed.response };
 			} else if (executed.awaitedRevision === null) {
@@ -270,6 +279,11 @@ export class StoreEntries {
 			}
 		}
 		return executed.changed;
+	}
+
+	#resultBytesLeft(): number | undefined {
+		const { resultBytesMax } = this.#self;
+		return resultBytesMax === undefined ? undefined : Math.max(SMALL_RESULT_BYTES, resultBytesMax - this.#batchResponseBytes);
 	}
 
 	#isOwn(command: Command): boolean {

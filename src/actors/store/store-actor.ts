@@ -59,6 +59,8 @@ export interface StoreOptions {
 	readonly prefixesMax?: number;
 	/** --value-compression. Defaults to false. */
 	readonly compressesValues?: boolean;
+	/** From the memory budget. Defaults to gRPC's limit. */
+	readonly resultBytesMax?: number;
 }
 
 export interface StorePorts {
@@ -114,7 +116,12 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits = new StoreCommits(options, { ...ports, originals: compressor?.originals });
 		this.#checkpoints = new StoreCheckpoints(ports);
 		this.#meter = new StoreMeter(ports.clock ?? STOPPED_CLOCK);
-		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter, compressor);
+		this.#entries = new StoreEntries(
+			{ id: options.selfId, boot: options.boot, resultBytesMax: options.resultBytesMax },
+			ports.logger,
+			this.#meter,
+			compressor,
+		);
 		this.#commands = new LeaderCommands({
 			boot: options.boot,
 			slot: () => this.#entries.slot,

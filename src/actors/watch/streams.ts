@@ -16,7 +16,7 @@ import {
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import { type Watcher, WatchStream } from '../../state/watch/watcher.ts';
 
-/** A stream's allowance is 1/SHARE of the unused part of WATCH_UNACKED_BYTES_MAX. Streams that compete for it converge on equal allowances. */
+/** A stream's allowance is 1/SHARE of the unused part of the total limit. Streams that compete for it converge on equal allowances. */
 const SHARE = 8;
 /** A stream remembers the IDs of compacted watchers to confirm later cancel requests. Most clients never send one, so the set is capped. */
 const COMPACTED_IDS_MAX = 1_024;
@@ -29,8 +29,10 @@ export class WatchStreams {
 	#watchers = 0;
 	#unacked = 0;
 	readonly #clock: Clock;
+	readonly #unackedMax: number;
 
-	constructor(clock: Clock = STOPPED_CLOCK) {
+	constructor(clock: Clock = STOPPED_CLOCK, unackedMax = WATCH_UNACKED_BYTES_MAX) {
+		this.#unackedMax = unackedMax;
 		this.#clock = clock;
 	}
 
@@ -151,7 +153,7 @@ export class WatchStreams {
 	}
 
 	#allowance(): number {
-		const share = (WATCH_UNACKED_BYTES_MAX - this.#unacked) / SHARE;
+		const share = (this.#unackedMax - this.#unacked) / SHARE;
 		return Math.min(Math.max(share, WATCH_STREAM_UNACKED_BYTES_MIN), WATCH_STREAM_UNACKED_BYTES_MAX);
 	}
 }

@@ -43,6 +43,8 @@ export interface WatchOptions {
 	readonly progressTicks: number;
 	/** Approximate size of a response fragment. */
 	readonly fragmentBytes: number;
+	/** From the memory budget. Defaults to WATCH_UNACKED_BYTES_MAX. */
+	readonly unackedBytesMax?: number;
 	/** History records per slice for live watchers. The slice size for lagging watchers is derived from this value. */
 	readonly sliceRecords: number;
 }
@@ -85,7 +87,7 @@ export class WatchActor implements Actor<'watch'> {
 		this.#options = options;
 		this.#ports = ports;
 		this.#clock = ports.clock ?? STOPPED_CLOCK;
-		this.#streams = new WatchStreams(this.#clock);
+		this.#streams = new WatchStreams(this.#clock, options.unackedBytesMax);
 		this.#meter = new WatchMeter(this.#clock);
 		this.#delivery = new WatchDelivery(this.#streams, options.fragmentBytes, { ids: options.ids, revision: 0, term: 0 });
 		this.#progress = new WatchProgressTimer(options.progressTicks);

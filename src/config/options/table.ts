@@ -286,7 +286,7 @@ export const OPTIONS = {
 		min: MEBIBYTE,
 		max: 4096 * MEBIBYTE,
 		default: WORKER_BYTES_MAX,
-		help: 'Maximum total size of the requests in flight per API worker.',
+		help: 'Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.',
 	},
 	...BACKUP_OPTIONS,
 } as const satisfies Record<string, OptionSpec>;

@@ -11,7 +11,7 @@
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import { varint64Size, varintSize, writeVarint64 } from '../../base/varint.ts';
-import type { HashKvResult } from '../../state/mvcc/hash-kv.ts';
+import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
 import type { DeleteRangeResult, KeyValueBytes, OperationResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/operations.ts';
 import { fieldSize, ProtoWriter } from './proto-writer.ts';
 import { type ResponseHeader, revisionHeaderSize, writeHeader, writeRevisionHeader } from './response-header.ts';

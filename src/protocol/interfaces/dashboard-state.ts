@@ -194,6 +194,8 @@ export interface MemberState {
 	readonly cpuWaitMs?: number | null;
 	/** True if `cpuWaitMs` is high enough to distort the member's latencies. */
 	readonly isShortOfCpu?: boolean;
+	/** True if the container's CPU limit stopped the member while it built this report. */
+	readonly isCpuThrottled?: boolean;
 	/** How to get the patched LMDB addon, or null if the member runs it. Releases before 0.4.0 omit it. */
 	readonly addonRemedy?: string | null;
 	readonly alarms: readonly { readonly kind: 'NOSPACE' | 'CORRUPT'; readonly member: string }[];

@@ -12,3 +12,6 @@ export interface ResponseLoad {
 	/** Counts `bytes` as in flight until `sink` closes. */
 	track(bytes: number, sink: ResponseSink): void;
 }
+
+/** Adds `bytes`, which may be negative, to the member's large responses. Returns false if their total then exceeds the memory budget. */
+export type ChangeResponseBytes = (bytes: number) => boolean;

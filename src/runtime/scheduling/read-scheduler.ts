@@ -58,8 +58,14 @@ export class ReadScheduler {
 	#isRunScheduled = false;
 	#isPaceTimerSet = false;
 
-	constructor(clock: LoopClock) {
+	readonly #connectionsMax: number;
+	/** The number of connections with unprocessed input. */
+	#connections = 0;
+
+	/** Each waiting connection holds input in memory. Once `connectionsMax` are waiting, further input is processed at once. */
+	constructor(clock: LoopClock, connectionsMax = Number.POSITIVE_INFINITY) {
 		this.#clock = clock;
+		this.#connectionsMax = connectionsMax;
 	}
 
 	open(remoteAddress: string, reader: SlicedReader): ConnectionReads {
@@ -77,10 +83,14 @@ export class ReadScheduler {
 	receive(reads: ConnectionReads, bytes: number): boolean {
 		const now = this.#clock.now();
 		const { address } = reads;
+		if (this.#connections >= this.#connectionsMax && !this.#read(reads, now, Number.POSITIVE_INFINITY)) {
+			return false;
+		}
 		const hasToWait = (address.waiting.length > 0 && bytes >= READ_CHECK_BYTES) || (this.#isHeavy(reads, now) && this.#isAnyLight(now));
 		if (!hasToWait && !this.#read(reads, now, this.#endOf(this.#isHeavy(reads, now), now))) {
 			return false;
 		}
+		this.#connections += 1;
 		if (address.waiting.push(reads) === 1) {
 			this.#waiting.push(address);
 			this.#runNext();
@@ -194,6 +204,7 @@ export class ReadScheduler {
 				again.push(reads);
 			}
 		}
+		this.#connections -= done - again.length;
 		address.waiting = [...waiting.slice(done), ...again];
 	}
 }

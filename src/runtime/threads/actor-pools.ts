@@ -2,9 +2,10 @@
  * Starts the actor threads of a member, each as a single-thread Piscina pool. The threads start before the data directory and the member's identity
  * are known, so that they can load their modules while the main thread is still initializing.
  */
-import { availableParallelism } from 'node:os';
+
 import { must } from '../../base/assert.ts';
-import { memoryBytes } from '../process-memory.ts';
+import { cores, memoryBytes } from '../process-limits.ts';
+import { sharedCounter } from '../shared-limits/shared-bytes.ts';
 import { heapShares, youngShare } from './heap-shares.ts';
 import type { Address } from './host.ts';
 import { type LoadingPool, openQueued } from './queued-pools.ts';
@@ -12,6 +13,7 @@ import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 
 /** Returns one pool per thread, in order. The entry point may export `loaded`, a task that ends once the thread has loaded its code. */
 export function openActorPools(threads: readonly (readonly Address[])[], entry: URL = workerUrl('thread')): readonly ThreadPool[] {
+	sharedCounter();
 	const memory = memoryBytes();
 	const heaps = heapShares(threads, memory);
 	const openers = threads.map((actors, i) => (): LoadingPool => {
@@ -25,5 +27,5 @@ export function openActorPools(threads: readonly (readonly Address[])[], entry: 
 		});
 		return { pool, loaded: pool.run(null, { name: 'loaded' }) };
 	});
-	return openQueued(openers, availableParallelism());
+	return openQueued(openers, cores());
 }

@@ -227,6 +227,7 @@ function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
 		return [];
 	}
 	const waits = short.map((member) => `${showMs(member.state?.cpuWaitMs ?? 0)} ms on ${titleOf(member)}`);
+	const throttled = short.filter(({ state }) => state?.isCpuThrottled).map((member) => titleOf(member) ?? '');
 	return [
 		{
 			name: 'cpuSaturated',
@@ -234,7 +235,10 @@ function cpuShortage(members: readonly MemberRow[]): readonly Alert[] {
 			member: short.length === 1 ? (short[0]?.id ?? '') : '',
 			what: `${listOf(short.map((member) => titleOf(member) ?? ''))} ${short.length === 1 ? 'is' : 'are'} short of CPU`,
 			cause: `Each time a thread has work, it first waits for a CPU: on average ${listOf(waits)}. The measured disk and network latencies include such waits.`,
-			remedy: 'move other work off the machine, add CPUs, or raise the CPU limit',
+			remedy:
+				throttled.length > 0
+					? `raise the container's CPU limit, which throttles ${listOf(throttled)}`
+					: 'move other work off the machine, add CPUs, or raise the CPU limit',
 		},
 	];
 }

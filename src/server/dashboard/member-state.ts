@@ -58,6 +58,8 @@ export interface OwnStateOptions {
 export interface OwnStatePorts {
 	readonly worker: DashboardWorker;
 	readonly addonRemedy: string | null;
+	/** The total time for which a CPU limit has stopped the process. */
+	readonly throttledSeconds?: () => number;
 	/** Returns one element per API worker. */
 	readonly activity: () => Promise<readonly Activity[]>;
 	readonly storeSizes: () => { readonly fileBytes: number; readonly usedBytes: number };
@@ -96,6 +98,7 @@ export class OwnState {
 	#reportedAt = Number.NEGATIVE_INFINITY;
 	readonly #callers = new BusyCallers();
 	readonly #cpuWait = new CpuWait();
+	#throttledBefore = 0;
 	/** This member's position in the stagger order, as of the last report. */
 	#staggerPosition = 0;
 	readonly #startedAt = Date.now() - process.uptime() * 1_000;
@@ -131,6 +134,7 @@ export class OwnState {
 	async #make(): Promise<MemberState | null> {
 		const { worker, scrape, pace } = this.#ports;
 		this.#cpuWait.sample(performance.now());
+		this.#throttledBefore = this.#ports.throttledSeconds?.() ?? 0;
 		await pace?.();
 		await this.#figures();
 		const probed = sleep(PROBE_MILLISECONDS + STAGGER_MILLISECONDS * this.#staggerPosition);
@@ -188,6 +192,7 @@ export class OwnState {
 			addonRemedy: this.#ports.addonRemedy,
 			cpuWaitMs,
 			isShortOfCpu: (cpuWaitMs ?? 0) >= SHORTAGE_MILLISECONDS,
+			isCpuThrottled: (this.#ports.throttledSeconds?.() ?? 0) > this.#throttledBefore,
 			isV2Exposed: v2AnonymousAccess && isV2Exposed(view),
 			alarms: listAlarms(view).map(({ kind, memberId: of }) => ({ kind: ALARM_NAMES[kind], member: BigInt.asUintN(64, of).toString(16) })),
 			links: figures.members.map((each) => toLink(each, heartbeatMs)),

@@ -279,7 +279,9 @@ function whenReadable(
 function serveReadOnlyTxn(context: KvContext, operation: TxnOperation, call: RpcCall, identity: Identity): number {
 	const result = context.worker.reader.read((view) => {
 		const code = checkRights({ auth: context.tables.of(view), identity, view }, operation);
-		return code === CODES.ok.code ? readTxn(view, readStoreState(view), operation) : { kind: 'refusal' as const, code };
+		return code === CODES.ok.code
+			? readTxn(view, readStoreState(view), operation, context.options.resultBytesMax)
+			: { kind: 'refusal' as const, code };
 	});
 	if (result.kind === 'refusal') {
 		failWithCode(call, result.code);

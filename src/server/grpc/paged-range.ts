@@ -6,8 +6,6 @@
 import { assert } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { RangePartWriter } from '../../protocol/etcdpb/range-part.ts';
-import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { isStillReadable } from '../../state/mvcc/compaction.ts';
@@ -16,6 +14,7 @@ import type { RangeOperation } from '../../state/mvcc/operations.ts';
 import { beginRange } from '../../state/mvcc/range.ts';
 import { PAGE_COST, RangeReader } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import type { ServiceContext } from './service-context.ts';
 
 /** The work limit for each page after the first, about 0.5 ms. It is low because other requests wait while a page is read. */
 const LATER_PAGE_COST = 700;
@@ -29,24 +28,22 @@ export interface Page {
 	readonly isLast: boolean;
 }
 
-/** The caller whose permissions apply. */
-export interface Reader {
-	readonly identity: Identity;
-	readonly tables: AuthTableCache;
-}
+export type RangePorts = Pick<ServiceContext, 'worker' | 'tables' | 'changeResponseBytes'>;
 
 export class PagedRange {
-	readonly #worker: ApiWorker;
+	readonly #ports: RangePorts;
 	readonly #operation: RangeOperation;
-	readonly #reader: Reader;
+	readonly #identity: Identity;
 	#reading: RangeReader | null = null;
 	#revision = 0;
+	/** The bytes that this range has added to the member's large responses. */
+	#charged = 0;
 	#release: (() => void) | null = null;
 
-	constructor(worker: ApiWorker, operation: RangeOperation, reader: Reader) {
-		this.#worker = worker;
+	constructor(ports: RangePorts, operation: RangeOperation, identity: Identity) {
+		this.#ports = ports;
 		this.#operation = operation;
-		this.#reader = reader;
+		this.#identity = identity;
 	}
 
 	/** The store's revision when the first page was read, regardless of the requested revision. */
@@ -72,17 +69,23 @@ export class PagedRange {
 		return this.#reading;
 	}
 
-	/** Returns the next page or an error code. A later page fails with `compacted` if a compaction ran before the pin took effect. */
-	page(): Page | number {
-		return this.#worker.reader.read((view) => {
+	/**
+	 * Returns the next page or an error code. A later page fails with `compacted` if a compaction ran before the pin took effect. `keptBytes` is the
+	 * size of the earlier pages that the caller still holds. They count against the memory budget until `release`, as do rows that wait to be sorted.
+	 */
+	page(keptBytes = 0): Page | number {
+		if (this.#release !== null && !this.#charge(keptBytes + this.#opened.heldBytes)) {
+			return CODES.over_memory_budget.code;
+		}
+		return this.#ports.worker.reader.read((view) => {
 			// Check permissions in each page's read transaction, so that revoking a permission stops the read.
-			const refusal = checkRange(this.#reader.tables.of(view), this.#reader.identity, this.#operation);
+			const refusal = checkRange(this.#ports.tables.of(view), this.#identity, this.#operation);
 			if (refusal !== CODES.ok.code) {
 				return refusal;
 			}
 			const state = readStoreState(view);
 			if (this.#reading === null) {
-				const reading = beginRange(this.#operation, state, LATEST, this.#worker.keyCounts);
+				const reading = beginRange(this.#operation, state, LATEST, this.#ports.worker.keyCounts);
 				if (!(reading instanceof RangeReader)) {
 					return reading.code;
 				}
@@ -98,12 +101,20 @@ export class PagedRange {
 
 	/** Pins the revision, so that compaction does not delete the records that have not been read yet. */
 	pin(): void {
-		this.#release ??= this.#worker.pinRevision(this.#opened.revision);
+		this.#release ??= this.#ports.worker.pinRevision(this.#opened.revision);
 	}
 
 	/** Unpins the revision. Must be called when the range is finished or canceled. */
 	release(): void {
 		this.#release?.();
 		this.#release = null;
+		this.#charge(0);
+	}
+
+	/** Returns false if the range has grown, and the budget is exceeded. */
+	#charge(bytes: number): boolean {
+		const more = bytes - this.#charged;
+		this.#charged = bytes;
+		return more === 0 || (this.#ports.changeResponseBytes?.(more) ?? true) || more < 0;
 	}
 }

@@ -27,7 +27,7 @@ const COST_BYTES = 1_024;
 
 /** Serves the range. Returns the work done so far, expressed in response bytes, which counts against the worker's time slice. */
 export function serveRange(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity): number {
-	const range = new PagedRange(context.worker, operation, { identity, tables: context.tables });
+	const range = new PagedRange(context, operation, identity);
 	const page = range.page();
 	const spent = operation.rangeEnd.length === 0 ? 0 : range.cost * COST_BYTES;
 	if (typeof page === 'number') {
@@ -105,7 +105,7 @@ class LargeRange implements LongRead {
 		this.#operation = operation;
 		this.#call = call;
 		this.#identity = identity;
-		this.#range = new PagedRange(context.worker, operation, { identity, tables: context.tables });
+		this.#range = new PagedRange(context, operation, identity);
 	}
 
 	get connection(): object {
@@ -145,7 +145,7 @@ class LargeRange implements LongRead {
 	}
 
 	#read(): boolean {
-		const page = this.#range.page();
+		const page = this.#range.page(this.#bytes);
 		if (typeof page === 'number') {
 			return this.#maybeRestart(page);
 		}
@@ -176,7 +176,7 @@ class LargeRange implements LongRead {
 		}
 		this.#restarts++;
 		this.#range.release();
-		this.#range = new PagedRange(this.#context.worker, this.#operation, { identity: this.#identity, tables: this.#context.tables });
+		this.#range = new PagedRange(this.#context, this.#operation, this.#identity);
 		this.#pieces = [];
 		this.#bytes = 0;
 		return true;

@@ -117,7 +117,7 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 		if (typeof identity === 'number') {
 			this.#fail(identity);
 		} else if (!this.#isOver) {
-			this.#range = new PagedRange(this.#context.worker, operation, { identity, tables: this.#context.tables });
+			this.#range = new PagedRange(this.#context, operation, identity);
 			this.#resume();
 		}
 	}

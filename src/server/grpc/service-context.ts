@@ -6,6 +6,7 @@ import { encodeHeader, type HeaderIds, type ResponseHeader } from '../../protoco
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
+import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
@@ -21,6 +22,8 @@ export interface ServiceOptions {
 	readonly minLeaseTtlSeconds: number;
 	/** A negative value disables the quota. */
 	readonly quotaBytes: number;
+	/** The limit on the key-values of a read-only transaction. Defaults to gRPC's limit. */
+	readonly resultBytesMax?: number | undefined;
 }
 
 export interface StoreSizes {
@@ -40,6 +43,8 @@ export interface ServicePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 	/** Defaults to a clock that does not advance. */
 	readonly clock?: Clock;
+	/** If omitted, large responses are not limited. */
+	readonly changeResponseBytes?: ChangeResponseBytes | undefined;
 	/** If omitted, a migration from etcd is not possible. */
 	readonly migration?: MigrationControl | undefined;
 }

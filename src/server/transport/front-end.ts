@@ -76,6 +76,8 @@ export interface FrontEndOptions {
 	readonly quotaBytes: number;
 	/** Defaults to 'off'. */
 	readonly overloadGuard?: OverloadWatch;
+	/** The member's memory, and parts of its budget (config/memory-budget.ts). If omitted, the fixed limits apply. */
+	readonly memory?: Readonly<Record<'total' | 'results' | 'unsent' | 'unread' | 'arriving', number>>;
 	readonly maxConcurrentStreams: number;
 	readonly minLeaseTtlSeconds: number;
 	/** 64-bit IDs in hex. */
@@ -141,7 +143,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const gate = makeGate(options, ports);
 	const blame = gate.blame.bind(gate);
 	const refused = refusalReporter(ports.logger, audit, new RefusedConnections(blame));
-	const httpPorts = { origins, callers: ports.callers, largeResponses, blame, refused };
+	const httpPorts = { origins, callers: ports.callers, largeResponses, blame, refused, unsentMax: options.memory?.unsent };
 	const engine = openHttp2(options, httpPorts, { services, audit, messageBytesMax, isReady: readinessOf(worker) });
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
@@ -177,7 +179,12 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 			server.stopAccepting();
 		}
 	};
-	const stopSampling = watchOverload(options.overloadGuard ?? 'off', services.overload, () => worker.fullness);
+	const stopSampling = watchOverload(
+		options.overloadGuard ?? 'off',
+		options.memory?.total ?? Number.POSITIVE_INFINITY,
+		services.overload,
+		() => worker.fullness,
+	);
 	const close = async (): Promise<void> => {
 		stopSampling();
 		stopAccepting();
@@ -213,7 +220,7 @@ interface Http2Parts {
 }
 
 function openHttp2(options: FrontEndOptions, httpPorts: HttpPorts, { services, audit, messageBytesMax, isReady }: Http2Parts): H2RpcEngine {
-	const { origins, callers, largeResponses, blame } = httpPorts;
+	const { origins, callers, largeResponses, blame, unsentMax } = httpPorts;
 	return new H2RpcEngine(
 		{
 			messageBytesMax,
@@ -224,6 +231,9 @@ function openHttp2(options: FrontEndOptions, httpPorts: HttpPorts, { services, a
 			refused: (from, path, text) => auditRejectedOrigin(audit, { from, what: path }, text),
 			namesByCertificate: options.namesByCertificate === true,
 			largeResponses,
+			unsentMax,
+			unreadBytesMax: options.memory?.unread,
+			bufferedBytesMax: options.memory?.arriving,
 			blame,
 			callers,
 			keepAlive: options.keepAlive,
@@ -263,7 +273,7 @@ function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['se
 	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, loads }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -271,10 +281,11 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 		tables: account?.tables ?? new AuthTableCache(),
 		storeSizes,
 		migration,
+		changeResponseBytes: loads?.changeTotal,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
 		clock: clock ?? (() => performance.now() / MILLISECONDS_PER_SECOND),
-		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
+		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes, resultBytesMax: options.memory?.results },
 	};
 }
 
@@ -346,16 +357,17 @@ interface HttpPorts {
 	readonly largeResponses: LargeResponses;
 	readonly blame: (socket: Socket) => void;
 	readonly refused: OnRefused;
+	readonly unsentMax: number | undefined;
 }
 
 function openHttp1(
-	{ origins, callers, largeResponses, blame, refused }: HttpPorts,
+	{ origins, callers, largeResponses, blame, refused, unsentMax }: HttpPorts,
 	routes: readonly HttpRoute[],
 	take: UpgradeHandler | null,
 ): ClientHttp1 {
 	const takeUpgrade = take === null ? null : guardUpgrades(origins, take, refused);
 	const handle = guardOrigins(origins, createHttpHandler(routes), refused);
-	return new ClientHttp1({ ...HTTP1_LIMITS, blame, largeResponses, handleUpgrade: takeUpgrade }, (request, response) => {
+	return new ClientHttp1({ ...HTTP1_LIMITS, blame, largeResponses, unsentMax, handleUpgrade: takeUpgrade }, (request, response) => {
 		callers?.add(addressOf(request.socket), 1);
 		handle(request, response);
 	});

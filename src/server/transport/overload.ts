@@ -1,6 +1,5 @@
 /** Samples memory, heap, request queue and event loop lag once per second, and feeds them to the overload guard, which decides what to reject. */
 import { readFileSync } from 'node:fs';
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
 
@@ -13,7 +12,7 @@ const LAG_MILLISECONDS_MAX = 1_000;
 const KIBIBYTE = 1_024;
 
 /** `queue` returns the used fraction of the API worker's in-flight request limit. Returns a function that stops the sampling. */
-export function watchOverload(watch: OverloadWatch, guard: OverloadGuard, queue: () => number): () => void {
+export function watchOverload(watch: OverloadWatch, memoryBytes: number, guard: OverloadGuard, queue: () => number): () => void {
 	if (watch === 'off') {
 		return () => {};
 	}
@@ -23,18 +22,12 @@ export function watchOverload(watch: OverloadWatch, guard: OverloadGuard, queue:
 		const isAll = watch === 'all';
 		const lag = isAll ? Math.min(1, Math.max(0, now - due) / LAG_MILLISECONDS_MAX) : 0;
 		due = now + SAMPLE_MILLISECONDS;
-		guard.sample({ memory: memoryShare(), heap: isAll ? heapShare() : 0, queue: isAll ? queue() : 0, turn: lag });
+		guard.sample({ memory: residentBytes() / memoryBytes, heap: isAll ? heapShare() : 0, queue: isAll ? queue() : 0, turn: lag });
 	}, SAMPLE_MILLISECONDS).unref();
 	return () => clearInterval(timer);
 }
 
 /** Excludes the store's memory-mapped pages, which the kernel reclaims when it needs them. */
-function memoryShare(): number {
-	const limit = process.constrainedMemory();
-	const bytes = limit > 0 ? Math.min(limit, totalmem()) : totalmem();
-	return residentBytes() / bytes;
-}
-
 function residentBytes(): number {
 	if (process.platform !== 'linux') {
 		return process.memoryUsage.rss();

@@ -15,8 +15,7 @@ import { CODES } from '../../base/error-codes.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import { damagedRecord } from './damage.ts';
-import type { HashKvOutcome } from './hash-kv.ts';
-import { BUCKET_HASH, hashedBytes, hashRecord } from './hash-record.ts';
+import { BUCKET_HASH, type HashKvOutcome, hashedBytes, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import { currentRevision, readStoreState, type StoreState } from './store-state.ts';
 

@@ -70,11 +70,11 @@ export function executeTxn(context: KeyspaceContext, operation: TxnOperation): T
 }
 
 /** Executes a read-only txn on an API worker, without going through the Raft log. */
-export function readTxn(view: ReadView, state: ReadPoint, operation: TxnOperation, latest: LatestTree = LATEST): TxnResult | Refusal {
+export function readTxn(view: ReadView, state: ReadPoint, operation: TxnOperation, resultBytesMax?: number): TxnResult | Refusal {
 	assert(isReadOnly(operation), 'readTxn called with a txn that may write');
-	const plan = planTxn(view, operation, latest);
-	const code = checkPlan(view, plan, state, latest);
-	return code === CODES.ok.code ? readPlan(view, plan, state, latest) : refuse(code);
+	const plan = planTxn(view, operation, LATEST);
+	const code = checkPlan(view, plan, state, LATEST);
+	return code === CODES.ok.code ? readPlan(view, plan, state, new ResultBudget(resultBytesMax)) : refuse(code);
 }
 
 /** True if both branches contain only ranges. As in etcd, a txn with nested txns always goes through the Raft log. */
@@ -189,11 +189,10 @@ function countOne({ counts }: KeyspaceContext, what: 'deletes' | 'ranges' | 'txn
 	}
 }
 
-function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, latest: LatestTree): TxnResult | Refusal {
-	const budget = new ResultBudget();
+function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, budget: ResultBudget): TxnResult | Refusal {
 	const results = plan.steps.map((step) => {
 		assert(step.kind === 'range', 'read-only txn contains a step that is not a range');
-		return accepted(rangeAt(view, step, point, latest, budget));
+		return accepted(rangeAt(view, step, point, LATEST, budget));
 	});
 	return unlessTooLarge<TxnResult>({ kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results }, budget);
 }

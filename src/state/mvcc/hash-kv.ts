@@ -8,24 +8,12 @@ import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { BUCKET_HASH, hashEmptyRecord, hashRecord } from './hash-record.ts';
+import { BUCKET_HASH, type HashKvOutcome, hashEmptyRecord, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, keyOf, readMainAt, readRevisionKey, readSubAt, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { checkRevision } from './range.ts';
 import { readStoreState } from './store-state.ts';
 import { findVisible } from './visible.ts';
-
-export interface HashKvResult {
-	readonly kind: 'hash_kv';
-	/** The store revision when hashing started. */
-	readonly revision: number;
-	readonly hash: number;
-	/** -1 if the store was never compacted. */
-	readonly compactRevision: number;
-	readonly hashRevision: number;
-}
-
-export type HashKvOutcome = HashKvResult | { readonly kind: 'refusal'; readonly code: number } | { readonly kind: 'more' };
 
 const MORE = { kind: 'more' } as const;
 const RESTARTS_MAX = 100;

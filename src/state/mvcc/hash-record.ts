@@ -4,6 +4,18 @@ import { writeUint32, writeUint48 } from '../../base/uint48.ts';
 import { originalCrc, originalSize } from './compression/compressed-body.ts';
 import { HEADER_BYTES, isCompressedAt, isTombstoneAt, keyValueSizeAt } from './history.ts';
 
+export interface HashKvResult {
+	readonly kind: 'hash_kv';
+	/** The store revision when hashing started. */
+	readonly revision: number;
+	readonly hash: number;
+	/** -1 if the store was never compacted. */
+	readonly compactRevision: number;
+	readonly hashRevision: number;
+}
+
+export type HashKvOutcome = HashKvResult | { readonly kind: 'refusal'; readonly code: number } | { readonly kind: 'more' };
+
 /** Every hash begins with the bucket's name. */
 export const BUCKET_HASH = crc32c(new Uint8Array([0x6b, 0x65, 0x79]));
 

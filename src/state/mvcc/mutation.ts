@@ -29,8 +29,8 @@ export interface KeyspaceContext {
 	readonly counts?: KeyspaceCounts | undefined;
 	/** If omitted, values are stored as they are. */
 	readonly compressor?: ValueCompressor | undefined;
-	/** Only tests override this limit. */
-	readonly resultBytesMax?: number;
+	/** The limit on the key-values in the results. It may differ between members. Defaults to gRPC's limit. */
+	readonly resultBytesMax?: number | undefined;
 }
 
 interface LiveKey {

@@ -86,6 +86,11 @@ export class RangeReader {
 		return this.#cost;
 	}
 
+	/** The memory of the rows that wait to be sorted. */
+	get heldBytes(): number {
+		return this.#sorted?.bytes ?? 0;
+	}
+
 	/** True if the limit truncated the results. */
 	get more(): boolean {
 		return this.#operation.limit > 0 && this.#found > this.#operation.limit;

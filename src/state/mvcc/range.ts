@@ -20,8 +20,8 @@ export interface ReadPoint {
 	readonly compactRevision: number;
 }
 
-/** The budget for results is checked after this much work, which is at most 16 MiB of values (range-reader.ts). */
-const STEP_COST = 2 ** 16;
+/** The budget for results is checked after this much work, which is about 1 MiB of values (range-reader.ts). */
+const STEP_COST = 2 ** 12;
 const ARENA_BLOCK_BYTES = 2 ** 16;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);
 
@@ -66,6 +66,7 @@ export function rangeAt(
 	const take = (kv: KeyValueBytes): unknown => kvs.push(budget.count(arena.copy(kv)));
 	for (let isDone = false; !isDone && !budget.isExceeded; ) {
 		isDone = reader.step(view, STEP_COST, take);
+		budget.require(reader.heldBytes);
 	}
 	return { kind: 'range', revision: point.revision, kvs, more: reader.more, count: reader.count };
 }

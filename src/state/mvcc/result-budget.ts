@@ -16,6 +16,11 @@ export class ResultBudget {
 		return this.#left < 0;
 	}
 
+	/** Exceeds the budget if these bytes do not fit beside the results. Otherwise they are not counted. */
+	require(bytes: number): void {
+		this.#left = bytes > this.#left ? -1 : this.#left;
+	}
+
 	/** Counts a key-value of the results, and returns it. */
 	count(kv: KeyValueBytes): KeyValueBytes {
 		this.#left -= kv.length;

@@ -34,8 +34,12 @@ interface Run {
 type Comparison = (a: Ranked, b: Ranked) => number;
 
 const RUN_ROWS = 2_048;
+/** An estimate of the heap that a row takes. */
+const ROW_BYTES = 200;
 
 export class SortedRows {
+	/** The memory of the rows that were added and not cut by the limit. */
+	bytes = 0;
 	readonly #compare: Comparison;
 	readonly #byValue: boolean;
 	readonly #rowsMax: number;
@@ -58,6 +62,7 @@ export class SortedRows {
 		const value = this.#byValue && row.body !== null ? decodeKeyValue(row.body).value : EMPTY_BYTES;
 		this.#gathered.push({ ...row, at: this.#added, value });
 		this.#added++;
+		this.bytes += bytesOf(row);
 		if (this.#gathered.length === RUN_ROWS) {
 			this.#seal();
 		}
@@ -86,8 +91,11 @@ export class SortedRows {
 	#seal(): void {
 		const rows = this.#gathered.sort(this.#compare);
 		this.#gathered = [];
+		for (const row of rows.splice(this.#rowsMax)) {
+			this.bytes -= bytesOf(row);
+		}
 		if (rows.length > 0) {
-			this.#runs.push({ rows: rows.length > this.#rowsMax ? rows.slice(0, this.#rowsMax) : rows, next: 0 });
+			this.#runs.push({ rows, next: 0 });
 		}
 	}
 
@@ -121,6 +129,10 @@ export class SortedRows {
 	#isBefore(a: Run, b: Run): boolean {
 		return this.#compare(a.rows[a.next] as Ranked, b.rows[b.next] as Ranked) < 0;
 	}
+}
+
+function bytesOf({ key, body }: Row): number {
+	return ROW_BYTES + key.length + (body?.length ?? 0);
 }
 
 function comparisonOf({ sortOrder, sortTarget }: RangeOperation): Comparison {

@@ -156,3 +156,8 @@ test('dashboard alerts: members that are short of CPU are named first, and their
 	assert.deepEqual([titles(true), titles(false)], [['ma and mb are short of CPU'], ['High RTT spikes to mb']]);
 	assert.deepEqual(namesOf([row('a', { isShortOfCpu: true }, { isStale: true })]), ['cpuSaturated', 'memberBusy']);
 });
+
+test("dashboard: alerts: a shortage of CPU names the members that their container's limit throttles", () => {
+	const [alert] = find([row('a', { isShortOfCpu: true }), row('b', { isShortOfCpu: true, isCpuThrottled: true })]);
+	assert.match(alert.remedy, /^raise the container's CPU limit, which throttles \S*b$/);
+});

@@ -200,6 +200,24 @@ groups:
           summary: "{{ $labels.instance }} runs without the patched LMDB addon."
           description: "The published LMDB binary can corrupt a store of any size. Run `quorate doctor` for the command that fixes it."
 
+      - alert: quorateCpuSaturated
+        expr: rate(process_cpu_wait_seconds_total{job=~".*(quorate|etcd).*"}[5m]) > 0.2 + rate(process_cpu_seconds_total[5m])
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is short of CPU."
+          description: "Its threads wait for a CPU longer than they run, which also inflates its disk and network latencies. Add CPUs, or move other work off the machine."
+
+      - alert: quorateCpuThrottled
+        expr: rate(process_cpu_throttled_seconds_total{job=~".*(quorate|etcd).*"}[5m]) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is throttled by the CPU limit of its container."
+          description: "Requests and heartbeats wait while the member is throttled. Raise or remove the CPU limit."
+
       - alert: quorateLeaderLeftBadDisk
         expr: increase(quorate_leader_transfers_total{job=~".*(quorate|etcd).*", reason=~"slow_disk|stalled_disk|full_disk"}[15m]) > 0
         for: 1m

@@ -1,6 +1,6 @@
 /** Collects operating system facts about this process and its data directory. Read-only. rules.ts evaluates them. */
 import { readdirSync, readFileSync, statfsSync } from 'node:fs';
-import { memoryBytes } from '../../../runtime/process-memory.ts';
+import { memoryBytes } from '../../../runtime/process-limits.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import type { DiskFacts, MachineFacts } from './facts.ts';
 

@@ -14,7 +14,7 @@ export interface Http1Options {
 	readonly headersMilliseconds: number;
 	readonly requestMilliseconds: number;
 	/** Limit on unsent response bytes over all connections. Above it, the slowest readers are disconnected. */
-	readonly unsentMax?: number;
+	readonly unsentMax?: number | undefined;
 	/** Called when a connection is closed for abuse. */
 	readonly blame?: (socket: Socket) => void;
 	/** Reports the size of a connection's pending large responses, and whether other requests from its address are waiting for them. */
@@ -69,7 +69,7 @@ export class ClientHttp1 {
 		});
 		// This server is handed its sockets and never listens. Emit the event anyway, because node:http enforces timeouts only after it.
 		this.#server.emit('listening');
-		this.#slowReaders = new SlowReaders(unsentMax === undefined ? {} : { unsentMax });
+		this.#slowReaders = new SlowReaders({ unsentMax });
 		this.#timers = [
 			setInterval(() => this.#slowReaders.check(performance.now(), this.#readers()), CHECK_MILLISECONDS),
 			setInterval(() => this.#slowloris.check(), SLOWLORIS_CHECK_MILLISECONDS),

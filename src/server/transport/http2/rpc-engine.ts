@@ -41,7 +41,11 @@ export interface RpcEngineOptions {
 	/** Called for each call that `origins` rejects, with the client's address. */
 	readonly refused?: (from: string, path: string, text: string) => void;
 	/** Limit on unsent response bytes across all connections. If it is exceeded, slow readers are disconnected. */
-	readonly unsentMax?: number;
+	readonly unsentMax?: number | undefined;
+	/** Limit on the bytes of incomplete requests. Defaults to RPC_BUFFERED_BYTES_MAX. */
+	readonly bufferedBytesMax?: number | undefined;
+	/** Limit on the input that waits for a time slice. Defaults to none. */
+	readonly unreadBytesMax?: number | undefined;
 	/** Shared with the other servers on the thread. Defaults to a private instance. */
 	readonly largeResponses?: LargeResponses;
 	/** Called when a connection is closed for abuse. */
@@ -53,6 +57,8 @@ export interface RpcEngineOptions {
 }
 
 const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
+/** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
+const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
 const CHECK_MILLISECONDS = 100;
 const CLOSE_MILLISECONDS_MAX = 2_000;
 /** The delay of the extra check that is scheduled when a call's deadline is less than CHECK_MILLISECONDS away. */
@@ -67,7 +73,7 @@ export class H2RpcEngine {
 	readonly #writer = new FrameWriter(largeBytes);
 	readonly #timer: NodeJS.Timeout;
 	readonly #slowReaders: SlowReaders;
-	readonly #readScheduler = new ReadScheduler(LOOP_CLOCK);
+	readonly #readScheduler: ReadScheduler;
 	/** Timer of the extra deadline check, if one is scheduled. */
 	#deadlineTimer: NodeJS.Timeout | null = null;
 	readonly #flushScheduler = new FlushScheduler({ atEnd: queueMicrotask, soon: LOOP_CLOCK.soon, slice: fairQueue.add });
@@ -75,9 +81,13 @@ export class H2RpcEngine {
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
-		this.#ledger = new CallLedger({ bufferedBytesMax: RPC_BUFFERED_BYTES_MAX, timed: (deadline) => this.#scheduleDeadlineCheck(deadline) });
+		this.#ledger = new CallLedger({
+			bufferedBytesMax: options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX,
+			timed: (deadline) => this.#scheduleDeadlineCheck(deadline),
+		});
+		this.#readScheduler = new ReadScheduler(LOOP_CLOCK, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
 		this.#largeResponses = options.largeResponses ?? new LargeResponses();
-		this.#slowReaders = new SlowReaders(options.unsentMax === undefined ? {} : { unsentMax: options.unsentMax });
+		this.#slowReaders = new SlowReaders(options);
 		this.#timer = setInterval(() => this.#checkTimeouts(performance.now()), CHECK_MILLISECONDS);
 	}
 

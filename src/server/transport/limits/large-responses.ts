@@ -6,7 +6,7 @@
 import { networkOf } from '../../../base/address-network.ts';
 import { assert } from '../../../base/assert.ts';
 import { LARGE_RESPONSES_ADDRESS_BYTES_MAX } from '../../../base/limits.ts';
-import type { ResponseLoad, ResponseSink } from '../../../protocol/interfaces/response-load.ts';
+import type { ChangeResponseBytes, ResponseLoad, ResponseSink } from '../../../protocol/interfaces/response-load.ts';
 import { addressOf } from '../../http/connection-caller.ts';
 
 type Connection = Parameters<typeof addressOf>[0];
@@ -21,10 +21,12 @@ interface AddressLoad {
 export class ConnectionLoad implements ResponseLoad {
 	readonly #all: Map<string, AddressLoad>;
 	readonly #address: string;
+	readonly #changeTotal: ChangeResponseBytes;
 	#bytes = 0;
 
-	constructor(all: Map<string, AddressLoad>, address: string) {
+	constructor(all: Map<string, AddressLoad>, address: string, changeTotal: ChangeResponseBytes = () => true) {
 		this.#all = all;
+		this.#changeTotal = changeTotal;
 		this.#address = networkOf(address);
 	}
 
@@ -55,6 +57,7 @@ export class ConnectionLoad implements ResponseLoad {
 	/** `bytes` is positive when a response starts, and negative when it ends. */
 	change(bytes: number): void {
 		this.#bytes += bytes;
+		this.#changeTotal(bytes);
 		const addressLoad = this.#all.get(this.#address) ?? { bytes: 0, hasWaiters: false };
 		addressLoad.bytes += bytes;
 		assert(this.#bytes >= 0 && addressLoad.bytes >= 0, () => `negative byte count: connection ${this.#bytes}, address ${addressLoad.bytes}`);
@@ -71,6 +74,11 @@ export class ConnectionLoad implements ResponseLoad {
 export class LargeResponses {
 	readonly #all = new Map<string, AddressLoad>();
 	readonly #loads = new WeakMap<Connection, ConnectionLoad>();
+	readonly changeTotal: ChangeResponseBytes;
+
+	constructor(changeTotal: ChangeResponseBytes = () => true) {
+		this.changeTotal = changeTotal;
+	}
 
 	/** Must first be called while the socket is still connected, because a closed socket has no remote address. */
 	of(connection: Connection): ConnectionLoad {
@@ -78,7 +86,7 @@ export class LargeResponses {
 		if (known !== undefined) {
 			return known;
 		}
-		const load = new ConnectionLoad(this.#all, addressOf(connection));
+		const load = new ConnectionLoad(this.#all, addressOf(connection), this.changeTotal);
 		this.#loads.set(connection, load);
 		return load;
 	}

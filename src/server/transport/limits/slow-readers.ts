@@ -25,7 +25,7 @@ export interface Reader {
 }
 
 export interface SlowReaderOptions {
-	readonly unsentMax?: number;
+	readonly unsentMax?: number | undefined;
 }
 
 /** The last sample of a connection with unsent bytes. */

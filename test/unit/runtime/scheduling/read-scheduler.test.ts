@@ -167,3 +167,15 @@ test("read scheduler: a call gets its response while another client's frame of m
 		messages.map((_, i) => i),
 	);
 });
+
+test('read scheduler: input does not wait while the limit of waiting connections is reached', () => {
+	const rounds: (() => void)[] = [];
+	const scheduler = new ReadScheduler({ now: () => 0, soon: (round) => void rounds.push(round), after: () => {} }, 1);
+	let isFirstDone = false;
+	const first = scheduler.open('10.0.0.1', { readUntil: () => !isFirstDone });
+	const second = scheduler.open('10.0.0.1', { readUntil: (until) => Number.isFinite(until) });
+	const waits = [first.receive(10_000), second.receive(10_000)];
+	isFirstDone = true;
+	rounds.shift()?.();
+	assert.deepEqual([...waits, second.receive(10_000)], [true, false, true]);
+});

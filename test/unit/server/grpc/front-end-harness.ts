@@ -34,7 +34,7 @@ export class FrontEndHarness {
 	readonly port: number;
 	readonly client: Client;
 
-	static async open(routes: readonly HttpRoute[] = [], more: Partial<FrontEndOptions> = {}): Promise<FrontEndHarness> {
+	static async open(routes: readonly HttpRoute[] = [], more: Partial<FrontEndOptions> = {}, ports = {}): Promise<FrontEndHarness> {
 		const worker = new MemoryWorker();
 		const options = {
 			listenUrls: ['http://127.0.0.1:0'],
@@ -68,6 +68,7 @@ export class FrontEndHarness {
 			logger: SILENT,
 			scrape,
 			routes,
+			...ports,
 		});
 		return new FrontEndHarness(worker, sizes, frontEnd);
 	}

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { WriteView } from '../../../../src/base/engine.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
+import { limitSharedBytes } from '../../../../src/runtime/shared-limits/shared-bytes.ts';
+import { LargeResponses } from '../../../../src/server/transport/limits/large-responses.ts';
 import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
@@ -14,10 +17,13 @@ const KEYS = 6_000;
 const VALUE_BYTES = 200;
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 
+const BUDGET_BYTES = 2 ** 30;
+const responseBytes = new BigInt64Array(1);
+
 let harness: FrontEndHarness;
 
 before(async () => {
-	harness = await FrontEndHarness.open();
+	harness = await FrontEndHarness.open([], {}, { loads: new LargeResponses(limitSharedBytes(BUDGET_BYTES, responseBytes)) });
 	for (let i = 0; i < KEYS; i++) {
 		put(i, `${i}`);
 	}
@@ -101,6 +107,28 @@ test('grpc: large ranges: small reads of other clients finish first', async () =
 	]);
 	other.close();
 	assert.deepEqual(order, ['small', 'large']);
+});
+
+for (const [what, request] of [
+	['its key-values', ALL],
+	[
+		'the values that it sorts',
+		{ ...ALL, sort_target: pb.RangeRequest.SortTarget.VALUE, sort_order: pb.RangeRequest.SortOrder.ASCEND, keys_only: true },
+	],
+] as const) {
+	test(`grpc: large ranges: a range is refused if ${what} exceed the memory that other responses leave, and frees its part`, async (t) => {
+		const others = BigInt(BUDGET_BYTES - 500_000);
+		await eventually(() => responseBytes[0] === 0n, { what: 'earlier responses to be released' });
+		responseBytes[0] = others;
+		t.after(() => responseBytes.fill(0n));
+		const { status, message } = await harness.kv('Range', pb.RangeRequest, request);
+		assert.deepEqual([status, message, responseBytes[0], harness.worker.held], [8, CODES.over_memory_budget.text, others, []]);
+	});
+}
+
+test('grpc: large ranges: a response counts against the memory budget only until it is sent', async () => {
+	await range(ALL);
+	await eventually(() => responseBytes[0] === 0n, { what: 'the response to be released' });
 });
 
 /** Runs `work` between the range's first and second page. */

@@ -1,0 +1,61 @@
+/**
+ * Divides the member's memory among the buffers that clients can fill (docs/how-to/sizing.md). The shares are small, because data is copied on its
+ * way and garbage is collected late. With much memory, the fixed limits of base/limits.ts apply instead.
+ */
+import { MEBIBYTE } from '../base/bytes.ts';
+import {
+	APPLY_BYTES_MAX,
+	APPLY_INFLIGHT_BYTES_MAX,
+	RESPONSE_BYTES_MAX,
+	RPC_BUFFERED_BYTES_MAX,
+	TAIL_BYTES_MAX,
+	UNSENT_BYTES_MAX,
+	WATCH_UNACKED_BYTES_MAX,
+	WORKER_BYTES_MAX,
+} from '../base/limits.ts';
+
+/** All values are in bytes. */
+export interface MemoryBudget {
+	/** Large responses that are being read from the store or sent, over all API workers. */
+	readonly responses: number;
+	/** The key-values in the results of one transaction or deletion. */
+	readonly results: number;
+	/** Per API worker: unsent responses, above which slow readers are disconnected. */
+	readonly unsent: number;
+	/** Per API worker: input that waits for a time slice, requests that have not arrived completely, and requests that are being executed. */
+	readonly unread: number;
+	readonly arriving: number;
+	readonly requests: number;
+	/** Per watch worker: events that clients have not received yet. */
+	readonly events: number;
+	/** Log entries that Raft caches, and entries on their way to the store. */
+	readonly tail: number;
+	readonly applying: number;
+}
+
+export interface Consumers {
+	readonly apiLanes: number;
+	readonly watchLanes: number;
+	readonly maxRequestBytes: number;
+}
+
+/** No buffer is smaller than this, or than two requests of the maximum size. */
+const BYTES_MIN = 4 * MEBIBYTE;
+/** The code and heap of an idle member, and of a child process for a backup or an integrity scan. */
+const RESERVED_BYTES = 160 * MEBIBYTE;
+
+export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {
+	const share = (divisor: number, bytesMax: number): number =>
+		Math.min(bytesMax, Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor((memoryBytes - RESERVED_BYTES) / divisor)));
+	return {
+		responses: share(3, Number.MAX_SAFE_INTEGER),
+		results: share(16, RESPONSE_BYTES_MAX),
+		unsent: share(8 * apiLanes, UNSENT_BYTES_MAX),
+		unread: share(32 * apiLanes, Number.MAX_SAFE_INTEGER),
+		arriving: share(16 * apiLanes, RPC_BUFFERED_BYTES_MAX),
+		requests: share(32 * apiLanes, WORKER_BYTES_MAX),
+		events: share(32 * watchLanes, WATCH_UNACKED_BYTES_MAX),
+		tail: share(64, TAIL_BYTES_MAX),
+		applying: Math.max(2 * APPLY_BYTES_MAX, share(32, APPLY_INFLIGHT_BYTES_MAX)),
+	};
+}

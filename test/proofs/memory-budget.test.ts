@@ -1,0 +1,127 @@
+/**
+ * Sends requests that could each exhaust the memory to a member in a small cgroup, first alone and then together. Each must succeed or be refused
+ * clearly, while a light client is always served. STORE_MB sets the size of the store, and LOADS selects loads by a regular expression.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:http2';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
+import { makeTempDirectory } from '../support/cleanup.ts';
+import { delay } from '../support/eventually.ts';
+import { frame, GrpcClient } from '../support/grpc-client.ts';
+import { fillManyKeys, MANY_KEYS_RANGE } from '../support/many-keys.ts';
+import { type Member, startMember } from '../support/member.ts';
+import { MemoryGroup } from '../support/memory-group.ts';
+import { quorateCtl } from '../support/quorate-ctl.ts';
+
+const MEBIBYTE = 2 ** 20;
+const VALUE_BYTES = 4_000;
+const KEYS = (Number(process.env['STORE_MB'] ?? 2_000) * 1e6) / VALUE_BYTES;
+const SELECTED = new RegExp(process.env['LOADS'] ?? '');
+const DEADLINE_MS = 600_000;
+const ALL = { key: Buffer.from(MANY_KEYS_RANGE.from), range_end: Buffer.from(MANY_KEYS_RANGE.end) };
+const CLEAR_REFUSAL = /does not fit in the memory|response is too large|too many requests|is low on memory/;
+const CONTAINERS = [
+	{ placement: 'single', mebibytes: 256 },
+	{ placement: 'own', mebibytes: 1_024 },
+].filter(({ placement }) => (process.env['TEST_PLACEMENT'] ?? placement) === placement);
+
+/** Sends the request on `clients` connections at once. */
+function send(member, path: string, request: Uint8Array, clients: number): Promise<unknown> {
+	const method = { path: `/etcdserverpb.${path}`, encode: (bytes) => bytes, decode: () => null };
+	const one = async (): Promise<void> => {
+		const client = new GrpcClient(member.clientUrl);
+		await client.call(method, request, DEADLINE_MS).catch((error) => assert.match(error.message, CLEAR_REFUSAL));
+		client.close();
+	};
+	return Promise.all(Array.from({ length: clients }, one));
+}
+
+async function watchWithoutReading(member): Promise<void> {
+	const request = frame(pb.WatchRequest.encode({ create_request: { ...ALL, start_revision: 1 } }).finish());
+	const sessions = Array.from({ length: 100 }, () => connect(member.clientUrl).on('error', () => {}));
+	for (const session of sessions) {
+		const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.Watch/Watch', 'content-type': 'application/grpc' });
+		stream.on('error', () => {}).write(request);
+	}
+	await delay(5_000);
+	for (const session of sessions) {
+		session.destroy();
+	}
+}
+
+async function ctl(member, ...args: string[]): Promise<void> {
+	const { code, stderr } = await quorateCtl(member.clientUrl, ['--command-timeout=10m', ...args], { withinMs: DEADLINE_MS });
+	assert.equal(code, 0, stderr);
+}
+
+const HARMLESS = {
+	lists: (member) => send(member, 'KV/Range', pb.RangeRequest.encode(ALL).finish(), 4),
+	'lists sorted by value': (member) => send(member, 'KV/Range', pb.RangeRequest.encode({ ...ALL, sort_target: 4, sort_order: 1 }).finish(), 2),
+	'lists in transactions': (member) => send(member, 'KV/Txn', pb.TxnRequest.encode({ success: [{ request_range: ALL }] }).finish(), 4),
+	'watchers that do not read': watchWithoutReading,
+	'large puts': (member) => send(member, 'KV/Put', pb.PutRequest.encode({ key: Buffer.from('large'), value: Buffer.alloc(1e6) }).finish(), 1_000),
+	'a snapshot': (member) => ctl(member, 'snapshot', 'save', join(makeTempDirectory('snapshot'), 'snapshot.db')),
+	'a backup': (member) => ctl(member, 'backup', 'now'),
+	'a defragmentation': (member) => ctl(member, 'defrag'),
+};
+const LOADS = {
+	...HARMLESS,
+	'all of these together': (member) => Promise.all(Object.values(HARMLESS).map((load) => load(member))),
+	'a deletion of everything with prev_kv': (member) =>
+		send(member, 'KV/DeleteRange', pb.DeleteRangeRequest.encode({ ...ALL, prev_kv: true }).finish(), 1),
+};
+
+/** Runs the load beside a light client, and returns the member's highest anonymous memory in MiB. */
+async function besideLightClient(member, load): Promise<number> {
+	let [isOver, peak] = [false, 0];
+	const light = async (): Promise<void> => {
+		for (let n = 0; !isOver; n++) {
+			await member.client.put('light', String(n), DEADLINE_MS);
+			assert.equal(await member.client.get('light', { deadlineMs: DEADLINE_MS }), String(n));
+			await delay(50);
+		}
+	};
+	const sampler = setInterval(() => {
+		const status = member.isRunning ? readFileSync(`/proc/${member.pid}/status`, 'utf8') : '';
+		peak = Math.max(peak, Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1_024);
+	}, 20);
+	const outcomes = await Promise.allSettled([light(), load(member).finally(() => (isOver = true))]);
+	clearInterval(sampler);
+	const failures = outcomes.flatMap(({ reason }) => (reason === undefined ? [] : [String(reason.actual ?? reason)]));
+	assert.deepEqual(failures, [], `at ${Math.round(peak)} MiB: ${failures.join('; ')}`);
+	return Math.round(peak);
+}
+
+for (const { placement, mebibytes } of CONTAINERS) {
+	describe(`memory budget: --placement ${placement} in ${mebibytes} MiB`, () => {
+		let group: MemoryGroup;
+		let member: Member;
+		let killed = 0;
+		before(async () => {
+			group = MemoryGroup.make(`quorate-${placement}`, mebibytes * MEBIBYTE) ?? assert.fail('cannot create a cgroup');
+			// The values would compress to almost nothing.
+			const store = { 'value-compression': 'off', 'quota-backend-bytes': String(2 ** 33), 'backup-target': makeTempDirectory('backups') };
+			member = await startMember({ wrap: (command, args) => group.wrap(command, args), flags: { placement, ...store } });
+			await fillManyKeys(member.clientUrl, { keys: KEYS, versions: 1, valueBytes: VALUE_BYTES });
+		});
+		after(async () => {
+			member?.client.close();
+			await member?.kill();
+			group?.remove();
+		});
+		for (const [name, load] of Object.entries(LOADS).filter(([each]) => SELECTED.test(each))) {
+			test(`the member survives ${name}`, async () => {
+				if (group.killed > killed) {
+					killed = group.killed;
+					await member.kill();
+					await member.start();
+				}
+				console.log(`figure: ${placement}: ${name}: ${await besideLightClient(member, load)} MiB of anonymous memory at the peak`);
+				assert.equal(group.killed, killed, 'a process was OOM-killed');
+			});
+		}
+	});
+}

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { StoreEntries } from '../../../../src/actors/store/entries.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
+import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { ENTRY_KIND } from '../../../../src/raft/state.ts';
+import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { BOOT, command, SELF, StoreHarness } from './store-harness.ts';
+
+const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
+
+/** Puts three values of 100 kB and deletes them with prev_kv, in one batch. Returns the codes of the responses, and the revision. */
+function deleteLargeValues(boot: number) {
+	const { engine } = StoreHarness.bootstrapped();
+	const entries = new StoreEntries({ id: SELF, boot, resultBytesMax: 250_000 }, { log: () => {}, isEnabled: () => false });
+	engine.read((view) => entries.reopen(view));
+	const payloads = [
+		...KEYS.map((key) => command({ kind: COMMAND_KIND.put, body: pb.PutRequest.encode({ key, value: Buffer.alloc(100_000) }).finish() })),
+		...KEYS.map((key) => command({ kind: COMMAND_KIND.delete_range, body: pb.DeleteRangeRequest.encode({ key, prev_kv: true }).finish() })),
+	];
+	const batch = { first: 2, terms: payloads.map(() => 1), kinds: payloads.map(() => ENTRY_KIND.command), payloads };
+	const codes: number[] = [];
+	engine.write((view) => entries.execute(view, [batch], { add: (_id, code) => codes.push(code) }));
+	return { codes, revision: engine.read(readStoreState).revision };
+}
+
+test('store: results: the responses of a batch share one limit, and a deletion beyond it still takes effect', () => {
+	assert.deepEqual(deleteLargeValues(BOOT), { codes: [0, 0, 0, 0, 0, CODES.response_too_large.code], revision: 7 });
+});
+
+test('store: results: a member that sends no response makes the same changes', () => {
+	assert.deepEqual(deleteLargeValues(BOOT + 1), { codes: [], revision: 7 });
+});
