@@ -61,7 +61,11 @@ function cgroupFolders(controller: string, read: ReadText): readonly string[] {
 	const v1 = groups.find(([, controllers = '']) => controllers.split(',').includes(controller));
 	const path = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
 	const mounts = [...read('/proc/self/mountinfo').matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .* - (cgroup2?) \S+ (\S+)$/gm)];
-	const mount = mounts.findLast(([, , , type, options = '']) => (v1 === undefined ? type === 'cgroup2' : options.split(',').includes(controller)));
+	// A root above the cgroup namespace belongs to a bind mount of the host's tree, in which the process's path is unknown.
+	const mount = mounts.findLast(
+		([, root = '', , type, options = '']) =>
+			!root.startsWith('/..') && (v1 === undefined ? type === 'cgroup2' : options.split(',').includes(controller)),
+	);
 	if (path === undefined || mount === undefined) {
 		return [];
 	}

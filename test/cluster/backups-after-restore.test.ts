@@ -16,7 +16,6 @@ import { quorateCtl } from '../support/quorate-ctl.ts';
 import { restoreMember } from '../support/restore-member.ts';
 import { type RunResult, run } from '../support/run.ts';
 
-/** Generous, because backup processes run at the lowest priority. */
 const TIMEOUT_MS = 300_000;
 const target = join(makeTempDirectory('backups'), 'target');
 

@@ -17,7 +17,6 @@ import { quorateCtl } from '../support/quorate-ctl.ts';
 const KEEP = 3;
 const HOURS = 8;
 const HOUR_MS = 3_600_000;
-/** Generous, because backup processes run at the lowest priority. */
 const WAIT = { withinMs: 600_000, everyMs: 200 };
 /** A follower learns of a commit slightly later than the client does. */
 const LATER_MS = 1_000;

@@ -76,8 +76,8 @@ const DEFERRABLE: ReadonlySet<number> = new Set([
 /** The changes that can affect the cluster version. */
 const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'names', 'versions']);
 
-/** Results of this size are returned even after large ones have used up the limit of their batch. */
-const SMALL_RESULT_BYTES = 64 * 2 ** 10;
+/** Results of this size, such as one key-value, are returned even after large ones have used up the limit of their batch. */
+const SMALL_RESULT_BYTES = 2 * 2 ** 20;
 
 export class StoreEntries {
 	readonly #self: Self;

@@ -19,6 +19,9 @@ import type { ServiceContext } from './service-context.ts';
 /** The work limit for each page after the first, about 0.5 ms. It is low because other requests wait while a page is read. */
 const LATER_PAGE_COST = 700;
 
+/** A page of an ordinary paginated list is served even while other responses exhaust the memory budget. */
+const UNREFUSED_BYTES = 4 * 2 ** 20;
+
 /** Shared by all ranges on the thread. This is safe because `page()` fills and empties the writer in one synchronous call. */
 const writer = new RangePartWriter();
 
@@ -74,7 +77,7 @@ export class PagedRange {
 	 * size of the earlier pages that the caller still holds. They count against the memory budget until `release`, as do rows that wait to be sorted.
 	 */
 	page(keptBytes = 0): Page | number {
-		if (this.#release !== null && !this.#charge(keptBytes + this.#opened.heldBytes)) {
+		if (this.#reading !== null && !this.#charge(keptBytes + this.#reading.heldBytes)) {
 			return CODES.over_memory_budget.code;
 		}
 		return this.#ports.worker.reader.read((view) => {
@@ -111,10 +114,10 @@ export class PagedRange {
 		this.#charge(0);
 	}
 
-	/** Returns false if the range has grown, and the budget is exceeded. */
+	/** Returns false if the range has grown beyond UNREFUSED_BYTES, and the budget is exceeded. */
 	#charge(bytes: number): boolean {
 		const more = bytes - this.#charged;
 		this.#charged = bytes;
-		return more === 0 || (this.#ports.changeResponseBytes?.(more) ?? true) || more < 0;
+		return more === 0 || (this.#ports.changeResponseBytes?.(more) ?? true) || more < 0 || bytes <= UNREFUSED_BYTES;
 	}
 }

@@ -91,6 +91,7 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 
 	canceled(): void {
 		this.#isOver = true;
+		this.#range?.release();
 	}
 
 	page(): boolean {
@@ -131,6 +132,7 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 	#fail(code: number): void {
 		if (!this.#isOver) {
 			this.#isOver = true;
+			this.#range?.release();
 			this.#caller.audit(this.#request, codeRow(code)?.text ?? '');
 			endWithCode(this.#stream, code);
 		}
@@ -139,6 +141,7 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 	#end(status: number, message: string): void {
 		if (!this.#isOver) {
 			this.#isOver = true;
+			this.#range?.release();
 			this.#caller.audit(this.#request, message);
 			this.#stream.end(status, message);
 		}

@@ -56,6 +56,8 @@ const NUMBER_BYTES = 6;
 const RUN_NUMBERS = 9;
 const HASH_NUMBERS = 3;
 const BASE_START = { base: BUCKET_HASH, baseMain: 0, baseSub: 0 };
+/** This value of `baseFor` marks a sweep that began without hashing. */
+const UNHASHED = 2 ** 48 - 1;
 const STEP_BYTES = 4 * 2 ** 20;
 
 /** Returns null if there was no compaction at this revision, or if its hash was evicted or not stored. */
@@ -67,15 +69,24 @@ export function findCompactionHash(view: ReadView, revision: number): Compaction
 /** An instance lasts for one step of a sweep. It loads the hash state when the step starts and writes it back when the step ends. */
 export class SweepHash {
 	readonly #kept: CompactionHash[];
-	readonly #run: Run | null;
+	readonly #previous: number;
+	#run: Run | null;
 
-	/** Computes no hash for this compaction if an older release has already deleted some records without hashing them. */
+	/** Computes no hash for this compaction if etcd or an older release has already deleted some records without hashing them. */
 	constructor(view: ReadView, state: StoreState) {
 		const { kept, run } = readNumbers(view);
 		const known = run?.previous === state.sweptRevision ? run : beginRun(state.sweptRevision);
 		const isMissed = state.sweepMain > known.nextMain || (state.sweepMain === known.nextMain && state.sweepSub > known.nextSub);
 		this.#kept = kept;
-		this.#run = isMissed ? null : known;
+		this.#previous = state.sweptRevision;
+		this.#run = isMissed || known.baseFor === UNHASHED ? null : known;
+	}
+
+	/** For a sweep that etcd began. Each of its members has deleted different records, so their hashes would differ. */
+	static skip(view: WriteView, state: StoreState): void {
+		const hash = new SweepHash(view, state);
+		hash.#run = null;
+		hash.write(view);
 	}
 
 	/** Hashes a verified record before the sweep drops it. Skips records that were already hashed, because a new compaction can rewind the sweep. */
@@ -116,7 +127,7 @@ export class SweepHash {
 	}
 
 	write(view: WriteView): void {
-		const run = this.#run ?? beginRun(-1);
+		const run = this.#run ?? { ...beginRun(this.#previous), baseFor: UNHASHED };
 		const { previous, changes, changesBytes, nextMain, nextSub, baseFor, base, baseMain, baseSub } = run;
 		const numbers = [previous + 1, changes, changesBytes, nextMain, nextSub, baseFor, base, baseMain, baseSub];
 		for (const { revision, compactRevision, hash } of this.#kept.slice(-KEPT_MAX)) {

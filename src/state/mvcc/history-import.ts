@@ -2,12 +2,13 @@
 import { assert } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
-import { beginCompaction } from './compaction.ts';
+import { beginCompaction, isSweepPending } from './compaction.ts';
+import { SweepHash } from './compaction-hash.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
 import { LATEST } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
 import { appendRecord, moveToLease, type NewRecord } from './record-append.ts';
-import type { StoreState } from './store-state.ts';
+import { type StoreState, writeStoreState } from './store-state.ts';
 
 export interface ImportedCompaction {
 	/** Revisions of the last finished compaction and of the last scheduled one, or -1 if there was none. */
@@ -45,4 +46,12 @@ export function importRecord(view: WriteView, state: StoreState, record: NewReco
 	const attached = (lease: bigint): bigint => (lease !== 0n && LEASES.has(view, lease) ? lease : 0n);
 	moveToLease(view, copyBytes(kv.key), attached(before?.lease ?? 0n), attached(kv.lease));
 	state.revision = Math.max(state.revision, main);
+}
+
+/** Saves the state after the last record. */
+export function finishImport(view: WriteView, state: StoreState): void {
+	if (isSweepPending(state)) {
+		SweepHash.skip(view, state);
+	}
+	writeStoreState(view, state);
 }

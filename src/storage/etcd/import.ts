@@ -13,7 +13,7 @@ import type { BootstrapBody } from '../../state/members/commands.ts';
 import { bootstrap } from '../../state/members/table.ts';
 import { beginCompaction } from '../../state/mvcc/compaction.ts';
 import { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
-import { importRecord, stateBeforeImport } from '../../state/mvcc/history-import.ts';
+import { finishImport, importRecord, stateBeforeImport } from '../../state/mvcc/history-import.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
@@ -245,7 +245,7 @@ function* fillStore(
 			progress(done, done);
 		}
 	});
-	engine.write((view) => writeStoreState(view, state));
+	engine.write((view) => finishImport(view, state));
 	return state;
 }
 

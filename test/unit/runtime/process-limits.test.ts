@@ -19,6 +19,13 @@ for (const [what, groups, mounts, files, expected] of [
 		[512, 0.5, 2],
 	],
 	[
+		"a v2 container that also mounts the host's tree",
+		'0::/\n',
+		`${V2}40 23 0:26 /../.. /host ro - cgroup2 cgroup2 rw\n`,
+		{ '/cg/memory.max': '512' },
+		[512, NONE, 0],
+	],
+	[
 		'v2 with lower limits on a parent',
 		'0::/slice/unit\n',
 		V2,

@@ -162,9 +162,9 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		return this.#ports.socket;
 	}
 
-	/** Response bytes that are buffered for the client. */
+	/** Response bytes that are held for the client. A large response enters the outbox only in parts. */
 	get unsent(): number {
-		return this.#outbox.unsent;
+		return Math.max(this.#outbox.unsent, this.#ports.load.bytes);
 	}
 
 	get remoteAddress(): string {

@@ -10,13 +10,13 @@ import { BOOT, command, SELF, StoreHarness } from './store-harness.ts';
 
 const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 
-/** Puts three values of 100 kB and deletes them with prev_kv, in one batch. Returns the codes of the responses, and the revision. */
+/** Puts three values of 3 MB and deletes them with prev_kv, in one batch. Returns the codes of the responses, and the revision. */
 function deleteLargeValues(boot: number) {
 	const { engine } = StoreHarness.bootstrapped();
-	const entries = new StoreEntries({ id: SELF, boot, resultBytesMax: 250_000 }, { log: () => {}, isEnabled: () => false });
+	const entries = new StoreEntries({ id: SELF, boot, resultBytesMax: 7_500_000 }, { log: () => {}, isEnabled: () => false });
 	engine.read((view) => entries.reopen(view));
 	const payloads = [
-		...KEYS.map((key) => command({ kind: COMMAND_KIND.put, body: pb.PutRequest.encode({ key, value: Buffer.alloc(100_000) }).finish() })),
+		...KEYS.map((key) => command({ kind: COMMAND_KIND.put, body: pb.PutRequest.encode({ key, value: Buffer.alloc(3_000_000) }).finish() })),
 		...KEYS.map((key) => command({ kind: COMMAND_KIND.delete_range, body: pb.DeleteRangeRequest.encode({ key, prev_kv: true }).finish() })),
 	];
 	const batch = { first: 2, terms: payloads.map(() => 1), kinds: payloads.map(() => ENTRY_KIND.command), payloads };

@@ -14,7 +14,7 @@ import { eventually } from '../../../support/eventually.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 const KEYS = 6_000;
-const VALUE_BYTES = 200;
+const VALUE_BYTES = 1_000;
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 
 const BUDGET_BYTES = 2 ** 30;

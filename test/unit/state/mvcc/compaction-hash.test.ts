@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { findChangesHash, findCompactionHash, LastCompactionHash } from '../../../../src/state/mvcc/compaction-hash.ts';
+import { finishImport } from '../../../../src/state/mvcc/history-import.ts';
 import { Subject } from './subject.ts';
 
 function put(subject: Subject, key: string, value = 'v'): void {
@@ -87,4 +88,15 @@ test('compaction hash: a sweep ends although compactions arrive faster than the 
 		}
 	}
 	assert.equal(isPending, false);
+});
+
+test('compaction hash: a sweep that an import resumes has no hash to compare, and the next one has', () => {
+	const subject = changed(20, true);
+	subject.compact(24);
+	subject.write(finishImport);
+	while (subject.sweep(1)) {}
+	const hasHash = (revision: number): boolean => subject.engine.read((view) => findChangesHash(view, revision)) !== null;
+	const resumed = hasHash(24);
+	compact(subject, 26);
+	assert.deepEqual([resumed, hasHash(26)], [false, true]);
 });
