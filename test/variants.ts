@@ -104,7 +104,6 @@ export const PLACEMENT_INDEPENDENT: ReadonlySet<string> = new Set(
 		'cluster/discovery-srv',
 		'cluster/force-new-cluster',
 		'cluster/import',
-		'cluster/join-token',
 		'cluster/renaming',
 		'cluster/backups-after-restore',
 		'cluster/shared-volume',

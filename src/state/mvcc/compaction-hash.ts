@@ -83,7 +83,7 @@ export class SweepHash {
 	}
 
 	/** For a sweep that etcd began. Each of its members has deleted different records, so their hashes would differ. */
-	static skip(view: WriteView, state: StoreState): void {
+	static omit(view: WriteView, state: StoreState): void {
 		const hash = new SweepHash(view, state);
 		hash.#run = null;
 		hash.write(view);

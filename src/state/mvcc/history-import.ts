@@ -51,7 +51,7 @@ export function importRecord(view: WriteView, state: StoreState, record: NewReco
 /** Saves the state after the last record. */
 export function finishImport(view: WriteView, state: StoreState): void {
 	if (isSweepPending(state)) {
-		SweepHash.skip(view, state);
+		SweepHash.omit(view, state);
 	}
 	writeStoreState(view, state);
 }
