@@ -181,7 +181,7 @@ test('peer snapshot: a large snapshot is fsynced periodically, so that the last 
 	const fsyncs = t.mock.method(Object.getPrototypeOf(handle), 'datasync');
 	await handle.close();
 	assert.equal(await send(a, b, path), true);
-	assert.equal(fsyncs.mock.callCount(), 25);
+	assert.equal(fsyncs.mock.callCount(), 12);
 });
 
 test('peer snapshot: an invalid index is rejected', LIMIT, async () => {
