@@ -1,7 +1,9 @@
 /** A time series chart with a logarithmic axis, a limit line and event markers. This is the only file that imports uPlot. */
+
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { showRoughly, showTime } from './format.ts';
+import { placeLabels } from './mark-labels.ts';
 
 export interface ChartLine {
 	readonly label: string;
@@ -181,17 +183,13 @@ function drawOverlays(plot: uPlot, { at, lines, limit, marks }: ChartProps, text
 	ctx.fillText(limit.title, bbox.left + 4 * pixels, top - 4 * pixels);
 	ctx.strokeStyle = textColor;
 	ctx.setLineDash([2 * pixels, 2 * pixels]);
-	// Labels avoid each other and the edges. A marker whose label fits on neither side gets only a line.
-	let free = bbox.left;
-	for (const mark of marks) {
-		const x = xOf(mark.at);
+	const labels = marks.map(({ at: time, text }) => ({ x: xOf(time), text, width: ctx.measureText(text).width }));
+	const lefts = placeLabels(labels, { left: bbox.left, width: bbox.width, gap: 4 * pixels });
+	for (const [i, { x, text }] of labels.entries()) {
 		line(ctx, [x, bbox.top], [x, bottom]);
-		const width = ctx.measureText(mark.text).width;
-		const gap = 4 * pixels;
-		const left = [x + gap, x - gap - width].find((each) => each >= free && each + width <= bbox.left + bbox.width);
-		if (left !== undefined) {
-			ctx.fillText(mark.text, left, bottom - 6 * pixels);
-			free = left + width + 2 * gap;
+		const left = lefts[i] ?? null;
+		if (left !== null) {
+			ctx.fillText(text, left, bottom - 6 * pixels);
 		}
 	}
 	ctx.restore();
