@@ -488,6 +488,7 @@ async function claimSharedPorts(config: Config, workerId: number): Promise<void>
 
 /** Workers share client ports through SO_REUSEPORT. URLs for which that is impossible, such as Unix sockets, are served only by worker 0. */
 function frontEndOptions(config: Config, { memberId, clusterId }: Self, workerId: number) {
+	const total = memoryBytes();
 	const sharesPorts = config.apiLanes > 1 && process.platform === 'linux';
 	const ours = (urls: readonly string[]): readonly string[] => urls.filter((url) => workerId === 0 || isSharedByWorkers(url));
 	return {
@@ -495,7 +496,7 @@ function frontEndOptions(config: Config, { memberId, clusterId }: Self, workerId
 		...config,
 		memberId,
 		clusterId,
-		memory: { ...divideMemory(memoryBytes(), config), total: memoryBytes() },
+		memory: { ...divideMemory(total, config), total },
 		optionsOfAll: clusterWideOptions(config),
 		joinSecurity: () => ({ options: clusterWideSecurity(config), client: readTrust(config.clientTls), peer: readTrust(config.peerTls) }),
 		listenUrls: ours(config.listenClientUrls),

@@ -42,9 +42,14 @@ export function cgroupCores(read: ReadText = readText): number {
 	);
 }
 
+/** throttledSeconds runs for every scrape and status report, and the mount table of a busy node is large. */
+const cpuFolders = new WeakMap<ReadText, readonly string[]>();
+
 /** Returns the total time for which a CPU quota has kept the process's cgroups from running. */
 export function throttledSeconds(read: ReadText = readText): number {
-	return cgroupFolders('cpu', read).reduce((total, folder) => {
+	const folders = cpuFolders.get(read) ?? cgroupFolders('cpu', read);
+	cpuFolders.set(read, folders);
+	return folders.reduce((total, folder) => {
 		const [, unit, count = 0] = /^throttled_(usec|time) (\d+)$/m.exec(read(`${folder}/cpu.stat`)) ?? [];
 		return total + Number(count) / (unit === 'usec' ? 1e6 : 1e9);
 	}, 0);

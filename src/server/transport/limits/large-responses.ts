@@ -24,7 +24,7 @@ export class ConnectionLoad implements ResponseLoad {
 	readonly #changeTotal: ChangeResponseBytes;
 	#bytes = 0;
 
-	constructor(all: Map<string, AddressLoad>, address: string, changeTotal: ChangeResponseBytes = () => true) {
+	constructor(all: Map<string, AddressLoad>, address: string, changeTotal: ChangeResponseBytes) {
 		this.#all = all;
 		this.#changeTotal = changeTotal;
 		this.#address = networkOf(address);
