@@ -1,20 +1,20 @@
 /**
  * `npm test`: runs the setup, `npm run check`, and then every suite in its short form. The last line of output is "N passed, N failed".
  * With arguments, it runs only the files whose path contains one of them: `npm test -- unit/config`. Without arguments, it runs all files except the
- * variants (variants.ts), which VARIANTS=1 adds. VARIANTS=once adds only those that the run with TEST_PLACEMENT does not cover.
- * TEST_PLACEMENT=own runs only the end-to-end files that depend on the placement, with that --placement.
+ * variants (variants.ts), which VARIANTS=1 adds.
+ * TEST_PLACEMENT=own sets the --placement of the members. Without arguments, it runs only the files in THREADED.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { resolve, sep } from 'node:path';
+import { resolve } from 'node:path';
 import { groupFiles } from './file-groups.ts';
 import { combineOutcomes, type Outcome, runFiles } from './run-files.ts';
 import { installClients } from './setup.ts';
 import { isBuilt } from './support/built.ts';
 import { DATA_FOLDER, makeFolderInMemory } from './support/data-folder.ts';
-import { PLACEMENT_INDEPENDENT, VARIANTS } from './variants.ts';
+import { THREADED, VARIANTS } from './variants.ts';
 
 /**
  * In run order: first the suites that find the most in the least time, then the slow ones, and last the fastest, so that all cores finish together.
@@ -39,12 +39,12 @@ async function main(filters: readonly string[]): Promise<void> {
 		outcomes.push(build());
 	}
 	const checks = filters.length === 0 && !IS_END_TO_END ? checkAll() : [];
-	const variants = filters.length > 0 ? '1' : process.env['VARIANTS'];
+	const hasVariants = filters.length > 0 || IS_END_TO_END || process.env['VARIANTS'] === '1';
 	const suites: readonly string[] = IS_END_TO_END ? END_TO_END : SUITES;
 	const files = suites
 		.flatMap((folder) => globSync(`test/${folder}/**/*.test.ts`).sort())
-		.filter((file) => !VARIANTS.has(file) || variants === '1' || (variants === 'once' && dependsOnPlacement(file) === IS_END_TO_END))
-		.filter((file) => (filters.length > 0 ? filters.some((filter) => file.includes(filter)) : !IS_END_TO_END || dependsOnPlacement(file)));
+		.filter((file) => !VARIANTS.has(file) || hasVariants)
+		.filter((file) => (filters.length > 0 ? filters.some((filter) => file.includes(filter)) : !IS_END_TO_END || THREADED.has(file)));
 	const groups = filters.length === 0 ? groupFiles(files) : files.map((file) => [file]);
 	const inMemory = makeFolderInMemory();
 	const environment = (tested: readonly string[]): Readonly<Record<string, string>> =>
@@ -52,15 +52,11 @@ async function main(filters: readonly string[]): Promise<void> {
 	outcomes.push(await runFiles({ groups, concurrency: CONCURRENCY, groupSecondsMax: GROUP_SECONDS_MAX, environment }), ...(await checks));
 	const { passed, failed, processorSeconds } = combineOutcomes(outcomes);
 	console.log(`processor: ${Math.round(processorSeconds)} s, without the checks`);
-	if (variants !== '1' && variants !== 'once') {
+	if (!hasVariants) {
 		console.log(`left out: ${VARIANTS.size} variant files; run them with npm run prove -- variants`);
 	}
 	console.log(`${passed} passed, ${failed} failed`);
 	process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
-}
-
-function dependsOnPlacement(file: string): boolean {
-	return END_TO_END.some((suite) => file.split(sep)[1] === suite) && !PLACEMENT_INDEPENDENT.has(file);
 }
 
 /** Runs `npm run check` except for tidy, which is a test suite. It overlaps with the first tests, which mostly wait for their members to start. */

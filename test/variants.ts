@@ -1,6 +1,6 @@
 /**
  * Maps each variant to its simpler counterpart. A variant tests the same behavior as another file, under different conditions. `npm test` runs only
- * the counterpart. `npm run prove -- variants` runs the variants, and CI runs each with one placement. The tidy suite checks that each
+ * the counterpart. `npm run prove -- variants` runs the variants, and so does CI. The tidy suite checks that each
  * counterpart exists.
  */
 const SIMPLER: Readonly<Record<string, string>> = {
@@ -82,57 +82,32 @@ const pathOf = (name: string): string => `test/${name}.test.ts`;
 /** Maps the path of each variant to the file that `npm test` runs instead. */
 export const VARIANTS: ReadonlyMap<string, string> = new Map(Object.entries(SIMPLER).map(([variant, simpler]) => [pathOf(variant), pathOf(simpler)]));
 
-/**
- * Files that `TEST_PLACEMENT=own npm test` leaves out, because they would only repeat `npm test`. A filter on the command line still selects them.
- */
-export const PLACEMENT_INDEPENDENT: ReadonlySet<string> = new Set(
+/** The files that `TEST_PLACEMENT=own npm test` runs: one for each feature whose messages cross threads. */
+export const THREADED: ReadonlySet<string> = new Set(
 	[
-		// These choose their own placements.
-		'cluster/erratic-watchers',
-		'cluster/large-values',
-		'cluster/memory-limit',
-		'cluster/pprof',
-		'cluster/stalled-disk',
-		'cluster/startup-files',
-		'cluster/testing-library',
-		'cluster/threaded-starts',
-		// These test what happens before the actors start: discovery, imports, recovery, stored formats.
-		'cluster/beside-etcd',
-		'cluster/different-imports',
-		'cluster/discovery',
-		'cluster/discovery-secured',
-		'cluster/discovery-srv',
-		'cluster/force-new-cluster',
-		'cluster/import',
-		'cluster/renaming',
-		'cluster/backups-after-restore',
-		'cluster/shared-volume',
-		'cluster/void-entries',
-		'compat/backup-format-1',
-		'compat/first-release',
-		'compat/format-1',
-		'clients/joined-restore',
-		'clients/snapshot-etcd',
-		// These test a client or a tool.
-		'cluster/backup-web-identity',
-		'cluster/ctl-limits',
-		'cluster/doctor',
-		'cluster/learner-endpoints',
-		'cluster/mirror-restore',
-		'cluster/prometheus',
-		'cluster/proxy-restore',
-		'cluster/system-cas',
-		'clients/client-page',
-		'clients/ctl-processes',
-		// These check the commands on a page of the manual. The features have their own tests.
-		'clients/classic-guide',
-		'clients/from-etcd-page',
-		'clients/joined-pages',
-		'clients/operator-pages',
-		'clients/recipes-pages',
-		'clients/recovery-page',
-		'clients/restore-pages',
-		'clients/security-page',
-		'compat/upgrades-page',
+		'clients/metrics',
+		'clients/v2-random',
+		'clients/v3-random',
+		'clients/v3-watch',
+		'cluster/abandoned-writes',
+		'cluster/attacks',
+		'cluster/auth-revoke',
+		'cluster/defragment',
+		'cluster/failover',
+		'cluster/full-disk',
+		'cluster/hostile-clients',
+		'cluster/kill-member',
+		'cluster/leader-kill',
+		'cluster/leader-pause',
+		'cluster/lease-expiry',
+		'cluster/migration-cutover',
+		'cluster/partitions',
+		'cluster/pitr',
+		'cluster/shutdown',
+		'cluster/snapshot-resume',
+		'cluster/space',
+		'cluster/tenants',
+		'cluster/v2-watch',
+		'cluster/watch',
 	].map(pathOf),
 );

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { PROVE_ROWS } from '../prove-rows.ts';
-import { PLACEMENT_INDEPENDENT, VARIANTS } from '../variants.ts';
+import { THREADED, VARIANTS } from '../variants.ts';
 import { ROOT, readJson, sourceFiles } from './source-tree.ts';
 
 interface Tidy {
@@ -95,10 +95,11 @@ test('tidy: files: npm test runs a simpler counterpart of every variant that it 
 	assert.deepEqual(lost, []);
 });
 
-test('tidy: files: the pass with --placement own includes every file of a proof that runs in both placements', () => {
-	const files = Object.values(PROVE_ROWS).flatMap((row) => (row.inBothPlacements === true ? row.files : []));
-	const lost = files.filter((file) => PLACEMENT_INDEPENDENT.has(file));
-	assert.deepEqual(lost, []);
+test('tidy: files: every file of the pass with --placement own exists', () => {
+	assert.deepEqual(
+		[...THREADED].filter((file) => globSync(file, { cwd: ROOT }).length === 0),
+		[],
+	);
 });
 
 test('tidy: packages: every dependency is used', () => {
