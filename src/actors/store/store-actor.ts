@@ -250,7 +250,7 @@ export class StoreActor implements Actor<'store'> {
 	}
 
 	#maybeCheckpoint(): void {
-		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue(this.#sweep.isPending)) {
+		if (!this.#snapshots.isInstalling && this.#ports.environment.isCheckpointDue()) {
 			this.#commits.commit();
 			this.#checkpoints.start(this.#applied);
 		}

@@ -29,11 +29,8 @@ export interface StoreEnvironment {
 	readonly sweepMustWait: boolean;
 	/** Size of the LMDB pages in use, across all tables. */
 	usedBytes(): number;
-	/**
-	 * True if there has been a commit since the last checkpoint, and either a second has passed or a few megabytes have been written. `isScattered`
-	 * lowers that size, for writes that rarely hit the same page twice.
-	 */
-	isCheckpointDue(isScattered?: boolean): boolean;
+	/** True if there has been a commit since the last checkpoint, and either a second has passed or a few megabytes have been written. */
+	isCheckpointDue(): boolean;
 	/**
 	 * Starts a checkpoint of the latest commit, which must be at `point`. The fsync runs in the background, and `done` is called when it completes.
 	 * Returns false if a checkpoint is already running or nothing was committed.

@@ -158,10 +158,10 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return [...engineMetrics(this.#current.engine), ...this.#saves.metrics()];
 	}
 
-	isCheckpointDue(isScattered = false): boolean {
+	isCheckpointDue(): boolean {
 		// A finished copy waits for a moment without a running checkpoint.
 		const isSwitchDue = this.#defragment?.isReady === true && this.#spooling === null;
-		return !isSwitchDue && this.#current.isCheckpointDue(isScattered);
+		return !isSwitchDue && this.#current.isCheckpointDue();
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate?: CheckpointGate): boolean {

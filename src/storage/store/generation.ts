@@ -163,13 +163,13 @@ export class StoreGeneration {
 		return this.#running !== null && this.#dirtiedSince() > BEYOND_CHECKPOINT_BYTES_MAX / 4;
 	}
 
-	isCheckpointDue(isScattered = false): boolean {
+	isCheckpointDue(): boolean {
 		if (this.#running !== null) {
 			return false;
 		}
 		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
 		const elapsed = this.#options.now() - this.#begunAt;
-		const mayGrow = this.#options.defersCommits && !isScattered && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
+		const mayGrow = this.#options.defersCommits && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
 		const interval = dirtied >= (mayGrow ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES) ? CHECKPOINT_MILLISECONDS_MIN : CHECKPOINT_MILLISECONDS;
 		return dirtied > 0 && elapsed >= interval;
 	}

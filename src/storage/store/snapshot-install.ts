@@ -7,7 +7,6 @@ import { ENGINE_KEY_BYTES_MAX, type Engine, type Tree, type WriteView } from '..
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import { crc32 } from '../fs/crc32.ts';
-import { DropBehind } from '../fs/drop-behind.ts';
 import { runOnExecutor } from './jobs.ts';
 import {
 	CHUNK_BYTES,
@@ -98,7 +97,6 @@ export async function loadSnapshot(
 			return null;
 		}
 		const progress: Progress = { at: header.bytes, records: 0, payloadsCrc: 0, buffer: Buffer.allocUnsafe(CHUNK_BYTES) };
-		const cache = new DropBehind(file.fd);
 		for (;;) {
 			const payload = await nextPayload(file, progress);
 			if (payload === null) {
@@ -112,7 +110,6 @@ export async function loadSnapshot(
 			if (!(await runOnExecutor(executor, () => engine.write((view) => putRecords(view, payload, toTree, progress))))) {
 				return null;
 			}
-			await cache.reached(progress.at);
 			await loaded(progress.at, size);
 		}
 	} finally {

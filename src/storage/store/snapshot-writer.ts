@@ -5,7 +5,6 @@ import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim, type Tree } from '../../base/engine.ts';
 import { crc32 } from '../fs/crc32.ts';
-import { DropBehind } from '../fs/drop-behind.ts';
 import { fdatasyncAsync } from '../fs/fsync.ts';
 import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import type { VisitRecord } from '../lmdb/walk.ts';
@@ -46,7 +45,6 @@ export async function writeSnapshot(path: string, view: ReadView, header: Snapsh
 /** The file need not be durable. It is fsynced only to limit its dirty pages. */
 async function writeChunks(file: FileHandle, header: SnapshotHeader, chunks: ChunkReader, { wrote }: SnapshotHooks): Promise<boolean> {
 	const fsyncs = new PeriodicFsync(() => fdatasyncAsync(file.fd));
-	const cache = new DropBehind(file.fd);
 	try {
 		await file.writeFile(encodeHeader(header));
 		let [bytes, payloadsCrc] = [0, 0];
@@ -56,7 +54,6 @@ async function writeChunks(file: FileHandle, header: SnapshotHeader, chunks: Chu
 			await file.writeFile(payload);
 			await fsyncs.wrote(payload.length);
 			bytes += payload.length;
-			await cache.reached(bytes);
 			if (!wrote(bytes)) {
 				return false;
 			}

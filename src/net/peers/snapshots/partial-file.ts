@@ -2,7 +2,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { releaseBytes } from '../../../base/large-bytes.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
-import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { PeriodicFsync } from '../../../storage/fs/periodic-fsync.ts';
 import type { ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { SNAPSHOT_CHECKSUM_BYTES } from './sender.ts';
@@ -51,7 +50,6 @@ export class PartialFile {
 
 	async #copy(body: AsyncIterable<Uint8Array>, handle: FileHandle, fsyncs: PeriodicFsync): Promise<Appended> {
 		const buffer = Buffer.allocUnsafe(WRITE_BYTES);
-		const cache = new DropBehind(handle.fd);
 		let filled = 0;
 		const flush = async (): Promise<void> => {
 			const bytes = buffer.subarray(0, filled);
@@ -61,7 +59,6 @@ export class PartialFile {
 			this.#written += bytes.length;
 			this.#report(this.#written, this.#size);
 			await fsyncs.wrote(bytes.length);
-			await cache.reached(this.#written);
 		};
 		const trailer: number[] = [];
 		const failure: { error?: unknown } = {};

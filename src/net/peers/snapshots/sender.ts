@@ -13,7 +13,6 @@ import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
 import { crc32 } from '../../../storage/fs/crc32.ts';
-import { DropBehind } from '../../../storage/fs/drop-behind.ts';
 import { logProgress, type ReportProgress } from '../../../storage/fs/snapshot-progress.ts';
 import { fetchText, type PeerRefusal, type PeerRequest, postStream } from '../http-client.ts';
 import { SNAPSHOT_OFFSET_PATH } from '../server.ts';
@@ -158,7 +157,6 @@ class OutgoingTransfer {
 		// A new buffer for each chunk would cause a full garbage collection for about every ten chunks.
 		const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - offset));
 		const pacer = new SendPacer(this.#ports.bytesPerSecond);
-		const cache = new DropBehind(handle.fd);
 		for (let at = offset; at < size; ) {
 			const milliseconds = pacer.delayOf(CHUNK_BYTES, performance.now());
 			if (milliseconds > 0) {
@@ -173,7 +171,6 @@ class OutgoingTransfer {
 				this.#checksummed = at + bytesRead;
 			}
 			at += bytesRead;
-			await cache.reached(at);
 			this.#report(at, size);
 			// The HTTP client does not wait until a short chunk is written, so such a chunk must not be overwritten.
 			yield bytesRead === CHUNK_BYTES ? chunk : copyBytes(chunk.subarray(0, bytesRead));

@@ -231,14 +231,6 @@ it('store: checkpoint: is due one second after the last one started, if somethin
 	assert.deepEqual([idle, written, early, store.isCheckpointDue()], [false, true, false, true]);
 });
 
-it('store: checkpoint: with deferred commits, it is due after 4 MB and 40 ms only if the writes are scattered', () => {
-	const clock = new TestClock();
-	const store = open({ defersCommits: true }, clock);
-	put(store, 'a', 5 * 2 ** 20);
-	clock.milliseconds = 40;
-	assert.deepEqual([store.isCheckpointDue(false), store.isCheckpointDue(true)], [false, true]);
-});
-
 it('store: checkpoint: with deferred commits, it is due after 4 MB and 150 ms', () => {
 	const clock = new TestClock();
 	const store = open({ defersCommits: true }, clock);
