@@ -115,7 +115,7 @@ async function addLearner(member: Member, learner: Member): Promise<void> {
 }
 
 /** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
-async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
+export async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
 	await learner.status();
 	const target = Number((await leader.status()).raftAppliedIndex);
 	await sleep(100);
@@ -123,7 +123,7 @@ async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
 }
 
 /** Removes all other members, and updates the peer URL, which differs in each invocation. */
-async function resetMembership(member: Member): Promise<void> {
+export async function resetMembership(member: Member): Promise<void> {
 	const own = (await member.status()).header.member_id;
 	const { members } = await member.call<{ readonly members: readonly { readonly ID: string }[] }>('cluster/member/list');
 	for (const { ID } of members.filter((each) => each.ID !== own)) {

@@ -15,7 +15,7 @@ import { LAUNCHER, type StartedSystem, THREAD_NAMES, terminate } from '../load/s
 export const SYSTEMS = { etcd: 'etcd', own: 'own', off: 'own --value-compression=off', single: 'single' } as const;
 export type SystemName = keyof typeof SYSTEMS;
 
-export const WAIT_SECONDS_MAX = 1_800;
+export const WAIT_SECONDS_MAX = 7_200;
 const POLL_MS = 25;
 const QUOTA_BYTES = 100e9;
 
@@ -145,6 +145,14 @@ export class Member implements StartedSystem {
 
 	async put(): Promise<void> {
 		await this.call('kv/put', { key: btoa('/probe'), value: btoa('probe') });
+	}
+
+	/** Compacts at the given revision, or else after a put at the current one. */
+	async compact({ revision, physical }: { readonly revision?: number; readonly physical: boolean }): Promise<void> {
+		if (revision === undefined) {
+			await this.put();
+		}
+		await this.call('kv/compaction', { revision: revision ?? (await this.revision()), physical });
 	}
 
 	status(): Promise<Status> {

@@ -12,6 +12,7 @@ export interface RunOptions {
 	readonly gigabytes: number;
 	readonly largeGigabytes: number;
 	readonly seconds: number;
+	readonly minutes: number;
 	readonly runs: number;
 	readonly pauseSeconds: number;
 	readonly dataRoot: string;
@@ -95,6 +96,10 @@ export class Run {
 		this.#figures[name] = [...(this.#figures[name] ?? []), value];
 		console.log(`FIGURE ${name}: ${showNumber(value)}`);
 		this.save();
+	}
+
+	valuesOf(name: string): readonly number[] {
+		return this.#figures[name] ?? [];
 	}
 
 	/** Records one figure of a sample. Failed requests get a missed verdict of their own. */

@@ -10,18 +10,24 @@ import { ensureCorpus } from './corpus.ts';
 import { measureHash, measureJoin } from './join.ts';
 import { measureLarge } from './large.ts';
 import { measureLeases } from './leases.ts';
+import { measureMaintenance } from './maintenance.ts';
 import { SYSTEMS, type SystemName } from './member.ts';
 import { Run } from './run.ts';
 import { GIGABYTES_MIN, measureSpace } from './space.ts';
+import { measureSteady } from './steady.ts';
+import { measureVoter } from './voter.ts';
 
 /** In the order in which they run: the cases that change the filled stores the least come first. */
 const CASES = {
 	hash: measureHash,
 	join: measureJoin,
+	voter: measureVoter,
 	space: measureSpace,
 	leases: measureLeases,
 	large: measureLarge,
 	compaction: measureCompaction,
+	maintenance: measureMaintenance,
+	steady: measureSteady,
 };
 const GIGABYTES = 8;
 const LARGE_GIGABYTES = 30;
@@ -29,10 +35,11 @@ const SAMPLE_WRITES = 20_000;
 
 const HELP = `npm run bench -- scale [options]
   --cases LIST           ${Object.keys(CASES).join(', ')} (all)
-  --systems LIST         etcd, own, single, or off, which is own without compression and only runs in space (etcd,own,off)
+  --systems LIST         etcd, own, single, or off, which is own without compression and only runs in space and voter (etcd,own,off)
   --gigabytes N          the keys and values written by the fill, at least ${GIGABYTES_MIN} (${GIGABYTES}; ${LARGE_GIGABYTES} for large)
   --seconds S            measured time of each load (10)
-  --runs N               alternating runs in space, hash and compaction, and baseline runs in join (3)
+  --minutes N            duration of steady (40)
+  --runs N               runs of each measurement, except in leases, large and steady (3)
   --pause S              idle time before the loads of join, space and compaction, for a machine that is still busy with earlier I/O (0)
   --data-root DIR        parent of the data directories, which are kept and reused (.prove/bench)
   --kube-apiserver PATH  the binary that makes the corpus, if it is not cached (the one of the tests)
@@ -45,6 +52,7 @@ const OPTIONS = {
 	systems: { type: 'string', default: 'etcd,own,off' },
 	gigabytes: { type: 'string' },
 	seconds: { type: 'string', default: '10' },
+	minutes: { type: 'string', default: '40' },
 	runs: { type: 'string', default: '3' },
 	pause: { type: 'string', default: '0' },
 	'data-root': { type: 'string', default: '.prove/bench' },
@@ -67,6 +75,7 @@ export async function benchScale(args: readonly string[]): Promise<void> {
 	const sizes = { gigabytes: size ?? GIGABYTES, largeGigabytes: size ?? LARGE_GIGABYTES };
 	const timing = {
 		seconds: numberAtLeast('--seconds', values.seconds, 1),
+		minutes: numberAtLeast('--minutes', values.minutes, 1),
 		runs: numberAtLeast('--runs', values.runs, 1),
 		pauseSeconds: numberAtLeast('--pause', values.pause, 0),
 	};

@@ -128,11 +128,22 @@ export class Store {
 
 	/** Measures the mix during a physical compaction of the next `share` of the history. */
 	mixDuringCompaction(rate: number, share: number): Promise<Overlap> {
+		const revision = this.takeHistory(share);
+		return this.mixDuring('a compaction', rate, () => this.member.compact({ revision, physical: true }));
+	}
+
+	/** Marks the next `share` of the history as compacted, and returns the revision at which to compact it. */
+	takeHistory(share: number): number {
 		const { filled } = this;
 		const history = { ...filled.history, compacted: filled.history.compacted + share };
 		this.#save({ ...filled, history });
-		const revision = Math.round(history.lo + history.compacted * (history.hi - history.lo));
-		return this.mixDuring('a compaction', rate, () => this.member.call('kv/compaction', { revision, physical: true }));
+		return Math.round(history.lo + history.compacted * (history.hi - history.lo));
+	}
+
+	/** Updates this many random objects. */
+	async update(keys: number): Promise<void> {
+		await (await this.#connected()).driver.run({ mode: 'fill-corpus', keys, updateShare: 1 });
+		await this.settle();
 	}
 
 	/** Kills the member after `seconds` at full load. Returns the seconds from the kill until the member is ready again. */
@@ -171,7 +182,7 @@ export class Store {
 
 	async #fill(): Promise<void> {
 		await (await this.#connected()).driver.run({ mode: 'fill-leases', keys: LEASES_MIN });
-		const { memory, history } = await this.#write(this.options.gigabytes, 0.5);
+		const { memory, history } = await this.write(this.options.gigabytes, 0.5);
 		this.#save({ space: this.member.diskSpace(), memory, history });
 	}
 
@@ -179,14 +190,13 @@ export class Store {
 	async #refill(): Promise<void> {
 		// The sum of the shares has rounding errors.
 		if (this.filled.history.compacted > 0.499) {
-			await this.member.put();
-			await this.member.call('kv/compaction', { revision: await this.member.revision(), physical: true });
-			const { history } = await this.#write(this.options.gigabytes / 2, 1);
+			await this.member.compact({ physical: true });
+			const { history } = await this.write(this.options.gigabytes / 2, 1);
 			this.#save({ ...this.filled, history });
 		}
 	}
 
-	async #write(gigabytes: number, updateShare: number): Promise<Omit<Filled, 'space'>> {
+	async write(gigabytes: number, updateShare: number): Promise<Omit<Filled, 'space'>> {
 		const { driver } = await this.#connected();
 		const [lo, began] = [await this.member.revision(), performance.now()];
 		const memory: number[] = [];

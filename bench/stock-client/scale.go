@@ -19,14 +19,14 @@ const (
 	bulkTimeout       = 5 * time.Minute
 )
 
-// fillCorpus writes c.Bytes bytes of keys and values, of all kinds.
+// fillCorpus writes objects of all kinds, until it has written both c.Bytes bytes and c.Keys objects.
 func (d *driver) fillCorpus(c command) {
-	var written atomic.Int64
+	var written, count atomic.Int64
 	var group sync.WaitGroup
 	for worker := range corpusFillClients {
 		group.Go(func() {
 			random := rand.New(rand.NewPCG(d.seed, uint64(worker)))
-			for written.Load() < c.Bytes {
+			for written.Load() < c.Bytes || count.Load() < int64(c.Keys) {
 				var batch []*object
 				var puts []clientv3.Op
 				for size := 0; size < corpusBatchBytes && len(puts) < batchPutsMax; {
@@ -35,6 +35,7 @@ func (d *driver) fillCorpus(c command) {
 					bytes := len(o.key()) + len(o.template.Value)
 					size += bytes
 					written.Add(int64(bytes))
+					count.Add(1)
 				}
 				ctx, cancel := context.WithTimeout(context.Background(), bulkTimeout)
 				response, err := d.clients[worker%len(d.clients)].Txn(ctx).Then(puts...).Commit()
