@@ -55,7 +55,7 @@ const LINK_FLAGS = process.platform === 'darwin' ? ['-bundle', '-undefined', 'dy
 
 /** The name depends on the build's inputs, so an existing file is current. */
 export function addonPath({ patches, folder }: Pick<AddonOptions, 'patches' | 'folder'>): string {
-	const files = readdirSync(patches).filter((name) => /\.(patch|h)$/.test(name));
+	const files = readdirSync(patches).filter((name) => name.endsWith('.patch'));
 	const inputs = JSON.stringify([LMDB_VERSION, FLAGS, files.sort().map((name) => readFileSync(join(patches, name), 'utf8'))]);
 	return join(folder, BINARY_FOLDER, `quorate-${createHash('sha256').update(inputs).digest('hex').slice(0, 12)}.node`);
 }
@@ -70,7 +70,7 @@ export function compileAddon({ lmdb, patches, nodeHeaders, compilers, folder, ve
 	if (!existsSync(join(nodeHeaders, 'node_api.h'))) {
 		throw new Error(`Node's headers are not in ${nodeHeaders}: install them (libnode-dev on Debian, nodejs-dev on Alpine)`);
 	}
-	const includes = [LIBRARY, LZ4, patches, dirname(createRequire(manifest).resolve('node-addon-api')), nodeHeaders];
+	const includes = [LIBRARY, LZ4, dirname(createRequire(manifest).resolve('node-addon-api')), nodeHeaders];
 	// Sources have relative paths, because assertions put their path into the binary, which must be reproducible.
 	const work = mkdtempSync(join(tmpdir(), 'quorate-addon-'));
 	const compile = (compiler: string, ...args: readonly string[]): string =>

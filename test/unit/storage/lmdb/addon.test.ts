@@ -27,7 +27,7 @@ test('lmdb: addon: no commit fails and no record is lost while the free list gro
 	}
 });
 
-test('lmdb: addon: no commit fails and no record is lost while large commits allocate their pages in runs', async () => {
+test('lmdb: addon: no commit fails and no record is lost while large commits overwrite scattered keys', async () => {
 	for (let seed = 1; seed <= SEEDS; seed++) {
 		const directory = makeTempDirectory('churn');
 		await churn('fixed', directory, { pageBytes: 1_024, seed, changes: 15_000, overwrites: 2_500 });
