@@ -58,6 +58,8 @@ export class HpackDecoder {
 				}
 			}
 		}
+		// An idle connection would otherwise retain the whole chunk that held its last header block.
+		this.#bytes = EMPTY_BYTES;
 		return fields.length === count ? fields : null;
 	}
 

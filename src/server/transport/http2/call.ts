@@ -451,6 +451,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#stopReading(): void {
 		if (this.#isReading) {
 			this.#isReading = false;
+			this.#reader?.discard();
 			this.#reader = null;
 			if (this.#hasBacklog) {
 				this.#hasBacklog = false;

@@ -4,7 +4,7 @@
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { GRPC } from '../../../base/error-codes.ts';
-import { largeBytes } from '../../../base/large-bytes.ts';
+import { largeBytes, releaseBytes } from '../../../base/large-bytes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { readUint32 } from '../../../net/http2/frames.ts';
 import { decompressGzip } from './grpc-gzip.ts';
@@ -12,6 +12,7 @@ import { decompressGzip } from './grpc-gzip.ts';
 const PREFIX_BYTES = 5;
 /** The buffer is at most this many times as large as the received part of a message. */
 const GROWTH = 4;
+const RELEASED_BYTES_MIN = 2 ** 15;
 
 export interface ReadProblem {
 	readonly status: number;
@@ -89,6 +90,17 @@ export class GrpcMessageReader {
 		return bytes[at] === 1 ? this.#decompress(message) : message;
 	}
 
+	/** Drops the buffered bytes. A large buffer that never held a returned message is freed at once, so that it does not pile up as garbage. */
+	discard(): void {
+		if (this.#owned && this.#lo === 0 && this.#bytes.length >= RELEASED_BYTES_MIN) {
+			releaseBytes(this.#bytes);
+		}
+		this.#bytes = EMPTY_BYTES;
+		this.#lo = 0;
+		this.#hi = 0;
+		this.#owned = false;
+	}
+
 	#decompress(message: Uint8Array): Uint8Array | ReadProblem {
 		try {
 			const text = `grpc: received message after decompression larger than max ${this.#messageBytesMax}`;
@@ -119,6 +131,7 @@ export class GrpcMessageReader {
 		const usual = message > have + more ? Math.min(message, GROWTH * have) : 2 * have;
 		const grown = largeBytes(Math.max(have + more, usual));
 		grown.set(this.#bytes.subarray(this.#lo, this.#hi));
+		this.discard();
 		this.#bytes = grown;
 		this.#lo = 0;
 		this.#hi = have;
