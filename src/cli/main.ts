@@ -2,11 +2,18 @@
  * Enables the compile caches, then starts the daemon (daemon.ts), a proxy (proxy.ts) or etcdutl. launch.ts has already checked the Node version. All
  * other modules are imported dynamically, because a module loaded before the caches are enabled is recompiled at every startup.
  */
+import { setHeapFloor } from '../runtime/threads/heap-floor.ts';
 import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
 import { programArguments, programName } from './program-name.ts';
 
 /** All actors share libuv's thread pool for fsyncs and file reads. libuv reads this variable on first use, which is after this line. */
 process.env['UV_THREADPOOL_SIZE'] ??= '16';
+
+/** The proxies have their own entry point, so that they do not load the member's code. */
+const isProxy = ['grpc-proxy', 'gateway'].includes(programArguments()[0] ?? '');
+if (!isProxy) {
+	setHeapFloor();
+}
 
 const cacheDirectory = enableCompileCache('daemon');
 if (cacheDirectory !== null) {
@@ -14,15 +21,12 @@ if (cacheDirectory !== null) {
 	process.env[COMPILE_CACHE] = cacheDirectory;
 }
 
-/** The proxies have their own entry point, so that they do not load the member's code. */
-const PROXIES = ['grpc-proxy', 'gateway'];
-
 async function start(): Promise<void> {
 	if (programName() === 'etcdutl') {
 		await import('./etcdutl/main.ts');
 		return;
 	}
-	if (PROXIES.includes(programArguments()[0] ?? '')) {
+	if (isProxy) {
 		await import('./proxy.ts');
 		return;
 	}

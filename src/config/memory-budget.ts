@@ -42,7 +42,7 @@ export interface Consumers {
 /** No buffer is smaller than this, or than two requests of the maximum size. */
 const BYTES_MIN = 4 * MEBIBYTE;
 /** The code and heap of an idle member, and of a child process for a backup or an integrity scan. */
-const RESERVED_BYTES = 160 * MEBIBYTE;
+export const RESERVED_BYTES = 160 * MEBIBYTE;
 
 export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {
 	const share = (divisor: number, bytesMax: number): number =>

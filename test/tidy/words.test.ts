@@ -62,6 +62,11 @@ test('tidy: words: the product does not use what STYLE.md bans', () => {
 	);
 });
 
+test('tidy: words: only one file sets V8 flags, because threads would race on them', () => {
+	const files = PRODUCT.filter(({ code }) => code.includes('setFlagsFromString')).map(({ path }) => path);
+	assert.deepEqual(files, ['src/runtime/threads/heap-floor.ts']);
+});
+
 test('tidy: words: pure folders use no clocks, randomness, promises or process', () => {
 	const files = PRODUCT.filter(({ path }) => LAYERS.pure.includes(layerOf(path)));
 	assert.deepEqual(

@@ -4,6 +4,7 @@
  */
 
 import { MEBIBYTE } from '../../base/bytes.ts';
+import { RESERVED_BYTES } from '../../config/memory-budget.ts';
 import type { Role } from '../../protocol/routes.ts';
 import type { Address } from './host.ts';
 
@@ -15,7 +16,7 @@ const WEIGHTS: Readonly<Record<Role, number>> = { raft: 1, log: 1, peer: 1, stor
 const MEBIBYTES_MIN = 96;
 /** V8's own limit for one thread. */
 const MEBIBYTES_MAX = 4_096;
-/** The fraction of the process's memory for the young generations of all threads. They fill up completely before each collection. */
+/** The fraction of the unreserved memory for the young generations of all threads. They fill up completely before each collection. */
 const YOUNG_SHARE = 1 / 8;
 const YOUNG_MEBIBYTES_MIN = 6;
 /** Request objects are short-lived, so a larger young generation reduces the total garbage collection time. */
@@ -33,7 +34,7 @@ export function heapShares(threads: readonly (readonly Pick<Address, 'role'>[])[
 
 /** Returns the young generation size in MiB for a thread with these actors. `threads` is the total number of threads. */
 export function youngShare(actors: readonly Pick<Address, 'role'>[], threads: number, memoryBytes: number): number {
-	const share = Math.floor(((memoryBytes / MEBIBYTE) * YOUNG_SHARE) / threads);
+	const share = Math.floor((((memoryBytes - RESERVED_BYTES) / MEBIBYTE) * YOUNG_SHARE) / threads);
 	const wanted = actors.reduce((total, { role }) => total + YOUNG_MEBIBYTES[role], 0);
 	return Math.min(YOUNG_MEBIBYTES_MAX, wanted, Math.max(YOUNG_MEBIBYTES_MIN, share));
 }

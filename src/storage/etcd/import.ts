@@ -64,7 +64,7 @@ const PROGRESS_MILLISECONDS = 2_000;
 const BATCH_RECORDS = 2_000;
 /** Records per step of the validation pass. */
 const INSPECTED_RECORDS = 500;
-const BATCH_BYTES = 8 * 2 ** 20;
+const BATCH_BYTES = 4 * 2 ** 20;
 const NOTHING_APPLIED = { index: 0 as Index, term: 0 as Term };
 const encoder = new TextEncoder();
 

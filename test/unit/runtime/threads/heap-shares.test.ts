@@ -20,9 +20,10 @@ test('heap shares: limits are at least what an idle actor needs, and at most wha
 	assert.equal(Math.max(...heapShares(OWN, 1_024 * GIBIBYTE)), 4_096);
 });
 
-test('heap shares: the young generations total an eighth of a small container, and are capped on larger machines', () => {
+test('heap shares: the young generations total an eighth of a small container's unreserved memory, and are capped on larger machines', () => {
 	const api = [{ role: 'api' }] as const;
-	assert.equal(youngShare(api, 6, GIBIBYTE / 2), 10);
+	assert.equal(youngShare(api, 6, GIBIBYTE / 2), 7);
+	assert.equal(youngShare(OWN.flat(), 1, GIBIBYTE / 4), 12);
 	assert.equal(youngShare(OWN.flat(), 1, GIBIBYTE / 2), 30);
 	assert.equal(youngShare(api, 6, 8 * GIBIBYTE), 12);
 	assert.equal(youngShare([{ role: 'log' }], 6, 8 * GIBIBYTE), 3);
