@@ -1,7 +1,7 @@
 /** `npm run bench -- jobs`: times lists, counts, snapshots, leases and other bulk operations against the latest etcd. See bench/README.md. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { BY_DEFAULT, startMember, startNewEtcd } from '../../test/support/member.ts';
+import { startMember, startNewEtcd } from '../../test/support/member.ts';
 import { etcdProgram } from '../load/etcd.ts';
 import { setUp } from '../load/set-up.ts';
 import { toCount } from '../size/size-options.ts';
@@ -16,12 +16,13 @@ const HELP = `npm run bench -- jobs [options]
   --jobs LIST          any of ${JOBS.map(({ name }) => name).join(', ')} (all)
   --keys N             keys in the store, a multiple of 100 (100000)
   --runs N             alternating runs per job and system, after one warm-up run (9)
+  --placement NAME     quorate's placement (auto)
   --no-build           use the existing dist/`;
 
 export async function benchJobs(args: readonly string[]): Promise<void> {
 	const text = { type: 'string' } as const;
 	const flag = { type: 'boolean' } as const;
-	const { values } = parseArgs({ args: [...args], options: { jobs: text, keys: text, runs: text, 'no-build': flag, help: flag } });
+	const { values } = parseArgs({ args: [...args], options: { jobs: text, keys: text, runs: text, placement: text, 'no-build': flag, help: flag } });
 	if (values.help === true) {
 		console.log(HELP);
 		return;
@@ -34,7 +35,7 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 	const servers: JobServer[] = [];
 	const findings: (Finding & { readonly times: readonly (readonly number[])[] })[] = [];
 	try {
-		servers.push(await populate(await startMember({ flags: { ...BY_DEFAULT, ...FLAGS } }), keys));
+		servers.push(await populate(await startMember({ flags: { placement: values.placement ?? 'auto', ...FLAGS } }), keys));
 		servers.push(await populate(await startNewEtcd(await etcdProgram('etcd'), { flags: FLAGS }), keys));
 		for (const job of jobs) {
 			const timings = await measure(job, servers, runs);
