@@ -1,5 +1,5 @@
 /** Encodes the key-values of a range as field 2 of a RangeResponse. Each key-value is copied only once, into pooled fixed-size blocks. */
-import { largeBytes } from '../../base/large-bytes.ts';
+import { largeBytes, releaseBytes } from '../../base/large-bytes.ts';
 import { writeVarint } from '../../base/varint.ts';
 import type { KeyValueBytes } from '../../state/mvcc/operations.ts';
 
@@ -13,11 +13,15 @@ const FREE_BLOCKS_MAX = 128;
 /** One pool per thread. Allocating new buffers causes full garbage collections, which cost more than sending the bytes. */
 const freeBlocks: Uint8Array[] = [];
 
-/** Returns a function that recycles the blocks. Call it once, after `pieces` are sent. Partial blocks are skipped, because they may be shared. */
+/**
+ * Returns a function that recycles the blocks, and frees those for which the pool has no room. Call it once, after `pieces` are sent or abandoned.
+ * Partial blocks are skipped, because they may be shared.
+ */
 export function recyclerOf(pieces: readonly Uint8Array[]): () => void {
-	const blocks = pieces.slice(0, FREE_BLOCKS_MAX).filter(({ length }) => length === BLOCK_BYTES);
+	const blocks = pieces.filter(({ length }) => length === BLOCK_BYTES);
 	return () => {
-		freeBlocks.push(...blocks.slice(0, FREE_BLOCKS_MAX - freeBlocks.length));
+		freeBlocks.push(...blocks.splice(0, FREE_BLOCKS_MAX - freeBlocks.length));
+		blocks.forEach(releaseBytes);
 	};
 }
 

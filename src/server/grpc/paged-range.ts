@@ -22,6 +22,9 @@ const LATER_PAGE_COST = 700;
 /** A page of an ordinary paginated list is served even while other responses exhaust the memory budget. */
 const UNREFUSED_BYTES = 4 * 2 ** 20;
 
+/** Rows that wait to be sorted count several times, because each thread keeps them as garbage for a while after their range has ended. */
+const SORTED_WEIGHT = 3;
+
 /** Shared by all ranges on the thread. This is safe because `page()` fills and empties the writer in one synchronous call. */
 const writer = new RangePartWriter();
 
@@ -77,7 +80,7 @@ export class PagedRange {
 	 * size of the earlier pages that the caller still holds. They count against the memory budget until `release`, as do rows that wait to be sorted.
 	 */
 	page(keptBytes = 0): Page | number {
-		if (this.#reading !== null && !this.#charge(keptBytes + this.#reading.heldBytes)) {
+		if (this.#reading !== null && !this.#charge(keptBytes + SORTED_WEIGHT * this.#reading.heldBytes)) {
 			return CODES.over_memory_budget.code;
 		}
 		return this.#ports.worker.reader.read((view) => {

@@ -132,8 +132,12 @@ class LargeRange implements LongRead {
 		this.#take(page);
 	}
 
+	/** Also frees the pages that were not sent. As garbage, they would take memory that the budget no longer counts. */
 	release(): void {
 		this.#range.release();
+		recyclerOf(this.#pieces)();
+		this.#pieces = [];
+		this.#bytes = 0;
 	}
 
 	page(): boolean {
@@ -163,8 +167,10 @@ class LargeRange implements LongRead {
 		if (tail.length > 0) {
 			this.#push(tail);
 		}
-		this.#call.onSent?.(recyclerOf(this.#pieces));
-		this.#call.succeedInChunks(this.#pieces);
+		const pieces = this.#pieces;
+		this.#pieces = [];
+		this.#call.onSent?.(recyclerOf(pieces));
+		this.#call.succeedInChunks(pieces);
 		return false;
 	}
 
@@ -175,10 +181,8 @@ class LargeRange implements LongRead {
 			return false;
 		}
 		this.#restarts++;
-		this.#range.release();
+		this.release();
 		this.#range = new PagedRange(this.#context, this.#operation, this.#identity);
-		this.#pieces = [];
-		this.#bytes = 0;
 		return true;
 	}
 

@@ -44,3 +44,14 @@ test('rpc: range part: recycling a response reuses its whole blocks, and changes
 	const reused = respond(4).filter((piece) => sent.some(({ buffer }) => buffer === piece.buffer));
 	assert.deepEqual([reused.length, Buffer.concat([...before, ...after]).equals(expected)], [2, true]);
 });
+
+test('rpc: range part: recycling frees the blocks beyond the pool, and keeps the block that the next range shares', () => {
+	const writer = new RangePartWriter();
+	writer.add(new Uint8Array(16 * 2 ** 20));
+	const large = writer.take();
+	writer.add(Uint8Array.of(7));
+	const [next] = writer.take();
+	recyclerOf(large)();
+	assert.ok(large.reduce((bytes, piece) => bytes + piece.length, 0) < 9 * 2 ** 20);
+	assert.deepEqual([...next], [0x12, 1, 7]);
+});
