@@ -38,7 +38,7 @@ export const PACKAGE_ROWS = {
 	'helm-chart': {
 		shows:
 			'helm lint and a real kube-apiserver accept the chart with each example of values; invalid values are rejected; upgrades keep the certificates',
-		files: ['test/helm/chart.test.ts'],
+		files: ['test/helm/chart.test.ts', 'test/helm/values.test.ts'],
 		environment: {},
 	},
 	'helm-pods': {

@@ -50,6 +50,10 @@ test('tidy: deployments: the Helm chart has the current version', () => {
 	assert.deepEqual([version, appVersion], [QUORATE_VERSION, QUORATE_VERSION]);
 });
 
+test("tidy: deployments: the Helm chart's templates can read the current defaults", () => {
+	assert.equal(readProject('config/helm/quorate/files/defaults.yaml'), readProject('config/helm/quorate/values.yaml'), 'run npm run fix');
+});
+
 test('tidy: deployments: the Helm chart has the current alert rules', () => {
 	assert.equal(readProject('config/helm/quorate/files/rules.yml'), readProject('config/prometheus/rules.yml'), 'run npm run fix');
 });

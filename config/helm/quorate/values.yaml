@@ -1,4 +1,5 @@
 # docs/how-to/helm.md explains these values. The folder examples/ has complete configurations.
+# A value that is left empty keeps its default, except in resources and the security contexts, where it is removed.
 
 # The number of members: 1, 3 or 5. To scale, change it with `helm upgrade`.
 replicaCount: 3

@@ -26,6 +26,36 @@
   {{- if regexMatch "^--?(name|data-dir|statefulset|initial-cluster(-state)?|initial-advertise-peer-urls|force-new-cluster|config-file)(=|$)" . -}}
     {{- fail (printf "extraArgs must not contain %s, because the chart manages the members' identity" .) -}}
   {{- end -}}
+  {{- if regexMatch "^--?[-a-z0-9]+ " . -}}
+    {{- fail (printf "extraArgs has %q, but a flag and its value must be joined with =" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- $args := include "quorate.args" . | fromYamlArray -}}
+{{- $isByRevision := regexMatch "auto-compaction-mode[= ]revision" (join " " $args) -}}
+{{- range $variable := .Values.extraEnv -}}
+  {{- $isByRevision = or $isByRevision (and (hasSuffix "_AUTO_COMPACTION_MODE" .name) (eq (toString .value) "revision")) -}}
+  {{- /* As in etcd, a member refuses an option that both a flag and an ETCD_ variable set. */ -}}
+  {{- $flag := trimPrefix "ETCD_" .name | lower | replace "_" "-" | printf "--%s" -}}
+  {{- range $args -}}
+    {{- if and (hasPrefix "ETCD_" $variable.name) (eq (splitList "=" . | first) $flag) -}}
+      {{- $advice := eq $flag "--auto-compaction-retention" | ternary "set autoCompactionRetention instead" "remove the variable" -}}
+      {{- fail (printf "extraEnv has %s, but the pod also gets the flag %s: %s" $variable.name $flag $advice) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- $retention := include "quorate.retention" . -}}
+{{- if and $isByRevision (regexMatch "[a-z]" $retention) (not (contains "auto-compaction-retention" (join " " .Values.extraArgs))) -}}
+  {{- fail (printf "autoCompactionRetention is %s, but the compaction mode is revision, which needs a number of revisions" $retention) -}}
+{{- end -}}
+{{- range $resource, $limit := (.Values.resources).limits -}}
+  {{- $request := get ($.Values.resources.requests | default dict) $resource -}}
+  {{- $amount := include "quorate.quantity" $limit | float64 -}}
+  {{- if and $limit $request (gt (include "quorate.quantity" $request | float64) $amount) -}}
+    {{- fail (printf "resources.requests.%s is %v, so resources.limits.%s must be at least as high, but is %v" $resource $request $resource $limit) -}}
+  {{- end -}}
+  {{- if and $limit (eq $resource "memory") (lt $amount 1e8) -}}
+    {{- fail (printf "resources.limits.memory is %v, but a member needs 256Mi or more" $limit) -}}
+  {{- end -}}
 {{- end -}}
 {{/* The members store their peer URLs. After a change of the scheme or the domain, they could not reach each other. */}}
 {{- $peerUrl := printf "--initial-advertise-peer-urls=%s://$(POD_NAME).%s:2380" (include "quorate.scheme" .) (include "quorate.domain" .) -}}

@@ -1,3 +1,4 @@
+{{- include "quorate.defaults" . -}}
 {{- $name := include "quorate.fullname" . -}}
 # The members store the cluster ID here. The chart sets no data, so that an upgrade or a rollback keeps theirs.
 apiVersion: v1

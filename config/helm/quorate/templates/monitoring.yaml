@@ -1,3 +1,4 @@
+{{- include "quorate.defaults" . -}}
 {{- $name := include "quorate.fullname" . -}}
 {{- if .Values.serviceMonitor.enabled -}}
 apiVersion: monitoring.coreos.com/v1

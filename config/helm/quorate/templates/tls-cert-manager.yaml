@@ -1,3 +1,4 @@
+{{- include "quorate.defaults" . -}}
 {{- if and .Values.tls.enabled (eq .Values.tls.source "certManager") -}}
 {{- $name := include "quorate.fullname" . -}}
 {{- $options := .Values.tls.certManager -}}

@@ -1,3 +1,4 @@
+{{- include "quorate.defaults" . -}}
 {{- if and .Values.tls.enabled (eq .Values.tls.source "generated") -}}
 {{- $name := include "quorate.fullname" . -}}
 {{- $days := int .Values.tls.generated.validDays -}}
@@ -5,7 +6,8 @@
 {{- with lookup "v1" "Secret" .Release.Namespace (printf "%s-ca" $name) -}}
   {{- $ca = buildCustomCert (get .data "tls.crt") (get .data "tls.key") -}}
 {{- else -}}
-  {{- $ca = genCA (printf "%s CA" $name) (int (max $days 3650)) -}}
+  {{- /* The CA outlives the certificates by 20 years, so that they can be reissued. */ -}}
+  {{- $ca = genCA (printf "%s CA" $name) (int (add $days 7300)) -}}
 {{- end -}}
 apiVersion: v1
 kind: Secret
