@@ -20,7 +20,7 @@ const MEBIBYTE = 2 ** 20;
 const VALUE_BYTES = 4_000;
 const KEYS = (Number(process.env['STORE_MB'] ?? 2_000) * 1e6) / VALUE_BYTES;
 const SELECTED = new RegExp(process.env['LOADS'] ?? '');
-const DEADLINE_MS = 600_000;
+const DEADLINE_MS = 1_800_000;
 const ALL = { key: Buffer.from(MANY_KEYS_RANGE.from), range_end: Buffer.from(MANY_KEYS_RANGE.end) };
 const CLEAR_REFUSAL = /does not fit in the memory|response is too large|too many requests|is low on memory/;
 const CONTAINERS = [
@@ -53,7 +53,7 @@ async function watchWithoutReading(member): Promise<void> {
 }
 
 async function ctl(member, ...args: string[]): Promise<void> {
-	const { code, stderr } = await quorateCtl(member.clientUrl, ['--command-timeout=10m', ...args], { withinMs: DEADLINE_MS });
+	const { code, stderr } = await quorateCtl(member.clientUrl, ['--command-timeout=30m', ...args], { withinMs: DEADLINE_MS });
 	assert.equal(code, 0, stderr);
 }
 

@@ -76,13 +76,13 @@ export interface Failed {
 export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true; readonly value: Value } | Failed;
 
 const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
-/** The child counts against the member's memory limit. Frequent collections of the young generation free its buffers sooner. */
-const SMALL_HEAP = '--max-semi-space-size=1';
+/** The child counts against the member's memory limit (work/garbage.ts). */
+const SMALL_HEAP = ['--max-semi-space-size=1', '--expose-gc'];
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
 function startWork(job: Job): ChildProcess {
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './process.ts' : '../admin/backups/process.js', import.meta.url));
-	const child = spawn(process.execPath, [...process.execArgv, SMALL_HEAP, script], {
+	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script], {
 		stdio: ['pipe', 'pipe', 'pipe'],
 		timeout: WORK_MILLISECONDS_MAX,
 		killSignal: 'SIGKILL',

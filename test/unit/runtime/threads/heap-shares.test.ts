@@ -20,7 +20,7 @@ test('heap shares: limits are at least what an idle actor needs, and at most wha
 	assert.equal(Math.max(...heapShares(OWN, 1_024 * GIBIBYTE)), 4_096);
 });
 
-test('heap shares: the young generations total an eighth of a small container's unreserved memory, and are capped on larger machines', () => {
+test('heap shares: the young generations total an eighth of the unreserved memory, and are capped on larger machines', () => {
 	const api = [{ role: 'api' }] as const;
 	assert.equal(youngShare(api, 6, GIBIBYTE / 2), 7);
 	assert.equal(youngShare(OWN.flat(), 1, GIBIBYTE / 4), 12);
