@@ -128,6 +128,11 @@ export const CODES = {
 		GRPC.resourceExhausted,
 		'etcdserver: the request was executed, but its response is too large; request fewer key-values at a time',
 	),
+	deletion_too_large: own(
+		136,
+		GRPC.resourceExhausted,
+		'etcdserver: the deletion does not fit in the memory of this member; delete fewer keys at a time, or omit prev_kv',
+	),
 	over_memory_budget: own(
 		135,
 		GRPC.resourceExhausted,

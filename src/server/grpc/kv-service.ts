@@ -27,6 +27,7 @@ import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import type { Request } from '../overload/overload-guard.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
+import { whenDeletionFits } from './deletion-check.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { isGet, sendFoundKey, serveRange } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
@@ -120,7 +121,8 @@ function deleteRange(context: KvContext, request: Uint8Array, call: RpcCall, ide
 	if (operation === null) {
 		failMalformed(call);
 	} else if (isAccepted(call, checkDelete(operation))) {
-		propose(context, { kind: COMMAND_KIND.delete_range, cost: 0, identity, key: operation.key }, request, call);
+		const proposal = { kind: COMMAND_KIND.delete_range, cost: 0, identity, key: operation.key };
+		whenDeletionFits(context, { operation, call, identity }, () => propose(context, proposal, request, call));
 	}
 }
 
@@ -139,7 +141,7 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 			return;
 		}
 		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, key, operation };
-		const proceed = (): void => propose(context, proposal, request, call);
+		const proceed = (): void => whenDeletionFits(context, { operation, call, identity }, () => propose(context, proposal, request, call));
 		// A transaction that only deletes frees space, so it is never throttled.
 		if (proposal.cost === 0) {
 			proceed();
