@@ -12,7 +12,7 @@
  */
 
 import type { Socket } from 'node:net';
-import { H2_CONNECTION_WINDOW_BYTES, H2_HEADER_LIST_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
+import { H2_HEADER_LIST_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
 import { FloodGuard } from '../../../net/http2/flood-guard.ts';
 import { FrameReader } from '../../../net/http2/frame-reader.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
@@ -36,6 +36,8 @@ export interface ConnectionOptions extends RequestsOptions {
 	/** Timeout for the client to send its SETTINGS and acknowledge ours. */
 	readonly handshakeMilliseconds: number;
 	readonly keepAlive: KeepAlive;
+	/** The connection's flow control window for requests. It must exceed the protocol's default. */
+	readonly windowBytes: number;
 }
 
 /** The --grpc-keepalive-* flags: the minimum time between client pings, the idle time before we ping (0 disables it), and our ping's timeout. */
@@ -120,7 +122,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this });
 		const shared = { ledger, outbox: this.#outbox, floods: this.#floods, caller, load, backlog: this.#backlog };
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
-		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) });
+		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) }, options.windowBytes);
 		this.ended = new Promise((resolve) => {
 			socket.once('close', () => {
 				this.#state = 'ended';
@@ -142,7 +144,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 				[SETTING.initialWindowSize, H2_STREAM_WINDOW_BYTES],
 				[SETTING.maxHeaderListSize, H2_HEADER_LIST_BYTES_MAX],
 			]);
-			out.windowUpdate(0, H2_CONNECTION_WINDOW_BYTES - WINDOW_BYTES_DEFAULT);
+			out.windowUpdate(0, options.windowBytes - WINDOW_BYTES_DEFAULT);
 		});
 		if (ports.isReady()) {
 			this.#sendSettings();

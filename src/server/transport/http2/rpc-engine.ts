@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { largeBytes } from '../../../base/large-bytes.ts';
-import { H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../../base/limits.ts';
+import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../../base/limits.ts';
 import { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
@@ -59,6 +59,9 @@ export interface RpcEngineOptions {
 const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
 const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
+/** A new connection's window is its share of this multiple of the limit on incomplete requests. */
+const WINDOWS_PER_BUFFERED = 4;
+const WINDOW_BYTES_MIN = 2 ** 16;
 const CHECK_MILLISECONDS = 100;
 const CLOSE_MILLISECONDS_MAX = 2_000;
 /** The delay of the extra check that is scheduled when a call's deadline is less than CHECK_MILLISECONDS away. */
@@ -100,7 +103,7 @@ export class H2RpcEngine {
 		const caller = { remoteAddress: addressOf(socket), certificateName: named === null ? null : commonNameOf(named.getPeerCertificate()) };
 		const refused = (path: string, text: string): void => this.#options.refused?.(caller.remoteAddress, path, text);
 		const connection = new H2Connection(
-			{ messageBytesMax, streamsMax, readMilliseconds, handshakeMilliseconds, keepAlive },
+			{ messageBytesMax, streamsMax, readMilliseconds, handshakeMilliseconds, keepAlive, windowBytes: this.#nextWindowBytes() },
 			{
 				socket,
 				services: this.#services,
@@ -123,6 +126,12 @@ export class H2RpcEngine {
 		);
 		this.#connections.add(connection);
 		this.#options.callers?.opened(connection);
+	}
+
+	/** The windows shrink as connections are added. Otherwise a thousand clients could send gigabytes, which must be read even to be refused. */
+	#nextWindowBytes(): number {
+		const share = (WINDOWS_PER_BUFFERED * (this.#options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX)) / (this.#connections.size + 1);
+		return Math.min(H2_CONNECTION_WINDOW_BYTES, Math.max(WINDOW_BYTES_MIN, Math.floor(share)));
 	}
 
 	/** Sends GOAWAY on all connections. Each closes when its calls have completed. */
