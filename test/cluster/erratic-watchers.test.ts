@@ -3,6 +3,7 @@
  * proxy. Each round writes a burst while they read erratically, then lets them read freely. A watcher that does not reach the last revision has
  * stalled.
  */
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
@@ -66,7 +67,11 @@ async function awaitCreation(watchers: readonly ErraticWatcher[]): Promise<void>
 		for (const watcher of watchers) {
 			watcher.read(100);
 		}
-		return watchers.every(({ isCreated }) => isCreated);
+		assert.deepEqual(
+			watchers.flatMap(({ name, isCreated }) => (isCreated ? [] : name)),
+			[],
+		);
+		return true;
 	};
 	await eventually(areCreated, { what: 'every watcher to be created', everyMs: 10, withinMs: 60_000 });
 }
@@ -79,6 +84,10 @@ async function soak(placement: string): Promise<void> {
 	const started = await startMember({ flags: { placement, 'api-lanes': '2', ...listening } });
 	const client = new KvClient(plaintext);
 	const proxy = await startProxy({ endpoints: [plaintext] });
+	// A watcher that arrives before the proxy has a working connection would fail.
+	const throughProxy = new KvClient(proxy.clientUrl);
+	await eventually(async () => (await throughProxy.get(PREFIX)) === null, { what: 'the proxy to serve', withinMs: 60_000 });
+	throughProxy.close();
 	const transports = {
 		'gRPC, window 1,000': overGrpc(plaintext, 1_000),
 		'gRPC, window 65,535': overGrpc(plaintext, 65_535),

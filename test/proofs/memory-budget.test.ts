@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { delay } from '../support/eventually.ts';
+import { delay, eventually } from '../support/eventually.ts';
 import { frame, GrpcClient } from '../support/grpc-client.ts';
 import { fillManyKeys, MANY_KEYS_RANGE } from '../support/many-keys.ts';
 import { type Member, startMember } from '../support/member.ts';
@@ -28,15 +28,21 @@ const CONTAINERS = [
 	{ placement: 'own', mebibytes: 1_024 },
 ].filter(({ placement }) => (process.env['TEST_PLACEMENT'] ?? placement) === placement);
 
+/** Waits for all, so that a failed load does not overlap with the next one. */
+async function settleAll(loads: readonly Promise<unknown>[]): Promise<void> {
+	const failures = (await Promise.allSettled(loads)).flatMap(({ reason }) => (reason === undefined ? [] : reason.message));
+	assert.ok(failures.length === 0, `${failures.length} failed: ${[...new Set(failures)].join('; ')}`);
+}
+
 /** Sends the request on `clients` connections at once. */
 function send(member, path: string, request: Uint8Array, clients: number): Promise<unknown> {
 	const method = { path: `/etcdserverpb.${path}`, encode: (bytes) => bytes, decode: () => null };
 	const one = async (): Promise<void> => {
 		const client = new GrpcClient(member.clientUrl);
-		await client.call(method, request, DEADLINE_MS).catch((error) => assert.match(error.message, CLEAR_REFUSAL));
+		await client.call(method, request, DEADLINE_MS).catch((error) => assert.ok(CLEAR_REFUSAL.test(error.message), `${path}: ${error.message}`));
 		client.close();
 	};
-	return Promise.all(Array.from({ length: clients }, one));
+	return settleAll(Array.from({ length: clients }, one));
 }
 
 async function watchWithoutReading(member): Promise<void> {
@@ -54,7 +60,7 @@ async function watchWithoutReading(member): Promise<void> {
 
 async function ctl(member, ...args: string[]): Promise<void> {
 	const { code, stderr } = await quorateCtl(member.clientUrl, ['--command-timeout=30m', ...args], { withinMs: DEADLINE_MS });
-	assert.equal(code, 0, stderr);
+	assert.ok(code === 0, `${args.join(' ')}: ${stderr}`);
 }
 
 const HARMLESS = {
@@ -69,7 +75,7 @@ const HARMLESS = {
 };
 const LOADS = {
 	...HARMLESS,
-	'all of these together': (member) => Promise.all(Object.values(HARMLESS).map((load) => load(member))),
+	'all of these together': (member) => settleAll(Object.values(HARMLESS).map((load) => load(member))),
 	'a deletion of everything with prev_kv': (member) =>
 		send(member, 'KV/DeleteRange', pb.DeleteRangeRequest.encode({ ...ALL, prev_kv: true }).finish(), 1),
 };
@@ -88,10 +94,7 @@ async function besideLightClient(member, load): Promise<number> {
 		const status = member.isRunning ? readFileSync(`/proc/${member.pid}/status`, 'utf8') : '';
 		peak = Math.max(peak, Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1_024);
 	}, 20);
-	const outcomes = await Promise.allSettled([light(), load(member).finally(() => (isOver = true))]);
-	clearInterval(sampler);
-	const failures = outcomes.flatMap(({ reason }) => (reason === undefined ? [] : [String(reason.actual ?? reason)]));
-	assert.deepEqual(failures, [], `at ${Math.round(peak)} MiB: ${failures.join('; ')}`);
+	await settleAll([light(), load(member).finally(() => (isOver = true))]).finally(() => clearInterval(sampler));
 	return Math.round(peak);
 }
 
@@ -110,7 +113,8 @@ for (const { placement, mebibytes } of CONTAINERS) {
 		after(async () => {
 			member?.client.close();
 			await member?.kill();
-			group?.remove();
+			// The processes of a backup or an integrity scan end shortly after the member.
+			await eventually(() => group?.remove(), { what: 'the cgroup to be removed' });
 		});
 		for (const [name, load] of Object.entries(LOADS).filter(([each]) => SELECTED.test(each))) {
 			test(`the member survives ${name}`, async () => {

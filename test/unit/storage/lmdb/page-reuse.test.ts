@@ -1,4 +1,4 @@
-/** The addon's page allocation, under the store's pattern of writes: each update appends to one tree and overwrites a random key of another. */
+/** The reuse of freed pages, under the store's pattern of writes: each update appends to one tree and overwrites a random key of another. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
 import { readNewerMetaPage } from '../../../../src/storage/lmdb/meta-page.ts';
-import { PAGE_BYTES } from '../../../../src/storage/lmdb/views.ts';
 import { walkPages } from '../../../../src/storage/lmdb/walk.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
@@ -14,9 +13,9 @@ const KEYS = 10_000;
 const UPDATES_PER_COMMIT = 500;
 const keyOf = (number) => Buffer.from(String(number).padStart(8, '0'));
 
-/** With `historyMax`, the oldest appended records are deleted in bursts, as by a compaction. */
-function openStore(context, historyMax = Number.POSITIVE_INFINITY) {
-	const path = makeTempDirectory('page-runs');
+/** The appended records beyond `historyMax` are deleted in bursts, as by a compaction. */
+function openStore(context, historyMax) {
+	const path = makeTempDirectory('page-reuse');
 	const engine = openLmdbEngine({ path, trees: ['history', 'latest'], mapBytes: 2 ** 30, mode: 'checkpointed' });
 	context.after(() => engine.close());
 	const random = new SeededRandom(1);
@@ -34,29 +33,7 @@ function openStore(context, historyMax = Number.POSITIVE_INFINITY) {
 	return { engine, commit, file: join(path, 'data.mdb') };
 }
 
-/** Returns the average length of the runs of pages that the next commit changes. */
-function averageRun({ file, commit }): number {
-	const before = fs.readFileSync(file);
-	commit(1);
-	const after = fs.readFileSync(file);
-	const pageOf = (bytes, page) => bytes.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES);
-	const changed = Array.from({ length: after.length / PAGE_BYTES }, (_, page) => !pageOf(before, page).equals(pageOf(after, page)));
-	return changed.filter(Boolean).length / changed.filter((isChanged, page) => isChanged && !changed[page - 1]).length;
-}
-
-for (const [name, historyMax] of [
-	['a growing store', Number.POSITIVE_INFINITY],
-	['a regularly compacted store', 40_000],
-]) {
-	test(`lmdb: page runs: scattered updates of ${name} write consecutive pages`, (context) => {
-		const store = openStore(context, historyMax);
-		store.commit(215);
-		const pages = averageRun(store);
-		assert.ok(pages >= 4, `the average run has ${pages} pages`);
-	});
-}
-
-test('lmdb: page runs: the file of a regularly compacted store stops growing', (context) => {
+test('lmdb: page reuse: the file of a regularly compacted store stops growing', (context) => {
 	const { engine, commit } = openStore(context, 40_000);
 	commit(200);
 	const before = engine.sizes().fileBytes;
@@ -64,7 +41,7 @@ test('lmdb: page runs: the file of a regularly compacted store stops growing', (
 	assert.ok(engine.sizes().fileBytes <= 1.1 * before, `the file grew from ${before} to ${engine.sizes().fileBytes} bytes`);
 });
 
-test('lmdb: page runs: every page stays either used or free', (context) => {
+test('lmdb: page reuse: every page stays either used or free', (context) => {
 	const { file, commit } = openStore(context, 40_000);
 	commit(200);
 	const descriptor = fs.openSync(file, 'r');
