@@ -59,8 +59,6 @@ export interface RpcEngineOptions {
 const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
 const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
-/** A new connection's window is its share of this multiple of the limit on incomplete requests. */
-const WINDOWS_PER_BUFFERED = 4;
 const WINDOW_BYTES_MIN = 2 ** 16;
 const CHECK_MILLISECONDS = 100;
 const CLOSE_MILLISECONDS_MAX = 2_000;
@@ -130,7 +128,7 @@ export class H2RpcEngine {
 
 	/** The windows shrink as connections are added. Otherwise a thousand clients could send gigabytes, which must be read even to be refused. */
 	#nextWindowBytes(): number {
-		const share = (WINDOWS_PER_BUFFERED * (this.#options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX)) / (this.#connections.size + 1);
+		const share = (this.#options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX) / (this.#connections.size + 1);
 		return Math.min(H2_CONNECTION_WINDOW_BYTES, Math.max(WINDOW_BYTES_MIN, Math.floor(share)));
 	}
 

@@ -63,3 +63,14 @@ for (const milliseconds of [0, 3]) {
 		);
 	});
 }
+
+test('h2 large requests: the window of a new connection is its share of the limit on incomplete requests, and at least 64 KiB', async (t) => {
+	const server = await openRawServer({}, { bufferedBytesMax: 3 * 2 ** 16 });
+	t.after(() => server.close());
+	const windows = [];
+	for (let count = 0; count < 4; count++) {
+		const update = await RawCaller.open(server.port).waitForFrame(({ type }) => type === TYPE.windowUpdate);
+		windows.push(65_535 + update.payload.readUInt32BE(0));
+	}
+	assert.deepEqual(windows, [196_608, 98_304, 65_536, 65_536]);
+});
