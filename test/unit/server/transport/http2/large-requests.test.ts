@@ -69,7 +69,7 @@ test('h2 large requests: the window of a new connection is its share of the limi
 	t.after(() => server.close());
 	const windows = [];
 	for (let count = 0; count < 4; count++) {
-		const update = await RawCaller.open(server.port).waitForFrame(({ type }) => type === TYPE.windowUpdate);
+		const update = await RawCaller.open(server.port).waitForFrame(({ type }) => type === TYPE.window);
 		windows.push(65_535 + update.payload.readUInt32BE(0));
 	}
 	assert.deepEqual(windows, [196_608, 98_304, 65_536, 65_536]);
