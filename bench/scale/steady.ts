@@ -13,6 +13,9 @@ export async function measureSteady(run: Run): Promise<void> {
 	for await (const store of run.storesInTurn()) {
 		const { system } = store.options;
 		await run.pause();
+		// A cold cache and cold code would lower the highest rate, and so the load.
+		store.loadIntoCache();
+		await store.mix(null, 2 * run.options.seconds);
 		const full = await store.mix(null, run.options.seconds);
 		run.recordSample(`${system} highest rate, requests/s`, full, 'throughput');
 		const { sample } = await store.mixDuring('regular compactions', (full.figures.throughput ?? 0) / 2, () => compactRegularly(run, store));
