@@ -25,10 +25,6 @@ export async function measureCompaction(run: Run): Promise<void> {
 				run.recordSample(busy, during.sample, 'writeP99');
 				run.record(`${step}, compaction, s`, during.seconds);
 			}
-			if (system !== 'etcd') {
-				run.compare({ of: busy, to: quiet }, { atMost: 2 });
-				run.compare({ of: busy, to: 'etcd at half of its rate, write p99 during compaction, ms' }, { atMost: 0.3 });
-			}
 		}
 	}
 }

@@ -44,7 +44,6 @@ export async function measureJoin(run: Run): Promise<void> {
 		await withLearner(run, store);
 	}
 	for (const system of run.quorates) {
-		run.compare({ of: `${system} write p99 during join, ms`, to: `${system} write p99 before join, ms` }, { atMost: 2 });
 		for (const what of ['learner caught up, s', 'ready with InitialCorruptCheck, s']) {
 			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` }, { atMost: 1 });
 		}

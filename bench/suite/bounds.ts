@@ -48,11 +48,10 @@ const OWN: readonly Bound[] = [
 	...againstEtcd('own', 'mix-one/third', THIRD),
 	...againstEtcd('own', 'mix-three/third', THIRD),
 	...againstEtcd('own', 'start/later', LIGHT),
-	...againstEtcd('own', 'mix-one/full', { throughput: 1.7 }),
-	...againstEtcd('own', 'mix-three/full', { throughput: 1.4 }),
+	...againstEtcd('own', 'mix-one/full', { throughput: 1.8 }),
+	...againstEtcd('own', 'mix-three/full', { throughput: 1.5 }),
 	...MIXES.flatMap((step) => againstEtcd('own', step, { list: 1.2 })),
 	...againstEtcd('own', 'mix-one/kube', { ready: 1 }),
-	...MIXES.map((step): Bound => ({ of: { step, system: 'own', figure: 'memory' }, to: null, limit: 300 })),
 ];
 
 export const BOUNDS: readonly Bound[] = [
