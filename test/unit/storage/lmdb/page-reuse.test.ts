@@ -49,3 +49,20 @@ test('lmdb: page reuse: every page stays either used or free', (context) => {
 	const meta = readNewerMetaPage(descriptor, file);
 	assert.equal(walkPages({ descriptor, meta, wholeBytesMax: Number.POSITIVE_INFINITY, visit: () => {} }).lostPages, 0);
 });
+
+test('lmdb: page reuse: the records that survive a compaction fill more than half of their pages', (context) => {
+	const { engine } = openStore(context, 0);
+	const [records, recordBytes] = [40_000, 500];
+	engine.write((view) => {
+		for (let revision = 0; revision < records; revision++) {
+			view.put(0, keyOf(revision), Buffer.alloc(recordBytes));
+		}
+		for (let revision = 0; revision < records; revision++) {
+			if (revision % 5 !== 0) {
+				view.remove(0, keyOf(revision));
+			}
+		}
+	});
+	const share = ((records / 5) * recordBytes) / engine.sizes().usedBytes;
+	assert.ok(share > 0.5, `the records fill ${share} of the pages in use`);
+});
