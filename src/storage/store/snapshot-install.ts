@@ -2,7 +2,7 @@
  * Loads a snapshot file into a new, empty store, with one transaction per chunk. Each chunk's checksum is verified before its records are used. A
  * file that is corrupt, truncated or in another format is rejected.
  */
-import { type FileHandle, open } from 'node:fs/promises';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { ENGINE_KEY_BYTES_MAX, type Engine, type Tree, type WriteView } from '../../base/engine.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
@@ -31,10 +31,10 @@ interface Progress {
 }
 
 /** Reads exactly `size` bytes, or returns null if the file ends first. */
-async function readExactly(file: FileHandle, at: number, size: number, into: Buffer = Buffer.allocUnsafe(size)): Promise<Buffer | null> {
+function readExactly(file: number, at: number, size: number, into: Buffer = Buffer.allocUnsafe(size)): Buffer | null {
 	const bytes = into.subarray(0, size);
 	for (let filled = 0; filled < size; ) {
-		const { bytesRead } = await file.read(bytes, filled, size - filled, at + filled);
+		const bytesRead = readSync(file, bytes, filled, size - filled, at + filled);
 		if (bytesRead === 0) {
 			return null;
 		}
@@ -44,8 +44,8 @@ async function readExactly(file: FileHandle, at: number, size: number, into: Buf
 }
 
 /** Returns the next verified payload, 'end' at the trailer, or null if the file is corrupt. */
-async function nextPayload(file: FileHandle, progress: Progress): Promise<Buffer | 'end' | null> {
-	const head = await readExactly(file, progress.at, CHUNK_HEAD_BYTES);
+function nextPayload(file: number, progress: Progress): Buffer | 'end' | null {
+	const head = readExactly(file, progress.at, CHUNK_HEAD_BYTES);
 	const size = head?.readUInt32LE(0) ?? CHUNK_BYTES_MAX + 1;
 	if (head === null || size > CHUNK_BYTES_MAX) {
 		return null;
@@ -56,7 +56,7 @@ async function nextPayload(file: FileHandle, progress: Progress): Promise<Buffer
 	if (size > progress.buffer.length) {
 		progress.buffer = Buffer.allocUnsafe(size);
 	}
-	const payload = await readExactly(file, progress.at + CHUNK_HEAD_BYTES, size, progress.buffer);
+	const payload = readExactly(file, progress.at + CHUNK_HEAD_BYTES, size, progress.buffer);
 	if (payload === null || crc32(payload) !== head.readUInt32LE(4)) {
 		return null;
 	}
@@ -88,22 +88,22 @@ export async function loadSnapshot(
 	executor: Executor,
 	loaded: ChunkLoaded = async () => {},
 ): Promise<AppliedPoint | null> {
-	const file = await open(path, 'r');
+	const file = openSync(path, 'r');
 	try {
-		const { size } = await file.stat();
-		const header = decodeHeader((await readExactly(file, 0, Math.min(size, HEADER_BYTES_MAX))) ?? Buffer.alloc(0));
+		const { size } = fstatSync(file);
+		const header = decodeHeader(readExactly(file, 0, Math.min(size, HEADER_BYTES_MAX)) ?? Buffer.alloc(0));
 		const toTree = header?.trees.map((name) => trees.indexOf(name)) ?? [];
 		if (header === null || toTree.includes(-1)) {
 			return null;
 		}
 		const progress: Progress = { at: header.bytes, records: 0, payloadsCrc: 0, buffer: Buffer.allocUnsafe(CHUNK_BYTES) };
 		for (;;) {
-			const payload = await nextPayload(file, progress);
+			const payload = nextPayload(file, progress);
 			if (payload === null) {
 				return null;
 			}
 			if (payload === 'end') {
-				const trailer = await readExactly(file, progress.at, TRAILER_BYTES);
+				const trailer = readExactly(file, progress.at, TRAILER_BYTES);
 				const isWhole = trailer !== null && isTrailer(trailer, progress) && size === progress.at + TRAILER_BYTES;
 				return isWhole ? header.point : null;
 			}
@@ -113,6 +113,6 @@ export async function loadSnapshot(
 			await loaded(progress.at, size);
 		}
 	} finally {
-		await file.close();
+		closeSync(file);
 	}
 }

@@ -1,6 +1,7 @@
 /** Writes a snapshot file with all records of one consistent view. Records are collected into chunks of about 1 MiB, and one chunk is in memory. */
 
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { closeSync, openSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { type ReadView, skim, type Tree } from '../../base/engine.ts';
@@ -32,8 +33,8 @@ const NO_HOOKS: SnapshotHooks = { check: () => {}, wrote: () => true };
 export async function writeSnapshot(path: string, view: ReadView, header: SnapshotHeader, hooks: SnapshotHooks = NO_HOOKS): Promise<boolean> {
 	let isComplete = false;
 	try {
-		const file = await open(path, 'wx', 0o600);
-		isComplete = await writeChunks(file, header, new ChunkReader(view, header.trees, hooks.check), hooks).finally(() => file.close());
+		const file = openSync(path, 'wx', 0o600);
+		isComplete = await writeChunks(file, header, new ChunkReader(view, header.trees, hooks.check), hooks).finally(() => closeSync(file));
 	} finally {
 		if (!isComplete) {
 			await rm(path, { force: true });
@@ -42,23 +43,26 @@ export async function writeSnapshot(path: string, view: ReadView, header: Snapsh
 	return isComplete;
 }
 
-/** The file need not be durable. It is fsynced only to limit its dirty pages. */
-async function writeChunks(file: FileHandle, header: SnapshotHeader, chunks: ChunkReader, { wrote }: SnapshotHooks): Promise<boolean> {
-	const fsyncs = new PeriodicFsync(() => fdatasyncAsync(file.fd));
+/**
+ * The file need not be durable. It is fsynced only to limit its dirty pages. Writes are synchronous, because on busy CPUs each round trip to the
+ * thread pool waits for the kernel's scheduler twice.
+ */
+async function writeChunks(file: number, header: SnapshotHeader, chunks: ChunkReader, { wrote }: SnapshotHooks): Promise<boolean> {
+	const fsyncs = new PeriodicFsync(() => fdatasyncAsync(file));
 	try {
-		await file.writeFile(encodeHeader(header));
+		writeFileSync(file, encodeHeader(header));
 		let [bytes, payloadsCrc] = [0, 0];
 		for (let payload = chunks.next(); payload.length > 0; payload = chunks.next()) {
 			payloadsCrc = crc32(payload, payloadsCrc);
-			await file.writeFile(encodeChunkHead(payload));
-			await file.writeFile(payload);
+			writeFileSync(file, encodeChunkHead(payload));
+			writeFileSync(file, payload);
 			await fsyncs.wrote(payload.length);
 			bytes += payload.length;
 			if (!wrote(bytes)) {
 				return false;
 			}
 		}
-		await file.writeFile(encodeTrailer({ records: chunks.records, payloadsCrc }));
+		writeFileSync(file, encodeTrailer({ records: chunks.records, payloadsCrc }));
 		return true;
 	} finally {
 		await fsyncs.settle();

@@ -305,13 +305,13 @@ it('snapshot: install: a full disk changes nothing, and the same snapshot instal
 	fill(to, 10);
 	to.checkpointNow(pointAt(3, 1));
 	const kept = digest(to.engine);
-	const handle = await fs.promises.open(file);
-	const reads = t.mock.method(Object.getPrototypeOf(handle), 'read', () => Promise.reject(Object.assign(new Error('no space'), { code: 'ENOSPC' })));
-	await handle.close();
+	const writes = t.mock.method(Object.getPrototypeOf(to.engine), 'write', () => {
+		throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
+	});
 	const point = pointAt(9, 2);
 	assert.equal(await install(to, file, point), false);
 	assert.deepEqual([to.generation, digest(to.engine)], [1, kept]);
-	reads.mock.restore();
+	writes.mock.restore();
 	assert.equal(await install(to, file, point), true);
 	assert.deepEqual(digest(to.engine), digest(from.engine));
 });
