@@ -9,9 +9,13 @@ import { posix } from 'node:path';
 /** Returns an empty string if the file cannot be read. */
 type ReadText = (path: string) => string;
 
+/** The memory limit is read once per thread, so that everything derived from it is consistent. */
+let memory: number | null = null;
+
 /** Returns the container's memory limit if there is one, otherwise the machine's memory. */
 export function memoryBytes(): number {
-	return Math.min(cgroupMemoryBytes(), totalmem());
+	memory ??= Math.min(cgroupMemoryBytes(), totalmem());
+	return memory;
 }
 
 /** Returns the number of threads that can run at once. */

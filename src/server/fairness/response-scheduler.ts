@@ -11,9 +11,11 @@ import { ConnectionQueues } from './connection-queues.ts';
 /** Sends the response and returns its size in bytes. */
 export type Read = () => number;
 
+type Call = Pick<RpcCall, 'connection' | 'isOver' | 'isBackedUp' | 'fail'>;
+
 interface Deferred {
 	readonly connection: object;
-	readonly call: RpcCall;
+	readonly call: Call;
 	readonly read: Read;
 }
 
@@ -24,19 +26,19 @@ const CLOGGED_MILLISECONDS = 10;
 
 export class ResponseScheduler {
 	readonly #later: ServicePorts['later'];
-	readonly #mustWait: (call: RpcCall) => boolean;
+	readonly #mustWait: (call: Call) => boolean;
 	readonly #deferred = new ConnectionQueues<Deferred>();
 	#spent = 0;
 	#isScheduled = false;
 
 	/** A call is also deferred for as long as `mustWait` returns true for it. */
-	constructor({ later }: Pick<ServicePorts, 'later'>, mustWait: (call: RpcCall) => boolean = () => false) {
+	constructor({ later }: Pick<ServicePorts, 'later'>, mustWait: (call: Call) => boolean = () => false) {
 		this.#later = later;
 		this.#mustWait = mustWait;
 	}
 
 	/** Runs `read` now if the time slice has budget left and the client is keeping up. Otherwise defers it, and drops it if the call ends first. */
-	run(call: RpcCall, read: Read): void {
+	run(call: Call, read: Read): void {
 		if (this.#mayRun(call)) {
 			this.#read(read);
 		} else if (this.#deferred.size >= READS_DEFERRED_MAX) {
@@ -47,7 +49,7 @@ export class ResponseScheduler {
 		}
 	}
 
-	#mayRun(call: RpcCall): boolean {
+	#mayRun(call: Call): boolean {
 		return this.#spent < READ_SLICE_BYTES_MAX && !call.isBackedUp && !this.#mustWait(call);
 	}
 

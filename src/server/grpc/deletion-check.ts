@@ -7,6 +7,7 @@ import { CODES } from '../../base/error-codes.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { checkDeleteRange } from '../../state/auth/check.ts';
 import type { Identity } from '../../state/auth/identity.ts';
+import { liveBytes } from '../../state/mvcc/key-observer.ts';
 import { toKeyRange } from '../../state/mvcc/key-range.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import type { DeleteRangeOperation, Operation } from '../../state/mvcc/operations.ts';
@@ -41,8 +42,8 @@ export function whenDeletionFits(context: RangeContext, { operation, call, ident
 			let rest: DeleteRangeOperation | null = null;
 			// The store refuses a deletion without permission, and its size must not be revealed.
 			if (checkDeleteRange({ auth: context.tables.of(view), identity, view }, range) === CODES.ok.code) {
-				LATEST.scan(view, toKeyRange(range.key, range.rangeEnd), (key, { tombstone, valueBytes }) => {
-					bytes += tombstone ? 0 : DIRTY_WEIGHT * (DIRTY_BYTES_PER_KEY + key.length) + (range.prevKv ? key.length + valueBytes : 0);
+				LATEST.scan(view, toKeyRange(range.key, range.rangeEnd), (key, record) => {
+					bytes += record.tombstone ? 0 : DIRTY_WEIGHT * (DIRTY_BYTES_PER_KEY + key.length) + (range.prevKv ? liveBytes(view, key, record) : 0);
 					left -= 1;
 					rest = left > 0 ? null : { ...range, key: concatBytes([key, ZERO]) };
 					return rest === null;

@@ -61,7 +61,7 @@ export interface ServiceContext extends ServicePorts {
 }
 
 /** Fails the call with the gRPC status and text of an error code. */
-export function failWithCode(call: RpcCall, code: number): void {
+export function failWithCode(call: Pick<RpcCall, 'fail'>, code: number): void {
 	const row = codeRow(code) ?? CODES.timeout;
 	call.fail(row.grpc, row.text);
 }

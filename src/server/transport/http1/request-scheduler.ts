@@ -1,11 +1,12 @@
 /**
- * Schedules HTTP/1.1 requests. node:http emits all pipelined requests at once, but this scheduler runs only one request per connection at a time. It
- * also limits the total response bytes per time slice (one uninterrupted run of handlers), so that the thread's other work can run.
+ * Runs one HTTP/1.1 request per connection at a time, although node:http emits all pipelined requests at once. Large responses are spread over time
+ * slices, like those of gRPC.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { HTTP1_PIPELINED_MAX, READ_SLICE_BYTES_MAX } from '../../../base/limits.ts';
+import { HTTP1_PIPELINED_MAX } from '../../../base/limits.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
+import { ResponseScheduler } from '../../fairness/response-scheduler.ts';
 
 interface Exchange {
 	readonly request: IncomingMessage;
@@ -17,17 +18,14 @@ export interface Http1SchedulerPorts {
 	blame(socket: Socket): void;
 }
 
-/** The requests of one connection. The first is in progress or in `#ready`, and the others wait for it. */
+/** The requests of one connection. The first is in progress or deferred, and the others wait for it. */
 type Queue = Exchange[];
 
 export class Http1Scheduler {
 	readonly #handle: (request: IncomingMessage, response: ServerResponse) => void;
 	readonly #ports: Http1SchedulerPorts;
 	readonly #queues = new WeakMap<Socket, Queue>();
-	/** Requests at the head of their queues that wait because this time slice has used up its byte budget. */
-	#ready: Exchange[] = [];
-	#bytes = 0;
-	#isSliceEndScheduled = false;
+	readonly #responses = new ResponseScheduler(fairQueue);
 
 	constructor(handle: (request: IncomingMessage, response: ServerResponse) => void, ports: Http1SchedulerPorts) {
 		this.#handle = handle;
@@ -69,39 +67,14 @@ export class Http1Scheduler {
 		}
 	}
 
-	#begin(exchange: Exchange): void {
-		if (this.#bytes >= READ_SLICE_BYTES_MAX || this.#ready.length > 0) {
-			this.#ready.push(exchange);
-		} else {
-			this.#run(exchange);
-		}
-	}
-
-	#run({ request, response }: Exchange): void {
+	#begin({ request, response }: Exchange): void {
 		const { socket } = request;
-		if (socket.destroyed) {
-			return;
-		}
-		const before = socket.bytesWritten;
-		this.#handle(request, response);
-		this.#bytes += socket.bytesWritten - before;
-		if (this.#bytes > 0 && !this.#isSliceEndScheduled) {
-			this.#isSliceEndScheduled = true;
-			fairQueue.add(() => this.#endSlice());
-		}
-	}
-
-	#endSlice(): void {
-		this.#isSliceEndScheduled = false;
-		this.#bytes = 0;
-		const ready = this.#ready;
-		this.#ready = [];
-		let done = 0;
-		while (done < ready.length && this.#bytes < READ_SLICE_BYTES_MAX) {
-			this.#run(ready[done] as Exchange);
-			done += 1;
-		}
-		// The leftover requests stay ahead of those that arrived in the meantime.
-		this.#ready = [...ready.slice(done), ...this.#ready];
+		this.#responses.run({ connection: socket, isOver: false, isBackedUp: false, fail: () => socket.destroy() }, () => {
+			const before = socket.bytesWritten;
+			if (!socket.destroyed) {
+				this.#handle(request, response);
+			}
+			return socket.bytesWritten - before;
+		});
 	}
 }
