@@ -448,6 +448,10 @@ tuning: "off"
 # automatically. Replaces --initial-cluster.
 statefulset: ""
 
+# With --statefulset, founds the cluster from a backup in --backup-target instead of empty: latest, a backup's name, or
+# a time such as 2026-12-24T03:00:00Z. Has no effect once the cluster exists.
+restore-from: ""
+
 # Directory with the files token, ca.crt and namespace, with which --statefulset calls the Kubernetes API. If empty, the
 # pod's standard mount is used.
 service-account-dir: ""
@@ -469,6 +473,10 @@ manual-leader-hold: "10m"
 # four cores and 1 GiB of memory, otherwise single. You can also list the groups of actors that share a thread, such as
 # raft+log+peer,store,watch+api.
 placement: "auto"
+
+# The most cores for which --placement auto and the default number of API workers plan. Set it to a container's CPU
+# request if the container has no limit. 0 means all cores that the process may use. From 0 to 4096 cores.
+cores: 0
 
 # Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor.
 # 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with

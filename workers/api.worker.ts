@@ -256,7 +256,7 @@ async function openPeriodicTasks(
 	config: Config,
 	{ memberId, clusterId }: Self,
 	{ actor, workerId, logger, changes, addresseeOf }: SlowCallParts & { readonly changes: MemberChanges; readonly addresseeOf: AddressOf },
-): Promise<{ begin(): void; leave(): Promise<void>; close(): void }> {
+): Promise<{ begin(): void; leave: Reconciler['depart']; close(): void }> {
 	const isPod = config.statefulset !== '';
 	const reconciler = isPod && workerId === 0 ? await openReconciler(config, { memberId, clusterId }, { actor, logger, addresseeOf }) : null;
 	const timers: NodeJS.Timeout[] = [];
@@ -290,7 +290,7 @@ async function openPeriodicTasks(
 		timers.forEach(clearInterval);
 		reconciler?.close();
 	};
-	return { begin, leave: async () => reconciler?.leaveIfScaledDown(), close };
+	return { begin, leave: async (state) => reconciler?.depart(state), close };
 }
 
 async function openReconciler(
@@ -305,6 +305,7 @@ async function openReconciler(
 		role: () => (actor.leaderView.role === 'leader' ? 'leader' : actor.leaderView.leader === NO_MEMBER ? 'leaderless' : 'follower'),
 		membership: () => actor.reader.read((view) => ({ members: list(view), removedIds: removedIds(view) })),
 		addLearner: (url) => new Promise((done) => changes.add({ peerUrls: [url], learner: true }, done, MEMBER_IDENTITY)),
+		progress: () => new Promise((done) => changes.leader.fetchProgress(done)),
 		remove: (id) => new Promise((done) => changes.remove(id, done, MEMBER_IDENTITY)),
 		logger,
 	});

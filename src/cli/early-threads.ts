@@ -18,7 +18,7 @@ export interface EarlyThreads {
 
 export function startThreads(config: Config): EarlyThreads {
 	const { placement, watchLanes } = config;
-	const machine = { cores: cores(), memoryBytes: memoryBytes() };
+	const machine = { cores: Math.min(cores(), config.cores || Number.POSITIVE_INFINITY), memoryBytes: memoryBytes() };
 	const resolved = resolveApiWorkers(config, machine);
 	const result = makePlacement({ placement, workers: { api: resolved.apiLanes, watch: watchLanes }, machine });
 	if (!result.ok) {

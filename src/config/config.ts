@@ -32,6 +32,8 @@ const WITH_FIELD = [
 	'join-as',
 	'read-replica',
 	'statefulset',
+	'restore-from',
+	'cores',
 	'service-account-dir',
 	'enable-v2',
 	'v2-write-routing',

@@ -19,6 +19,9 @@ const CONFLICTS = [
 
 export function brokenStatefulSet(values: Values): BrokenRule | null {
 	const { statefulset, name } = values;
+	if (values['restore-from'] !== '' && (statefulset === '' || values['backup-target'] === '')) {
+		return { option: 'restore-from', rule: 'requires --statefulset and --backup-target; on a machine, use quorate import' };
+	}
 	if (statefulset === '') {
 		return null;
 	}

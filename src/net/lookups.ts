@@ -13,17 +13,20 @@ import type { Lookups } from './tls/certificate-rules.ts';
 
 type Result = readonly string[] | Error;
 /** Null requests all known results. */
-type Shared = { readonly key: string; readonly result: readonly string[] } | null;
+type Shared = { readonly key: string; readonly result: readonly string[] } | { readonly name: string; readonly address: string } | null;
 
 /** After this time, the last result is used instead of a pending lookup. The lookup continues, and its result serves the next caller. */
 const FALLBACK_MILLISECONDS = 200;
 /** How long a certificate check waits for the first lookup of a name. */
 const CHECK_MILLISECONDS = 5_000;
+/** An announced address is tried first for this long. DNS caches in Kubernetes keep a record for 30 s. */
+const ANNOUNCED_MILLISECONDS = 60_000;
 /** Beyond this number, the oldest result is dropped. */
 const RESULTS_MAX = 1_024;
 
 /** The last successful result of each query, or its last error if it has never succeeded. */
 const known = new Map<string, Result>();
+const announced = new Map<string, { readonly address: string; readonly until: number }>();
 const pending = new Map<string, { readonly done: Promise<Result>; readonly overdue: Promise<void> }>();
 
 /** The threads share their results, because an API worker may first need a peer's address during an outage, when that peer becomes the leader. */
@@ -34,7 +37,7 @@ share(null);
 
 /** The `lookup` option for a socket with `autoSelectFamily`, which requests all addresses. */
 export const lookupPeer: LookupFunction = (name, { hints = 0 }, done) => {
-	void addressesOf(name, hints).then((result) => {
+	void withAnnounced(name, addressesOf(name, hints)).then((result) => {
 		if (result instanceof Error) {
 			done(result, []);
 		} else {
@@ -43,6 +46,23 @@ export const lookupPeer: LookupFunction = (name, { hints = 0 }, done) => {
 		}
 	});
 };
+
+/** Makes all threads try `address` first for a while, because DNS caches may still return the name's former address. Repeating it has no effect. */
+export function announceAddress(name: string, address: string): void {
+	if (isIP(address) !== 0 && announced.get(name)?.address !== address && (announced.has(name) || announced.size < RESULTS_MAX)) {
+		onShared({ name, address });
+		share({ name, address });
+	}
+}
+
+async function withAnnounced(name: string, lookup: Promise<Result>): Promise<Result> {
+	const entry = announced.get(name);
+	if (entry === undefined || performance.now() >= entry.until) {
+		return lookup;
+	}
+	const result = await Promise.race([lookup, after(FALLBACK_MILLISECONDS)]);
+	return [...new Set([entry.address, ...(result === undefined || result instanceof Error ? [] : result)])];
+}
 
 export const SYSTEM_LOOKUPS: Lookups = {
 	addressesOf: (name) => orNone(addressesOf(name, 0)),
@@ -85,6 +105,10 @@ function share(message: Shared): void {
 }
 
 function onShared(message: Shared): void {
+	if (message !== null && 'name' in message) {
+		announced.set(message.name, { address: message.address, until: performance.now() + ANNOUNCED_MILLISECONDS });
+		return;
+	}
 	if (message !== null) {
 		remember(message.key, message.result);
 		return;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { mustEtcdctl } from '../support/etcdctl.ts';
-import { eventually } from '../support/eventually.ts';
+import { delay, eventually } from '../support/eventually.ts';
 import { fullTest } from '../support/full-form.ts';
 import { quorateCtl } from '../support/quorate-ctl.ts';
 import { MockStatefulSet } from '../support/statefulset.ts';
@@ -63,6 +63,22 @@ test('cluster: statefulset: scaling from three to one keeps the quorum, and the 
 	await set.scale(3);
 	await settle();
 	assert.ok(!existsSync(join(set.volume(1), 'data.removed')));
+});
+
+test('cluster: statefulset: a pod keeps serving after SIGTERM until the pod that was down is back', async () => {
+	await set.stop(0, 'SIGKILL');
+	await eventually(() => set.pod(1).client.put('kept', 'yes'), { what: 'a leader' });
+	// The leader counts a member as active for an election timeout after its last response.
+	await delay(3_000);
+	const waiting = set.logs(2, 'These pods are down or still catching up: q-0.');
+	const stopped = set.stop(2);
+	await waiting;
+	await set.pod(2).client.put('kept', 'yes');
+	set.start(0);
+	await stopped;
+	assert.equal((await set.pod(2).ended).code, 0);
+	set.start(2);
+	await settle();
 });
 
 test('cluster: statefulset: after two volumes are lost, the pods wait and print the commands that rebuild the cluster', async () => {

@@ -1,6 +1,6 @@
 /**
  * Runs members with --statefulset against a mock of the three Kubernetes calls that they make. Like the kubelet, it restarts a pod that exits.
- * `npm run prove -- helm-pods` runs the same product code against a real API server.
+ * `npm run prove -- kubernetes` runs the same product code against a real API server.
  */
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -28,14 +28,17 @@ export function updatedRecord(pods: Pods, { clusterId, members, removedIds, reco
 	return isCurrent ? null : withEntries({ ...record, [CLUSTER_ID]: clusterId }, ...removed, ...missing);
 }
 
-/** Returns the changes in the order in which to try them. A StatefulSet that is scaled to zero is only stopped, and keeps its members. */
-export function memberChanges(pods: Pods, { members, record, replicas }: LeaderView): readonly MemberChange[] {
+/**
+ * Returns the changes in the order in which to try them. A StatefulSet that is scaled to zero is only stopped, and keeps its members. A surplus member
+ * in `activeSlots` may still serve clients, and removes itself once it has stopped accepting them.
+ */
+export function memberChanges(pods: Pods, { members, record, replicas }: LeaderView, activeSlots: readonly number[] = []): readonly MemberChange[] {
 	if (replicas === 0) {
 		return [];
 	}
 	const present = podMembers(pods, members);
 	const lost = present.filter(({ member }) => isLost(record, member.id));
-	const surplus = present.filter((each) => each.ordinal >= replicas && !lost.includes(each));
+	const surplus = present.filter((each) => each.ordinal >= replicas && !lost.includes(each) && !activeSlots.includes(each.member.slot));
 	const absent = pods.names(replicas).filter((name) => !present.some(({ pod }) => pod === name));
 	return [
 		...lost.map(({ pod, member }): MemberChange => ({ kind: 'remove', pod, memberId: member.id, reason: 'volume_lost' })),

@@ -1,53 +1,52 @@
 /**
  * Keeps the membership equal to the pods of the StatefulSet while the member runs. The leader applies the changes of leader-plan.ts. A member without
- * a leader logs what the operator must do, if anything. Other members make no calls to Kubernetes until they stop.
+ * a leader logs what the operator must do, if anything. Every member exchanges its address with the others through the record.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { Config } from '../../config/config.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { announceAddress } from '../../net/lookups.ts';
 import { recoveryAdvice } from './advice.ts';
-import { type Kubernetes, KubernetesApi, KubernetesError, type StoredRecord } from './kubernetes-api.ts';
+import { Departure, type DeparturePorts } from './departure.ts';
+import { KubernetesApi, KubernetesError, type StoredRecord } from './kubernetes-api.ts';
 import { isQuorumLost, type LeaderView, type MemberChange, memberChanges, replicasNeeded, updatedRecord } from './leader-plan.ts';
 import { Pods } from './pods.ts';
-import { CLUSTER_ID, entryOf, valueIn } from './record.ts';
+import { addressesIn, CLUSTER_ID, entryOf, valueIn, withAddress } from './record.ts';
 import type { MemberIds } from './startup-plan.ts';
 import { StatusLog } from './status-log.ts';
 
 const POLL_MILLISECONDS = 2_000;
-const RETRY_MILLISECONDS = 250;
-/** How long a stopping pod tries to remove its member. The pod's grace period must be longer. */
-const LEAVE_MILLISECONDS = 30_000;
-/** The part of that time for which it tries to read the replica count. */
-const LEAVE_READ_MILLISECONDS = 10_000;
-/** The statuses with which Kubernetes responds once the service account, its role or the StatefulSet has been deleted. */
-const UNINSTALLED = [401, 403, 404];
+const FIRST_POLL_MILLISECONDS = 250;
 
-export interface ReconcilerPorts {
-	readonly kubernetes: Kubernetes;
+export interface ReconcilerPorts extends DeparturePorts {
 	readonly role: () => 'leader' | 'follower' | 'leaderless';
 	readonly membership: () => Pick<LeaderView, 'members' | 'removedIds'>;
-	/** Both changes resolve to an error code, which is 0 on success. */
+	/** Resolves to an error code, which is 0 on success. */
 	readonly addLearner: (peerUrl: string) => Promise<number>;
-	readonly remove: (memberId: string) => Promise<number>;
-	readonly logger: Logger;
 }
+
+/** `address` is the pod's IP address, or empty if it is unknown. */
+type Self = MemberIds & { readonly address: string };
 
 export function openPodReconciler(config: Config, self: MemberIds, ports: Omit<ReconcilerPorts, 'kubernetes'>): Reconciler {
 	const pods = new Pods(config);
-	return new Reconciler(pods, self, { ...ports, kubernetes: new KubernetesApi(pods, config.serviceAccountDir, process.env) });
+	return new Reconciler(
+		pods,
+		{ ...self, address: process.env['POD_IP'] ?? '' },
+		{ ...ports, kubernetes: new KubernetesApi(pods, config.serviceAccountDir, process.env) },
+	);
 }
 
 export class Reconciler {
 	readonly #pods: Pods;
-	readonly #self: MemberIds;
+	readonly #self: Self;
 	readonly #ports: ReconcilerPorts;
 	readonly #status: StatusLog;
 	#timer: NodeJS.Timeout | undefined;
 	#isClosed = false;
+	#departure: Departure | null = null;
 
-	constructor(pods: Pods, self: MemberIds, ports: ReconcilerPorts) {
+	constructor(pods: Pods, self: Self, ports: ReconcilerPorts) {
 		this.#pods = pods;
 		this.#self = self;
 		this.#ports = ports;
@@ -55,7 +54,7 @@ export class Reconciler {
 	}
 
 	begin(): void {
-		this.#schedule(RETRY_MILLISECONDS);
+		this.#schedule(FIRST_POLL_MILLISECONDS);
 	}
 
 	close(): void {
@@ -63,46 +62,14 @@ export class Reconciler {
 		clearTimeout(this.#timer);
 	}
 
-	/**
-	 * Removes this member if its pod is stopping because the StatefulSet was scaled down. The member keeps voting until then, because Kubernetes stops
-	 * all surplus pods at once and they may be a majority.
-	 */
-	async leaveIfScaledDown(): Promise<void> {
-		const { membership, remove, logger } = this.#ports;
-		const { memberId } = this.#self;
-		const isMember = (): boolean => !membership().removedIds.includes(memberId);
-		const deadline = performance.now() + LEAVE_MILLISECONDS;
-		const replicas = await this.#replicasAtShutdown();
-		if (replicas === null || replicas === 0 || this.#pods.ordinal < replicas) {
-			return;
-		}
-		logger.log('info', 'the StatefulSet was scaled down; removing this member from the cluster', { replicas });
-		while (isMember() && performance.now() < deadline) {
-			if ((await remove(memberId)) === CODES.ok.code) {
-				return;
-			}
-			await pause(RETRY_MILLISECONDS);
-		}
-		if (isMember()) {
-			logger.log('warn', 'could not remove this member before stopping; the leader will remove it if the remaining voters have a quorum');
-		}
-	}
-
-	/** Returns null if Kubernetes does not respond. Giving up at once could cost the cluster its quorum. */
-	async #replicasAtShutdown(): Promise<number | null> {
-		const deadline = performance.now() + LEAVE_READ_MILLISECONDS;
-		for (;;) {
-			const replicas = await this.#orWarn(() => this.#ports.kubernetes.readReplicas().catch(zeroIfUninstalled));
-			if (replicas !== null || performance.now() >= deadline) {
-				return replicas;
-			}
-			await pause(RETRY_MILLISECONDS);
-		}
+	depart(state: { readonly isAccepting: boolean }): Promise<void> {
+		this.#departure ??= new Departure(this.#pods, this.#self.memberId, this.#ports);
+		return this.#departure.run(state);
 	}
 
 	#schedule(milliseconds: number): void {
 		const poll = async (): Promise<void> => {
-			const hasChanged = this.#ports.role() !== 'follower' && (await this.#orWarn(() => this.#reconcile()));
+			const hasChanged = await this.#orWarn(() => this.#reconcile());
 			if (!this.#isClosed) {
 				this.#schedule(hasChanged === true ? 0 : POLL_MILLISECONDS);
 			}
@@ -113,18 +80,32 @@ export class Reconciler {
 	/** Returns true if it changed the record or the membership. */
 	async #reconcile(): Promise<boolean> {
 		const { kubernetes, role, membership } = this.#ports;
-		const [stored, replicas] = await Promise.all([kubernetes.readRecord(), kubernetes.readReplicas()]);
+		const stored = await kubernetes.readRecord();
 		if (this.#isClosed) {
 			return false;
 		}
 		const { record } = stored;
-		const { clusterId, memberId } = this.#self;
+		const { clusterId, memberId, address } = this.#self;
 		const entry = entryOf(record, this.#pods.name);
 		if (entry?.memberId === memberId && (entry.state === 'superseded' || entry.state === 'removed')) {
 			throw new FatalError('member_removed', `member ${memberId} no longer belongs to the cluster; the pod joins as a new member when it restarts`);
 		}
 		if (![clusterId, ''].includes(valueIn(record, CLUSTER_ID))) {
 			this.#status.warn('the ConfigMap names another cluster, so the membership is not managed', this.#pods.configMap);
+			return false;
+		}
+		const addresses = addressesIn(record);
+		for (const [pod, each] of addresses) {
+			announceAddress(new URL(this.#pods.peerUrlOf(pod)).hostname, each);
+		}
+		if (address !== '' && addresses.get(this.#pods.name) !== address) {
+			return stored.replace(withAddress(record, { pod: this.#pods.name, address }));
+		}
+		if (role() === 'follower') {
+			return false;
+		}
+		const replicas = await kubernetes.readReplicas();
+		if (this.#isClosed) {
 			return false;
 		}
 		const view = { ...membership(), clusterId, record, replicas };
@@ -140,8 +121,13 @@ export class Reconciler {
 		if (updated !== null) {
 			return stored.replace(updated);
 		}
+		const progress = await this.#ports.progress();
+		if (progress === null) {
+			return false;
+		}
+		const activeSlots = progress.flatMap(({ slot, isActive }) => (isActive ? slot : []));
 		// A rejected change must not block the others. For example, a running member can be removed only after a dead one.
-		for (const change of memberChanges(this.#pods, view)) {
+		for (const change of memberChanges(this.#pods, view, activeSlots)) {
 			if (!this.#isClosed && (await this.#apply(change))) {
 				return true;
 			}
@@ -185,11 +171,4 @@ export class Reconciler {
 			return null;
 		}
 	}
-}
-
-function zeroIfUninstalled(error: unknown): number {
-	if (error instanceof KubernetesError && UNINSTALLED.includes(error.status ?? 0)) {
-		return 0;
-	}
-	throw error;
 }

@@ -3,7 +3,7 @@
  * record outlives the volumes, so an empty volume is never mistaken for a new installation. See docs/internals/statefulset.md.
  */
 
-/** The keys and values of the ConfigMap. Apart from the four keys below, each key is the name of a pod. */
+/** The keys and values of the ConfigMap. Apart from the four keys below, each key is the name of a pod, or that name with ADDRESS. */
 export type ClusterRecord = Readonly<Record<string, string>>;
 
 export const CLUSTER_ID = 'cluster-id';
@@ -14,6 +14,7 @@ export const RESTORE_FROM = 'restore-from';
 /** The IDs of all superseded members, which outlast the entries of their pods. */
 const SUPERSEDED_IDS = 'superseded-ids';
 const SUPERSEDED_IDS_MAX = 200;
+const ADDRESS = '.address';
 /** A pod's value while it waits for the cluster to be founded. */
 export const EMPTY = 'empty';
 
@@ -69,6 +70,15 @@ function supersededIds(record: ClusterRecord): readonly string[] {
 
 export function withEntries(record: ClusterRecord, ...entries: readonly PodEntry[]): ClusterRecord {
 	return { ...record, ...Object.fromEntries(entries.map(({ pod, state, memberId }) => [pod, `${state} ${memberId}`])) };
+}
+
+/** Returns the IP address that each pod has announced. */
+export function addressesIn(record: ClusterRecord): ReadonlyMap<string, string> {
+	return new Map(Object.entries(record).flatMap(([key, address]) => (key.endsWith(ADDRESS) ? [[key.slice(0, -ADDRESS.length), address]] : [])));
+}
+
+export function withAddress(record: ClusterRecord, { pod, address }: { readonly pod: string; readonly address: string }): ClusterRecord {
+	return { ...record, [pod + ADDRESS]: address };
 }
 
 export function withoutKey(record: ClusterRecord, key: string): ClusterRecord {

@@ -156,7 +156,7 @@ class Preparation {
 				return;
 			case 'found':
 			case 'restore':
-				return this.#found(step.kind === 'restore' ? step.from : null, stored);
+				return this.#found(step.kind === 'restore' ? step.from : this.#config.restoreFrom || null, stored);
 			case 'join':
 				return this.#join(step, stored);
 			default:

@@ -8,6 +8,12 @@ export const STATEFULSET_OPTIONS = {
 		default: '',
 		help: 'Name of the Kubernetes StatefulSet to which this pod belongs. The pods then found the cluster, join it and leave it automatically. Replaces --initial-cluster.',
 	},
+	'restore-from': {
+		group: 'quorate',
+		type: 'text',
+		default: '',
+		help: "With --statefulset, founds the cluster from a backup in --backup-target instead of empty: latest, a backup's name, or a time such as 2026-12-24T03:00:00Z. Has no effect once the cluster exists.",
+	},
 	'service-account-dir': {
 		group: 'quorate',
 		type: 'text',

@@ -234,6 +234,15 @@ export const OPTIONS = {
 		default: 'auto',
 		help: "How the member's components (actors) are assigned to threads. own: one thread per actor. single: one thread for all. main: all on the process's main thread, which starts fastest and is meant for tests. auto: own if there are at least four cores and 1 GiB of memory, otherwise single. You can also list the groups of actors that share a thread, such as raft+log+peer,store,watch+api.",
 	},
+	cores: {
+		group: 'quorate',
+		type: 'integer',
+		unit: 'cores',
+		min: 0,
+		max: 4_096,
+		default: 0,
+		help: "The most cores for which --placement auto and the default number of API workers plan. Set it to a container's CPU request if the container has no limit. 0 means all cores that the process may use.",
+	},
 	'api-lanes': {
 		group: 'quorate',
 		type: 'integer',

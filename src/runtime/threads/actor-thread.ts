@@ -50,7 +50,7 @@ export interface OpenedActor {
 	readonly accept: (() => Promise<void>) | null;
 	readonly stopAccepting: (() => void) | null;
 	/** See the `leave` request in control.ts. */
-	readonly leave?: () => Promise<void>;
+	readonly leave?: (state: { readonly isAccepting: boolean }) => Promise<void>;
 	/** The metrics of the actor and its adapters. Called between iterations. */
 	readonly metrics?: () => readonly Metric[];
 	/** Resolves when all resources of the actor's adapters are closed. */
@@ -134,7 +134,7 @@ class ActorThread {
 				this.#opened.get(addressKey(request.address))?.stopAccepting?.();
 				return null;
 			case 'leave':
-				await this.#opened.get(addressKey(request.address))?.leave?.();
+				await this.#opened.get(addressKey(request.address))?.leave?.(request);
 				return null;
 			case 'drain':
 				return new Promise((done) => this.#host.drain(request.address, () => done(null)));

@@ -52,8 +52,8 @@ export type ControlRequest =
 	/** Starts listening for clients. */
 	| { readonly kind: 'accept'; readonly address: Address }
 	| { readonly kind: 'stop_accepting'; readonly address: Address }
-	/** Removes the member from its cluster, if its pod is stopping because the StatefulSet was scaled down. */
-	| { readonly kind: 'leave'; readonly address: Address }
+	/** Completes once the pod of a StatefulSet may stop (admin/statefulset/departure.ts). */
+	| { readonly kind: 'leave'; readonly address: Address; readonly isAccepting: boolean }
 	| { readonly kind: 'drain'; readonly address: Address }
 	| { readonly kind: 'close'; readonly address: Address }
 	| { readonly kind: 'measure' }

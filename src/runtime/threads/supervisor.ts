@@ -55,8 +55,6 @@ const DRAIN_MILLISECONDS = 1_500;
 const THREAD_EXIT_MILLISECONDS = 500;
 /** A shutdown step that takes longer than this is considered hung. The store's final checkpoint can take seconds on a busy disk. */
 const STEP_MILLISECONDS_MAX = 8_000;
-/** A backstop. The attempt to leave the cluster has its own, shorter deadline (admin/statefulset/reconciler.ts). */
-const LEAVE_MILLISECONDS = 45_000;
 /** If a thread is stuck in the kernel and cannot be terminated, the process is killed after this long. */
 const KILL_AFTER_MILLISECONDS = 1_000;
 const KEY_BYTES = 32;
@@ -114,10 +112,10 @@ export class Supervisor {
 		}
 		this.#stopping = true;
 		if (this.#options.config.statefulset !== '') {
-			await withTimeout(
-				LEAVE_MILLISECONDS,
-				this.#each('api', (address) => ({ kind: 'leave', address })),
-			);
+			// These steps have no timeout, because the kubelet kills the process at the end of the pod's grace period.
+			await this.#each('api', (address) => ({ kind: 'leave', address, isAccepting: true }));
+			await this.#each('api', (address) => ({ kind: 'stop_accepting', address }));
+			await this.#each('api', (address) => ({ kind: 'leave', address, isAccepting: false }));
 		}
 		const watchdog = setTimeout(() => this.#end('stop_timed_out', 'the actors did not stop in time'), STEP_MILLISECONDS_MAX);
 		await this.#each('api', (address) => ({ kind: 'stop_accepting', address }));

@@ -46,13 +46,13 @@ type Added = ((code: number, id: string) => void) & Pick<ProposalDone, 'clientCa
 export class MemberChanges {
 	readonly #options: MemberChangeOptions;
 	readonly #ports: MemberChangePorts;
-	readonly #leader: LeaderAccess;
+	readonly leader: LeaderAccess;
 	readonly #tables = new AuthTableCache();
 
 	constructor(options: MemberChangeOptions, ports: MemberChangePorts) {
 		this.#options = options;
 		this.#ports = ports;
-		this.#leader = new LeaderAccess(ports);
+		this.leader = new LeaderAccess(ports);
 	}
 
 	/** `done` receives the result code and the new member's ID. While auth is enabled, `identity` must have the root role. */
@@ -126,14 +126,14 @@ export class MemberChanges {
 			if (slot === undefined) {
 				propose();
 			} else {
-				this.#leader.moveAwayFrom(slot, propose);
+				this.leader.moveAwayFrom(slot, propose);
 			}
 		};
 		if (check === null) {
 			proceed();
 			return;
 		}
-		this.#leader.fetchProgress((progress) => {
+		this.leader.fetchProgress((progress) => {
 			const code = progress === null ? CODES.unhealthy.code : check({ members: worker.reader.read(list), progress });
 			if (code === CODES.ok.code) {
 				proceed();

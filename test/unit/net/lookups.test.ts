@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { SYSTEM_LOOKUPS } from '../../../src/net/lookups.ts';
+import { announceAddress, lookupPeer, SYSTEM_LOOKUPS } from '../../../src/net/lookups.ts';
 import { fetchText } from '../../../src/net/peers/http-client.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -65,4 +65,24 @@ test('lookups: callers share a slow lookup, and its result serves later callers'
 	assert.equal(resolver.calls.length, 2);
 	resolvesTo('192.0.2.2')(resolver.calls[1] as Done);
 	await eventually(async () => (await SYSTEM_LOOKUPS.addressesOf('slow.test'))[0] === '192.0.2.2', { what: 'the new address' });
+});
+
+function addressesForDial(name: string): Promise<readonly string[]> {
+	return new Promise((done) => lookupPeer(name, {}, (_, addresses) => done(addresses.map(({ address }) => address))));
+}
+
+test('lookups: an announced address is dialed before the one from DNS, but only for a minute', LIMIT, async (t) => {
+	mockResolver(t, resolvesTo('192.0.2.1'));
+	announceAddress('cached.test', '192.0.2.2');
+	assert.deepEqual(await addressesForDial('cached.test'), ['192.0.2.2', '192.0.2.1']);
+	const later = performance.now() + 60_000;
+	t.mock.method(performance, 'now', () => later);
+	announceAddress('cached.test', '192.0.2.2');
+	assert.deepEqual(await addressesForDial('cached.test'), ['192.0.2.1']);
+});
+
+test('lookups: an announced address is dialed although the first lookup of its name hangs', LIMIT, async (t) => {
+	mockResolver(t, hangs);
+	announceAddress('new.test', '2001:db8::2');
+	assert.deepEqual(await addressesForDial('new.test'), ['2001:db8::2']);
 });

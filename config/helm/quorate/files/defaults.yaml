@@ -52,6 +52,8 @@ backup:
   keepDays: 14
   # The interval of the log archive for point-in-time recovery, such as 10s. "0" disables the archive.
   logInterval: "0"
+  # Founds a new release from a backup in the target: latest, a backup's name, or a time. An existing cluster ignores it.
+  restoreFrom: ""
   # A Secret whose key `key` has the output of age-keygen. Empty disables encryption.
   encryptionSecret: ""
   s3:
@@ -94,12 +96,13 @@ priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 
+# Without a CPU limit, the number of threads follows the CPU request.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 1Gi }
 
-# A member that is scaled away uses this time to leave the cluster.
-terminationGracePeriodSeconds: 60
+# A pod normally stops within seconds. While the quorum needs its member, it keeps running for at most this long.
+terminationGracePeriodSeconds: 86400
 
 # A pod that waits for a quorum or for a recovery does not listen, so the startup probe allows 24 hours.
 startupProbe: { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 43200 }

@@ -49,6 +49,9 @@
 {{- if $backup.s3.credentialsSecret }}
 - --backup-s3-credentials-file=/etc/quorate/s3/credentials
 {{- end }}
+{{- with $backup.restoreFrom }}
+- {{ printf "--restore-from=%s" . | quote }}
+{{- end }}
 {{- if $backup.encryptionSecret }}
 - --backup-key-file=/etc/quorate/backup/key
 {{- end }}

@@ -15,6 +15,9 @@
   {{- if and .target (not (and .s3.endpoint .s3.region)) -}}
     {{- fail "backup.target is set, so backup.s3.endpoint and backup.s3.region are required" -}}
   {{- end -}}
+  {{- if and .restoreFrom (not .target) -}}
+    {{- fail "backup.restoreFrom is set, so backup.target is required" -}}
+  {{- end -}}
   {{- if and .s3.credentialsSecret (hasSuffix "-identity" .s3.auth) -}}
     {{- fail (printf "backup.s3.auth is %s, so backup.s3.credentialsSecret must be empty" .s3.auth) -}}
   {{- end -}}
@@ -62,6 +65,15 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.fullname" .) -}}
   {{- if not (has $peerUrl ((first .spec.template.spec.containers).args | default list)) -}}
     {{- fail "tls.enabled and clusterDomain cannot change after the installation: install a new release, and copy the data" -}}
+  {{- end -}}
+  {{- /* A chart up to 0.4.0 sets no POD_IP. Its pods stop although the quorum needs them, so this check must protect it. */ -}}
+  {{- $isOld := not (contains "POD_IP" (toJson .spec.template)) -}}
+  {{- $ready := int (.status).readyReplicas -}}
+  {{- if and $isOld (gt (mul 2 $ready) (int .spec.replicas)) (lt $ready (int .spec.replicas)) -}}
+    {{- fail (printf "only %d of %d pods are ready, and the upgrade from chart 0.4.0 or earlier would stop another: repair or delete the unready pods first" $ready (int .spec.replicas)) -}}
+  {{- end -}}
+  {{- if and $isOld (gt (int .spec.replicas) 0) (ne (int $.Values.replicaCount) (int .spec.replicas)) -}}
+    {{- fail (printf "replicaCount is %d, but must stay %d during the upgrade from chart 0.4.0 or earlier: scale in a second upgrade" (int $.Values.replicaCount) (int .spec.replicas)) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -9,6 +9,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  ipFamilyPolicy: PreferDualStack
   selector:
     {{- include "quorate.selector" . | nindent 4 }}
   ports:

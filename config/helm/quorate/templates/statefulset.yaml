@@ -63,6 +63,13 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            {{- if not ((.Values.resources).limits).cpu }}
+            # Kubernetes rounds the request up to whole cores.
+            - name: QUORATE_CORES
+              valueFrom: { resourceFieldRef: { resource: requests.cpu, divisor: "1" } }
+            {{- end }}
             # These variables configure `quorate ctl` under `kubectl exec`.
             - { name: ETCDCTL_ENDPOINTS, value: "{{ $scheme }}://$(POD_NAME).{{ $domain }}:2379" }
             {{- if $tls.enabled }}
@@ -80,6 +87,10 @@ spec:
           {{- range $probe, $path := dict "startupProbe" "/livez" "livenessProbe" "/livez" "readinessProbe" "/readyz" }}
           {{ $probe }}:
             httpGet: { path: {{ $path }}, port: metrics }
+            {{- if ne $probe "readinessProbe" }}
+            # A member that hangs is killed without the pod's long grace period.
+            terminationGracePeriodSeconds: 60
+            {{- end }}
             {{- get $.Values $probe | toYaml | nindent 12 }}
           {{- end }}
           resources:

@@ -5,6 +5,7 @@ import { isQuorumLost, memberChanges, updatedRecord } from '../../../../src/admi
 import { Pods } from '../../../../src/admin/statefulset/pods.ts';
 import { type ClusterRecord, supersedeOthers } from '../../../../src/admin/statefulset/record.ts';
 import { planWhenEmpty, planWithData } from '../../../../src/admin/statefulset/startup-plan.ts';
+import { planStop } from '../../../../src/admin/statefulset/stop-plan.ts';
 import type { Slot } from '../../../../src/base/brand.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 
@@ -102,5 +103,34 @@ for (const [flag, line] of [
 		const flags = ['--statefulset=q', '--name=q-0', `--initial-advertise-peer-urls=${urlOf(0)}`, flag];
 		const loaded = loadConfig(flags, {}, () => ({ ok: false, problem: 'unused' }));
 		assert.ok(loaded.kind === 'error' && loaded.line.includes(line), JSON.stringify(loaded));
+	});
+}
+
+test('statefulset: leader: a surplus member that still responds is left to remove itself', () => {
+	assert.deepEqual(memberChanges(pod(0), { ...LEADING, replicas: 1 }, [1, 2]), [
+		{ kind: 'remove', pod: 'q-2', memberId: 'a2', reason: 'scaled_down' },
+	]);
+});
+
+const FIVE = [...MEMBERS, member(3, 'a3'), member(4, 'a4')];
+/** `matches` has each member's log index, or 0 if it is down. The first member is the leader. */
+const STOPS = [
+	['all others are up', { ordinal: 2, members: MEMBERS, matches: [100, 100, 100], replicas: 3 }, 'stop'],
+	['another is down', { ordinal: 2, members: MEMBERS, matches: [100, 0, 100], replicas: 3 }, 'wait'],
+	['another is far behind', { ordinal: 2, members: MEMBERS, matches: [100, 10, 100], replicas: 3 }, 'wait'],
+	['another is a learner', { ordinal: 1, members: MEMBERS.with(2, member(2, 'a2', { learner: true })), matches: [9, 9, 9], replicas: 3 }, 'wait'],
+	['it is a learner', { ordinal: 2, members: MEMBERS.with(2, member(2, 'a2', { learner: true })), matches: [9, 0, 9], replicas: 3 }, 'stop'],
+	['one of five is down', { ordinal: 4, members: FIVE, matches: [9, 0, 9, 9, 9], replicas: 5 }, 'stop'],
+	['two of five are down', { ordinal: 4, members: FIVE, matches: [9, 0, 0, 9, 9], replicas: 5 }, 'wait'],
+	['surplus pods are still members', { ordinal: 0, members: MEMBERS, matches: [9, 9, 9], replicas: 1 }, 'wait'],
+	['it is surplus', { ordinal: 2, members: MEMBERS, matches: [9, 9, 9], replicas: 1 }, 'leave'],
+	['it is the only pod', { ordinal: 0, members: MEMBERS.slice(0, 1), matches: [9], replicas: 1 }, 'stop'],
+	['the set is scaled to zero', { ordinal: 2, members: MEMBERS, matches: [9, 0, 9], replicas: 0 }, 'stop'],
+] as const;
+
+for (const [situation, { ordinal, members, matches, replicas }, expected] of STOPS) {
+	test(`statefulset: SIGTERM: if ${situation}, the pod's step is to ${expected}`, () => {
+		const progress = matches.map((match, i) => ({ slot: i + 1, match, isActive: match > 0 }));
+		assert.equal(planStop(pod(ordinal), { members, progress, replicas }).kind, expected);
 	});
 }
