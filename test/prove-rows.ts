@@ -338,7 +338,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 			{ program: 'protoc', arguments: ['--version'], package: 'protobuf-compiler' },
 		],
 	},
-	kubernetes: {
+	'kubernetes-api': {
 		shows:
 			'the Kubernetes API server creates, lists and watches 5,000 objects while each of three members is killed: no object is lost, and no event is duplicated',
 		files: ['test/proofs/kubernetes.test.ts'],

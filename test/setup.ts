@@ -40,6 +40,7 @@ export const GO: NeededProgram = { program: 'go', arguments: ['version'], packag
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };
 const KUBERNETES: CondaPackage = { name: 'kubernetes-server', version: '1.34.3', program: 'kube-apiserver', tests: 'the Kubernetes test' };
 const KUBECTL: CondaPackage = { name: 'kubernetes-client', version: '1.34.3', program: 'kubectl', tests: 'the tests that run kubectl' };
+const COREDNS: CondaPackage = { name: 'coredns', version: '1.8.4', program: 'coredns', tests: 'the tests on Kubernetes nodes' };
 const HELM: CondaPackage = { name: 'kubernetes-helm', version: '4.2.0', program: 'helm', tests: 'the tests of the Helm chart' };
 
 /** System services that the packages start when they are installed. */
@@ -93,6 +94,11 @@ export function installKubectl(): string {
 /** Returns the program's path, like installBucketServer. */
 export function installHelm(): string {
 	return installFromConda(HELM);
+}
+
+/** Returns the program's path, like installBucketServer. */
+export function installCoreDns(): string {
+	return installFromConda(COREDNS);
 }
 
 function installFromConda({ name, version, program, tests }: CondaPackage): string {

@@ -13,7 +13,6 @@ import { makeTempDirectory } from '../support/cleanup.ts';
 import { run } from '../support/run.ts';
 import { CHART, ControlPlane } from './control-plane.ts';
 import { isolate } from './network.ts';
-import type { Container, DataObject } from './objects.ts';
 
 isolate();
 
@@ -45,13 +44,13 @@ async function render(kind: string, args: readonly string[]) {
 }
 
 /** Installs or upgrades the release of a namespace, and returns its Secrets. */
-async function upgrade(namespace: string, ...args: readonly string[]): Promise<Readonly<Record<string, DataObject['data']>>> {
+async function upgrade(namespace: string, ...args: readonly string[]): Promise<Readonly<Record<string, Record<string, string>>>> {
 	await plane.run('helm', ['upgrade', '--install', 'quorate', CHART, '--namespace', namespace, '--create-namespace', ...args]);
-	const read = async (name: string) => (await plane.call<DataObject>('GET', `/api/v1/namespaces/${namespace}/secrets/quorate-${name}`)).data;
+	const read = async (name: string) => (await plane.call('GET', `/api/v1/namespaces/${namespace}/secrets/quorate-${name}`)).data;
 	return { ca: await read('ca'), member: await read('member-tls'), client: await read('client-tls') };
 }
 
-function certificateOf(data: DataObject['data']): X509Certificate {
+function certificateOf(data: Record<string, string>): X509Certificate {
 	return new X509Certificate(Buffer.from(data?.['tls.crt'] ?? '', 'base64'));
 }
 
@@ -70,7 +69,7 @@ for (const example of EXAMPLES) {
 	});
 
 	test(`helm: ${example}: the container's arguments are valid options`, async () => {
-		const [{ args }]: [Container] = (await render('StatefulSet', values)).spec.template.spec.containers;
+		const [{ args }] = (await render('StatefulSet', values)).spec.template.spec.containers;
 		const expanded = args.map((arg) => arg.replace('$(POD_NAME)', 'quorate-0'));
 		const loaded = loadConfig(expanded, {}, () => ({ ok: false, problem: 'no file is read' }));
 		assert.deepEqual(loaded.kind === 'serve' ? loaded.warnings : loaded, []);
@@ -158,6 +157,6 @@ for (const isServerSide of [true, false]) {
 		await plane.call('PUT', path, { ...(await plane.call<object>('GET', path)), data: { key: 'value' } });
 		await upgrade(namespace, `--server-side=${isServerSide}`, '--set', 'replicaCount=5');
 		await plane.run('helm', ['rollback', 'quorate', '--namespace', namespace]);
-		assert.deepEqual((await plane.call<DataObject>('GET', path)).data, { key: 'value' });
+		assert.deepEqual((await plane.call('GET', path)).data, { key: 'value' });
 	});
 }

@@ -41,17 +41,9 @@ export const PACKAGE_ROWS = {
 		files: ['test/helm/chart.test.ts', 'test/helm/values.test.ts'],
 		environment: {},
 	},
-	'helm-pods': {
-		shows:
-			"the chart's pods run from the image under a real StatefulSet controller and under load: scaling, restarts and lost volumes lose no acknowledged write; without a quorum the pods wait for the documented recovery",
-		files: ['test/helm/pods.test.ts'],
-		environment: {},
-		inBothPlacements: true,
-	},
-	'drop-in': {
-		shows:
-			"the drop-in image runs kubeadm's static pod and etcd-operator's command line under a real API server, also on etcd's data; the procedures of docs/how-to/kubeadm.md work",
-		files: ['test/packages/drop-in/drop-in.test.ts'],
+	kubernetes: {
+		shows: "the manual's procedures for the chart and for kubeadm work on kubeadm clusters with real kubelets, and lose no acknowledged write",
+		files: ['test/kubernetes/*.test.ts'],
 		environment: {},
 		programs: [GO],
 	},

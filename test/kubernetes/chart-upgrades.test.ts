@@ -1,0 +1,93 @@
+/** Upgrades, rollbacks and restarts of the chart keep the quorum. */
+import assert from 'node:assert/strict';
+import { Cluster, inSteps, programs, until } from './cluster.ts';
+import { PLACEMENT, printed, Release, UPGRADE } from './release.ts';
+
+const [TO_NEW = '', BACK = ''] = printed('helm rollback').split('\n');
+const cluster = new Cluster();
+const release = new Release(cluster);
+
+/** The pod stays down until it is deleted. */
+async function breakFirstPod(): Promise<void> {
+	await cluster.shell('kubectl set image pod/quorate-0 quorate=localhost/missing');
+	await until('quorate-0 to be down', async () => {
+		const [{ state }] = (await cluster.get('pod quorate-0')).status.containerStatuses;
+		return state.running === undefined && (await cluster.get('statefulset quorate')).status.readyReplicas === 2;
+	});
+}
+
+/** Runs the command while quorate-0 is down, and deletes that pod once quorate-2 has refused to stop. */
+async function runWithBrokenPod(command: string, progress: () => Promise<unknown>): Promise<void> {
+	await breakFirstPod();
+	await cluster.shell(command);
+	assert.match(await release.logged('quorate-2', 'keeps running after SIGTERM'), /quorate-0/);
+	for (let i = 0; i < 10; i++) {
+		await progress();
+	}
+	await cluster.shell('kubectl delete pod quorate-0');
+}
+
+async function imagesOfPods(): Promise<readonly string[]> {
+	return [...new Set<string>((await release.pods()).map(({ spec }) => spec.containers[0].image))];
+}
+
+inSteps('chart upgrades', cluster, (step) => {
+	const keepsQuorum = (title: string, action: Parameters<Release['whileWriting']>[1], members = 3): void =>
+		step(title, async () => {
+			const run = (): Promise<void> => release.whileWriting(title, action, { members });
+			assert.equal(await release.countOutages(run), 0);
+		});
+
+	step('the release c930bd53 is installed', async () => {
+		await release.createCluster([...programs.images.quorate, ...programs.images.released]);
+		await cluster.shell(`helm install quorate ${programs.releasedChart} --wait ${PLACEMENT}`);
+	});
+
+	step('as a control, a restart of that release loses the quorum while a pod is down', async () => {
+		await breakFirstPod();
+		const restart = () => cluster.shell('kubectl delete pod quorate-2; kubectl wait pod quorate-2 --for create --for condition=Ready --timeout 3m');
+		assert.notEqual(await release.countOutages(restart), 0);
+	});
+
+	step('its upgrade is refused while a pod is down, and together with scaling', async () => {
+		await until('two ready pods', async () => (await cluster.get('statefulset quorate')).status.readyReplicas === 2);
+		await assert.rejects(cluster.shell(TO_NEW), /only 2 of 3 pods are ready/);
+		await cluster.shell('kubectl delete pod quorate-0');
+		await release.settle();
+		await assert.rejects(cluster.shell(`${TO_NEW} --set replicaCount=1`), /scale in a second upgrade/);
+	});
+
+	keepsQuorum('from c930bd53 to this release', () => cluster.shell(TO_NEW));
+	step('the pods run the new image', async () => assert.notDeepEqual(await imagesOfPods(), ['quorate:0.2.0']));
+	keepsQuorum('back to c930bd53 while a pod is down', (progress) => runWithBrokenPod(BACK, progress));
+	step('the pods run the old image', async () => assert.deepEqual(await imagesOfPods(), ['quorate:0.2.0']));
+	keepsQuorum('to this release again', () => cluster.shell(TO_NEW));
+	keepsQuorum('an upgrade while a pod is down', (progress) => runWithBrokenPod(`${UPGRADE} --set podAnnotations.change=a`, progress));
+	keepsQuorum('scaling up during a restart', () => cluster.shell(printed('kubectl rollout restart')), 5);
+	keepsQuorum('scaling down with a changed template', () => cluster.shell(`${UPGRADE} --set replicaCount=3,podAnnotations.change=b`));
+
+	step('one member remains of three, and grows again, each with a changed template', async () => {
+		// A single member is unavailable while it restarts, so these writes may wait.
+		const scale = (members: number): Promise<void> =>
+			release.whileWriting(
+				`to ${members} with a changed template`,
+				() => cluster.shell(`${UPGRADE} --set replicaCount=${members},podAnnotations.change=c${members}`),
+				{
+					members,
+					timeoutSeconds: 120,
+				},
+			);
+		await scale(1);
+		await scale(3);
+	});
+
+	step('the data survives scaling to zero, and a new installation', async () => {
+		await cluster.shell('kubectl scale statefulset quorate --replicas 0');
+		await release.settle(0);
+		await cluster.shell('kubectl scale statefulset quorate --replicas 3');
+		await release.assertComplete();
+		await cluster.shell('helm uninstall quorate; kubectl wait pods --all --for delete --timeout 2m');
+		await cluster.shell(`helm install quorate config/helm/quorate ${PLACEMENT}`);
+		await release.assertComplete();
+	});
+});
