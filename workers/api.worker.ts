@@ -4,11 +4,11 @@ import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { ApiActor } from '../src/actors/api/api-actor.ts';
 import type { ApiActorOptions, ApiActorPorts } from '../src/actors/api/options.ts';
-import type { BackupManager } from '../src/admin/backups/schedule/manager.ts';
+import type { BackupManager } from '../src/services/backups/schedule/manager.ts';
 import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
-import { Migrations } from '../src/admin/migration/control.ts';
-import type { Reconciler } from '../src/admin/statefulset/reconciler.ts';
-import type { MemberIds } from '../src/admin/statefulset/startup-plan.ts';
+import { Migrations } from '../src/services/migration/control.ts';
+import type { Reconciler } from '../src/services/statefulset/reconciler.ts';
+import type { MemberIds } from '../src/services/statefulset/startup-plan.ts';
 import { NO_MEMBER, toSlot } from '../src/base/brand.ts';
 import { ticksOf } from '../src/base/duration.ts';
 import { hashTimeoutMilliseconds, WORKER_BYTES_MAX } from '../src/base/limits.ts';
@@ -298,7 +298,7 @@ async function openReconciler(
 	self: MemberIds,
 	{ actor, logger, addresseeOf }: { readonly actor: ApiActor; readonly logger: Logger; readonly addresseeOf: AddressOf },
 ): Promise<Reconciler> {
-	const { openPodReconciler } = await import('../src/admin/statefulset/reconciler.ts');
+	const { openPodReconciler } = await import('../src/services/statefulset/reconciler.ts');
 	// --max-learners does not apply, because the learner of a pod that cannot be scheduled would block all other pods.
 	const changes = openChanges({ ...config, maxLearners: Number.MAX_SAFE_INTEGER }, actor, addresseeOf);
 	return openPodReconciler(config, self, {
@@ -411,7 +411,7 @@ async function openBackups(
 	if (config.backups === null || workerId !== 0) {
 		return null;
 	}
-	const { BackupManager } = await import('../src/admin/backups/schedule/manager.ts');
+	const { BackupManager } = await import('../src/services/backups/schedule/manager.ts');
 	const members = () => actor.reader.read(list);
 	const options = { settings: config.backups, selfId: self.memberId, clusterId: self.clusterId, dataDirectory: config.dataDir };
 	return new BackupManager(options, {
@@ -439,7 +439,7 @@ async function openBackupRoutes(
 	if (settings === null) {
 		return [];
 	}
-	const { storedBackups } = await import('../src/admin/backups/schedule/manager.ts');
+	const { storedBackups } = await import('../src/services/backups/schedule/manager.ts');
 	const query = workers.query('backups', (wants: boolean) => backupManager?.fetchState(wants) ?? null, REQUEST_MILLISECONDS);
 	const fetchState = async (wants: boolean) => (await query(wants)).find((state) => state !== null) ?? null;
 	return backupRoutes({ ...storedBackups({ settings, dataDirectory: dataDir }), fetchState }, actor);

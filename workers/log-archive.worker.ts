@@ -4,19 +4,19 @@
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import type { ArchiveTask } from '../src/admin/backups/pitr/task.ts';
+import type { ArchiveTask } from '../src/services/backups/pitr/task.ts';
 
 /** How often the WAL is polled for new entries. This determines how precisely a restore can match a given time. */
 const POLL_MILLISECONDS = 100;
 
 export default async function run(task: ArchiveTask): Promise<void> {
-	const { LogArchive } = await import('../src/admin/backups/pitr/log-archive.ts');
-	const { createTarget } = await import('../src/admin/backups/targets/open.ts');
+	const { LogArchive } = await import('../src/services/backups/pitr/log-archive.ts');
+	const { createTarget } = await import('../src/services/backups/targets/open.ts');
 	const { openJsonLogger } = await import('../src/runtime/logging/json-logger.ts');
-	const { readRestoreMarker } = await import('../src/admin/backups/restores/marker.ts');
-	const { openLogStatusChannel } = await import('../src/admin/backups/schedule/log-health.ts');
-	const { readRestores } = await import('../src/admin/backups/restores/records.ts');
-	const { SYSTEM_CLOCKS } = await import('../src/admin/backups/clock.ts');
+	const { readRestoreMarker } = await import('../src/services/backups/restores/marker.ts');
+	const { openLogStatusChannel } = await import('../src/services/backups/schedule/log-health.ts');
+	const { readRestores } = await import('../src/services/backups/restores/records.ts');
+	const { SYSTEM_CLOCKS } = await import('../src/services/backups/clock.ts');
 	const { port, beatMilliseconds } = task;
 	const { target, raw } = createTarget(task.targetSettings);
 	const logger = openJsonLogger(task.logLevel, 'moments', task.logging);

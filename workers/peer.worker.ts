@@ -1,7 +1,7 @@
 /** Entry point of the peer actor: the peer port and the connections to the other members, built on undici and node:http. */
 import { join } from 'node:path';
 import { PeerActor } from '../src/actors/peer/peer-actor.ts';
-import { KeyFiles } from '../src/admin/migration/key-files.ts';
+import { KeyFiles } from '../src/services/migration/key-files.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { SeededRandom } from '../src/base/random.ts';
 import { ETCD_API_VERSION } from '../src/base/version.ts';

@@ -1,6 +1,6 @@
 /** Spawns a Node process that exits when this one does. This file must also run on old Node versions. */
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
-import { LAUNCHER_FD, LAUNCHER_VARIABLE } from './launcher-pipe.ts';
+import { LAUNCHER_FD, LAUNCHER_VARIABLE } from '../runtime/process/launcher-pipe.ts';
 
 export interface ChildOptions {
 	/** Path of the Node binary. */

@@ -8,9 +8,9 @@ import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { startChild } from './child.ts';
-import { boundNaturalExit } from './exit.ts';
+import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { endProcess } from './fatal-exit.ts';
-import { findNode } from './pinned-node.ts';
+import { findNode } from '../runtime/process/pinned-node.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 const SECURED = 'secured';

@@ -8,7 +8,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string,
 	['import', async () => (await import('./import.ts')).runImport],
 	['pki', async () => (await import('./pki.ts')).runPki],
 	['recover', async () => (await import('./recover.ts')).runRecover],
-	['test-cluster', async () => (await import('./testing/command.ts')).runTestCluster],
+	['test-cluster', async () => (await import('./test-cluster.ts')).runTestCluster],
 	['upgrade', runCtl],
 ]);
 

@@ -14,7 +14,7 @@ import { runCommand } from './commands.ts';
 import { endWithCode } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
-import { takeTestPipe } from './test-variable.ts';
+import { takeTestPipe } from '../runtime/process/test-variable.ts';
 
 /** True if a join option is set, or if the member originally joined with a token. */
 function mayJoin({ config, settings }: Configured): boolean {

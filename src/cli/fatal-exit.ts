@@ -2,7 +2,7 @@
 
 import { EXIT_CODES, type FatalReason } from '../base/exit-codes.ts';
 import { writeFatal } from '../runtime/logging/non-blocking.ts';
-import { exitWith } from './exit.ts';
+import { exitWith } from '../runtime/process/exit.ts';
 import { withProgramName } from './program-name.ts';
 
 let threadStopper: ((exitCode: number) => void) | null = null;

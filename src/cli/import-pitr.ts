@@ -1,13 +1,13 @@
-/** `quorate import --from TARGET`: point-in-time recovery (PITR) into a new data directory. admin/backups/pitr/restore.ts does the restore. */
+/** `quorate import --from TARGET`: point-in-time recovery (PITR) into a new data directory. services/backups/pitr/restore.ts does the restore. */
 
-import type { BaseName } from '../admin/backups/archive-names.ts';
-import { readCoverage } from '../admin/backups/pitr/archiver-record.ts';
-import { describeCoverage, showTime } from '../admin/backups/pitr/catalog.ts';
-import { type Restored, RevisionInOtherBase, readChains, restoreToPoint } from '../admin/backups/pitr/restore.ts';
-import { writeRestoreMarker } from '../admin/backups/restores/marker.ts';
-import { readRestores } from '../admin/backups/restores/records.ts';
-import { TargetError } from '../admin/backups/targets/error.ts';
-import { type OpenedTarget, openTarget } from '../admin/backups/targets/open.ts';
+import type { BaseName } from '../services/backups/archive-names.ts';
+import { readCoverage } from '../services/backups/pitr/archiver-record.ts';
+import { describeCoverage, showTime } from '../services/backups/pitr/catalog.ts';
+import { type Restored, RevisionInOtherBase, readChains, restoreToPoint } from '../services/backups/pitr/restore.ts';
+import { writeRestoreMarker } from '../services/backups/restores/marker.ts';
+import { readRestores } from '../services/backups/restores/records.ts';
+import { TargetError } from '../services/backups/targets/error.ts';
+import { type OpenedTarget, openTarget } from '../services/backups/targets/open.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { throttleProgress } from '../storage/etcd/import.ts';

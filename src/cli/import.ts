@@ -1,10 +1,10 @@
 /** `quorate import`: creates a data directory from an etcd snapshot, a backup or a recovery point (import-pitr.ts). */
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { withCleanup } from '../admin/backups/cleanup.ts';
-import type { RestorePoint } from '../admin/backups/restores/lineage.ts';
-import { writeRestoreMarker } from '../admin/backups/restores/marker.ts';
-import { runWork } from '../admin/backups/run.ts';
+import { withCleanup } from '../services/backups/cleanup.ts';
+import type { RestorePoint } from '../services/backups/restores/lineage.ts';
+import { writeRestoreMarker } from '../services/backups/restores/marker.ts';
+import { runWork } from '../services/backups/run.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import type { BackupSettings } from '../config/settings/backups.ts';

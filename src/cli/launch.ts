@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { endProcess } from './fatal-exit.ts';
-import { findNode, isNodeSupported } from './pinned-node.ts';
+import { findNode, isNodeSupported } from '../runtime/process/pinned-node.ts';
 import { reexec } from './reexec.ts';
 
 if (isNodeSupported(process.versions.node)) {

@@ -1,11 +1,11 @@
 /**
- * Supervises the thread that archives the Raft log to the backup target for point-in-time recovery (admin/backups/pitr). If the thread fails, the
+ * Supervises the thread that archives the Raft log to the backup target for point-in-time recovery (services/backups/pitr). If the thread fails, the
  * member keeps running and restarts it. That is safe because all of the thread's state is on disk or at the target.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import type { ArchiveStatus } from '../admin/backups/pitr/log-archive.ts';
-import type { ArchiveTask } from '../admin/backups/pitr/task.ts';
+import type { ArchiveStatus } from '../services/backups/pitr/log-archive.ts';
+import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 import { counter, gauge, type Metric } from '../base/metric.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';

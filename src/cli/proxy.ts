@@ -15,7 +15,7 @@ import { Targets } from '../proxy/gateway/targets.ts';
 import { openGrpcProxy } from '../proxy/grpc-proxy.ts';
 import { readSettings } from '../proxy/settings.ts';
 import { openJsonLogger } from '../runtime/logging/json-logger.ts';
-import { exitWith } from './exit.ts';
+import { exitWith } from '../runtime/process/exit.ts';
 import { endWithCode } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, withProgramName } from './program-name.ts';

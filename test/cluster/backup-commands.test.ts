@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { generateX25519Identity } from 'age-encryption';
-import { chainName, FOLDER, nameOf } from '../../src/admin/backups/archive-names.ts';
+import { chainName, FOLDER, nameOf } from '../../src/services/backups/archive-names.ts';
 import type { Index } from '../../src/base/brand.ts';
 import { REGION, startBucketServer } from '../support/bucket-server.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';

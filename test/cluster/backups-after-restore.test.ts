@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import type { ListedBackup } from '../../src/admin/backups/run.ts';
+import type { ListedBackup } from '../../src/services/backups/run.ts';
 import type { BackupState } from '../../src/protocol/interfaces/dashboard-state.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readName } from '../../src/admin/backups/work/backup-name.ts';
+import { readName } from '../../src/services/backups/work/backup-name.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { type Cluster, withCluster } from '../support/cluster.ts';
 import { importSnapshot } from '../support/etcd-snapshot.ts';

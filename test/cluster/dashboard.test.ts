@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { after, before, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import type { PlacementResult } from '../../src/admin/ctl/extras/placement-report.ts';
-import { showMs } from '../../src/clients/dashboard/parts/format.ts';
+import { showMs } from '../../src/clients/status/format.ts';
 import type { LeaderRttHistory } from '../../src/protocol/interfaces/dashboard-state.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { nextState } from '../support/dashboard-events.ts';

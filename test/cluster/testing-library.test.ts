@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
-import { startCluster, type TestCluster } from '../../src/cli/testing/cluster.ts';
+import { startCluster, type TestCluster } from '../../src/clients/testing/cluster.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
@@ -98,7 +98,7 @@ test('cluster: testing library: consecutive clusters leave no process, port or f
 
 /** A test that dies while one of its members is paused. */
 const DYING = `
-import { startCluster } from 'DIST/src/cli/testing/cluster.js';
+import { startCluster } from 'DIST/src/clients/testing/cluster.js';
 const { members } = await startCluster({ directory: process.argv[1] });
 await members[0].pause();
 console.log(members[0].pid);

@@ -1,7 +1,7 @@
 /** A temporary, minimal Debian system with etcd, in which the Debian package can be installed. systemd does not run in it. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../src/cli/packaging/tools.ts';
+import { run } from '../../src/packaging/tools.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 
 /** $1 is the root directory, and $2 is the script. The new network namespace has only a loopback device, so the default ports are free. */

@@ -10,7 +10,7 @@ export const BACKUP_ROWS = {
 	backups: {
 		shows:
 			'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',
-		files: ['test/cluster/backup*.test.ts', 'test/unit/admin/backups/*.test.ts'],
+		files: ['test/cluster/backup*.test.ts', 'test/unit/services/backups/*.test.ts'],
 		environment: { INTERVAL_MS: '60000', PERIODS: '50', PERIODS_A_KILL: '5', SIZE_MIB: '4096' },
 	},
 	restores: {

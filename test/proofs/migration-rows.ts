@@ -35,7 +35,7 @@ export const MIGRATION_ROWS = {
 	},
 	'migration-simulation': {
 		shows: 'simulated migrations with each fault at each call, and with random faults, never have two writable stores, and always end',
-		files: ['test/unit/admin/migration/simulation.test.ts'],
+		files: ['test/unit/services/migration/simulation.test.ts'],
 		environment: { SEEDS: '250' },
 	},
 	'migration-kubernetes': {

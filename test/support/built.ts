@@ -2,7 +2,7 @@
 import { globSync, statSync } from 'node:fs';
 
 /** The last file that `npm run build` writes. */
-const LAST_BUILT = 'dist/src/cli/testing/types/cli/testing/cluster.d.ts';
+const LAST_BUILT = 'dist/src/clients/testing/types/clients/testing/cluster.d.ts';
 
 /** True if the build is newer than all its sources. Directories are checked too, to detect deleted files. */
 export function isBuilt(): boolean {

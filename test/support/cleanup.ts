@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { removeFolder } from '../../src/cli/testing/folders.ts';
+import { removeFolder } from '../../src/clients/testing/folders.ts';
 import { dataFolder } from './data-folder.ts';
 
 const children = new Set<ChildProcess>();

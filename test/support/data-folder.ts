@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, statfsSync } from 'node:fs';
 import { freemem, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeFolder } from '../../src/cli/testing/folders.ts';
+import { removeFolder } from '../../src/clients/testing/folders.ts';
 
 /** The environment variable that passes the folder to the test processes. */
 export const DATA_FOLDER = 'TEST_DATA_FOLDER';

@@ -24,7 +24,7 @@ function inPod(): Container {
 
 /** Returns the variables in the Debian service's environment file, including the commented-out examples. */
 function ofService(): NodeJS.ProcessEnv {
-	const lines = readProject('src/cli/packaging/debian/etc/default/quorate').matchAll(/^#?(ETCD_[A-Z_]+)=(.*)$/gm);
+	const lines = readProject('src/packaging/debian/etc/default/quorate').matchAll(/^#?(ETCD_[A-Z_]+)=(.*)$/gm);
 	return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
 }
 

@@ -20,16 +20,16 @@ interface BiomeFace {
 	};
 }
 
-const TIDY = readJson<Tidy>('config/tidy.json');
+const TIDY = readJson<Tidy>('test/tidy/tidy.json');
 const PRODUCT = sourceFiles('src', 'workers');
 const EVERYTHING = sourceFiles('src', 'workers', 'test', 'bench');
 
-test('tidy: files: no file exceeds the line limit in config/tidy.json', () => {
+test('tidy: files: no file exceeds the line limit in test/tidy/tidy.json', () => {
 	const long = EVERYTHING.map(({ path, text }) => ({ path, lines: text.split('\n').length - 1 })).filter(({ lines }) => lines > TIDY.fileLinesMax);
 	assert.deepEqual(long, []);
 });
 
-test('tidy: folders: no folder in src exceeds the file limit in config/tidy.json', () => {
+test('tidy: folders: no folder in src exceeds the file limit in test/tidy/tidy.json', () => {
 	const folders = globSync('src/**', { cwd: ROOT, withFileTypes: true }).filter((entry) => entry.isFile());
 	const full = Object.entries(Object.groupBy(folders, ({ parentPath }) => relative(ROOT, parentPath))).filter(
 		([, files = []]) => files.length > TIDY.folderFilesMax,
@@ -40,7 +40,7 @@ test('tidy: folders: no folder in src exceeds the file limit in config/tidy.json
 	);
 });
 
-test('tidy: functions: Biome enforces the function length limit in config/tidy.json', () => {
+test('tidy: functions: Biome enforces the function length limit in test/tidy/tidy.json', () => {
 	const rule = readJson<BiomeFace>('biome.json').linter.rules.complexity.noExcessiveLinesPerFunction;
 	assert.deepEqual([rule.level, rule.options.maxLines], ['error', TIDY.functionLinesMax]);
 });
@@ -70,7 +70,7 @@ test('tidy: files: every product file is reachable from an entry point', () => {
 	);
 });
 
-test('tidy: files: every entry point in config/tidy.json exists', () => {
+test('tidy: files: every entry point in test/tidy/tidy.json exists', () => {
 	const paths = new Set(PRODUCT.map(({ path }) => path));
 	assert.deepEqual(
 		Object.keys(TIDY.entries).filter((path) => !paths.has(path)),

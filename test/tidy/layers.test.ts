@@ -15,12 +15,12 @@ function isOwn(target: string): boolean {
 	return /^(src|workers)\//.test(target);
 }
 
-test('tidy: layers: every folder is listed in config/layers.json', () => {
+test('tidy: layers: every folder is listed in test/tidy/layers.json', () => {
 	const unlisted = FILES.map(({ path }) => path).filter((path) => layerOf(path) === '');
 	assert.deepEqual(unlisted, []);
 });
 
-test('tidy: layers: every import is allowed by config/layers.json', () => {
+test('tidy: layers: every import is allowed by test/tidy/layers.json', () => {
 	const wrong = FILES.flatMap((file) =>
 		file.imports
 			.filter(isOwn)

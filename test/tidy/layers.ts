@@ -1,4 +1,4 @@
-/** Loads the import rules from config/layers.json, and finds the entry that applies to a file. */
+/** Loads the import rules from test/tidy/layers.json, and finds the entry that applies to a file. */
 import { readJson } from './source-tree.ts';
 
 interface Layers {
@@ -7,7 +7,7 @@ interface Layers {
 	readonly pure: readonly string[];
 }
 
-export const LAYERS = readJson<Layers>('config/layers.json');
+export const LAYERS = readJson<Layers>('test/tidy/layers.json');
 
 /** Returns the entry with the longest path that contains the file, so that a subfolder can have its own rules. */
 export function layerOf(path: string): string {

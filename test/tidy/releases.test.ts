@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PROTOCOL_VERSION, QUORATE_VERSION, releaseOf } from '../../src/base/version.ts';
-import { isLater } from '../../src/cli/packaging/versions.ts';
+import { isLater } from '../../src/packaging/versions.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
 /** The file and the constant that define each format's version. */
 const CONSTANTS = {
 	data: ['src/state/mvcc/store-state.ts', 'FORMAT_COMPRESSED'],
-	backup: ['src/admin/backups/pitr/chunk.ts', 'FORMAT'],
+	backup: ['src/services/backups/pitr/chunk.ts', 'FORMAT'],
 	peerFrame: ['src/protocol/peer-frame.ts', 'PEER_FRAME_VERSION'],
 	walRecord: ['src/storage/wal/segments/record.ts', 'RECORD_FORMAT'],
 	log: ['src/storage/wal/layout.ts', 'LOG_FORMAT'],

@@ -12,7 +12,7 @@ interface Tidy {
 	readonly bannedInPure: Banned;
 }
 
-const TIDY = readJson<Tidy>('config/tidy.json');
+const TIDY = readJson<Tidy>('test/tidy/tidy.json');
 const PRODUCT = sourceFiles('src', 'workers');
 const EVERYTHING = sourceFiles('src', 'workers', 'test', 'bench');
 

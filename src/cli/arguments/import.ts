@@ -1,6 +1,6 @@
 /** Parses the command line of `quorate import`: the file, the command's own flags, and the server options that describe the new cluster. */
 
-import type { RecoveryPoint } from '../../admin/backups/pitr/catalog.ts';
+import type { RecoveryPoint } from '../../services/backups/pitr/catalog.ts';
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { checkSettings } from '../../config/check.ts';
 import type { Config } from '../../config/config.ts';

@@ -1,12 +1,12 @@
-/** Runs before a member with --statefulset starts: performs the steps of admin/statefulset/startup-plan.ts until the pod's volume holds a member. */
+/** Runs before a member with --statefulset starts: performs the steps of services/statefulset/startup-plan.ts until the pod's volume holds a member. */
 import { createHash, randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { openCertificates } from '../../admin/preflight/certificates.ts';
-import { type Kubernetes, KubernetesApi, KubernetesError, type StoredRecord } from '../../admin/statefulset/kubernetes-api.ts';
-import { Pods } from '../../admin/statefulset/pods.ts';
-import { type ClusterRecord, entriesOf, entryOf, RECOVER_FROM, RESTORE_FROM, supersedeOthers, withoutKey } from '../../admin/statefulset/record.ts';
-import { claim, planWhenEmpty, planWithData, type StartupStep } from '../../admin/statefulset/startup-plan.ts';
-import { StatusLog } from '../../admin/statefulset/status-log.ts';
+import { type Kubernetes, KubernetesApi, KubernetesError, type StoredRecord } from '../../services/statefulset/kubernetes-api.ts';
+import { Pods } from '../../services/statefulset/pods.ts';
+import { type ClusterRecord, entriesOf, entryOf, RECOVER_FROM, RESTORE_FROM, supersedeOthers, withoutKey } from '../../services/statefulset/record.ts';
+import { claim, planWhenEmpty, planWithData, type StartupStep } from '../../services/statefulset/startup-plan.ts';
+import { StatusLog } from '../../services/statefulset/status-log.ts';
 import { must, unreachable } from '../../base/assert.ts';
 import type { Config } from '../../config/config.ts';
 import type { PeerTls } from '../../net/peers/http-client.ts';
@@ -17,7 +17,7 @@ import { openJsonLogger } from '../../runtime/logging/json-logger.ts';
 import type { ReportedCluster } from '../../state/members/joining.ts';
 import { NOT_RESTORED } from '../../state/members/restored-state.ts';
 import type { MemberIdentity } from '../../storage/data-dir/member-identity.ts';
-import { exitWith } from '../exit.ts';
+import { exitWith } from '../../runtime/process/exit.ts';
 import { recoverFromOwnData, restoreBackup } from './recovery.ts';
 import { PodVolume } from './volume.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { LauncherPipe } from '../launcher-pipe.ts';
+import type { LauncherPipe } from '../../runtime/process/launcher-pipe.ts';
 import { openNotifySocket, type SendNotice } from './notify-socket.ts';
 
 export const NOTIFY_SOCKET = 'NOTIFY_SOCKET';

@@ -13,8 +13,8 @@ import { replicationOf } from './latency/replication.ts';
 import { LatencyView } from './latency/view.tsx';
 import { ActorsView } from './load/actors-view.tsx';
 import { LoadView } from './load/view.tsx';
-import { showAge } from './parts/format.ts';
-import { titleOf } from './parts/member-title.ts';
+import { showAge } from '../status/format.ts';
+import { titleOf } from '../status/member-title.ts';
 import { SpaceView } from './space/view.tsx';
 
 const VIEWS = [

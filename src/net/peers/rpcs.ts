@@ -82,7 +82,7 @@ export const STATE: PeerRpc<Empty, string> = {
 	check: (text) => (text === '' ? null : text),
 };
 
-/** Sends a backup command, by number (admin/backups/schedule/manager.ts). Returns JSON, or an empty body if backups are not configured. */
+/** Sends a backup command, by number (services/backups/schedule/manager.ts). Returns JSON, or an empty body if backups are not configured. */
 export const BACKUPS: PeerRpc<number, string> = {
 	method: 'POST',
 	path: '/raft/backups',
@@ -97,7 +97,7 @@ export const BACKUPS: PeerRpc<number, string> = {
 	check: (text) => (text === '' ? null : text),
 };
 
-/** Returns the key with this ID that encrypts the credentials of a migration (admin/migration/key-files.ts), or null if the member lacks it. */
+/** Returns the key with this ID that encrypts the credentials of a migration (services/migration/key-files.ts), or null if the member lacks it. */
 export const MIGRATION_KEY: PeerRpc<string, { readonly key: string | null }> = {
 	method: 'POST',
 	path: '/raft/migration-key',

@@ -52,7 +52,7 @@ export type ControlRequest =
 	/** Starts listening for clients. */
 	| { readonly kind: 'accept'; readonly address: Address }
 	| { readonly kind: 'stop_accepting'; readonly address: Address }
-	/** Completes once the pod of a StatefulSet may stop (admin/statefulset/departure.ts). */
+	/** Completes once the pod of a StatefulSet may stop (services/statefulset/departure.ts). */
 	| { readonly kind: 'leave'; readonly address: Address; readonly isAccepting: boolean }
 	| { readonly kind: 'drain'; readonly address: Address }
 	| { readonly kind: 'close'; readonly address: Address }

@@ -1,4 +1,4 @@
-/** What the gRPC services need from a migration from etcd (docs/internals/migration.md). Implemented in admin/migration. */
+/** What the gRPC services need from a migration from etcd (docs/internals/migration.md). Implemented in services/migration. */
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 
 /** The source is the etcd cluster. Certificates and the key are in PEM format. Unused fields are empty. */

@@ -1,4 +1,4 @@
-/** The quoratepb.Migration service, which `quorate migrate` calls. The work is done in admin/migration. */
+/** The quoratepb.Migration service, which `quorate migrate` calls. The work is done in services/migration. */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';

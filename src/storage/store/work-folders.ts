@@ -1,5 +1,5 @@
 /**
- * The folders under <data-dir>/spool in which backups are created and verified (src/admin/backups). Leftovers are removed at the next startup. The
+ * The folders under <data-dir>/spool in which backups are created and verified (src/services/backups). Leftovers are removed at the next startup. The
  * names must not end in `.spool`: older releases delete such entries as files at startup, which fails for a folder.
  */
 

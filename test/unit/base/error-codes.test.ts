@@ -31,7 +31,7 @@ test("errors: advice is split from each of etcd's texts, and from no other", () 
 });
 
 test("errors: no message extends one of etcd's texts, except by advice after a colon", () => {
-	const extended = sourceFiles('src/server', 'src/proxy', 'src/actors', 'src/state', 'src/admin/migration').flatMap((file) => {
+	const extended = sourceFiles('src/server', 'src/proxy', 'src/actors', 'src/state', 'src/services/migration').flatMap((file) => {
 		const literals = [...file.withoutComments.matchAll(/(['`])(etcdserver: .*?)\1/g)].map(([, , literal = '']) => literal);
 		const sent = literals.map((literal) => splitAdvice(literal).text);
 		// The text of a row, inside a template or a concatenation.

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { findPinnedNode, isNodeSupported, tryNode } from '../../../src/cli/pinned-node.ts';
+import { findPinnedNode, isNodeSupported, tryNode } from '../../../src/runtime/process/pinned-node.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 interface Launched {

@@ -1,6 +1,6 @@
 /** The part of `quorate check latency` that describes a running cluster: the RTT matrix, the predicted write latencies and the recommended leader. */
 import { reasonOf } from '../../../base/reason.ts';
-import { type Advice, adviceOf } from '../../../clients/dashboard/latency/advice.ts';
+import { type Advice, adviceOf } from '../../../clients/status/advice.ts';
 import {
 	columnNames,
 	inputsOf,
@@ -11,8 +11,8 @@ import {
 	RTT_NOTE,
 	showRtt,
 	statusOf,
-} from '../../../clients/dashboard/latency/placement.ts';
-import { showRoughly } from '../../../clients/dashboard/parts/format.ts';
+} from '../../../clients/status/placement.ts';
+import { showRoughly } from '../../../clients/status/format.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Session } from '../session.ts';

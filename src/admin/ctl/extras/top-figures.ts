@@ -1,11 +1,11 @@
 /** Computes the statistics for `top` from the dashboard's event stream. `top --json` prints these types, so do not rename their fields. */
 
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { entriesBehind } from '../../../clients/dashboard/data/follower-stats.ts';
-import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../clients/dashboard/data/metric-lines.ts';
-import { leaderOf, type StreamState } from '../../../clients/dashboard/data/stream-state.ts';
-import { ackLatencies } from '../../../clients/dashboard/latency/acknowledgements.ts';
-import { titleOf } from '../../../clients/dashboard/parts/member-title.ts';
+import { entriesBehind } from '../../../clients/status/follower-stats.ts';
+import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
+import { leaderOf, type StreamState } from '../../../clients/status/stream-state.ts';
+import { ackLatencies } from '../../../clients/status/acknowledgements.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import type { ClusterState, MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
 
 export interface TopMember {

@@ -1,6 +1,6 @@
 /** The `top` command: a full-screen view of the cluster, updated every second. If the output is not a terminal, `top` prints one sample. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/dashboard/data/stream-state.ts';
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';

@@ -1,5 +1,5 @@
 /** Summarizes how two values differ: by field for JSON, by line for multi-line text, by size for binary data, and otherwise as old → new. */
-import { diffLines } from '../../../clients/dashboard/keys/line-diff.ts';
+import { diffLines } from '../../../clients/status/line-diff.ts';
 import { escapeControls, showBytes, textOf } from '../display-bytes.ts';
 
 export interface ChangeLine {

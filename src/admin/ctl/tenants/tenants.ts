@@ -1,6 +1,6 @@
 /** The `tenant` commands. Each member counts its own watches, requests and rejections, so `status` sums these counters over all voters. */
 
-import { showBytes as showSize } from '../../../clients/dashboard/parts/format.ts';
+import { showBytes as showSize } from '../../../clients/status/format.ts';
 import { isFromLearner } from '../../../clients/library/rpc-error.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';

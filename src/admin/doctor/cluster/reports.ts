@@ -1,5 +1,5 @@
 /** Reads the dashboard's event stream until the members have reported. The first events lack the report of a busy or distant member. */
-import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/dashboard/data/stream-state.ts';
+import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
 import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 
 export interface Reports {

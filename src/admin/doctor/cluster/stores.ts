@@ -1,7 +1,7 @@
 /** Compares the members' stores by their hashes. */
 import { reasonOf } from '../../../base/reason.ts';
-import { samplesOf } from '../../../clients/dashboard/data/metric-lines.ts';
-import { leaderOf } from '../../../clients/dashboard/data/stream-state.ts';
+import { samplesOf } from '../../../clients/status/metric-lines.ts';
+import { leaderOf } from '../../../clients/status/stream-state.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, type Finding, notChecked, PASSED } from '../finding.ts';
 import type { Reports } from './reports.ts';

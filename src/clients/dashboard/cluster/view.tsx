@@ -1,12 +1,12 @@
 /** The Cluster view: each member's role, replication lag and store size, followed by alarms, the corruption check, backups and certificates. */
 import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { entriesBehind } from '../data/follower-stats.ts';
+import { entriesBehind } from '../../status/follower-stats.ts';
 import type { Live } from '../data/live.ts';
-import { type Scrape, samplesOf, totalOf } from '../data/metric-lines.ts';
-import { leaderOf } from '../data/stream-state.ts';
-import { showAge, showBytes, showTime } from '../parts/format.ts';
-import { titleIn, titleOf } from '../parts/member-title.ts';
+import { type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
+import { leaderOf } from '../../status/stream-state.ts';
+import { showAge, showBytes, showTime } from '../../status/format.ts';
+import { titleIn, titleOf } from '../../status/member-title.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 

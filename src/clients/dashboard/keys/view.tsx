@@ -5,7 +5,7 @@ import { fetchJson } from '../data/fetch-json.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
-import { showBytes } from '../parts/format.ts';
+import { showBytes } from '../../status/format.ts';
 import { Table } from '../parts/table.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
 import { fromBase64, showText, toBase64 } from './bytes.ts';

@@ -1,7 +1,7 @@
 /** The table of leader elections that the members have observed since they started. */
 import type { ElectionState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showAge, showTime } from '../parts/format.ts';
-import { titleIn } from '../parts/member-title.ts';
+import { showAge, showTime } from '../../status/format.ts';
+import { titleIn } from '../../status/member-title.ts';
 import { Table } from '../parts/table.tsx';
 
 const SHOWN_MAX = 20;

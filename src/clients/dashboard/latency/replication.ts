@@ -3,8 +3,8 @@
  * it has fsynced a write. If nothing was written in the last few seconds, the RTT is used instead.
  */
 import type { ClusterState, LinkState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { meanOf, type Scrape, samplesOf } from '../data/metric-lines.ts';
-import { leaderOf } from '../data/stream-state.ts';
+import { meanOf, type Scrape, samplesOf } from '../../status/metric-lines.ts';
+import { leaderOf } from '../../status/stream-state.ts';
 import type { Stage } from '../parts/stage.ts';
 
 export interface FollowerLatency {

@@ -2,10 +2,10 @@
 import type { ClusterState, RttSpan } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf } from '../data/route.ts';
-import { SPANS, type SpanName, stepsOf } from '../data/rtt-history.ts';
+import { SPANS, type SpanName, stepsOf } from '../../status/rtt-history.ts';
 import { Chart, type Mark } from '../parts/chart.tsx';
 import { Choice } from '../parts/choice.tsx';
-import { titleIn, titleOf } from '../parts/member-title.ts';
+import { titleIn, titleOf } from '../../status/member-title.ts';
 import { electionsOf } from './elections.tsx';
 
 interface RttHistoryProps {

@@ -2,10 +2,10 @@
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
-import { SPANS } from '../data/rtt-history.ts';
-import { leaderOf } from '../data/stream-state.ts';
-import { showRoughly } from '../parts/format.ts';
-import { titleOf } from '../parts/member-title.ts';
+import { SPANS } from '../../status/rtt-history.ts';
+import { leaderOf } from '../../status/stream-state.ts';
+import { showRoughly } from '../../status/format.ts';
+import { titleOf } from '../../status/member-title.ts';
 import { Elections } from './elections.tsx';
 import { Followers } from './followers.tsx';
 import { PlacementView } from './placement-view.tsx';

@@ -2,8 +2,8 @@
 import type { MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
 import { addressOf } from '../data/route.ts';
 import { Choice } from '../parts/choice.tsx';
-import { showMs, showTime } from '../parts/format.ts';
-import { titleOf } from '../parts/member-title.ts';
+import { showMs, showTime } from '../../status/format.ts';
+import { titleOf } from '../../status/member-title.ts';
 import type { Stage } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import { Table } from '../parts/table.tsx';

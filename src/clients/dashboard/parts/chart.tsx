@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
-import { showRoughly, showTime } from './format.ts';
+import { showRoughly, showTime } from '../../status/format.ts';
 import { placeLabels } from './mark-labels.ts';
 
 export interface ChartLine {

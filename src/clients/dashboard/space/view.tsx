@@ -5,7 +5,7 @@ import { fetchJson } from '../data/fetch-json.ts';
 import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';
 import { Breadcrumbs } from '../keys/breadcrumbs.tsx';
 import { fromBase64, toBase64 } from '../keys/bytes.ts';
-import { showBytes, showRate } from '../parts/format.ts';
+import { showBytes, showRate } from '../../status/format.ts';
 import { Table } from '../parts/table.tsx';
 import { hrefOf, keyOf, nameOf, SpaceMap } from './map.tsx';
 import { HEAT_STEPS, innermost, partsOf } from './parts.ts';

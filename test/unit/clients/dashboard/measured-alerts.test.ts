@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { measuredAlerts } from '../../../../src/clients/dashboard/alerts/measured-alerts.ts';
-import { readSamples, type Scrape } from '../../../../src/clients/dashboard/data/metric-lines.ts';
+import { readSamples, type Scrape } from '../../../../src/clients/status/metric-lines.ts';
 import type { ClusterState, MemberState } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 
 const MEBIBYTE = 2 ** 20;

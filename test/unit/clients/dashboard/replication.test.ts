@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readSamples, type Scrape } from '../../../../src/clients/dashboard/data/metric-lines.ts';
+import { readSamples, type Scrape } from '../../../../src/clients/status/metric-lines.ts';
 import { replicationOf } from '../../../../src/clients/dashboard/latency/replication.ts';
 import type { ClusterState, LinkState, MemberRow, SlowCause } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 

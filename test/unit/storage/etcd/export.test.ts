@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import fc from 'fast-check';
-import { hashOf, verifyBackupFile } from '../../../../src/admin/backups/work/verify.ts';
+import { hashOf, verifyBackupFile } from '../../../../src/services/backups/work/verify.ts';
 import type { Engine } from '../../../../src/base/engine.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';

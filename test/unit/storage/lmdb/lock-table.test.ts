@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { runWork } from '../../../../src/admin/backups/run.ts';
+import { runWork } from '../../../../src/services/backups/run.ts';
 import { scanData } from '../../../../src/admin/preflight/data-check.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';

@@ -1,0 +1,79 @@
+/** `quorate test-cluster`: the command-line equivalent of startCluster, for shell scripts and tests in any language. */
+import { spawn } from 'node:child_process';
+import { fstatSync } from 'node:fs';
+import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
+import { exitWith } from '../runtime/process/exit.ts';
+import { endWithCode } from './fatal-exit.ts';
+import { startCluster, type TestCluster } from '../clients/testing/cluster.ts';
+
+const TEST_CLUSTER: CommandSpec = {
+	name: 'test-cluster',
+	about: `Usage: quorate test-cluster [--members N] [-- COMMAND [ARGUMENT...]]
+
+Starts a cluster of N members (default: 1) for tests, on free ports. Its data is removed on exit.
+
+With a command, runs it with the endpoints in ETCDCTL_ENDPOINTS and exits with its exit code.
+Without one, prints the endpoints on one line and runs until the parent process exits or standard input is closed.`,
+	flags: [{ name: 'members', type: 'uint', default: '1', range: [1, 9], help: 'Number of members, from 1 to 9.' }],
+};
+const PARENT_MILLISECONDS = 100;
+/** The exit codes that shells use for a command that was not found or was killed by a signal. */
+const NOT_FOUND = 127;
+const ENDED_BY_SIGNAL = 128;
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+export async function runTestCluster(argv: readonly string[]): Promise<void> {
+	const read = readCommandLine(TEST_CLUSTER, argv);
+	if (read.kind === 'help') {
+		process.stdout.write(read.text);
+		return;
+	}
+	if (read.kind === 'error') {
+		return endWithCode(read.exitCode, read.line);
+	}
+	const [command, ...args] = read.args;
+	if (command !== undefined && read.argsBeforeDashes !== 0) {
+		const { exitCode, line } = usageError(TEST_CLUSTER, `unexpected argument ${JSON.stringify(command)}: a command must follow --`);
+		return endWithCode(exitCode, line);
+	}
+	const members = Number(read.flags.integer('members'));
+	const parent = process.ppid;
+	const cluster = await startCluster({ members });
+	const endpoints = cluster.endpoints.join(',');
+	const code = command === undefined ? await waitForShutdown(endpoints, parent) : await run([command, ...args], endpoints);
+	await stop(cluster, code);
+}
+
+async function stop(cluster: TestCluster, code: number): Promise<void> {
+	await cluster.stop();
+	exitWith(code);
+}
+
+function waitForShutdown(endpoints: string, parent: number): Promise<number> {
+	process.stdout.write(`${endpoints}\n`);
+	return new Promise((resolve) => {
+		for (const signal of SIGNALS) {
+			process.on(signal, () => resolve(0));
+		}
+		setInterval(() => process.ppid !== parent && resolve(0), PARENT_MILLISECONDS);
+		const input = fstatSync(0);
+		if (input.isFIFO() || input.isSocket()) {
+			process.stdin.on('end', () => resolve(0)).resume();
+		}
+	});
+}
+
+/** Runs the command and returns its exit code. Signals are forwarded to the command instead of terminating this process. */
+function run([command = '', ...args]: readonly string[], endpoints: string): Promise<number> {
+	return new Promise((resolve) => {
+		const child = spawn(command, args, { stdio: 'inherit', env: { ...process.env, ETCDCTL_ENDPOINTS: endpoints } });
+		for (const signal of SIGNALS) {
+			process.on(signal, () => child.kill(signal));
+		}
+		child.once('error', (error) => {
+			process.stderr.write(`quorate test-cluster: ${command}: ${error.message}\n`);
+			resolve(NOT_FOUND);
+		});
+		child.once('exit', (code) => resolve(code ?? ENDED_BY_SIGNAL));
+	});
+}

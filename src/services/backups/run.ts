@@ -1,0 +1,162 @@
+/** Runs a job in the backup child process (process.ts) and returns its outcome. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import type { BackupTargetSettings } from '../../config/settings/backups.ts';
+import type { RestoreMarker } from './restores/marker.ts';
+import type { TargetErrorKind } from './targets/error.ts';
+import type { Dated, ListedBackup } from './work/listing.ts';
+import type { MadeBackup, MakeJob } from './work/make.ts';
+import type { BackupProgress, ReportBackup } from './work/progress.ts';
+
+/** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
+export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
+
+export type { ListedBackup };
+
+export interface ChosenBackup extends ListedBackup {
+	/** Doubts about the backup's date. Absent in responses from older members. */
+	readonly warnings?: readonly string[];
+}
+
+/** Evidence of a restore. The job records the restore at the target before it looks for the newest backup. */
+export interface RestoreEvidence {
+	/** The markers of the members that were imported. Their restore may already be recorded. */
+	readonly markers: readonly RestoreMarker[];
+	/** The cluster's revision if it is below that of the newest backup, which proves a restore that is not recorded. Otherwise null. */
+	readonly rolledBackTo: number | null;
+}
+
+export interface FindNewestJob extends RestoreEvidence {
+	readonly task: 'newest';
+	readonly settings: BackupTargetSettings;
+	readonly clusterId: string;
+}
+export interface ListJob {
+	readonly task: 'list';
+	readonly where: TargetSource;
+}
+/** `name` is a backup's name, a unique substring of the name, or `latest`. */
+export interface GetJob {
+	readonly task: 'get';
+	readonly where: TargetSource;
+	readonly name: string;
+	readonly file: string;
+}
+export interface VerifyJob {
+	readonly task: 'verify';
+	readonly where: TargetSource;
+	readonly name: string;
+	/** A scratch directory, which needs space for files as large as the store. */
+	readonly folder: string;
+	readonly restores: boolean;
+}
+export interface SendJob {
+	readonly task: 'send';
+	readonly where: TargetSource;
+	readonly name: string;
+}
+export type Job = MakeJob | FindNewestJob | ListJob | GetJob | VerifyJob | SendJob;
+
+export interface JobResults {
+	readonly make: MadeBackup;
+	/** The newest backup, or null if none was made since the last restore. */
+	readonly newest: (ListedBackup & { readonly lastDated?: Dated | null }) | null;
+	readonly list: { readonly place: string; readonly backups: readonly ListedBackup[] };
+	readonly get: ChosenBackup;
+	readonly verify: ChosenBackup;
+	readonly send: ListedBackup;
+}
+
+export interface Failed {
+	readonly ok: false;
+	readonly kind: TargetErrorKind;
+	readonly reason: string;
+}
+export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true; readonly value: Value } | Failed;
+
+const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
+/** The child counts against the member's memory limit (work/garbage.ts). */
+const SMALL_HEAP = ['--max-semi-space-size=1', '--expose-gc'];
+const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
+
+function startWork(job: Job): ChildProcess {
+	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './process.ts' : '../services/backups/process.js', import.meta.url));
+	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script], {
+		stdio: ['pipe', 'pipe', 'pipe'],
+		timeout: WORK_MILLISECONDS_MAX,
+		killSignal: 'SIGKILL',
+	});
+	child.stdin?.on('error', () => {});
+	// Leave stdin open. It closes when this process exits, which makes the child exit too.
+	child.stdin?.write(`${JSON.stringify(job)}\n`);
+	return child;
+}
+
+/** Runs the job in a child process. The promise never rejects: failures are reported in the outcome. */
+export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
+	job: Extract<Job, { readonly task: Task }>,
+	report: ReportBackup = () => {},
+): Promise<Outcome<JobResults[Task]>> {
+	const child = startWork(job);
+	const captured = { stdout: '', stderr: '' };
+	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+		captured.stdout = takeProgress((captured.stdout + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
+	});
+	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+		captured.stderr = (captured.stderr + text).slice(-2_000);
+	});
+	return new Promise((resolve) => {
+		child.once('error', (error) => resolve(crashed(error.message)));
+		child.once('close', () => resolve((outcomeIn(captured.stdout) ?? crashed(captured.stderr)) as Outcome<JobResults[Task]>));
+	});
+}
+
+/** Reports the complete progress lines at the start of `output`, and returns the rest. */
+export function takeProgress(output: string, report: ReportBackup): string {
+	let rest = output;
+	while (rest.startsWith('{"step":') && rest.includes('\n')) {
+		const end = rest.indexOf('\n');
+		report(JSON.parse(rest.slice(0, end)) as BackupProgress);
+		rest = rest.slice(end + 1);
+	}
+	return rest;
+}
+
+export interface SentBackup {
+	readonly content: Readable;
+	/** Resolves when the child process has exited. */
+	readonly outcome: Promise<Outcome>;
+	readonly end: () => void;
+}
+
+/** The child writes the backup to stdout and the outcome to stderr. */
+export function sendWork(job: SendJob): SentBackup {
+	const child = startWork(job);
+	const { stdout: content } = child;
+	if (content === null) {
+		throw new TypeError('the backup process has no stdout pipe');
+	}
+	let output = '';
+	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+		output = (output + text).slice(-10_000);
+	});
+	const outcome = new Promise<Outcome>((resolve) => {
+		child.once('error', (error) => resolve(crashed(error.message)));
+		child.once('close', () => resolve(outcomeIn(output) ?? crashed(output)));
+	});
+	return { content, outcome, end: () => void child.kill('SIGKILL') };
+}
+
+/** Returns null if the process exited without writing an outcome. */
+function outcomeIn(output: string): Outcome | null {
+	try {
+		return JSON.parse(output.trim().split('\n').at(-1) ?? '') as Outcome;
+	} catch {
+		return null;
+	}
+}
+
+function crashed(stderr: string): Failed {
+	return { ok: false, kind: 'away', reason: `the backup process exited unexpectedly${stderr === '' ? '' : `: ${stderr.trim()}`}` };
+}

@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chainName, nameOf, parseName } from '../../../../../src/services/backups/archive-names.ts';
+import {
+	chainsOf,
+	describeCoverage,
+	lastRestorableIndex,
+	obsoleteOf,
+	type RecoveryPoint,
+	restorePathTo,
+} from '../../../../../src/services/backups/pitr/catalog.ts';
+import type { Index } from '../../../../../src/base/brand.ts';
+
+const START = Date.parse('2026-12-24T00:00:00Z');
+const at = (seconds: number): number => START + 1_000 * seconds;
+const FIRST = chainName(at(0), 1);
+const SECOND = chainName(at(100), 2);
+
+/** Entry N creates revision N, at second N. */
+const base = (chain: string, index: number, time = index): string =>
+	nameOf({ kind: 'base', chain, index: index as Index, revision: index, time: at(time) });
+const log = (chain: string, first: number, last: number, time = last): string =>
+	nameOf({ kind: 'log', chain, first: first as Index, last: last as Index, time: at(time) });
+
+/** One chain with two base snapshots, and a second chain after a gap. */
+const NAMES = [
+	'moments/keeper',
+	base(FIRST, 0),
+	log(FIRST, 1, 10),
+	log(FIRST, 11, 20),
+	log(FIRST, 11, 15),
+	base(FIRST, 18),
+	log(FIRST, 21, 40),
+	base(SECOND, 100),
+	log(SECOND, 101, 110),
+].sort();
+
+const COVERED = { chain: SECOND, until: at(120) };
+
+/** The files that expire if `seconds` of recovery points are kept. */
+const obsolete = (names: readonly string[], seconds: number, covered = COVERED) =>
+	obsoleteOf(names, { covered, keepMilliseconds: 1_000 * seconds, restores: [] });
+
+const filesFor = (point: RecoveryPoint) => {
+	const found = restorePathTo(point, chainsOf(NAMES), COVERED);
+	return [found.base, ...found.chunks].map(nameOf);
+};
+
+test('pitr: names: a name round-trips', () => {
+	const name = { kind: 'log', chain: FIRST, first: 7 as Index, last: 9 as Index, time: at(1.234) } as const;
+	assert.deepEqual(parseName(nameOf(name)), name);
+});
+
+test('pitr: catalog: a time is restored from the newest earlier base snapshot and the chunks up to it', () => {
+	assert.deepEqual(filesFor({ kind: 'time', time: at(17) }), [base(FIRST, 0), log(FIRST, 1, 10), log(FIRST, 11, 20)]);
+});
+
+test('pitr: catalog: the longer version of a rewritten chunk is used', () => {
+	assert.deepEqual(filesFor({ kind: 'time', time: at(30) }), [base(FIRST, 18), log(FIRST, 11, 20), log(FIRST, 21, 40)]);
+});
+
+test('pitr: catalog: a revision is restored from an earlier base snapshot, because one at that revision may have later changes', () => {
+	assert.equal(filesFor({ kind: 'revision', revision: 18 })[0], base(FIRST, 0));
+	assert.equal(filesFor({ kind: 'revision', revision: 100 })[0], base(FIRST, 18));
+});
+
+test('pitr: catalog: a time in a gap is rejected, and the error lists the covered ranges', () => {
+	assert.throws(
+		() => filesFor({ kind: 'time', time: at(50) }),
+		/--at=2026-12-24T00:00:50.000Z: this recovery point is not available: .* to 2026-12-24T00:00:40.000Z/,
+	);
+});
+
+test("pitr: catalog: coverage extends past the last entry, up to the archiver's last heartbeat", () => {
+	assert.equal(filesFor({ kind: 'time', time: at(119) }).at(-1), log(SECOND, 101, 110));
+	assert.throws(() => filesFor({ kind: 'time', time: at(121) }), /this recovery point is not available/);
+});
+
+test("pitr: catalog: the archiver's heartbeat does not extend a chain that it no longer writes", () => {
+	const names = NAMES.filter((name) => !name.includes(`${SECOND}.base`));
+	assert.throws(() => restorePathTo({ kind: 'time', time: at(50) }, chainsOf(names), COVERED), /to 2026-12-24T00:00:40.000Z/);
+});
+
+test('pitr: catalog: nothing after a missing chunk can be restored', () => {
+	const names = NAMES.filter((name) => name !== log(FIRST, 11, 20) && name !== base(FIRST, 18));
+	const [chain] = chainsOf(names);
+	assert.equal(chain && lastRestorableIndex(chain), 15);
+	assert.throws(() => restorePathTo({ kind: 'time', time: at(30) }, chainsOf(names), COVERED), /to 2026-12-24T00:00:15.000Z/);
+});
+
+test('pitr: catalog: an empty archive is reported as such', () => {
+	assert.throws(() => restorePathTo({ kind: 'revision', revision: 1 }, [], null), /this recovery point is not available: the log archive is empty/);
+	assert.equal(describeCoverage([], null), '');
+});
+
+test('pitr: catalog: files expire once no recovery point needs them, except the base snapshot before the oldest', () => {
+	assert.deepEqual(obsolete(NAMES, 20 + 21), [base(FIRST, 0), log(FIRST, 1, 10), log(FIRST, 11, 15)]);
+	assert.deepEqual(
+		obsolete(NAMES, 20),
+		NAMES.filter((name) => name.includes(FIRST)),
+	);
+	assert.deepEqual(
+		obsolete(NAMES, 1),
+		NAMES.filter((name) => name.includes(FIRST)),
+	);
+});
+
+test('pitr: catalog: of two chains that started together, the one that continued is used and kept, even if it is older', () => {
+	const continued = [base(FIRST, 0), log(FIRST, 1, 40)];
+	const gaveUp = base(chainName(at(1), 3), 1);
+	const chains = chainsOf([...continued, gaveUp]);
+	for (const point of [
+		{ kind: 'revision', revision: 33 },
+		{ kind: 'time', time: at(33) },
+	] as const) {
+		const found = restorePathTo(point, chains, null);
+		assert.deepEqual([found.base, ...found.chunks].map(nameOf), continued);
+	}
+	const idle = restorePathTo({ kind: 'time', time: at(50) }, chainsOf([base(FIRST, 0), gaveUp]), { chain: FIRST, until: at(60) });
+	assert.equal(nameOf(idle.base), base(FIRST, 0));
+	assert.deepEqual(obsolete([...continued, gaveUp], 30, { chain: FIRST, until: at(40) }), [gaveUp]);
+});
+
+const HOURS = 8 * 3_600;
+const THIRD = chainName(at(101), 3);
+
+/** The clock was wrong by `skew` seconds from entry 1000 to entry 2000. */
+const stepped = (skew: number): readonly string[] => [
+	...[base(FIRST, 0), log(FIRST, 1, 1_000)],
+	...[base(SECOND, 1_000, 1_000 + skew), log(SECOND, 1_001, 2_000, 2_000 + skew)],
+	...[base(THIRD, 2_000), log(THIRD, 2_001, 3_000)],
+];
+const pathAt = (names: readonly string[], seconds: number) => restorePathTo({ kind: 'time', time: at(seconds) }, chainsOf(names), null);
+
+test('pitr: catalog: the times before and after a wrong clock are restored, and those in between are rejected', () => {
+	for (const names of [stepped(HOURS), stepped(-HOURS)]) {
+		assert.deepEqual([pathAt(names, 500).base.chain, pathAt(names, 2_500).base.chain], [FIRST, THIRD]);
+		assert.throws(() => pathAt(names, 1_500), /not available/);
+	}
+});
+
+test('pitr: catalog: revisions are restored across a wrong clock', () => {
+	for (const chains of [chainsOf(stepped(HOURS)), chainsOf(stepped(-HOURS))]) {
+		const chosen = [500, 1_500, 2_500].map((revision) => restorePathTo({ kind: 'revision', revision }, chains, null).base.chain);
+		assert.deepEqual(chosen, [FIRST, SECOND, THIRD]);
+	}
+});
+
+test('pitr: catalog: a time that occurs twice is restored from the newest chain with a warning, or else rejected', () => {
+	const { base: chosen, warnings } = pathAt(stepped(1_500), 2_600);
+	assert.deepEqual([chosen.chain, warnings.length], [THIRD, 1]);
+	assert.throws(() => pathAt(stepped(-900), 500), /occurs more than once/);
+});
+
+test('pitr: catalog: a time is rejected if an older version continued the chain after the clock was set back', () => {
+	const frozen = [base(FIRST, 0), log(FIRST, 1, 1_000), log(FIRST, 1_001, 3_000, HOURS)];
+	const covered = { chain: FIRST, until: at(3_000), isOlderVersion: true };
+	assert.throws(() => restorePathTo({ kind: 'time', time: at(2_990) }, chainsOf(frozen), covered), /occurs more than once/);
+	const restarted = [...frozen, log(FIRST, 3_001, 4_000)];
+	assert.throws(() => pathAt(restarted, 3_990), /occurs more than once/);
+	assert.equal(pathAt(restarted, 500).chunks.length, 1);
+});
+
+test('pitr: catalog: a wrong clock expires no recovery points early, and its own expire in their turn', () => {
+	for (const skew of [HOURS, -HOURS]) {
+		const names = stepped(skew);
+		assert.deepEqual(obsolete(names.slice(0, 4), 1_500, { chain: SECOND, until: at(2_000 + skew) }), []);
+		assert.deepEqual(obsolete(names, 1_500, { chain: THIRD, until: at(3_000) }), names.slice(0, 2));
+		assert.deepEqual(obsolete(names, 500, { chain: THIRD, until: at(3_000) }), names.slice(0, 4));
+	}
+});
