@@ -1,7 +1,6 @@
 /** Entry point of the peer actor: the peer port and the connections to the other members, built on undici and node:http. */
 import { join } from 'node:path';
 import { PeerActor } from '../src/actors/peer/peer-actor.ts';
-import { KeyFiles } from '../src/services/migration/key-files.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { SeededRandom } from '../src/base/random.ts';
 import { ETCD_API_VERSION } from '../src/base/version.ts';
@@ -13,6 +12,7 @@ import type { MemberRenewals } from '../src/net/tls/authority.ts';
 import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { KeyFiles } from '../src/services/migration/key-files.ts';
 
 /**
  * Returns null (no certificate renewal) unless the peer port verifies client certificates. Without that check, any client could request a

@@ -1,12 +1,15 @@
 /**
  * `npm run bench -- figures`: writes the tables of docs/reference/performance.md and the headline figures of the README between their markers, from
- * the recorded run of the suite. tidy/figures.test.ts checks that both files match that run.
+ * the recorded runs of the suite and of the overview. tidy/figures.test.ts checks that both files match those runs.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { drawOverview, type Sample } from '../overview/report.ts';
 import { RESULTS, type Results } from '../suite/results.ts';
-import { boundsTable, caseSections, headlineRows, projectionTable, sourceLines } from './tables.ts';
+import { caseSections, headlineRows, projectionTable, sourceLines } from './tables.ts';
 
 export const PAGE = 'docs/reference/performance.md';
+const CHART = 'docs/images/latency.svg';
+const OVERVIEW = 'bench/results/overview.json';
 const README = 'README.md';
 const BEGINNING = '<!-- figures, written by npm run bench -- figures -->';
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->';
@@ -22,18 +25,23 @@ export function withFigures(page: string, read: (path: string) => string): strin
 	return `${page.slice(0, from)}${BEGINNING}\n\n${section(JSON.parse(read(RESULTS)) as Results)}\n\n${page.slice(to)}`;
 }
 
-/** Returns the README with the headline figures inserted, or unchanged if it has no markers or the run lacks a figure. */
+/** Returns the README with the figures of the recorded overview inserted. */
 export function withHeadline(readme: string, read: (path: string) => string): string {
 	const from = readme.indexOf(HEADLINE);
 	const to = readme.indexOf(END, from);
-	const rows = headlineRows(JSON.parse(read(RESULTS)) as Results);
-	return from < 0 || to < 0 || rows === null ? readme : `${readme.slice(0, from)}${HEADLINE}\n${rows.join('\n')}\n${readme.slice(to)}`;
+	if (from < 0 || to < 0) {
+		throw new Error(`${README}: the marks ${HEADLINE} and ${END} are missing or out of order`);
+	}
+	return `${readme.slice(0, from)}${HEADLINE}\n${headlineRows(JSON.parse(read(OVERVIEW)).samples).join('\n')}\n${readme.slice(to)}`;
 }
 
 export function writeFigures(): void {
 	const read = (path: string): string => readFileSync(path, 'utf8');
 	writeFileSync(PAGE, withFigures(read(PAGE), read));
 	writeFileSync(README, withHeadline(read(README), read));
+	const { samples, options } = JSON.parse(read(OVERVIEW));
+	const charted = (samples as readonly Sample[]).filter(({ rtt, title }) => rtt === 20 && ['put', 'linearizable get'].includes(title));
+	writeFileSync(CHART, drawOverview(charted, options.systems));
 }
 
 function section(results: Results): string {
@@ -46,15 +54,9 @@ function section(results: Results): string {
 		'**The last column is a projection, not a measurement.** It ignores disk limits.',
 		'It also ignores that batches become smaller, and therefore less efficient, when threads do not have to wait for a core.',
 	];
-	const aboutBounds = [
-		'Each row compares the results of all runs with a performance target.',
-		'A target is met if the median is within it and no request failed.',
-		'The first column names a cluster setup and a workload, which [bench/README.md](../../bench/README.md#the-suite) describes.',
-	];
 	return [
 		...['## The run', '', ...sourceLines(results)],
 		...caseSections(results),
 		...(projection.length === 0 ? [] : ['', '## More cores: a projection', '', ...aboutProjection, '', ...projection]),
-		...['', '## Bounds', '', ...aboutBounds, '', ...boundsTable(results)],
 	].join('\n');
 }

@@ -1,12 +1,21 @@
 /** Renders the suite's results as Markdown: the tables of docs/reference/performance.md and the headline figures of the README. */
+import { isDeepStrictEqual } from 'node:util';
 import { spread } from '../load/report.ts';
-import { cellsOf, judge } from '../suite/bounds.ts';
+import type { Sample } from '../overview/report.ts';
+import { judge } from '../suite/bounds.ts';
 import { CASES, type Case, type Step } from '../suite/cases.ts';
 import { errorCount, RESULTS, type Results, ratiosOf, type Series, samplesOf, valuesOf } from '../suite/results.ts';
 import { FIGURES, type Figure, showNumber } from '../suite/sample.ts';
 
 const PLACEMENTS = ['own', 'single'] as const;
 const COMPARED = ['etcd', ...PLACEMENTS] as const;
+const HEADLINES = [
+	{ label: 'Put at a follower, 20 ms between members', rtt: 20, at: 'follower', title: 'put' },
+	{ label: 'Linearizable get at a follower, 20 ms', rtt: 20, at: 'follower', title: 'linearizable get' },
+	{ label: 'Put at the leader, 20 ms', rtt: 20, at: 'leader', title: 'put' },
+	{ label: 'Put at the leader, 2 ms', rtt: 2, at: 'leader', title: 'put' },
+	{ label: 'Pause after the leader is killed', rtt: 2, at: 'follower', title: 'pause at a failover' },
+] as const;
 const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'mix@full': 'the Kubernetes mix at full load',
 	'put@1': 'one writer',
@@ -100,27 +109,16 @@ export function projectionTable(results: Results): readonly string[] {
 	return rows.length === 0 ? [] : table(head, rows);
 }
 
-export function boundsTable(results: Results): readonly string[] {
-	return table(['Setup/workload', 'Metric', 'Systems', 'Each run', 'Median', 'Bound', 'Outcome'], judge(results).map(cellsOf));
-}
-
-/** Returns the ratios of the `own` placement to etcd, or null if any of them was not measured. */
-export function headlineRows(results: Results): readonly string[] | null {
-	const ratio = (step: string, figure: Figure): string =>
-		showNumber(spread(ratiosOf(results, { step, system: 'own', figure }, { step, system: 'etcd', figure })).median);
-	const mix = (name: string): string => {
-		const third = `write p50 ${ratio(`${name}/third`, 'writeP50')}, p99 ${ratio(`${name}/third`, 'writeP99')}`;
-		return `throughput ${ratio(`${name}/full`, 'throughput')}; at a third of etcd's peak rate, ${third}, list time ${ratio(`${name}/third`, 'list')}`;
-	};
-	const puts = (name: string): string =>
-		`throughput ${ratio(`${name}/put-1`, 'throughput')} with one writer, ${ratio(`${name}/put-100`, 'throughput')} with 100`;
-	const rows = [
-		`* Kubernetes mix, one member: ${mix('mix-one')}`,
-		`* Kubernetes mix, three members with TLS: ${mix('mix-three')}`,
-		`* Puts, one member: ${puts('one')}`,
-		`* Puts, three members: ${puts('three')}`,
-	];
-	return rows.some((row) => row.includes('NaN')) ? null : rows;
+/** Returns the README's table of median latencies from a run of the overview. */
+export function headlineRows(samples: readonly Sample[]): readonly string[] {
+	const rows = HEADLINES.map(({ label, ...wanted }) => [
+		label,
+		...COMPARED.map((system) => {
+			const runs = samples.filter(({ rtt, at, title, ...sample }) => sample.system === system && isDeepStrictEqual({ rtt, at, title }, wanted));
+			return runs.length === 0 ? '' : showNumber(spread(runs.map(({ milliseconds }) => milliseconds)).median);
+		}),
+	]);
+	return table(['Median, in milliseconds', 'etcd 3.7', 'quorate, `own`', 'quorate, `single`'], rows);
 }
 
 function withSpread(values: readonly number[]): string {

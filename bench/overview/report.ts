@@ -59,7 +59,7 @@ export function drawOverview(samples: readonly Sample[], systems: readonly strin
 		}
 	}
 	const size = `width="${CHART.width}" height="${y}"`;
-	return `<svg xmlns="http://www.w3.org/2000/svg" ${size} font-family="sans-serif" font-size="12">\n<rect ${size} fill="white"/>\n${parts.join('\n')}\n</svg>\n`;
+	return `<svg xmlns="http://www.w3.org/2000/svg" ${size} font-family="sans-serif" font-size="12"><title>Median latency in milliseconds</title>\n<rect ${size} fill="white"/>\n${parts.join('\n')}\n</svg>\n`;
 }
 
 function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {

@@ -7,10 +7,10 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { startChild } from './child.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
-import { endProcess } from './fatal-exit.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
+import { startChild } from './child.ts';
+import { endProcess } from './fatal-exit.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 const SECURED = 'secured';

@@ -8,13 +8,13 @@ import { checkLmdbAddon } from '../admin/preflight/lmdb-addon.ts';
 import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
+import { takeTestPipe } from '../runtime/process/test-variable.ts';
 import { disableFsync } from '../storage/fs/fsync.ts';
 import { becomeEtcd } from './as-etcd.ts';
 import { runCommand } from './commands.ts';
 import { endWithCode } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
-import { takeTestPipe } from '../runtime/process/test-variable.ts';
 
 /** True if a join option is set, or if the member originally joined with a token. */
 function mayJoin({ config, settings }: Configured): boolean {

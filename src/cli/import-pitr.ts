@@ -1,5 +1,7 @@
 /** `quorate import --from TARGET`: point-in-time recovery (PITR) into a new data directory. services/backups/pitr/restore.ts does the restore. */
 
+import { FatalError } from '../base/exit-codes.ts';
+import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { BaseName } from '../services/backups/archive-names.ts';
 import { readCoverage } from '../services/backups/pitr/archiver-record.ts';
 import { describeCoverage, showTime } from '../services/backups/pitr/catalog.ts';
@@ -8,8 +10,6 @@ import { writeRestoreMarker } from '../services/backups/restores/marker.ts';
 import { readRestores } from '../services/backups/restores/records.ts';
 import { TargetError } from '../services/backups/targets/error.ts';
 import { type OpenedTarget, openTarget } from '../services/backups/targets/open.ts';
-import { FatalError } from '../base/exit-codes.ts';
-import type { Logger } from '../protocol/interfaces/logger.ts';
 import { throttleProgress } from '../storage/etcd/import.ts';
 import type { ImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';

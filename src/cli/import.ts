@@ -1,13 +1,13 @@
 /** `quorate import`: creates a data directory from an etcd snapshot, a backup or a recovery point (import-pitr.ts). */
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { FatalError } from '../base/exit-codes.ts';
+import { readConfigFile } from '../config/file-on-disk.ts';
+import type { BackupSettings } from '../config/settings/backups.ts';
 import { withCleanup } from '../services/backups/cleanup.ts';
 import type { RestorePoint } from '../services/backups/restores/lineage.ts';
 import { writeRestoreMarker } from '../services/backups/restores/marker.ts';
 import { runWork } from '../services/backups/run.ts';
-import { FatalError } from '../base/exit-codes.ts';
-import { readConfigFile } from '../config/file-on-disk.ts';
-import type { BackupSettings } from '../config/settings/backups.ts';
 import { BboltFileReader } from '../storage/etcd/bbolt/file-reader.ts';
 import { importSnapshot, inspectSnapshot, type Progress, type SnapshotStatus, storeRevisionOf, throttleProgress } from '../storage/etcd/import.ts';
 import { EtcdSnapshotFile } from '../storage/etcd/snapshot-file.ts';

@@ -3,8 +3,8 @@
  * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
 import { fileURLToPath } from 'node:url';
-import { endProcess } from './fatal-exit.ts';
 import { findNode, isNodeSupported } from '../runtime/process/pinned-node.ts';
+import { endProcess } from './fatal-exit.ts';
 import { reexec } from './reexec.ts';
 
 if (isNodeSupported(process.versions.node)) {

@@ -4,8 +4,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import type { ArchiveStatus } from '../services/backups/pitr/log-archive.ts';
-import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 import { counter, gauge, type Metric } from '../base/metric.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
@@ -13,6 +11,8 @@ import type { BackupSettings } from '../config/settings/backups.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { Self } from '../runtime/threads/control.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from '../runtime/threads/thread-pool.ts';
+import type { ArchiveStatus } from '../services/backups/pitr/log-archive.ts';
+import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 
 const RESTART_MILLISECONDS = 10_000;
 /** This thread's share of the 5 s that a shutdown may take. */

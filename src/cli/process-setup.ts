@@ -1,8 +1,8 @@
 /** Sets up a server process to exit with the proper code on an unhandled error, or when its launcher (the parent process, if any) dies. */
 import { toFailure } from '../runtime/failure.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
-import { endSoon, writeLine } from './fatal-exit.ts';
 import { type LauncherPipe, watchLauncher } from '../runtime/process/launcher-pipe.ts';
+import { endSoon, writeLine } from './fatal-exit.ts';
 
 /** Returns null if the process has no launcher. */
 export function setUpProcess(): LauncherPipe | null {

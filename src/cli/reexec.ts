@@ -5,10 +5,10 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { startChild } from './child.ts';
 import { exitWith } from '../runtime/process/exit.ts';
-import { endProcess, writeLine } from './fatal-exit.ts';
 import { LAUNCHER_FD } from '../runtime/process/launcher-pipe.ts';
+import { startChild } from './child.ts';
+import { endProcess, writeLine } from './fatal-exit.ts';
 import { openNotifySocket } from './systemd/notify-socket.ts';
 
 const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2'] as const;

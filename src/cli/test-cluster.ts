@@ -1,10 +1,10 @@
 /** `quorate test-cluster`: the command-line equivalent of startCluster, for shell scripts and tests in any language. */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
-import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
-import { exitWith } from '../runtime/process/exit.ts';
-import { endWithCode } from './fatal-exit.ts';
 import { startCluster, type TestCluster } from '../clients/testing/cluster.ts';
+import { exitWith } from '../runtime/process/exit.ts';
+import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
+import { endWithCode } from './fatal-exit.ts';
 
 const TEST_CLUSTER: CommandSpec = {
 	name: 'test-cluster',

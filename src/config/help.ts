@@ -18,7 +18,27 @@ below: --data-dir is <name>.etcd, and a new cluster has the v2 API disabled. Eac
 set by an environment variable (shown in brackets) or in the configuration file. etcd flags that
 quorate does not support are ignored with a warning, or rejected if ignoring them would be unsafe.`;
 
-export function helpText(program: ServerName = 'quorate'): string {
+const COMMON: Readonly<Partial<Record<OptionName, string>>> = {
+	name: "This member's name",
+	'data-dir': 'The directory for its data',
+	'config-file': 'A YAML file with any of the options',
+	'listen-client-urls': 'Where it listens for clients',
+	'advertise-client-urls': 'Where clients reach it',
+	'listen-peer-urls': 'Where it listens for other members',
+	'initial-advertise-peer-urls': 'Where other members reach it',
+	'initial-cluster': 'The founding members: NAME=PEER-URL,...',
+	join: 'Join a running cluster with a token from quorate member add',
+	'cert-file': 'With --key-file and --trusted-ca-file: TLS for clients',
+	'peer-cert-file': 'With --peer-key-file and --peer-trusted-ca-file: TLS for members',
+	placement: 'Threads: own (one per actor), single or auto',
+	'backup-target': 'A directory or an S3 bucket for scheduled backups',
+	'help-all': 'Print all flags, with their defaults and variables',
+};
+const COMMON_COLUMNS = 30;
+
+/** Under the name etcd, the help is always complete, because scripts search it for flags. */
+export function helpText(program: ServerName = 'quorate', { isComplete = true } = {}): string {
+	const common = Object.entries(COMMON).map(([name, text]) => `  --${name.padEnd(COMMON_COLUMNS)}${text}\n`);
 	const groups = (Object.keys(GROUPS) as Group[]).map(groupText);
 	if (program === 'etcd') {
 		return `${ETCD_USAGE}\n\n${groups.join('\n')}`;
@@ -50,10 +70,10 @@ export function helpText(program: ServerName = 'quorate'): string {
 
 Runs one member of a quorate cluster. Without flags, it forms a single-member cluster that serves
 port 2379 and stores data in default.quorate. Each flag can also be set by an environment variable
-(shown in brackets) or in the configuration file. Flags and variables match etcd's. etcd flags that
-quorate does not support are ignored with a warning, or rejected if ignoring them would be unsafe.
+or in the configuration file. Flags and variables match etcd's. etcd flags that quorate does not
+support are ignored with a warning, or rejected if ignoring them would be unsafe.
 
-${groups.join('\n')}`;
+${isComplete ? groups.join('\n') : `Common flags:\n${common.join('')}`}`;
 }
 
 function groupText(group: Group): string {

@@ -42,13 +42,13 @@ export function loadConfig(
 	if (!flags.ok) {
 		return toError(flags.problem);
 	}
-	const infoFlags = flags.value.own.filter(({ name }) => name === 'help' || name === 'version');
+	const infoFlags = flags.value.own.filter(({ name }) => name === 'help' || name === 'help-all' || name === 'version');
 	const requested = readValues(infoFlags);
 	if (!requested.ok) {
 		return toError(requested.problem);
 	}
-	if (requested.value.help) {
-		return { kind: 'help', text: helpText(program) };
+	if (requested.value.help || requested.value['help-all']) {
+		return { kind: 'help', text: helpText(program, { isComplete: requested.value['help-all'] }) };
 	}
 	if (requested.value.version) {
 		return { kind: 'version', text: versionText(program) };

@@ -8,13 +8,13 @@ export type { Environment };
 
 const OPTION_BY_VARIABLE: ReadonlyMap<string, OptionName> = new Map([
 	...OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true).map((name) => [environmentName(name), name] as const),
-	...[...ALIASES].map(([older, name]) => [variableOf(older), name] as const),
+	...[...ALIASES].map(([alias, name]) => [environmentName(name, alias), name] as const),
 	...FORMERLY_ETCD.map((name) => [variableOf(name), name] as const),
 ]);
 /** ETCD_CONFIG_FILE is read by loadConfig. ETCD_UNSUPPORTED_ARCH is an etcd startup switch with no meaning here. */
 const NOT_OPTIONS: ReadonlySet<string> = new Set(['ETCD_CONFIG_FILE', 'ETCD_UNSUPPORTED_ARCH']);
 
-/** Returns the environment variable name for an alias or an unsupported etcd option. */
+/** Returns the environment variable name for an option of etcd. */
 function variableOf(name: string): string {
 	return variableName('ETCD_', name);
 }

@@ -85,7 +85,7 @@ function changelogOf({ version, maintainer, seconds }: Release): string {
 
 /** Runs the checkout, because the staged program may be for another architecture. The compile cache must stay out of dist, which is packaged. */
 function readHelp(checkout: string, cache: string): string {
-	return run(process.execPath, [join(checkout, LAUNCHER), '--help'], { environment: { NODE_COMPILE_CACHE: cache } });
+	return run(process.execPath, [join(checkout, LAUNCHER), '--help-all'], { environment: { NODE_COMPILE_CACHE: cache } });
 }
 
 function writeCompressed(file: string, text: string): void {

@@ -1,4 +1,4 @@
-/** Converts the output of `quorate --help` to the manual page quorate(1), in roff format. */
+/** Converts the output of `quorate --help-all` to the manual page quorate(1), in roff format. */
 import type { Release } from './program.ts';
 
 const ENDING = `.SH FILES

@@ -1,6 +1,5 @@
 /** Parses the command line of `quorate import`: the file, the command's own flags, and the server options that describe the new cluster. */
 
-import type { RecoveryPoint } from '../../services/backups/pitr/catalog.ts';
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { checkSettings } from '../../config/check.ts';
 import type { Config } from '../../config/config.ts';
@@ -9,6 +8,7 @@ import { type OptionName, optionSpec, shownDefault } from '../../config/options/
 import { badConfig, good, type Result, type Setting } from '../../config/setting.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import { BACKUP_TARGET_OPTIONS, type Borrowed, BUCKET_OPTIONS, borrowSettings, type Sources } from '../../config/sources/borrowed.ts';
+import type { RecoveryPoint } from '../../services/backups/pitr/catalog.ts';
 import { type CommandFlag, type CommandLine, type CommandSpec, type Help, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 const RECOVERY_POINT_FLAGS = { time: 'at', revision: 'at-revision' } as const;

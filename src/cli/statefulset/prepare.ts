@@ -2,11 +2,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { openCertificates } from '../../admin/preflight/certificates.ts';
-import { type Kubernetes, KubernetesApi, KubernetesError, type StoredRecord } from '../../services/statefulset/kubernetes-api.ts';
-import { Pods } from '../../services/statefulset/pods.ts';
-import { type ClusterRecord, entriesOf, entryOf, RECOVER_FROM, RESTORE_FROM, supersedeOthers, withoutKey } from '../../services/statefulset/record.ts';
-import { claim, planWhenEmpty, planWithData, type StartupStep } from '../../services/statefulset/startup-plan.ts';
-import { StatusLog } from '../../services/statefulset/status-log.ts';
 import { must, unreachable } from '../../base/assert.ts';
 import type { Config } from '../../config/config.ts';
 import type { PeerTls } from '../../net/peers/http-client.ts';
@@ -14,10 +9,23 @@ import { fetchMembers } from '../../net/peers/members-page.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { bootstrapCluster } from '../../runtime/cluster-bootstrap.ts';
 import { openJsonLogger } from '../../runtime/logging/json-logger.ts';
+import { exitWith } from '../../runtime/process/exit.ts';
+import { type Kubernetes, KubernetesApi, KubernetesError, type StoredRecord } from '../../services/statefulset/kubernetes-api.ts';
+import { Pods } from '../../services/statefulset/pods.ts';
+import {
+	type ClusterRecord,
+	entriesOf,
+	entryOf,
+	RECOVER_FROM,
+	RESTORE_FROM,
+	supersedeOthers,
+	withoutKey,
+} from '../../services/statefulset/record.ts';
+import { claim, planWhenEmpty, planWithData, type StartupStep } from '../../services/statefulset/startup-plan.ts';
+import { StatusLog } from '../../services/statefulset/status-log.ts';
 import type { ReportedCluster } from '../../state/members/joining.ts';
 import { NOT_RESTORED } from '../../state/members/restored-state.ts';
 import type { MemberIdentity } from '../../storage/data-dir/member-identity.ts';
-import { exitWith } from '../../runtime/process/exit.ts';
 import { recoverFromOwnData, restoreBackup } from './recovery.ts';
 import { PodVolume } from './volume.ts';
 

@@ -1,12 +1,12 @@
 /** The two operations with which the operator ends the loss of a quorum: rebuilding the cluster from one pod's data, and restoring a backup. */
 import { investigate } from '../../admin/recovery/findings.ts';
 import { BUMP_REVISION, rebuildCluster } from '../../admin/recovery/rebuild.ts';
-import { isQuorumLost } from '../../services/statefulset/leader-plan.ts';
-import type { Pods } from '../../services/statefulset/pods.ts';
-import { type ClusterRecord, RECOVER_FROM, RESTORE_FROM, supersedeOthers, withoutKey } from '../../services/statefulset/record.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { Config } from '../../config/config.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { isQuorumLost } from '../../services/statefulset/leader-plan.ts';
+import type { Pods } from '../../services/statefulset/pods.ts';
+import { type ClusterRecord, RECOVER_FROM, RESTORE_FROM, supersedeOthers, withoutKey } from '../../services/statefulset/record.ts';
 import { readRecoveryPoint } from '../arguments/import.ts';
 import { importBackup } from '../import.ts';
 import { importRecoveryPoint } from '../import-pitr.ts';

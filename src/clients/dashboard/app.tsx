@@ -1,6 +1,8 @@
 /** The dashboard's root component: the navigation bar, the stale-data banner, the health headline and the current view. Number keys switch views. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Alert, ClusterState } from '../../protocol/interfaces/dashboard-state.ts';
+import { showAge } from '../status/format.ts';
+import { titleOf } from '../status/member-title.ts';
 import { measuredAlerts } from './alerts/measured-alerts.ts';
 import { AlertsView } from './alerts/view.tsx';
 import { MigrationPanel } from './cluster/migration.tsx';
@@ -13,8 +15,6 @@ import { replicationOf } from './latency/replication.ts';
 import { LatencyView } from './latency/view.tsx';
 import { ActorsView } from './load/actors-view.tsx';
 import { LoadView } from './load/view.tsx';
-import { showAge } from '../status/format.ts';
-import { titleOf } from '../status/member-title.ts';
 import { SpaceView } from './space/view.tsx';
 
 const VIEWS = [

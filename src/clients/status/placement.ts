@@ -1,8 +1,8 @@
 /** Prepares the RTT matrix and the predicted write latencies for the dashboard and for `quorate check latency`. */
 import type { ClusterState, MemberRow, PlacementState } from '../../protocol/interfaces/dashboard-state.ts';
-import { leaderOf } from './stream-state.ts';
 import { showAge, showRate, showRoughly } from './format.ts';
 import { titleOf } from './member-title.ts';
+import { leaderOf } from './stream-state.ts';
 
 type Reported = PlacementState['members'][number];
 

@@ -192,7 +192,14 @@ export const OPTIONS = {
 		type: 'boolean',
 		default: false,
 		flagOnly: true,
-		help: 'Print this help and exit.',
+		help: 'Print the commands and the most common flags, and exit.',
+	},
+	'help-all': {
+		group: 'program',
+		type: 'boolean',
+		default: false,
+		flagOnly: true,
+		help: 'Print the commands and all flags, and exit.',
 	},
 	join: {
 		group: 'quorate',
@@ -313,13 +320,15 @@ const EXPERIMENTAL_ALIASES = {
 	'experimental-watch-progress-notify-interval': 'watch-progress-notify-interval',
 } as const satisfies Record<string, OptionName>;
 
-/** Maps older option names to their current names. */
+/** Maps other names of options to their main names. */
 export const ALIASES: ReadonlyMap<string, OptionName> = new Map<string, OptionName>([
 	...Object.entries(SECURITY_ALIASES),
 	...Object.entries(OPERATION_ALIASES),
 	...Object.entries(LOGGING_ALIASES),
 	...Object.entries(TRACING_ALIASES),
 	...Object.entries(EXPERIMENTAL_ALIASES),
+	['api-workers', 'api-lanes'],
+	['watch-workers', 'watch-lanes'],
 ]);
 
 /** quorate's own options that were released like etcd's. Their ETCD_ variables still work, and a number out of range is still fitted. */
@@ -340,9 +349,9 @@ export function optionSpec(name: OptionName): OptionSpec {
 }
 
 /** ETCD_LISTEN_CLIENT_URLS for etcd's options, QUORATE_API_LANES for quorate's own. */
-export function environmentName(name: OptionName): string {
+export function environmentName(name: OptionName, alias: string = name): string {
 	const prefix = OPTIONS[name].group === 'quorate' ? 'QUORATE_' : 'ETCD_';
-	return prefix + name.toUpperCase().replaceAll('-', '_');
+	return prefix + alias.toUpperCase().replaceAll('-', '_');
 }
 
 /** The default as displayed in the help and in default.yml. */

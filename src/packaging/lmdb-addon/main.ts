@@ -7,8 +7,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { reasonOf } from '../../base/reason.ts';
-import { addonFolder, addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { findPinnedNode } from '../../runtime/process/pinned-node.ts';
+import { addonFolder, addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { run } from '../tools.ts';
 import { addonPath, compileAddon } from './compile.ts';
 

@@ -88,12 +88,12 @@ export function configurationPage(): string {
 		INTRODUCTION,
 		...groups,
 		`
-## Older names
+## Other names
 
-These older etcd option names are still accepted:
+These names are accepted too. Most are etcd's older names.
 
 ${table(
-	['Older name', 'Option'],
+	['Other name', 'Option'],
 	[...ALIASES].map(([older, name]) => [code(older), code(name)]),
 )}
 ## Rejected etcd options

@@ -45,22 +45,12 @@ test('bench: figures: a text without the markers is rejected', () => {
 	throws(() => withFigures('text', () => '{}'), /performance\.md: the marks/);
 });
 
-test('bench: figures: the README headline compares the placement "own" with etcd', () => {
-	const steps = ['mix-one/full', 'mix-one/third', 'mix-three/full', 'mix-three/third', 'one/put-1', 'one/put-100', 'three/put-1', 'three/put-100'];
-	const samples = steps.flatMap((step) =>
-		(['etcd', 'own', 'single'] as const).flatMap((system, at) =>
-			runsOf(step, system, '', [0], { figures: { throughput: at + 1, writeP50: 1, writeP99: 1, list: 1 } }),
-		),
+test('bench: figures: the README headline has the median of each system', () => {
+	const samples = Object.entries({ etcd: [50, 40, 90], own: [30] }).flatMap(([system, runs]) =>
+		runs.map((milliseconds) => ({ system, rtt: 20, at: 'follower', title: 'put', milliseconds })),
 	);
 	match(
-		withHeadline(HEADLINE, () => JSON.stringify(suiteResults(samples))),
-		/^\* Puts, three members: throughput 2\.00 with one writer, 2\.00 with 100$/m,
-	);
-});
-
-test('bench: figures: a partial run leaves the headline unchanged', () => {
-	equal(
-		withHeadline(HEADLINE, () => JSON.stringify(suiteResults(PUTS))),
-		HEADLINE,
+		withHeadline(HEADLINE, () => JSON.stringify({ samples })),
+		/^\| Put at a follower, 20 ms between members \| 50\.0 \| 30\.0 \| {2}\|$/m,
 	);
 });

@@ -19,6 +19,12 @@ test('config: help: every option and variable is listed, within 100 columns', ()
 	);
 });
 
+test('config: help: the short help fits on two screens, and names the complete one', () => {
+	const lines = helpText('quorate', { isComplete: false }).trimEnd().split('\n');
+	assert.ok(lines.length <= 48 && lines.every((line) => line.length <= 100), lines.join('\n'));
+	assert.match(lines.at(-1) ?? '', /--help-all/);
+});
+
 test('config: table: every default is within its range', () => {
 	for (const name of OPTION_NAMES) {
 		const spec = optionSpec(name);

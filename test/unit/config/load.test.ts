@@ -192,3 +192,16 @@ test('config: rules: each error names the option, the value and the rule', () =>
 test('config: rules: a request limit above ten mebibytes is accepted with a warning', () => {
 	assert.match(served(load(['--max-request-bytes', '20000000'])).warnings.join(), /--max-request-bytes: 20000000/);
 });
+
+test('config: the numbers of workers can be set as api-workers and watch-workers', () => {
+	const read = () => ({ ok: true, text: 'api-workers: 3\nwatch-workers: 2\n' });
+	const sources = [
+		loadConfig(['--api-workers=3', '--watch-workers=2'], {}, read),
+		loadConfig([], { QUORATE_API_WORKERS: '3', QUORATE_WATCH_WORKERS: '2' }, read),
+		loadConfig(['--config-file=quorate.yml'], {}, read),
+	];
+	assert.deepEqual(
+		sources.map(({ config }) => [config.apiLanes, config.watchLanes]),
+		Array(3).fill([3, 2]),
+	);
+});

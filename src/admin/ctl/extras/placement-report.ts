@@ -1,6 +1,7 @@
 /** The part of `quorate check latency` that describes a running cluster: the RTT matrix, the predicted write latencies and the recommended leader. */
 import { reasonOf } from '../../../base/reason.ts';
 import { type Advice, adviceOf } from '../../../clients/status/advice.ts';
+import { showRoughly } from '../../../clients/status/format.ts';
 import {
 	columnNames,
 	inputsOf,
@@ -12,7 +13,6 @@ import {
 	showRtt,
 	statusOf,
 } from '../../../clients/status/placement.ts';
-import { showRoughly } from '../../../clients/status/format.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Session } from '../session.ts';

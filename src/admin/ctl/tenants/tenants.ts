@@ -1,7 +1,7 @@
 /** The `tenant` commands. Each member counts its own watches, requests and rejections, so `status` sums these counters over all voters. */
 
-import { showBytes as showSize } from '../../../clients/status/format.ts';
 import { isFromLearner } from '../../../clients/library/rpc-error.ts';
+import { showBytes as showSize } from '../../../clients/status/format.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';

@@ -3,9 +3,9 @@
  * need only the current state are evaluated by the member (server/dashboard/alerts.ts).
  */
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { increases, quantileMs, type Scrape, totalOf } from '../../status/metric-lines.ts';
 import { showBytes, showMs } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { increases, quantileMs, type Scrape, totalOf } from '../../status/metric-lines.ts';
 
 const MILLISECONDS_PER_SECOND = 1_000;
 /** Rates over a shorter window are too noisy. */

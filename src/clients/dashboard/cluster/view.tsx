@@ -2,11 +2,11 @@
 import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { entriesBehind } from '../../status/follower-stats.ts';
-import type { Live } from '../data/live.ts';
-import { type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
-import { leaderOf } from '../../status/stream-state.ts';
 import { showAge, showBytes, showTime } from '../../status/format.ts';
 import { titleIn, titleOf } from '../../status/member-title.ts';
+import { type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
+import { leaderOf } from '../../status/stream-state.ts';
+import type { Live } from '../data/live.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 

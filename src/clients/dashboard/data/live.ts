@@ -5,11 +5,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ClusterEvent, LeaderRttHistory } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { TailBatch } from '../../../protocol/interfaces/key-tail.ts';
+import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../status/rtt-history.ts';
+import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../status/stream-state.ts';
 import { NO_TAIL, type TailState, withBatch } from '../keys/tail-state.ts';
 import { fetchJson } from './fetch-json.ts';
-import { emptyHistory, historyFrom, type RttHistory, withRttSample } from '../../status/rtt-history.ts';
 import { listenWhileVisible } from './stream.ts';
-import { EMPTY_STREAM_STATE, rttSampleOf, type StreamState, withEvent } from '../../status/stream-state.ts';
 
 export interface Live extends StreamState {
 	/** Seconds since the last event, or 0 if an event arrived within the last SILENT_SECONDS. */

@@ -1,11 +1,11 @@
 /** The panel for one v3 key: its value, its versions with diffs, and an editor if writes are enabled. */
 import { useEffect, useState } from 'preact/hooks';
 import type { KeyHistory, KeyRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { fetchJson } from '../data/fetch-json.ts';
 import { showBytes } from '../../status/format.ts';
+import { diffLines } from '../../status/line-diff.ts';
+import { fetchJson } from '../data/fetch-json.ts';
 import { FORMATS, type Format, isText, readText, showText, showValue, textToBase64 } from './bytes.ts';
 import { Editor, Problem, type Stored } from './editor.tsx';
-import { diffLines } from '../../status/line-diff.ts';
 import { withLineEnd } from './line-ends.ts';
 import { revealSelected, SELECTED_PANEL } from './selected-panel.ts';
 

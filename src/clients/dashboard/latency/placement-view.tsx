@@ -1,8 +1,18 @@
 /** The leader placement section: the recommended leader, the predicted write latency with each member as leader, and the RTT matrix. */
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly } from '../../status/format.ts';
 import { adviceOf } from '../../status/advice.ts';
-import { columnNames, inputsOf, NO_REPORTS, type Placement, placementOf, predictionNote, RTT_NOTE, showRtt, statusOf } from '../../status/placement.ts';
+import { showRoughly } from '../../status/format.ts';
+import {
+	columnNames,
+	inputsOf,
+	NO_REPORTS,
+	type Placement,
+	placementOf,
+	predictionNote,
+	RTT_NOTE,
+	showRtt,
+	statusOf,
+} from '../../status/placement.ts';
 
 /** The characters that fit into the header of the matrix on a phone. */
 const HEADER_CHARACTERS_MAX = 28;

@@ -1,11 +1,11 @@
 /** The chart of RTTs between the leader and each member over the last hour or day, with markers for elections and restarts. */
 import type { ClusterState, RttSpan } from '../../../protocol/interfaces/dashboard-state.ts';
+import { titleIn, titleOf } from '../../status/member-title.ts';
+import { SPANS, type SpanName, stepsOf } from '../../status/rtt-history.ts';
 import type { Live } from '../data/live.ts';
 import { addressOf } from '../data/route.ts';
-import { SPANS, type SpanName, stepsOf } from '../../status/rtt-history.ts';
 import { Chart, type Mark } from '../parts/chart.tsx';
 import { Choice } from '../parts/choice.tsx';
-import { titleIn, titleOf } from '../../status/member-title.ts';
 import { electionsOf } from './elections.tsx';
 
 interface RttHistoryProps {

@@ -3,9 +3,9 @@
  * latency at which a quorum is reached. For accessibility, shapes and labels repeat what the colors show.
  */
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import { leaderOf } from '../../status/stream-state.ts';
 import { showRate, showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { leaderOf } from '../../status/stream-state.ts';
 import { useWidth } from '../parts/width.ts';
 import type { FollowerLatency, Replication } from './replication.ts';
 import { type Point, type Star, starOf } from './star.ts';

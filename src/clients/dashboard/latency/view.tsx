@@ -1,11 +1,11 @@
 /** The Leader latency view: each follower's replication latency, which follower a commit waits for, and the margin to the election timeout. */
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import type { Live } from '../data/live.ts';
-import type { RouteParams } from '../data/route.ts';
-import { SPANS } from '../../status/rtt-history.ts';
-import { leaderOf } from '../../status/stream-state.ts';
 import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { SPANS } from '../../status/rtt-history.ts';
+import { leaderOf } from '../../status/stream-state.ts';
+import type { Live } from '../data/live.ts';
+import type { RouteParams } from '../data/route.ts';
 import { Elections } from './elections.tsx';
 import { Followers } from './followers.tsx';
 import { PlacementView } from './placement-view.tsx';

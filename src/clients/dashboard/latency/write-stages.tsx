@@ -1,9 +1,9 @@
 /** The write latency breakdown, with one bar per member. The leader's bar ends at the response, and a follower's bar ends at its fsync. */
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
-import type { Live } from '../data/live.ts';
-import { meanOf, type Scrape } from '../../status/metric-lines.ts';
 import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { meanOf, type Scrape } from '../../status/metric-lines.ts';
+import type { Live } from '../data/live.ts';
 import { describeDominant, type Stage, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import { partsOf, type Replication, recentOf } from './replication.ts';

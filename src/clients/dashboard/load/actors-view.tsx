@@ -1,9 +1,9 @@
 /** The Threads view: the utilization of each member's actors (components) and threads, for finding the bottleneck. */
 import type { ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import type { Live } from '../data/live.ts';
-import { increases, quantileMs, type Scrape, samplesOf } from '../../status/metric-lines.ts';
 import { showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { increases, quantileMs, type Scrape, samplesOf } from '../../status/metric-lines.ts';
+import type { Live } from '../data/live.ts';
 import { ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 

@@ -1,9 +1,9 @@
 /** The Load view's table of slow requests, each with a latency breakdown. It covers all members, over the last minute or hour. */
 import type { MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
-import { addressOf } from '../data/route.ts';
-import { Choice } from '../parts/choice.tsx';
 import { showMs, showTime } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { addressOf } from '../data/route.ts';
+import { Choice } from '../parts/choice.tsx';
 import type { Stage } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import { Table } from '../parts/table.tsx';

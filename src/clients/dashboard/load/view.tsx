@@ -1,11 +1,11 @@
 /** The Load view: each member's resource usage, busiest clients and prefixes, and request rates and latencies by method. */
 import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
-import type { Live } from '../data/live.ts';
-import { increases, type MetricSample, quantileBetween, type Scrape, totalOf } from '../../status/metric-lines.ts';
-import type { RouteParams } from '../data/route.ts';
 import { showBytes, showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
+import { increases, type MetricSample, quantileBetween, type Scrape, totalOf } from '../../status/metric-lines.ts';
+import type { Live } from '../data/live.ts';
+import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
 import { SlowRequests } from './slow-requests.tsx';

@@ -1,9 +1,9 @@
 /** A treemap of folders (key prefixes). Area shows size, and color shows write rate. A click opens a folder, and Backspace opens the parent. */
 import { useEffect, useRef } from 'preact/hooks';
 import type { SpaceFolder } from '../../../protocol/interfaces/dashboard-state.ts';
+import { showBytes, showRate } from '../../status/format.ts';
 import { addressOf, percentEncode } from '../data/route.ts';
 import { fromBase64, showText, toBase64 } from '../keys/bytes.ts';
-import { showBytes, showRate } from '../../status/format.ts';
 import { useWidth } from '../parts/width.ts';
 import { heatOf, type Part, partsOf } from './parts.ts';
 import { type Box, layOut } from './treemap.ts';

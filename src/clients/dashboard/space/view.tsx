@@ -1,11 +1,11 @@
 /** The Storage view: the size and write rate of each key prefix, as a treemap and a table. The data comes from the member that serves the page. */
 import { useEffect, useState } from 'preact/hooks';
 import type { ClusterState, SpaceFolder, SpaceListing } from '../../../protocol/interfaces/dashboard-state.ts';
+import { showBytes, showRate } from '../../status/format.ts';
 import { fetchJson } from '../data/fetch-json.ts';
 import { addressOf, percentDecode, percentEncode, type RouteParams } from '../data/route.ts';
 import { Breadcrumbs } from '../keys/breadcrumbs.tsx';
 import { fromBase64, toBase64 } from '../keys/bytes.ts';
-import { showBytes, showRate } from '../../status/format.ts';
 import { Table } from '../parts/table.tsx';
 import { hrefOf, keyOf, nameOf, SpaceMap } from './map.tsx';
 import { HEAT_STEPS, innermost, partsOf } from './parts.ts';

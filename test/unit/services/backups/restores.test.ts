@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { Index } from '../../../../src/base/brand.ts';
 import { chainName, nameOf } from '../../../../src/services/backups/archive-names.ts';
 import { chainsOf, chainsWithRevision } from '../../../../src/services/backups/pitr/catalog.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore } from '../../../../src/services/backups/restores/lineage.ts';
@@ -13,7 +14,6 @@ import { DirectoryTarget } from '../../../../src/services/backups/targets/direct
 import { writeName } from '../../../../src/services/backups/work/backup-name.ts';
 import { findNewest, getBackup, listBackups } from '../../../../src/services/backups/work/queries.ts';
 import { expiredAfterRestores } from '../../../../src/services/backups/work/retention.ts';
-import type { Index } from '../../../../src/base/brand.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
 /** The restore at time 25 falls between the second and third backups. */

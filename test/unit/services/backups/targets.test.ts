@@ -10,9 +10,9 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { generateX25519Identity } from 'age-encryption';
+import type { BackupTargetSettings } from '../../../../src/config/settings/backups.ts';
 import type { BackupTarget } from '../../../../src/services/backups/target.ts';
 import { openTarget } from '../../../../src/services/backups/targets/open.ts';
-import type { BackupTargetSettings } from '../../../../src/config/settings/backups.ts';
 import { BUCKET_DOMAIN, REGION, startBucketServer } from '../../../support/bucket-server.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 

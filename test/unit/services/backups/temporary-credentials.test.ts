@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
+import type { BackupTargetSettings } from '../../../../src/config/settings/backups.ts';
 import type { BackupTarget } from '../../../../src/services/backups/target.ts';
 import { requestCredentials } from '../../../../src/services/backups/targets/credential-service.ts';
 import { openTarget } from '../../../../src/services/backups/targets/open.ts';
 import { podIdentityService } from '../../../../src/services/backups/targets/pod-identity.ts';
-import type { BackupTargetSettings } from '../../../../src/config/settings/backups.ts';
 import { type BucketMock, type BucketRule, startBucketMock } from '../../../support/bucket-mock.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 import {

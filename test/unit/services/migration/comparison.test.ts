@@ -1,10 +1,10 @@
 /** Which members a comparison hashes, where requests are forwarded in the meantime, and what it reports of the others. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareHashes } from '../../../../src/services/migration/comparison.ts';
-import { OtherMembers } from '../../../../src/services/migration/other-members.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
+import { compareHashes } from '../../../../src/services/migration/comparison.ts';
+import { OtherMembers } from '../../../../src/services/migration/other-members.ts';
 import { warningsOf } from '../../../../src/state/migration/record.ts';
 import { MigratingStore } from '../../state/migration/store.ts';
 

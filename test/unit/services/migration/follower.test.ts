@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { EventEmitter, on } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate as nextIteration } from 'node:timers/promises';
+import { framed } from '../../../../src/clients/library/connection.ts';
+import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
+import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { Follower, NeedsSnapshot } from '../../../../src/services/migration/follower.ts';
 import { Lag } from '../../../../src/services/migration/lag.ts';
 import { LocalStore } from '../../../../src/services/migration/local-store.ts';
 import { FRAGMENT_BYTES } from '../../../../src/services/migration/watch-fragments.ts';
-import { framed } from '../../../../src/clients/library/connection.ts';
-import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
-import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { MigratingStore } from '../../state/migration/store.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

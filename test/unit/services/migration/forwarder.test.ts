@@ -1,8 +1,6 @@
 /** A forwarded write whose token the member of a detour rejects, and lease renewals while the store serves no keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Forwarder } from '../../../../src/services/migration/forwarder.ts';
-import { LocalStore } from '../../../../src/services/migration/local-store.ts';
 import { hexToId } from '../../../../src/base/bytes.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { GRPC, RpcError } from '../../../../src/clients/library/rpc-error.ts';
@@ -10,6 +8,8 @@ import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromHex } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
+import { Forwarder } from '../../../../src/services/migration/forwarder.ts';
+import { LocalStore } from '../../../../src/services/migration/local-store.ts';
 import { MigratingStore, SOURCE } from '../../state/migration/store.ts';
 
 async function writeDuringDetour(isValidOnUsual: boolean) {

@@ -1,12 +1,12 @@
 /** A real driver after the cutover, in virtual time, with one lease that a client may still renew on the fenced etcd. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CODES } from '../../../../src/base/error-codes.ts';
+import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { Driver } from '../../../../src/services/migration/driver.ts';
 import { LocalStore } from '../../../../src/services/migration/local-store.ts';
 import { finishMigration } from '../../../../src/services/migration/retirement.ts';
 import { CALL_MILLISECONDS, WrongCluster } from '../../../../src/services/migration/source.ts';
-import { CODES } from '../../../../src/base/error-codes.ts';
-import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { warningsOf } from '../../../../src/state/migration/record.ts';
 import { decodeStep } from '../../../../src/state/migration/steps.ts';
 import { MigratingStore } from '../../state/migration/store.ts';

@@ -1,14 +1,14 @@
 /** Runs real drivers and a real store against a model of etcd, in virtual time. The run begins after the snapshot of an empty etcd is loaded. */
 import { isDeepStrictEqual } from 'node:util';
-import { Driver } from '../../../../src/services/migration/driver.ts';
-import { LocalStore, type LocalWorker } from '../../../../src/services/migration/local-store.ts';
-import { CALL_MILLISECONDS, SourceClient } from '../../../../src/services/migration/source.ts';
 import { must } from '../../../../src/base/assert.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import { framed } from '../../../../src/clients/library/connection.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
+import { Driver } from '../../../../src/services/migration/driver.ts';
+import { LocalStore, type LocalWorker } from '../../../../src/services/migration/local-store.ts';
+import { CALL_MILLISECONDS, SourceClient } from '../../../../src/services/migration/source.ts';
 import { isWritable, needsSource, type Phase } from '../../../../src/state/migration/record.ts';
 import { decodeStep } from '../../../../src/state/migration/steps.ts';
 import { MigratingStore, SOURCE } from '../../state/migration/store.ts';

@@ -1,9 +1,9 @@
 /** Watch responses are split into fragments, however their bytes arrive. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FRAGMENT_BYTES, fragmentsOf } from '../../../../src/services/migration/watch-fragments.ts';
 import { framed } from '../../../../src/clients/library/connection.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { FRAGMENT_BYTES, fragmentsOf } from '../../../../src/services/migration/watch-fragments.ts';
 
 /** The sizes of the values in each response. */
 const RESPONSES = [[], [1], Array(3_000).fill(60), [], [3 * FRAGMENT_BYTES], [5, FRAGMENT_BYTES, 7, FRAGMENT_BYTES - 20, 9], [2]];

@@ -1,13 +1,13 @@
 /** The decisions of a StatefulSet's pods, in the situations that are hard to arrange with real processes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Slot } from '../../../../src/base/brand.ts';
+import { loadConfig } from '../../../../src/config/load.ts';
 import { isQuorumLost, memberChanges, updatedRecord } from '../../../../src/services/statefulset/leader-plan.ts';
 import { Pods } from '../../../../src/services/statefulset/pods.ts';
 import { type ClusterRecord, supersedeOthers } from '../../../../src/services/statefulset/record.ts';
 import { planWhenEmpty, planWithData } from '../../../../src/services/statefulset/startup-plan.ts';
 import { planStop } from '../../../../src/services/statefulset/stop-plan.ts';
-import type { Slot } from '../../../../src/base/brand.ts';
-import { loadConfig } from '../../../../src/config/load.ts';
 
 const urlOf = (ordinal: number) => `https://q-${ordinal}.q-peers.ns.svc:2380`;
 const pod = (ordinal: number) => new Pods({ statefulset: 'q', name: `q-${ordinal}`, initialAdvertisePeerUrls: [urlOf(ordinal)] });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Index } from '../../../../../src/base/brand.ts';
 import { ArchiverMonitor } from '../../../../../src/services/backups/pitr/archiver-monitor.ts';
 import type { ArchiverRecord } from '../../../../../src/services/backups/pitr/archiver-record.ts';
-import type { Index } from '../../../../../src/base/brand.ts';
 
 const heartbeat = (beat: number, last: number): ArchiverRecord => ({
 	format: 1,

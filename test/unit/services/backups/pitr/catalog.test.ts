@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Index } from '../../../../../src/base/brand.ts';
 import { chainName, nameOf, parseName } from '../../../../../src/services/backups/archive-names.ts';
 import {
 	chainsOf,
@@ -9,7 +10,6 @@ import {
 	type RecoveryPoint,
 	restorePathTo,
 } from '../../../../../src/services/backups/pitr/catalog.ts';
-import type { Index } from '../../../../../src/base/brand.ts';
 
 const START = Date.parse('2026-12-24T00:00:00Z');
 const at = (seconds: number): number => START + 1_000 * seconds;

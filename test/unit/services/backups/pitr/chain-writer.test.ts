@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { Index } from '../../../../../src/base/brand.ts';
 import { ChainWriter, isReplayTooLong } from '../../../../../src/services/backups/pitr/chain-writer.ts';
 import { CommittedEntries } from '../../../../../src/services/backups/pitr/committed-entries.ts';
 import type { StoreCopy } from '../../../../../src/services/backups/pitr/live-store.ts';
@@ -10,7 +11,6 @@ import { TimeMarks } from '../../../../../src/services/backups/pitr/time-marks.t
 import type { BackupTarget } from '../../../../../src/services/backups/target.ts';
 import { DirectoryTarget } from '../../../../../src/services/backups/targets/directory.ts';
 import { TargetError } from '../../../../../src/services/backups/targets/error.ts';
-import type { Index } from '../../../../../src/base/brand.ts';
 import { makeTempDirectory } from '../../../../support/cleanup.ts';
 import { eventually } from '../../../../support/eventually.ts';
 
