@@ -41,7 +41,7 @@ The "Retry" column shows whether a request can be
 | Retry | Meaning |
 |---|---|
 | yes | The request had no effect. Retry it. |
-| check first | The outcome is unknown: the request may have been applied. Read the current state before you retry. |
+| check first | The outcome is unknown: the request may have been applied, or may still be. Retry it only as a transaction that compares \`mod_revision\`. |
 | (empty) | The request had no effect, and will keep failing until the cause is fixed. |
 `;
 

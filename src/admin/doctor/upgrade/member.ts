@@ -93,6 +93,6 @@ function planForWal(request: WalRequest): readonly string[] {
 	if (target === null) {
 		return mustMove ? [`${QUORATE_VERSION} moves the WAL back into the data directory`] : [];
 	}
-	const downgrade = `releases before 0.2.0 start only after it is moved back with --wal-dir=${request.dataDirectory}`;
+	const downgrade = `releases before 0.4.0 start only after it is moved back with --wal-dir=${request.dataDirectory}`;
 	return [`${QUORATE_VERSION} ${mustMove ? 'moves the WAL to' : 'uses the WAL in'} ${target}: ${downgrade}`];
 }
