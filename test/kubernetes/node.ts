@@ -50,7 +50,7 @@ export class Node {
 		this.#cgroups = HIERARCHIES.map(({ parent }) => join(parent, `${options.folder.replace(/.*\//, '')}-${this.name}`));
 	}
 
-	/** The path of a file on the node's disk, such as `home/FILE`, `etc/FILE`, or `log/FILE` for /var/log. */
+	/** The path of a file on the node's disk, such as `home/FILE`, `etc/FILE`, or `log/FILE` for /var/log. /etc must not be written through it. */
 	pathOf(file: string): string {
 		return join(this.#options.folder, this.name, file);
 	}

@@ -81,11 +81,11 @@ function packageCommit(commit: string): string {
 	});
 }
 
-/** Returns an image archive whose entry point is the program. It has the program's shared libraries. */
+/** Returns an image archive whose entry point is the program. It has the program's shared libraries and the ELF loader. */
 function imageOf(program: string, tags: readonly string[]): string {
 	const image = cached(`image-${digestOf([program, ...tags].join())}`, (folder) => {
 		const script = `mkdir -p root/{tmp,usr/local/bin,lib64,lib/$(uname -m)-linux-gnu}; cp -L "$0" root/usr/local/bin
-			for library in $(ldd "$0" | grep -o '/[^ ]*'); do
+			for library in $({ ldd "$0"; ldd /bin/true; } | grep -o '/[^ ]*'); do
 				case $library in */ld-linux*) cp -L --parents $library root;; *) cp -L $library root/lib/*-linux-gnu;; esac
 			done
 			tar -cf layer.tar -C root .; sha256sum layer.tar | cut -c1-64`;

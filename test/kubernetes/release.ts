@@ -58,7 +58,8 @@ export class Release {
 			mkdir /var/lib/volumes/{0..${VOLUMES}}; cp /etc/kubernetes/{admin,proxy}.conf`);
 		await Promise.all(THREE.map(async () => cluster.join(await cluster.addNode(images), { isControlPlane: false })));
 		for (const node of cluster.nodes.slice(1)) {
-			node.copyFrom(cluster.first, 'etc/kubernetes/proxy.conf');
+			node.copyFrom(cluster.first, 'etc/kubernetes/admin.conf', 'home/proxy.conf');
+			await node.shell('mv proxy.conf /etc/kubernetes');
 		}
 		const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }] } };
 		const volumes = Array.from({ length: VOLUMES }, (_, i) => ({
