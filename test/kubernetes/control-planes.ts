@@ -12,6 +12,7 @@ const DEFINITIONS = BLOCKS.flatMap(({ text }) => (WHERE.test(text) ? [] : text))
 const IMAGES = [...programs.images.controlPlane, ...programs.images.etcd, ...programs.images.dropIn];
 /** The tests need no DNS. */
 const SETTINGS = 'dns: {disabled: true}';
+const PREFLIGHT = '--ignore-preflight-errors SystemVerification,CoreDNSUnsupportedPlugins,CoreDNSMigration';
 /** The placement is a variable, which etcd ignores. */
 const OWN = `extraEnvs: [{name: QUORATE_PLACEMENT, value: ${process.env['TEST_PLACEMENT'] ?? 'own'}}]`;
 
@@ -74,9 +75,9 @@ export class ControlPlanes {
 
 	async upgradeKubernetes(): Promise<void> {
 		const [first, ...others] = this.#cluster.controlPlanes;
-		await first?.shell(`kubeadm upgrade apply ${VERSIONS[1]} --yes --ignore-preflight-errors SystemVerification`);
+		await first?.shell(`kubeadm upgrade apply ${VERSIONS[1]} --yes ${PREFLIGHT}`);
 		for (const node of others) {
-			await node.shell('kubeadm upgrade node --ignore-preflight-errors SystemVerification');
+			await node.shell(`kubeadm upgrade node ${PREFLIGHT}`);
 		}
 	}
 

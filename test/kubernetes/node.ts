@@ -100,7 +100,7 @@ export class Node {
 		this.#process = null;
 		if (child !== null && child.exitCode === null) {
 			execFileSync('ip', ['link', 'delete', `node${this.#pid}`]);
-			process.kill(Number(this.#pid), 'SIGKILL');
+			child.kill('SIGKILL');
 			await once(child, 'exit');
 		}
 		const remove = async () => (await run('find', [...this.#cgroups.filter(existsSync), '-depth', '-type', 'd', '-delete'])).code === 0;

@@ -18,7 +18,9 @@ export const VERSIONS = ['v1.34.2', 'v1.34.3'] as const;
 const ETCD_IMAGES = { '3.5.37-0': '3.5.37', '3.6.5-0': '3.6.18' };
 const DEBIAN_PACKAGES =
 	'containerd runc containernetworking-plugins conntrack iptables libip4tc2 libip6tc2 libxtables12 libnetfilter-conntrack3 libnfnetlink0';
-const PAUSE_SOURCE = '#include <signal.h>\n#include <unistd.h>\nint main(void) { signal(SIGTERM, _exit); for (;;) pause(); }';
+/** `kubeadm upgrade` runs `/pause -v` as a health check. */
+const PAUSE_SOURCE =
+	'#include <signal.h>\n#include <unistd.h>\nint main(int argc, char **argv) { signal(SIGTERM, _exit); while (argc == 1) pause(); }';
 
 export interface Programs {
 	/** The unpacked Debian packages. They are not installed, so no service starts on the machine. */
@@ -33,7 +35,7 @@ export interface Programs {
 export async function installPrograms(): Promise<Programs> {
 	const kubernetes = dirname(installKubernetes());
 	const tools = { etcdctl: await buildEtcdctl(), etcdutl: await buildRestoreTool(ETCD_IMAGES['3.6.5-0']) };
-	const own = cached(`tools-${digestOf(readFileSync(join(import.meta.dirname, 'writer.go')))}`, (folder) => {
+	const own = cached(`tools-${digestOf(PAUSE_SOURCE + readFileSync(join(import.meta.dirname, 'writer.go')))}`, (folder) => {
 		shell('gcc -static -Os -o pause -x c - <<< "$0"', folder, PAUSE_SOURCE);
 		shell('go build -o "$0/writer" ../../kubernetes/writer.go', join(ROOT, 'test/proofs/streams'), folder);
 		for (const [name, program] of Object.entries(tools)) {
@@ -84,7 +86,7 @@ function packageCommit(commit: string): string {
 /** Returns an image archive whose entry point is the program. It has the program's shared libraries and the ELF loader. */
 function imageOf(program: string, tags: readonly string[]): string {
 	const image = cached(`image-${digestOf([program, ...tags].join())}`, (folder) => {
-		const script = `mkdir -p root/{tmp,usr/local/bin,lib64,lib/$(uname -m)-linux-gnu}; cp -L "$0" root/usr/local/bin
+		const script = `mkdir -p root/{tmp,usr/local/bin,lib64,lib/$(uname -m)-linux-gnu}; cp -L "$0" root/usr/local/bin; ln -s usr/local/bin/$(basename "$0") root
 			for library in $({ ldd "$0"; ldd /bin/true; } | grep -o '/[^ ]*'); do
 				case $library in */ld-linux*) cp -L --parents $library root;; *) cp -L $library root/lib/*-linux-gnu;; esac
 			done
@@ -119,6 +121,6 @@ function shell(script: string, cwd: string, argument = 'bash'): string {
 	}
 }
 
-function digestOf(content: string | Buffer): string {
+function digestOf(content: string): string {
 	return createHash('sha256').update(content).digest('hex').slice(0, 12);
 }

@@ -115,7 +115,7 @@ test('tidy: packages: every package that the dashboard imports is in devDependen
 
 test('tidy: layers: the dashboard imports only types from the server', () => {
 	const wrong = FILES.filter(isPage).flatMap((file) =>
-		file.valueImports.filter((target) => isOwn(target) && !target.startsWith('src/clients/dashboard/')),
+		file.valueImports.filter((target) => isOwn(target) && !/^src\/clients\/(dashboard|status)\//.test(target)),
 	);
 	assert.deepEqual(wrong, []);
 });

@@ -75,7 +75,9 @@ test('tidy: words: pure folders use no clocks, randomness, promises or process',
 	);
 });
 
-test('tidy: words: process.exit is called only in src/cli', () => {
-	const wrong = PRODUCT.filter(({ path }) => !path.startsWith('src/cli/')).flatMap((file) => places(file, file.code, /\bprocess\.exit\b/g));
+test('tidy: words: process.exit is called only in src/cli and src/runtime/process', () => {
+	const wrong = PRODUCT.filter(({ path }) => !/^src\/(cli|runtime\/process)\//.test(path)).flatMap((file) =>
+		places(file, file.code, /\bprocess\.exit\b/g),
+	);
 	assert.deepEqual(wrong, []);
 });
