@@ -31,6 +31,8 @@ spec:
       automountServiceAccountToken: true
       # Otherwise Kubernetes sets variables such as QUORATE_PORT, which look like quorate options.
       enableServiceLinks: false
+      # As PID 1, a member would miss a SIGTERM that arrives while it starts, and run until the grace period ends.
+      shareProcessNamespace: true
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
