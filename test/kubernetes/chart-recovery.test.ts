@@ -15,17 +15,30 @@ const bucketPort = await forward(() => [{ host: '127.0.0.1', port: Number(new UR
 const backupKey = execFileSync('age-keygen', { stdio: 'pipe' });
 const cluster = new Cluster();
 const release = new Release(cluster);
+let folder = 'quorate';
 
 /** Creates the cluster, and the files that the operator keeps outside of it. */
 async function prepare(): Promise<void> {
 	await release.createCluster();
-	const values = printed('credentialsSecret: quorate-s3')
-		.replace(/https:\S+/, `http://${cluster.routerHost}:${bucketPort}`)
-		.replace('eu-central-1', REGION);
-	writeFileSync(cluster.first.pathOf('home/values.yaml'), `${values}\n  logInterval: ${LOG_INTERVAL_SECONDS}s\n`);
+	writeValues();
 	writeFileSync(cluster.first.pathOf('home/backup.key'), backupKey);
 	copyFileSync(bucket.credentialsFile, cluster.first.pathOf('home/credentials'));
 	await cluster.shell(printed('create secret generic quorate-s3'));
+}
+
+function writeValues(): void {
+	const values = printed('credentialsSecret: quorate-s3')
+		.replace(/https:\S+/, `http://${cluster.routerHost}:${bucketPort}`)
+		.replace('my-backups/quorate', `my-backups/${folder}`)
+		.replace('eu-central-1', REGION);
+	writeFileSync(cluster.first.pathOf('home/values.yaml'), `${values}\n  logInterval: ${LOG_INTERVAL_SECONDS}s\n`);
+}
+
+async function useNewFolder(): Promise<void> {
+	folder += '-next';
+	await cluster.shell(printed('backup.target=').replace('quorate-2', folder));
+	writeValues();
+	await release.settle();
 }
 
 /** The keys with their values and revisions. */
@@ -66,10 +79,11 @@ inSteps('chart recovery', cluster, (step) => {
 		await Promise.all(THREE.map((pod) => release.logged(pod, 'restore-from')));
 		await followLog('quorate-0');
 		await release.assertComplete();
+		await useNewFolder();
 	});
 
 	step('after the Kubernetes cluster is destroyed, a new one has the same keys and revisions', async () => {
-		await release.whileWriting('after the restore', async () => {});
+		await release.whileWriting('before the loss', async () => {});
 		await cluster.shell('kubectl exec quorate-0 -- quorate backup now');
 		saved = await contents();
 		await cluster.destroy();
@@ -81,6 +95,7 @@ inSteps('chart recovery', cluster, (step) => {
 	});
 
 	step('a new release starts from a point in time', async () => {
+		await useNewFolder();
 		await cluster.shell('kubectl exec quorate-0 -- quorate backup now');
 		await release.whileWriting('in the new cluster', async () => {});
 		saved = await contents();
