@@ -3,7 +3,7 @@
  * lower ordinal is down, and a scale-down stops all surplus pods at once. The function is pure.
  */
 import { CODES } from '../../base/error-codes.ts';
-import { type ClusterView, isReady } from '../../state/members/reconfiguration.ts';
+import { activeOf, type ClusterView, isReady } from '../../state/members/reconfiguration.ts';
 import type { Pods } from './pods.ts';
 
 export type StopStep =
@@ -32,8 +32,7 @@ export function planStop(pods: Pods, view: ClusterView & { readonly replicas: nu
 	if (surplus.length > 0) {
 		return { kind: 'wait', detail: `These members must leave first: ${surplus.map(({ name }) => name).join(', ')}` };
 	}
-	const isActive = (slot: number): boolean => progress.some((each) => each.slot === slot && each.isActive);
-	const others = voters.filter((voter) => voter !== self && isActive(voter.slot) && isReady(view, voter.id) === CODES.ok.code);
+	const others = activeOf(voters, progress).filter((voter) => voter !== self && isReady(view, voter.id) === CODES.ok.code);
 	if (2 * others.length > voters.length || replicas < TOLERANT_REPLICAS_MIN) {
 		return { kind: 'stop' };
 	}

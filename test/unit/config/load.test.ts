@@ -78,7 +78,7 @@ test("config: environment: etcd's options use ETCD_, quorate's use QUORATE_, and
 });
 
 test('config: environment: an option has an ETCD_ variable exactly if etcd has the option', () => {
-	const ofEtcd = new Set([...readFileSync(new URL('./etcd-flags.txt', import.meta.url), 'utf8').split('\n'), 'help']);
+	const ofEtcd = new Set([...readFileSync(new URL('./etcd-flags.txt', import.meta.url), 'utf8').split('\n'), 'help', 'help-all']);
 	assert.deepEqual(
 		OPTION_NAMES.filter((name) => environmentName(name).startsWith('ETCD_') !== ofEtcd.has(name)),
 		[],
