@@ -45,5 +45,8 @@ async function compactRegularly(run: Run, store: Store): Promise<void> {
 		await interval;
 		run.record(`${options.system} in use, GB`, Number((await member.status()).dbSizeInUse) / 1e9);
 		run.record(`${options.system} anonymous memory, MiB`, usageOf(member.pids).anonymousMiB);
+		// The mix creates events that live for an hour, so the live data grows until then.
+		const { count } = await member.call<{ readonly count: string }>('kv/range', { key: btoa('\0'), range_end: btoa('\0'), count_only: true });
+		run.record(`${options.system} live keys`, Number(count));
 	}
 }
