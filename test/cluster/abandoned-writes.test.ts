@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { Channel } from '../../src/clients/library/channel.ts';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { eventually } from '../support/eventually.ts';
-import { startFaultyMembers } from '../support/faulty-members.ts';
+import { type FaultyMembers, startFaultyMembers } from '../support/faulty-members.ts';
 import type { Member } from '../support/member.ts';
 import { fetchMetrics, figure } from '../support/metrics-text.ts';
 import { startProxy } from '../support/proxies.ts';
@@ -115,10 +115,31 @@ async function pendingOn({ clientUrl }: Member): Promise<number> {
 	return figure(await fetchMetrics(clientUrl), 'etcd_server_proposals_pending');
 }
 
+function heal({ nodes }: FaultyMembers): void {
+	for (const { relay } of nodes) {
+		relay.heal();
+	}
+}
+
+/**
+ * Returns false if the member had lost its leadership before the cut. A follower would forward the writes, and the relays would deliver those first
+ * attempts when the partition heals, which no member can prevent.
+ */
+async function cutOffAsLeader(members: FaultyMembers, old: Member): Promise<boolean> {
+	heal(members);
+	const { memberId } = await old.client.status();
+	await v3(await members.cluster.leader(), 'maintenance/transfer-leadership', { targetID: String(BigInt(`0x${memberId}`)) });
+	await old.client.put('leads', '');
+	for (const { member, relay } of members.nodes) {
+		relay.cut(member === old ? /^/ : new RegExp(`x-server-from: 0*${memberId}\r`, 'i'));
+	}
+	return (await old.client.status()).leader === memberId;
+}
+
 test('cluster: abandoned writes: a member that was cut off retries only the writes that are still wanted', async (t) => {
-	const { cluster, nodes, end } = await startFaultyMembers({ 'election-timeout': '1000', 'v2-write-routing': 'forward' });
-	t.after(end);
-	const [old, other] = [await cluster.leader(), await cluster.follower()];
+	const members = await startFaultyMembers({ 'election-timeout': '1000', 'v2-write-routing': 'forward' });
+	t.after(members.end);
+	const [old, other] = members.cluster.members;
 	const proxy = await startProxy({ endpoints: [old.clientUrl] });
 	t.after(() => proxy.kill());
 	const [direct, proxied] = [new Channel({ endpoints: [old.clientUrl] }), new Channel({ endpoints: [proxy.clientUrl] })];
@@ -131,10 +152,7 @@ test('cluster: abandoned writes: a member that was cut off retries only the writ
 	await Promise.all([1, 2, 3].map((ID) => v3(old, 'lease/grant', { ID, TTL: 600 })));
 	await Promise.all([queue(scene, 'canceled'), ...cases.map(({ before }) => before?.(scene))]);
 
-	const { memberId } = await old.client.status();
-	for (const { member, relay } of nodes) {
-		relay.cut(member === old ? /^/ : new RegExp(`x-server-from: 0*${memberId}\r`, 'i'));
-	}
+	await eventually(() => cutOffAsLeader(members, old), { what: 'the member to lead when it is cut off' });
 	// The control: this put is sent first, so if it is retried before the request timeout, the others could have been retried too.
 	const patient = direct.unary(PUT, put('patient', 'retried')).then(() => 'succeeded', String);
 	const sent = cases.flatMap(({ abandoned }) => abandoned?.(scene).catch(ignore) ?? []);
@@ -142,9 +160,7 @@ test('cluster: abandoned writes: a member that was cut off retries only the writ
 	clients.abort();
 	await Promise.all(sent);
 	await Promise.all(cases.map(({ later }) => later?.(scene)));
-	for (const { relay } of nodes) {
-		relay.heal();
-	}
+	heal(members);
 
 	assert.equal(await patient, 'succeeded');
 	await t.test("a canceled waiter's key is deleted", async () => {
