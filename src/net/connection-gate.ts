@@ -5,6 +5,7 @@
 
 import { BlockList, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
+import { BoundedMap } from '../base/bounded-map.ts';
 import { LeakyBucket } from '../base/leaky-bucket.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { Counts } from '../runtime/shared-limits/replicas.ts';
@@ -44,7 +45,7 @@ export class ConnectionGate {
 	readonly #now: () => number;
 	readonly #counts: Counts;
 	readonly #silent = new Map<string, number>();
-	readonly #blamed = new Map<string, LeakyBucket>();
+	readonly #blamed = new BoundedMap<string, LeakyBucket>(BLAMED_ADDRESSES_MAX);
 	#dropped = 0;
 	/** Connections that arrived while their address was at SILENT_MAX. */
 	#crowding = 0;
@@ -133,12 +134,7 @@ export class ConnectionGate {
 	#addBlame(address: string, more = 1): void {
 		const blame = this.#blamed.get(address) ?? new LeakyBucket({ max: BLAME_MAX + BLAME_REPEAT, perSecond: BLAME_FORGIVEN_PER_SECOND });
 		blame.add(more, this.#now());
-		this.#blamed.delete(address);
 		this.#blamed.set(address, blame);
-		const [oldest] = this.#blamed.keys();
-		if (this.#blamed.size > BLAMED_ADDRESSES_MAX && oldest !== undefined) {
-			this.#blamed.delete(oldest);
-		}
 	}
 
 	/** The address's current blame, after decay. */

@@ -3,6 +3,7 @@
  * cached only on the second identical request. Requests with a token bypass the cache, because only the cluster can authorize them.
  */
 
+import { addBounded } from '../base/bounded-map.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import { FieldReader } from '../protocol/etcdpb/proto-reader.ts';
 import type { RpcPeer } from '../protocol/interfaces/rpc-engine.ts';
@@ -90,7 +91,7 @@ export class ReadCache implements WatchListener {
 	/** Offers a fresh response from the cluster to the cache. */
 	offer(cacheKey: string, request: Uint8Array, response: Uint8Array): void {
 		if (!this.#seen.has(cacheKey)) {
-			this.#markSeen(cacheKey);
+			addBounded(this.#seen, cacheKey, SEEN_MAX);
 			return;
 		}
 		if (response.length > RESPONSE_BYTES_MAX || !this.#watches.isConnected || this.#entries.has(cacheKey)) {
@@ -179,14 +180,6 @@ export class ReadCache implements WatchListener {
 			this.#watch = typeof opened === 'number' ? null : opened;
 		}
 		return this.#watch;
-	}
-
-	#markSeen(cacheKey: string): void {
-		this.#seen.add(cacheKey);
-		if (this.#seen.size > SEEN_MAX) {
-			const [oldest = ''] = this.#seen;
-			this.#seen.delete(oldest);
-		}
 	}
 
 	#add(entry: CacheEntry): void {

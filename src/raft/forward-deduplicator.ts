@@ -3,6 +3,8 @@
  * because the first copy may have been appended. Numbers that a sender skips were probably lost with a connection, and are admitted once if they are
  * resent.
  */
+
+import { BoundedMap } from '../base/bounded-map.ts';
 import type { Slot } from '../base/brand.ts';
 
 /** Number of boot IDs (process runs) remembered per member. Messages from older runs can no longer be in flight. */
@@ -45,17 +47,13 @@ export class ForwardDeduplicator {
 	readonly #windows = new Map<Slot, Map<number, SequenceWindow>>();
 
 	windowOf(from: Slot, boot: number): SequenceWindow {
-		const boots = this.#windows.get(from) ?? new Map<number, SequenceWindow>();
+		const boots = this.#windows.get(from) ?? new BoundedMap<number, SequenceWindow>(BOOTS_PER_MEMBER_MAX);
 		const known = boots.get(boot);
 		if (known !== undefined) {
 			return known;
 		}
 		const window = new SequenceWindow();
 		this.#windows.set(from, boots.set(boot, window));
-		const [oldest] = boots.keys();
-		if (boots.size > BOOTS_PER_MEMBER_MAX && oldest !== undefined) {
-			boots.delete(oldest);
-		}
 		return window;
 	}
 }

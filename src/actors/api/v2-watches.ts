@@ -10,6 +10,7 @@
  * since the new store is a later state of the same keyspace.
  */
 import { assert } from '../../base/assert.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import {
@@ -245,7 +246,7 @@ export class WorkerV2Watches implements V2Watches {
 
 class V2EventEncoder {
 	/** The most recently encoded events. The cache helps because long-polling clients tend to request the same event at the same time. */
-	readonly #cache = new Map<number, V2WatchEvent>();
+	readonly #cache = new BoundedMap<number, V2WatchEvent>(V2_WATCH_PRINTED_MAX);
 
 	encode(event: V2Event): V2WatchEvent {
 		const cached = this.#cache.get(event.index);
@@ -256,10 +257,6 @@ class V2EventEncoder {
 		const encoded = { index, action, json: encoder.encode(eventJson(event, false)) };
 		if (encoded.json.length <= V2_WATCH_PRINTED_BYTES_MAX) {
 			this.#cache.set(index, encoded);
-			const [oldest] = this.#cache.keys();
-			if (this.#cache.size > V2_WATCH_PRINTED_MAX && oldest !== undefined) {
-				this.#cache.delete(oldest);
-			}
 		}
 		return encoded;
 	}

@@ -4,6 +4,7 @@
  * stalled clients from exhausting memory or starving the other clients.
  */
 import { assert } from '../../base/assert.ts';
+import { addBounded } from '../../base/bounded-map.ts';
 import {
 	WATCH_ACK_BYTES,
 	WATCH_STREAM_UNACKED_BYTES_MAX,
@@ -100,11 +101,7 @@ export class WatchStreams {
 	removeCompacted(watcher: Watcher): void {
 		this.remove(watcher);
 		watcher.stream.compacted ??= new Set();
-		const ids = watcher.stream.compacted.add(watcher.id);
-		if (ids.size > COMPACTED_IDS_MAX) {
-			const [oldest = watcher.id] = ids;
-			ids.delete(oldest);
-		}
+		addBounded(watcher.stream.compacted, watcher.id, COMPACTED_IDS_MAX);
 	}
 
 	hasCredit(stream: WatchStream): boolean {

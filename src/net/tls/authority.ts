@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
 import { normalizeSerial } from './certificate-rules.ts';
 import { cleanPem, readPem } from './lenient-pem.ts';
@@ -145,7 +146,7 @@ export function isRenewalDue({ validFrom, validTo }: Pick<X509Certificate, 'vali
 export class MemberRenewals {
 	readonly #directory: string;
 	/** Keyed by the fingerprint of the old certificate, oldest first. */
-	readonly #renewed = new Map<string, Promise<string>>();
+	readonly #renewed = new BoundedMap<string, Promise<string>>(RENEWED_MAX);
 
 	constructor(directory: string) {
 		this.#directory = directory;
@@ -169,10 +170,6 @@ export class MemberRenewals {
 	async #renewOnce(key: string, certificate: string): Promise<string> {
 		const renewal = renew(this.#directory, certificate);
 		this.#renewed.set(key, renewal);
-		const [oldest] = this.#renewed.keys();
-		if (this.#renewed.size > RENEWED_MAX && oldest !== undefined) {
-			this.#renewed.delete(oldest);
-		}
 		try {
 			return await renewal;
 		} catch (error) {

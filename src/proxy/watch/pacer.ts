@@ -3,6 +3,7 @@
  * wants notifications, the proxy keeps an upstream watcher that filters out all events. Because it is always idle, it is notified at every interval.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -18,7 +19,7 @@ export class ProgressPacer {
 	readonly #channel: Channel;
 	readonly #beat: () => void;
 	/** Maps recent clients' tokens, oldest first, to a key that each may read. The upstream watcher uses one, as the proxy has no credentials. */
-	readonly #keys = new Map<string, Uint8Array>();
+	readonly #keys = new BoundedMap<string, Uint8Array>(TOKENS_MAX);
 	#running: AbortController | null = null;
 
 	/** `beat` is called for each progress notification from the member. */
@@ -29,12 +30,7 @@ export class ProgressPacer {
 
 	/** `key` includes the namespace prefix. */
 	start(token: string, key: Uint8Array): void {
-		this.#keys.delete(token);
 		this.#keys.set(token, new Uint8Array(key));
-		const [oldest = token] = this.#keys.keys();
-		if (this.#keys.size > TOKENS_MAX) {
-			this.#keys.delete(oldest);
-		}
 		if (this.#running === null) {
 			this.#running = new AbortController();
 			void this.#run(this.#running.signal);

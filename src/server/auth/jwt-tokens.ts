@@ -3,6 +3,7 @@
  * expire. A token issued before the last change to users or roles is rejected by the auth revision check (auth/check-user.ts).
  */
 
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -47,7 +48,7 @@ export class JwtTokens implements Tokens {
 	readonly #ttlSeconds: number;
 	readonly #ports: JwtPorts;
 	/** The cache of verified tokens, oldest first. */
-	readonly #verified = new Map<string, Verified>();
+	readonly #verified = new BoundedMap<string, Verified>(VERIFIED_MAX);
 	#verifying = 0;
 
 	constructor(ttlSeconds: number, ports: JwtPorts) {
@@ -87,7 +88,7 @@ export class JwtTokens implements Tokens {
 				return;
 			}
 			const identity = { user: read.username, revision: read.revision };
-			this.#remember(token, { identity, exp: read.exp });
+			this.#verified.set(token, { identity, exp: read.exp });
 			done(identity);
 		});
 	}
@@ -107,14 +108,6 @@ export class JwtTokens implements Tokens {
 				done(CODES.auth_failed.code, '');
 			},
 		);
-	}
-
-	#remember(token: string, verified: Verified): void {
-		this.#verified.set(token, verified);
-		if (this.#verified.size > VERIFIED_MAX) {
-			const [oldest] = this.#verified.keys();
-			this.#verified.delete(oldest ?? token);
-		}
 	}
 }
 

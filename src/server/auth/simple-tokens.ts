@@ -4,6 +4,7 @@
  * runs from the time of issue. Tokens issued before this member started are invalid, as in etcd after a restart.
  */
 
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
@@ -50,7 +51,7 @@ export class SimpleTokens implements Tokens {
 	readonly #ttlSeconds: number;
 	readonly #ports: SimpleTokenPorts;
 	/** Cached tokens, in the order in which they were added. */
-	readonly #cache = new Map<string, CachedToken>();
+	readonly #cache = new BoundedMap<string, CachedToken>(CACHED_MAX);
 	/**
 	 * The applied index at each recent TTL step, oldest first. A token whose index is at most #steps[0] was issued over a TTL ago or before startup.
 	 */
@@ -138,10 +139,6 @@ export class SimpleTokens implements Tokens {
 		const cached = { identity, index, changes: auth.table.changes, deadline: now };
 		this.#renew(cached, now);
 		this.#cache.set(token, cached);
-		if (this.#cache.size > CACHED_MAX) {
-			const [oldest] = this.#cache.keys();
-			this.#cache.delete(oldest ?? token);
-		}
 		return identity;
 	}
 

@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../base/bounded-map.ts';
 /** Counts requests per client address on one API worker, for the dashboard's list of busy clients. The counts enforce no limit (see limits/). */
 
 export interface CallingConnection {
@@ -13,7 +14,7 @@ export class Callers {
 	/** Open connections, which count their own requests. */
 	readonly #open = new Set<CallingConnection>();
 	/** Request counts by address, for all requests that `#open` does not cover. */
-	readonly #counted = new Map<string, number>();
+	readonly #counted = new BoundedMap<string, number>(ADDRESSES_MAX);
 
 	opened(connection: CallingConnection): void {
 		this.#open.add(connection);
@@ -27,12 +28,7 @@ export class Callers {
 
 	add(address: string, requests: number): void {
 		const before = this.#counted.get(address) ?? 0;
-		this.#counted.delete(address);
 		this.#counted.set(address, before + requests);
-		const [oldest] = this.#counted.keys();
-		if (this.#counted.size > ADDRESSES_MAX && oldest !== undefined) {
-			this.#counted.delete(oldest);
-		}
 	}
 
 	totals(): ReadonlyMap<string, number> {

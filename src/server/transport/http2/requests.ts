@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../../base/assert.ts';
+import { addBounded } from '../../../base/bounded-map.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { GRPC } from '../../../base/error-codes.ts';
 import {
@@ -333,11 +334,7 @@ export class H2Requests {
 	}
 
 	#abandon(streamId: number): void {
-		this.#abandoned.add(streamId);
-		if (this.#abandoned.size > H2_ABANDONED_MAX) {
-			const [oldest] = this.#abandoned;
-			this.#abandoned.delete(oldest ?? streamId);
-		}
+		addBounded(this.#abandoned, streamId, H2_ABANDONED_MAX);
 	}
 
 	/** Counts large headers as buffered request bytes. Returns false if this exceeds the limit that all connections share. */
