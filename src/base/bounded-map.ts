@@ -1,4 +1,4 @@
-// Size limits for maps and sets. At the limit, each new key evicts the oldest key.
+/** Size limits for maps and sets. At the limit, each new key evicts the oldest key. */
 
 /** Setting an existing key makes it the newest key. Reading a key does not. */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {

@@ -3,6 +3,8 @@
 export const MEBIBYTE = 2 ** 20;
 export const EMPTY_BYTES = new Uint8Array(0);
 
+const encoder = new TextEncoder();
+
 /** Compares as unsigned bytes. Returns a negative number, 0 or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 	const shared = Math.min(a.length, b.length);
@@ -81,4 +83,16 @@ export function idToHex(id: bigint): string {
 /** The inverse of `idToHex`. The text must be 1 to 16 lowercase hex digits. */
 export function hexToId(text: string): bigint {
 	return BigInt(`0x${text}`);
+}
+
+/** Orders names by their UTF-8 bytes, as Go does. JavaScript's UTF-16 order differs for surrogate pairs. */
+export function byBytes(a: string, b: string): number {
+	return compareBytes(encoder.encode(a), encoder.encode(b));
+}
+
+export function prependByte(first: number, rest: Uint8Array): Uint8Array {
+	const bytes = new Uint8Array(1 + rest.length);
+	bytes[0] = first;
+	bytes.set(rest, 1);
+	return bytes;
 }

@@ -1,6 +1,6 @@
 /** Raw counters for the calls of one gRPC method. server/grpc/call-metrics.ts exports them as Prometheus metrics. */
 import { Histogram } from './histogram.ts';
-import type { OutcomeTimes } from './outcome-times.ts';
+import type { OutcomeTimes } from './metric.ts';
 
 /** gRPC status codes are 0 to 16 (base/error-codes.ts). */
 const CODES_COUNT = 17;

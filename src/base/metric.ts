@@ -1,5 +1,5 @@
 /** The metrics that a thread reports when scraped, as plain objects in prom-client's format. Names are etcd's, or start with quorate_. */
-import type { Histogram } from './histogram.ts';
+import { Histogram } from './histogram.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -24,6 +24,30 @@ export interface Metric {
 const NO_LABELS: Labels = {};
 /** Go uses exponent notation from one million on. */
 const GO_EXPONENT_MIN = 6;
+
+/** A pair of duration histograms, one for successes and one for failures. */
+export class OutcomeTimes {
+	readonly succeeded: Histogram;
+	readonly failed: Histogram;
+
+	constructor(bounds: readonly number[]) {
+		this.succeeded = new Histogram(bounds);
+		this.failed = new Histogram(bounds);
+	}
+
+	observe(isSuccess: boolean, seconds: number): void {
+		(isSuccess ? this.succeeded : this.failed).observe(seconds);
+	}
+
+	/** Returns the non-empty histograms, each with `labels` and etcd's `success` label. */
+	labelled(labels: Labels): readonly (readonly [Labels, Histogram])[] {
+		const rows = [
+			[{ ...labels, success: 'true' }, this.succeeded],
+			[{ ...labels, success: 'false' }, this.failed],
+		] as const;
+		return rows.filter(([, { count }]) => count > 0);
+	}
+}
 
 export function counter(name: string, help: string, values: number | readonly Sample[]): Metric {
 	return { name, help, type: 'counter', aggregator: 'sum', values: samplesOf(values) };

@@ -11,3 +11,12 @@ export function readOnlyHint(error: unknown): string {
 	const isReadOnly = error instanceof Error && 'code' in error && error.code === 'EROFS';
 	return isReadOnly ? '; under systemd, add the directory to ReadWritePaths= of the unit (docs/how-to/operations.md)' : '';
 }
+
+/** Returns null if `work` throws. For parsers and system calls whose reason for failing does not matter. */
+export function orNull<T>(work: () => T): T | null {
+	try {
+		return work();
+	} catch {
+		return null;
+	}
+}

@@ -1,10 +1,17 @@
-/** Decodes hand-edited text files: UTF-8 or UTF-16, with or without a byte order mark (BOM). */
+/** Decodes strict UTF-8, and hand-edited text files: UTF-8 or UTF-16, with or without a byte order mark (BOM). */
+import { orNull } from './reason.ts';
 
 export type DecodedText = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly problem: string };
 
 const LINE_FEED = 0x0a;
 /** This many bytes are enough to recognize ASCII text in UTF-16. */
 const SNIFF_BYTES = 64;
+const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** Returns null for invalid UTF-8. A BOM stays in the text. */
+export function decodeUtf8(bytes: Uint8Array): string | null {
+	return orNull(() => strictDecoder.decode(bytes));
+}
 
 export function decodeTextFile(bytes: Uint8Array): DecodedText {
 	const encoding = encodingOf(bytes);
@@ -36,14 +43,11 @@ export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be'
 
 /** A line feed byte is never part of another UTF-8 character, so each line can be decoded separately. */
 function firstBadLine(bytes: Uint8Array): number {
-	const decoder = new TextDecoder('utf-8', { fatal: true });
 	let line = 1;
 	for (let begin = 0; begin < bytes.length; line++) {
 		const end = bytes.indexOf(LINE_FEED, begin);
 		const after = end === -1 ? bytes.length : end + 1;
-		try {
-			decoder.decode(bytes.subarray(begin, after));
-		} catch {
+		if (decodeUtf8(bytes.subarray(begin, after)) === null) {
 			return line;
 		}
 		begin = after;

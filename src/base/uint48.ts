@@ -46,3 +46,15 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
 export function readUint32(bytes: Uint8Array, at: number): number {
 	return (((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
 }
+
+export function uint32Bytes(value: number): Uint8Array {
+	const bytes = new Uint8Array(4);
+	writeUint32(bytes, 0, value);
+	return bytes;
+}
+
+export function uint48Bytes(value: number): Uint8Array {
+	const bytes = new Uint8Array(UINT48_BYTES);
+	writeUint48(bytes, 0, value);
+	return bytes;
+}

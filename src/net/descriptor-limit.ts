@@ -1,5 +1,6 @@
 /** Caps connections below the file descriptor limit (RLIMIT_NOFILE), so that a connection flood cannot take the descriptors that storage needs. */
 import { readFileSync } from 'node:fs';
+import { orNull } from '../base/reason.ts';
 
 /** Descriptors reserved for data files, peers, the runtime and temporary use. */
 const RESERVED = 256;
@@ -14,9 +15,5 @@ export function affordableConnections(wanted: number, share: number, text: strin
 }
 
 function readLimits(): string | null {
-	try {
-		return readFileSync('/proc/self/limits', 'utf8');
-	} catch {
-		return null;
-	}
+	return orNull(() => readFileSync('/proc/self/limits', 'utf8'));
 }

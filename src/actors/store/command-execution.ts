@@ -7,6 +7,8 @@ import type { Index, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { isObject } from '../../base/json.ts';
+import { orNull } from '../../base/reason.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
 import { decodeEtcdEntry, NO_COMMAND } from '../../protocol/etcd-entry.ts';
 import { decodeAlarm, encodeAlarmResponse } from '../../protocol/etcdpb/alarm-codec.ts';
@@ -388,10 +390,6 @@ function migrationStep(context: ExecutionContext, body: Uint8Array): Executed | 
 
 /** Returns null instead of throwing if the body is malformed. Needed for membership commands, which are parsed as JSON. */
 function tryDecode<T extends object>(decode: (body: Uint8Array) => T, bytes: Uint8Array): T | null {
-	try {
-		const body = decode(bytes);
-		return typeof body === 'object' && body !== null ? body : null;
-	} catch {
-		return null;
-	}
+	const body = orNull(() => decode(bytes));
+	return isObject(body) ? body : null;
 }

@@ -2,8 +2,7 @@
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { BUCKETS, exponentialBounds, Histogram } from '../../base/histogram.ts';
-import { counter, gauge, histogram, type Metric, refusedSnapshots } from '../../base/metric.ts';
-import { OutcomeTimes } from '../../base/outcome-times.ts';
+import { counter, gauge, histogram, type Metric, OutcomeTimes, refusedSnapshots } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';

@@ -6,8 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FatalError, type FatalReason } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { FatalError, type FatalReason, REBUILD } from '../../base/exit-codes.ts';
 
 /** The signals with which LMDB crashes on a corrupt file. Other signals, and V8's abort when it is out of memory, do not indicate corruption. */
 const SIGNALS_OF_DAMAGE: readonly string[] = ['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'];

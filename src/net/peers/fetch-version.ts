@@ -2,11 +2,13 @@
  * Fetches the protocol version of a member. Releases before 0.2.0 have no version endpoint, so their version is inferred from the HTTP status of
  * a request to the backups endpoint.
  */
+
+import { parseObject } from '../../base/json.ts';
 import { PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import type { VersionResponse } from '../../protocol/versions/survey.ts';
 import { isVersion, parseVersionTable } from '../../state/members/versions.ts';
 import { fetchText } from './http-client.ts';
-import { BACKUPS, parseObject, type RpcTarget, VERSIONS } from './rpcs.ts';
+import { BACKUPS, type RpcTarget, VERSIONS } from './rpcs.ts';
 
 const BAD_REQUEST = 400;
 const NOT_FOUND = 404;

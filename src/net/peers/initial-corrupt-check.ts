@@ -8,9 +8,8 @@
 import { setTimeout as delay, setImmediate } from 'node:timers/promises';
 import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { FatalError } from '../../base/exit-codes.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { pauseAfter } from '../../base/pacing.ts';
-import { REBUILD } from '../../base/rebuild.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { list } from '../../state/members/table.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';

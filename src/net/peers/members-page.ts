@@ -1,7 +1,9 @@
 /** Serves and fetches the peer port's public /members route. The format is etcd's, plus each member's slot (its number in the Raft core). */
+
+import { isStringArray } from '../../base/json.ts';
 import type { ReportedCluster, ReportedMember } from '../../state/members/joining.ts';
 import { isRestoredState, RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
-import { isId, isStringArray } from '../../state/members/storage.ts';
+import { isId } from '../../state/members/storage.ts';
 import { fetchText, type PeerTls } from './http-client.ts';
 import type { PeerRoster } from './roster.ts';
 import { isSlot, parseRows } from './rpcs.ts';

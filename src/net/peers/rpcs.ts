@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Index, Slot, Term } from '../../base/brand.ts';
 import { codeRow } from '../../base/error-codes.ts';
+import { isObject, parseObject } from '../../base/json.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
@@ -250,30 +251,13 @@ export function identityHeaders({ clusterId, selfId, to }: { readonly clusterId:
 
 /** Returns null unless the text is a JSON array of objects and `read` accepts every one. */
 export function parseRows<T>(text: string, read: (row: Readonly<Record<string, unknown>>) => T | null): readonly T[] | null {
-	const value = parse(text);
+	const value = parseObject(text);
 	const rows = Array.isArray(value) ? value.map((row) => (isObject(row) ? read(row) : null)) : null;
 	return rows?.every((row) => row !== null) ? rows : null;
 }
 
 export function isSlot(value: unknown): value is Slot {
 	return isCount(value, 1) && value <= SLOT_MAX;
-}
-
-export function parseObject(text: string): Readonly<Record<string, unknown>> | null {
-	const value = parse(text);
-	return isObject(value) ? value : null;
-}
-
-function parse(text: string): unknown {
-	try {
-		return JSON.parse(text);
-	} catch {
-		return null;
-	}
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null;
 }
 
 function isCode(value: unknown): value is number {

@@ -7,6 +7,7 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
+import { parseObject } from '../../base/json.ts';
 import { normalizeSerial } from './certificate-rules.ts';
 import { cleanPem, readPem } from './lenient-pem.ts';
 import type { CertifiedKey, Validity } from './x509-library.ts';
@@ -80,13 +81,9 @@ function readIssued(directory: string): readonly Issued[] {
 	const path = join(directory, ISSUED);
 	const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
 	return lines.flatMap((line) => {
-		try {
-			const { name, serial } = JSON.parse(line) as Partial<Issued>;
-			return typeof name === 'string' && typeof serial === 'string' ? [{ name, serial }] : [];
-		} catch {
-			// Skip the empty last line, and any line that was truncated because the disk was full.
-			return [];
-		}
+		// Skip the empty last line, and any line that was truncated because the disk was full.
+		const { name, serial } = parseObject(line) ?? {};
+		return typeof name === 'string' && typeof serial === 'string' ? [{ name, serial }] : [];
 	});
 }
 

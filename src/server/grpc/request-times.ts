@@ -1,8 +1,7 @@
 /** etcd's request duration histograms: one labeled by request type, and several that each cover one method. */
 import type { CallMeter } from '../../base/call-meter.ts';
 import { BUCKETS, exponentialBounds, Histogram } from '../../base/histogram.ts';
-import { gauge, histogram, type Metric } from '../../base/metric.ts';
-import { OutcomeTimes } from '../../base/outcome-times.ts';
+import { gauge, histogram, type Metric, OutcomeTimes } from '../../base/metric.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
 import type { MeteredMethod } from './call-metrics.ts';
 

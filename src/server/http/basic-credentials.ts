@@ -1,4 +1,5 @@
 /** Parses an HTTP Basic Authorization header (RFC 7617) as strictly as Go does. */
+import { decodeUtf8 } from '../../base/text-encoding.ts';
 
 export interface BasicCredentials {
 	readonly name: Buffer;
@@ -7,7 +8,6 @@ export interface BasicCredentials {
 
 const HEADER = /^basic ([A-Za-z0-9+/]*={0,2})$/i;
 const COLON = 0x3a;
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Returns null for another scheme, invalid base64, a missing colon, or a password that is not UTF-8 (stored passwords always are). */
 export function parseBasic(header: string): BasicCredentials | null {
@@ -20,9 +20,6 @@ export function parseBasic(header: string): BasicCredentials | null {
 	if (colon === -1) {
 		return null;
 	}
-	try {
-		return { name: bytes.subarray(0, colon), password: decoder.decode(bytes.subarray(colon + 1)) };
-	} catch {
-		return null;
-	}
+	const password = decodeUtf8(bytes.subarray(colon + 1));
+	return password === null ? null : { name: bytes.subarray(0, colon), password };
 }

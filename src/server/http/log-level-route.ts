@@ -1,5 +1,6 @@
 /** PUT /config/local/log, as in etcd up to 3.4: changes this member's log level until it restarts. */
 import type { ServerResponse } from 'node:http';
+import { parseObject } from '../../base/json.ts';
 import type { LogLevel } from '../../protocol/interfaces/logger.ts';
 import { readBody } from './body.ts';
 import { allowOnly, type HttpRoute, sendJson } from './router.ts';
@@ -42,17 +43,13 @@ function respond(response: ServerResponse, text: string | null, setLevel: (level
 
 /** Returns null if the text is not a JSON object, or its level is not a string. */
 function levelIn(text: string): string | null {
-	try {
-		const value: unknown = JSON.parse(text);
-		if (typeof value !== 'object' || value === null) {
-			return null;
-		}
-		// Go matches JSON field names case-insensitively.
-		const level: unknown = Object.entries(value).find(([name]) => name.toLowerCase() === 'level')?.[1] ?? '';
-		return typeof level === 'string' ? level : null;
-	} catch {
+	const value = parseObject(text);
+	if (value === null) {
 		return null;
 	}
+	// Go matches JSON field names case-insensitively.
+	const level: unknown = Object.entries(value).find(([name]) => name.toLowerCase() === 'level')?.[1] ?? '';
+	return typeof level === 'string' ? level : null;
 }
 
 function aliases(level: LogLevel, ...names: readonly string[]): readonly (readonly [string, LogLevel])[] {

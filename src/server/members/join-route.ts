@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { must } from '../../base/assert.ts';
 import { type Admission, INVITATIONS, type Invitation, JOIN_PATH, type JoinSecurity, WITH_SECURITY } from '../../base/invitations.ts';
+import { parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeRange } from '../../protocol/etcdpb/kv-codec.ts';
@@ -129,12 +130,8 @@ function respond(response: ServerResponse, value: Uint8Array | null, toBody: (in
 
 /** Returns null if the value is not an invitation, which can happen because any client with write access can overwrite the key. */
 function readInvitation(value: Uint8Array): Invitation | null {
-	try {
-		const { authority, sealed } = JSON.parse(Buffer.from(value).toString('utf8')) as Partial<Invitation>;
-		return typeof sealed === 'string' && (typeof authority === 'string' || authority === null) ? { authority, sealed } : null;
-	} catch {
-		return null;
-	}
+	const { authority, sealed } = parseObject(Buffer.from(value).toString('utf8')) ?? {};
+	return typeof sealed === 'string' && (typeof authority === 'string' || authority === null) ? { authority, sealed } : null;
 }
 
 function keyOf(id: string): Uint8Array {

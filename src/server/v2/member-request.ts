@@ -2,6 +2,8 @@
  * Parses the body of a /v2/members request. In etcd it contains only peer URLs. `replaces` and `promotes` are quorate extensions that let a new
  * member or a promoted learner replace another member in one step.
  */
+
+import { isStringArray, type JsonObject, parseObject } from '../../base/json.ts';
 import type { IncomingMember } from '../members/member-changes.ts';
 import { parsePeerUrls } from '../members/peer-urls.ts';
 
@@ -20,7 +22,7 @@ export function parseMemberId(text: string): string | null {
 
 /** `body` has one character per byte (latin1). It is null if the request body was too long. */
 export function parseMemberRequest(body: string | null): MemberRequest {
-	const fields = body === null ? null : parseFields(body);
+	const fields = body === null ? null : parseObject(Buffer.from(body, 'latin1').toString('utf8'));
 	if (fields === null) {
 		return malformed(NO_JSON);
 	}
@@ -41,7 +43,7 @@ export function parseMemberRequest(body: string | null): MemberRequest {
 	return replaces === undefined ? { kind: 'peer_urls', peerUrls } : replacement({ peerUrls }, replaces);
 }
 
-function parsePromotion({ peerURLs, replaces, promotes }: Fields): MemberRequest {
+function parsePromotion({ peerURLs, replaces, promotes }: JsonObject): MemberRequest {
 	const id = typeof promotes === 'string' ? parseMemberId(promotes) : null;
 	if (id === null) {
 		return malformed('"promotes" must be the ID of a learner, such as "8e9e05c52164694d"');
@@ -59,25 +61,6 @@ function replacement(incoming: IncomingMember, replaces: unknown): MemberRequest
 		: { kind: 'replacement', incoming, replaces: id };
 }
 
-interface Fields {
-	readonly peerURLs?: unknown;
-	readonly replaces?: unknown;
-	readonly promotes?: unknown;
-}
-
-function parseFields(body: string): Fields | null {
-	try {
-		const value: unknown = JSON.parse(Buffer.from(body, 'latin1').toString('utf8'));
-		return typeof value === 'object' && value !== null ? value : null;
-	} catch {
-		return null;
-	}
-}
-
 function malformed(problem: string): MemberRequest {
 	return { kind: 'malformed', problem };
-}
-
-function isStringArray(value: unknown): value is readonly string[] {
-	return Array.isArray(value) && value.every((text) => typeof text === 'string');
 }

@@ -5,10 +5,9 @@
  *   kind u32 | member id u64 -> crc u32 of the key
  */
 import { assert } from '../../base/assert.ts';
-import { crc32 } from '../../base/crc32.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { CRC_BYTES, damagedRecord, isIntact, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, writeUint32 } from '../../base/uint48.ts';
 
@@ -43,10 +42,7 @@ export function hasAlarm(view: ReadView, alarm: Alarm): boolean {
 }
 
 export function raiseAlarm(view: WriteView, alarm: Alarm): void {
-	const key = keyOf(alarm);
-	const bytes = new Uint8Array(4);
-	writeUint32(bytes, 0, crc32(key));
-	view.put(TREE.alarms, key, bytes);
+	putContent(view, TREE.alarms, keyOf(alarm), EMPTY_BYTES);
 }
 
 /** Returns true if the alarm was active. Kind and member must match exactly; member 0 is not a wildcard. */
@@ -64,8 +60,8 @@ function keyOf({ kind, memberId }: Alarm): Uint8Array {
 
 function read(key: Uint8Array, bytes: Uint8Array): Alarm {
 	const kind = key.length === 12 ? readUint32(key, 0) : 0;
-	if (!isAlarmKind(kind) || bytes.length !== 4 || readUint32(bytes, 0) !== crc32(key)) {
-		throw new FatalError('store_damaged', `store: tree alarms, key ${key.join('.')}: record checksum mismatch; ${REBUILD}`);
+	if (!isAlarmKind(kind) || bytes.length !== CRC_BYTES || !isIntact(key, bytes)) {
+		throw damagedRecord('alarms', key);
 	}
 	return { kind, memberId: new DataView(key.buffer, key.byteOffset).getBigUint64(4) };
 }

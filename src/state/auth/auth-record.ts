@@ -1,37 +1,19 @@
 /**
  * Encodes users and roles as records of the `auth` tree. Like every record in the store, each starts with a checksum of its key and its remaining
- * bytes (mvcc/check-record.ts). Strings and byte fields are prefixed with a u32 length.
+ * bytes (base/store-record.ts). Strings and byte fields are prefixed with a u32 length.
  *
  *   user   crc u32 | no password u8 | credential u48 | password hash | roles...
  *   role   crc u32 | (type u32, key, range end)...
  */
 import { assert } from '../../base/assert.ts';
 import { concatBytes, copyBytes } from '../../base/bytes.ts';
-import { crc32 } from '../../base/crc32.ts';
-import type { WriteView } from '../../base/engine.ts';
-import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, UINT48_BYTES, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { damagedRecord } from '../mvcc/damage.ts';
+import { CRC_BYTES } from '../../base/store-record.ts';
+import { readUint32, readUint48, UINT48_BYTES, uint32Bytes, writeUint48 } from '../../base/uint48.ts';
 import type { Permission, Role, User } from './operations.ts';
 
-export const CRC_BYTES = 4;
-const TREE_NAME = 'auth';
 const USER_FIXED_BYTES = 1 + UINT48_BYTES;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-
-/** `bytes` must start with CRC_BYTES reserved for the checksum. */
-export function putChecked(view: WriteView, key: Uint8Array, bytes: Uint8Array): void {
-	assert(bytes.length >= CRC_BYTES, 'auth record is too short for its checksum');
-	writeUint32(bytes, 0, crc32(bytes, crc32(key), CRC_BYTES));
-	view.put(TREE.auth, key, bytes);
-}
-
-export function checkRecord(key: Uint8Array, bytes: Uint8Array): void {
-	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(key), CRC_BYTES)) {
-		throw damagedRecord(TREE_NAME, key);
-	}
-}
 
 export function encodeUser({ passwordHash, noPassword, roles, credential }: User): Uint8Array {
 	const fixed = new Uint8Array(CRC_BYTES + USER_FIXED_BYTES);
@@ -53,7 +35,7 @@ export function decodeUser(name: string, bytes: Uint8Array): User {
 export function encodeRole({ permissions }: Role): Uint8Array {
 	return concatBytes([
 		new Uint8Array(CRC_BYTES),
-		...permissions.flatMap(({ type, key, rangeEnd }) => [number(type), ...lengthPrefixed(key), ...lengthPrefixed(rangeEnd)]),
+		...permissions.flatMap(({ type, key, rangeEnd }) => [uint32Bytes(type), ...lengthPrefixed(key), ...lengthPrefixed(rangeEnd)]),
 	]);
 }
 
@@ -67,13 +49,7 @@ export function decodeRole(name: string, bytes: Uint8Array): Role {
 }
 
 function lengthPrefixed(bytes: Uint8Array): readonly [Uint8Array, Uint8Array] {
-	return [number(bytes.length), bytes];
-}
-
-function number(value: number): Uint8Array {
-	const bytes = new Uint8Array(4);
-	writeUint32(bytes, 0, value);
-	return bytes;
+	return [uint32Bytes(bytes.length), bytes];
 }
 
 /** Reads length-prefixed fields. The record's checksum was already verified, so an overrun is a bug, not corruption. */

@@ -6,10 +6,12 @@
  *   'U' name       -> user                    'R' name -> role                    (auth-record.ts)
  */
 import { assert } from '../../base/assert.ts';
+import { prependByte } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, getRecord, listRecords, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
-import { CRC_BYTES, checkRecord, decodeRole, decodeUser, encodeRole, encodeUser, putChecked } from './auth-record.ts';
+import { decodeRole, decodeUser, encodeRole, encodeUser } from './auth-record.ts';
 import { isStorableName, type Role, type User } from './operations.ts';
 
 export interface AuthState {
@@ -32,11 +34,10 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function readAuthState(view: ReadView): AuthState {
-	const bytes = view.get(TREE.auth, STATE_KEY);
+	const bytes = getRecord(view, TREE.auth, STATE_KEY);
 	if (bytes === null) {
 		return NEW_AUTH_STATE;
 	}
-	checkRecord(STATE_KEY, bytes);
 	assert(bytes.length === STATE_BYTES, () => `auth state record has an invalid length of ${bytes.length} bytes`);
 	return { enabled: bytes[CRC_BYTES] === 1, revision: readUint48(bytes, REVISION_AT), changes: readUint48(bytes, CHANGES_AT) };
 }
@@ -47,7 +48,7 @@ export function writeAuthState(view: WriteView, { enabled, revision, changes }: 
 	bytes[CRC_BYTES] = enabled ? 1 : 0;
 	writeUint48(bytes, REVISION_AT, revision);
 	writeUint48(bytes, CHANGES_AT, changes);
-	putChecked(view, STATE_KEY, bytes);
+	putRecord(view, TREE.auth, STATE_KEY, bytes);
 }
 
 export interface Change {
@@ -78,7 +79,7 @@ export function readUser(view: ReadView, name: string): User | null {
 
 export function putUser(view: WriteView, user: User): void {
 	assert(user.name !== '' && isStorableName(user.name), () => `invalid user name of ${user.name.length} characters`);
-	putChecked(view, keyOf(USER, user.name), encodeUser(user));
+	putRecord(view, TREE.auth, keyOf(USER, user.name), encodeUser(user));
 }
 
 export function removeUser(view: WriteView, name: string): void {
@@ -96,7 +97,7 @@ export function readRole(view: ReadView, name: string): Role | null {
 
 export function putRole(view: WriteView, role: Role): void {
 	assert(role.name !== '' && isStorableName(role.name), () => `invalid role name of ${role.name.length} characters`);
-	putChecked(view, keyOf(ROLE, role.name), encodeRole(role));
+	putRecord(view, TREE.auth, keyOf(ROLE, role.name), encodeRole(role));
 }
 
 export function removeRole(view: WriteView, name: string): void {
@@ -111,32 +112,14 @@ export function readRoles(view: ReadView): Role[] {
 type Decode<T> = (name: string, bytes: Uint8Array) => T;
 
 function readNamed<T>(view: ReadView, kind: number, name: string, decode: Decode<T>): T | null {
-	if (!isStorableName(name)) {
-		return null;
-	}
-	const key = keyOf(kind, name);
-	const bytes = view.get(TREE.auth, key);
-	if (bytes === null) {
-		return null;
-	}
-	checkRecord(key, bytes);
-	return decode(name, bytes);
+	const bytes = isStorableName(name) ? getRecord(view, TREE.auth, keyOf(kind, name)) : null;
+	return bytes === null ? null : decode(name, bytes);
 }
 
 function readAll<T>(view: ReadView, kind: number, decode: Decode<T>): T[] {
-	const records: T[] = [];
-	view.scan(TREE.auth, new Uint8Array([kind]), new Uint8Array([kind + 1]), (key, bytes) => {
-		checkRecord(key, bytes);
-		records.push(decode(decoder.decode(key.subarray(1)), bytes));
-		return true;
-	});
-	return records;
+	return listRecords(view, TREE.auth, kind, (bytes, key) => decode(decoder.decode(key.subarray(1)), bytes));
 }
 
 function keyOf(kind: number, name: string): Uint8Array {
-	const bytes = encoder.encode(name);
-	const key = new Uint8Array(1 + bytes.length);
-	key[0] = kind;
-	key.set(bytes, 1);
-	return key;
+	return prependByte(kind, encoder.encode(name));
 }

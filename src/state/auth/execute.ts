@@ -1,10 +1,9 @@
 /** Executes auth commands on the store, with etcd's rules and in etcd's order of checks. Invalid input yields an error code, never an exception. */
 import { unreachable } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
-import { compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
+import { byBytes, compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { byBytes } from '../../base/name-order.ts';
 import { nextCredential, noteChange, putRole, putUser, readAuthState, readRole, readUser, readUsers, removeRole, removeUser } from './auth-tree.ts';
 import { isOpenEnd } from './interval-set.ts';
 import { type AuthOperation, isStorableName, type Permission, ROOT, type TokenAssignment } from './operations.ts';
@@ -246,23 +245,9 @@ function byPair(a: Permission, b: Permission): number {
 	return compareBytes(a.key, b.key) || compareBytes(a.rangeEnd, b.rangeEnd);
 }
 
-const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const PADDED = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /** Returns null if the text is not valid padded base64. */
 function decodeBase64(text: string): Uint8Array | null {
-	if (!PADDED.test(text)) {
-		return null;
-	}
-	const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
-	const bytes = new Uint8Array((text.length / 4) * 3 - padding);
-	let bits = 0;
-	for (let i = 0; i < text.length - padding; i++) {
-		bits = ((bits << 6) | ALPHABET.indexOf(text.charAt(i))) & 0xff_ff_ff;
-		const filled = (i + 1) * 6;
-		if (filled % 8 < 6) {
-			bytes[Math.floor(filled / 8) - 1] = bits >> (filled % 8);
-		}
-	}
-	return bytes;
+	return PADDED.test(text) ? Uint8Array.from(Buffer.from(text, 'base64')) : null;
 }

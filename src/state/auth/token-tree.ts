@@ -8,12 +8,12 @@
  *   'B' length u16 user index u48        -> crc u32 | hash                        by user
  */
 import { assert, must } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
+import { concatBytes, copyBytes, prependByte } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { SIMPLE_TOKENS_MAX } from '../../base/limits.ts';
+import { CRC_BYTES, checkRecord, getRecord, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
-import { CRC_BYTES, checkRecord, putChecked } from './auth-record.ts';
+import { readUint48, UINT48_BYTES, uint48Bytes } from '../../base/uint48.ts';
 import { TOKEN_HASH_BYTES } from './operations.ts';
 
 export interface TokenRecord {
@@ -26,20 +26,14 @@ const COUNT_KEY = new Uint8Array([0x4e]);
 const BY_HASH = 0x48;
 const BY_INDEX = 0x4f;
 const BY_USER = 0x42;
-const COUNT_BYTES = CRC_BYTES + UINT48_BYTES;
 const USER_AT = CRC_BYTES + UINT48_BYTES;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Returns null if the token was never issued or has been invalidated. */
 export function readToken(view: ReadView, hash: Uint8Array): TokenRecord | null {
-	const key = hashKey(hash);
-	const bytes = view.get(TREE.auth, key);
-	if (bytes === null) {
-		return null;
-	}
-	checkRecord(key, bytes);
-	return { user: decoder.decode(bytes.subarray(USER_AT)), index: readUint48(bytes, CRC_BYTES) };
+	const bytes = getRecord(view, TREE.auth, hashKey(hash));
+	return bytes === null ? null : { user: decoder.decode(bytes.subarray(USER_AT)), index: readUint48(bytes, CRC_BYTES) };
 }
 
 /** Tests pass a smaller `tokensMax`. */
@@ -52,13 +46,9 @@ export function putToken(view: WriteView, { user, index, hash }: TokenRecord & {
 	if (countTokens(view) >= tokensMax) {
 		removeOldest(view);
 	}
-	const name = encoder.encode(user);
-	const bytes = new Uint8Array(USER_AT + name.length);
-	writeUint48(bytes, CRC_BYTES, index);
-	bytes.set(name, USER_AT);
-	putChecked(view, hashKey(hash), bytes);
-	putHash(view, indexKey(index), hash);
-	putHash(view, userKey(user, index), hash);
+	putContent(view, TREE.auth, hashKey(hash), concatBytes([uint48Bytes(index), encoder.encode(user)]));
+	putContent(view, TREE.auth, indexKey(index), hash);
+	putContent(view, TREE.auth, userKey(user, index), hash);
 	writeCount(view, countTokens(view) + 1);
 }
 
@@ -71,12 +61,8 @@ export function dropAllTokens(view: WriteView): void {
 }
 
 export function countTokens(view: ReadView): number {
-	const bytes = view.get(TREE.auth, COUNT_KEY);
-	if (bytes === null) {
-		return 0;
-	}
-	checkRecord(COUNT_KEY, bytes);
-	return readUint48(bytes, CRC_BYTES);
+	const bytes = getRecord(view, TREE.auth, COUNT_KEY);
+	return bytes === null ? 0 : readUint48(bytes, CRC_BYTES);
 }
 
 /** Removes every token whose row in the by-age or by-user index starts with `prefix`. */
@@ -105,7 +91,7 @@ function hashesOf(view: ReadView, prefix: Uint8Array, kind: number, limit = Numb
 		if (!prefix.every((byte, i) => key[i] === byte)) {
 			return false;
 		}
-		checkRecord(key, bytes);
+		checkRecord(TREE.auth, key, bytes);
 		hashes.push(copyBytes(bytes.subarray(CRC_BYTES)));
 		return hashes.length < limit;
 	});
@@ -114,46 +100,23 @@ function hashesOf(view: ReadView, prefix: Uint8Array, kind: number, limit = Numb
 
 function writeCount(view: WriteView, count: number): void {
 	assert(count >= 0, () => `negative token count ${count}`);
-	const bytes = new Uint8Array(COUNT_BYTES);
-	writeUint48(bytes, CRC_BYTES, count);
-	putChecked(view, COUNT_KEY, bytes);
-}
-
-function putHash(view: WriteView, key: Uint8Array, hash: Uint8Array): void {
-	const bytes = new Uint8Array(CRC_BYTES + TOKEN_HASH_BYTES);
-	bytes.set(hash, CRC_BYTES);
-	putChecked(view, key, bytes);
+	putContent(view, TREE.auth, COUNT_KEY, uint48Bytes(count));
 }
 
 function hashKey(hash: Uint8Array): Uint8Array {
-	const key = new Uint8Array(1 + hash.length);
-	key[0] = BY_HASH;
-	key.set(hash, 1);
-	return key;
+	return prependByte(BY_HASH, hash);
 }
 
 function indexKey(index: number): Uint8Array {
-	const key = new Uint8Array(1 + UINT48_BYTES);
-	key[0] = BY_INDEX;
-	writeUint48(key, 1, index);
-	return key;
+	return prependByte(BY_INDEX, uint48Bytes(index));
 }
 
 /** The length prefix separates a user's rows from those of users whose names start with the same bytes. */
 function userPrefix(user: string): Uint8Array {
 	const name = encoder.encode(user);
-	const key = new Uint8Array(3 + name.length);
-	key[0] = BY_USER;
-	key[1] = name.length >>> 8;
-	key[2] = name.length;
-	key.set(name, 3);
-	return key;
+	return concatBytes([Uint8Array.of(BY_USER, name.length >>> 8, name.length), name]);
 }
 
 function userKey(user: string, index: number): Uint8Array {
-	const prefix = userPrefix(user);
-	const key = new Uint8Array(prefix.length + UINT48_BYTES);
-	key.set(prefix);
-	writeUint48(key, prefix.length, index);
-	return key;
+	return concatBytes([userPrefix(user), uint48Bytes(index)]);
 }

@@ -7,9 +7,10 @@ import { assert } from '../../base/assert.ts';
 import type { Index, Slot } from '../../base/brand.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { isStringArray } from '../../base/json.ts';
 import type { AddMemberBody, MemberIdBody, UpdateMemberBody } from './commands.ts';
 import type { MemberRecord } from './record.ts';
-import { isId, isRemoved, isStringArray, moveToRemoved, putCluster, putMember, readCluster, readMembers, readRemoved, SLOT_MAX } from './storage.ts';
+import { isId, isRemoved, moveToRemoved, putCluster, putMember, readCluster, readMembers, readRemoved, SLOT_MAX } from './storage.ts';
 
 /** Like the other changes in this file, returns 0 on success, or an error code if the change is rejected. */
 export function addMember(view: WriteView, body: AddMemberBody, index: Index): number {

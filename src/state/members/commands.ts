@@ -1,4 +1,6 @@
 /** The bodies of the commands that modify the members table, and their JSON encoding. */
+
+import { decodeJson, encodeJson } from '../../base/json.ts';
 import type { MemberRecord } from './record.ts';
 
 /** Body of COMMAND_KIND.bootstrap. */
@@ -52,12 +54,9 @@ export interface ReplaceMemberBody {
 	readonly replaces: string;
 }
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: true });
-
 /** These commands are rare and small, so they use JSON, which is easy to read in a log dump. */
 function jsonCodec<Body>(): { readonly encode: (body: Body) => Uint8Array; readonly decode: (bytes: Uint8Array) => Body } {
-	return { encode: (body) => encoder.encode(JSON.stringify(body)), decode: (bytes) => JSON.parse(decoder.decode(bytes)) as Body };
+	return { encode: encodeJson<Body>, decode: decodeJson<Body> };
 }
 
 export const { encode: encodeBootstrap, decode: decodeBootstrap } = jsonCodec<BootstrapBody>();

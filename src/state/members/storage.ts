@@ -5,12 +5,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
-import { crc32 } from '../../base/crc32.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { decodeJson, encodeJson, isStringArray } from '../../base/json.ts';
+import { CRC_BYTES, getJson, listRecords, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, writeUint32 } from '../../base/uint48.ts';
 import type { MemberRecord } from './record.ts';
 
 export interface ClusterRecord {
@@ -38,19 +36,17 @@ export interface RemovedRecord {
 }
 
 export const SLOT_MAX = 65_535;
-const CRC_BYTES = 4;
 const CLUSTER_KEY = new Uint8Array([0x63]);
 const MEMBER_PREFIX = 0x6d;
 const REMOVED_PREFIX = 0x72;
 const NOT_JOINT = { joint: null };
 const HEX_ID = /^[0-9a-f]{1,16}$/;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: true });
 
 export function readCluster(view: ReadView): ClusterRecord | null {
-	const bytes = view.get(TREE.members, CLUSTER_KEY);
+	const record = getJson<ClusterRecord>(view, TREE.members, CLUSTER_KEY);
 	// Records written by quorate 0.1.0 have no `joint` field.
-	return bytes === null ? null : { ...NOT_JOINT, ...read<ClusterRecord>(CLUSTER_KEY, bytes) };
+	return record === null ? null : { ...NOT_JOINT, ...record };
 }
 
 export function putCluster(view: WriteView, record: ClusterRecord): void {
@@ -86,10 +82,6 @@ export function isId(value: unknown): value is string {
 	return typeof value === 'string' && HEX_ID.test(value);
 }
 
-export function isStringArray(value: unknown): value is readonly string[] {
-	return Array.isArray(value) && value.every((each) => typeof each === 'string');
-}
-
 export function isStorable(member: MemberRecord): boolean {
 	return (
 		typeof member === 'object' &&
@@ -113,25 +105,9 @@ function removedKey(id: string): Uint8Array {
 }
 
 function readAll<T>(view: ReadView, prefix: number): T[] {
-	const records: T[] = [];
-	view.scan(TREE.members, new Uint8Array([prefix]), new Uint8Array([prefix + 1]), (key, bytes) => {
-		records.push(read<T>(key, bytes));
-		return true;
-	});
-	return records;
+	return listRecords(view, TREE.members, prefix, (record) => decodeJson<T>(record.subarray(CRC_BYTES)));
 }
 
 function put(view: WriteView, key: Uint8Array, record: ClusterRecord | MemberRecord | RemovedRecord): void {
-	const json = encoder.encode(JSON.stringify(record));
-	const bytes = new Uint8Array(CRC_BYTES + json.length);
-	bytes.set(json, CRC_BYTES);
-	writeUint32(bytes, 0, crc32(bytes, crc32(key), CRC_BYTES));
-	view.put(TREE.members, key, bytes);
-}
-
-function read<T>(key: Uint8Array, bytes: Uint8Array): T {
-	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(key), CRC_BYTES)) {
-		throw new FatalError('store_damaged', `store: tree members, key ${key.join('.')}: checksum mismatch; ${REBUILD}`);
-	}
-	return JSON.parse(decoder.decode(bytes.subarray(CRC_BYTES))) as T;
+	putContent(view, TREE.members, key, encodeJson(record));
 }

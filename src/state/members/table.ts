@@ -4,10 +4,11 @@
  */
 import type { Index, Slot } from '../../base/brand.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { isStringArray } from '../../base/json.ts';
 import type { Membership } from '../../raft/state.ts';
 import type { BootstrapBody, PublishBody } from './commands.ts';
 import type { MemberRecord } from './record.ts';
-import { isId, isStorable, isStringArray, putCluster, putMember, readCluster, readMembers, readRemoved } from './storage.ts';
+import { isId, isStorable, putCluster, putMember, readCluster, readMembers, readRemoved } from './storage.ts';
 import { clearVersions } from './versions.ts';
 
 const NO_MEMBERSHIP: Membership = {

@@ -1,18 +1,7 @@
-/**
- * Stores each member's protocol version and the downgrade target in one record of the `meta` tree. The cluster version is derived from these values.
- * Older releases do not maintain the record. That causes no hash mismatch between members, because the `meta` tree is not hashed.
- *
- *   'versions' -> crc u32 | JSON (VersionTable)
- *
- * The record can be stale in the store of a member that ran an older release, and in snapshots from that member. Each value therefore carries a log
- * index, and a merge keeps the value with the higher index. Merging is idempotent and commutative, so members can exchange tables in any order.
- */
-import { crc32 } from '../../base/crc32.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { encodeJson, isObject } from '../../base/json.ts';
+import { getJson, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, writeUint32 } from '../../base/uint48.ts';
 import { PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import type { MemberRecord } from './record.ts';
 import { isId, readMembers } from './storage.ts';
@@ -46,10 +35,7 @@ export const NO_VERSION = 0;
 const UNSET: VersionAt = { version: NO_VERSION, index: 0 };
 export const NO_VERSIONS: VersionTable = { members: {}, downgrade: UNSET };
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder();
-const KEY = encoder.encode('versions');
-const CRC_BYTES = 4;
+const KEY = new TextEncoder().encode('versions');
 
 export function clusterVersions(view: ReadView): ClusterVersions {
 	const table = readVersionTable(view);
@@ -60,14 +46,7 @@ export function clusterVersions(view: ReadView): ClusterVersions {
 }
 
 export function readVersionTable(view: ReadView): VersionTable {
-	const bytes = view.get(TREE.meta, KEY);
-	if (bytes === null) {
-		return NO_VERSIONS;
-	}
-	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(KEY), CRC_BYTES)) {
-		throw new FatalError('store_damaged', `store: tree meta, key versions: checksum mismatch; ${REBUILD}`);
-	}
-	return JSON.parse(decoder.decode(bytes.subarray(CRC_BYTES))) as VersionTable;
+	return getJson<VersionTable>(view, TREE.meta, KEY) ?? NO_VERSIONS;
 }
 
 /** Merges `update` into the stored table and drops removed members. `index` is the log index of the entry being applied. */
@@ -75,11 +54,7 @@ export function updateVersions(view: WriteView, update: VersionTable, index: num
 	const members = readMembers(view);
 	const merged = mergeVersions(members, [readVersionTable(view), update], index);
 	const table = isDowngradeOver(members, merged) ? { ...merged, downgrade: { version: NO_VERSION, index } } : merged;
-	const json = encoder.encode(JSON.stringify(table));
-	const bytes = new Uint8Array(CRC_BYTES + json.length);
-	bytes.set(json, CRC_BYTES);
-	writeUint32(bytes, 0, crc32(bytes, crc32(KEY), CRC_BYTES));
-	view.put(TREE.meta, KEY, bytes);
+	putContent(view, TREE.meta, KEY, encodeJson(table));
 }
 
 /** Called at bootstrap. A restored store belongs to a new cluster, whose members may have the same IDs as before but different versions. */
@@ -132,8 +107,4 @@ function isDowngradeOver(members: readonly MemberRecord[], table: VersionTable):
 
 function isVersionAt(value: unknown): value is VersionAt {
 	return isObject(value) && isVersion(value['version']) && isVersion(value['index']);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null;
 }

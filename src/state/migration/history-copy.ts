@@ -6,13 +6,13 @@
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
 import type { WriteView } from '../../base/engine.ts';
+import { getContent, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import { TTL_SECONDS_MAX } from '../lease/ttl-bounds.ts';
 import { readRevisionKey, revisionKey } from '../mvcc/history.ts';
 import { liveBytes } from '../mvcc/key-observer.ts';
 import { LEASES } from '../mvcc/lease-tree.ts';
-import { readMetaRecord, writeMetaRecord } from '../mvcc/meta-record.ts';
 import type { KeyspaceContext } from '../mvcc/mutation.ts';
 import { appendRecord, moveToLease, type NewRecord } from '../mvcc/record-append.ts';
 import { decodeKeyValue, keyValueSize, writeKeyValue } from '../mvcc/stored-key-value.ts';
@@ -55,11 +55,11 @@ export function copyRecords(
 ): void {
 	const { view } = context;
 	if (isPartial) {
-		writeMetaRecord(view, partKey(part), payload);
+		putContent(view, TREE.meta, partKey(part), payload);
 		return;
 	}
 	for (let i = 0; i < part; i++) {
-		const staged = readMetaRecord(view, partKey(i));
+		const staged = getContent(view, TREE.meta, partKey(i));
 		assert(staged !== null, () => `part ${i} of a revision is missing`);
 		appendAll(context, staged);
 	}

@@ -3,8 +3,9 @@
  * driver is the task on the leader that copies the source's data and runs the cutover. The fence is a CORRUPT alarm that stops the source's writes.
  */
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { encodeJson } from '../../base/json.ts';
+import { getContent, getJson, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readMetaRecord, writeMetaRecord } from '../mvcc/meta-record.ts';
 
 /** transitions.ts has the transitions between the phases. */
 export const PHASES = ['loading', 'following', 'checking', 'fencing', 'unfencing', 'sealing', 'switched', 'done', 'aborted', 'failed'] as const;
@@ -77,23 +78,21 @@ export interface Migration {
 export const NO_REPORT: Report = { equalRevision: 0, equalSince: 0, difference: '', obstacles: [], sourceWatchers: 0 };
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 const KEY = encoder.encode('migration');
 const CREDENTIALS_KEY = encoder.encode('migration/credentials');
 
 /** Returns null if no migration was ever started. */
 export function readMigration(view: ReadView): Migration | null {
-	const bytes = readMetaRecord(view, KEY);
-	return bytes === null ? null : (JSON.parse(decoder.decode(bytes)) as Migration);
+	return getJson(view, TREE.meta, KEY);
 }
 
 export function writeMigration(view: WriteView, migration: Migration): void {
-	writeMetaRecord(view, KEY, encoder.encode(JSON.stringify(migration)));
+	putContent(view, TREE.meta, KEY, encodeJson(migration));
 }
 
 /** Returns the source's credentials in encrypted form. */
 export function readCredentials(view: ReadView): Uint8Array | null {
-	return readMetaRecord(view, CREDENTIALS_KEY);
+	return getContent(view, TREE.meta, CREDENTIALS_KEY);
 }
 
 /** Null removes the credentials. */
@@ -101,7 +100,7 @@ export function writeCredentials(view: WriteView, encrypted: Uint8Array | null):
 	if (encrypted === null) {
 		view.remove(TREE.meta, CREDENTIALS_KEY);
 	} else {
-		writeMetaRecord(view, CREDENTIALS_KEY, encrypted);
+		putContent(view, TREE.meta, CREDENTIALS_KEY, encrypted);
 	}
 }
 

@@ -3,8 +3,9 @@
  *
  *   JSON length u32 | the step as JSON | payload
  */
-import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { readUint32, writeUint32 } from '../../base/uint48.ts';
+import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { encodeJson, parseObject } from '../../base/json.ts';
+import { readUint32, uint32Bytes } from '../../base/uint48.ts';
 import type { Report, Source } from './record.ts';
 
 /** Lease IDs are decimal strings. */
@@ -61,25 +62,16 @@ export type DriverStep =
 export type Step = OpenStep | (DriverStep & { readonly by: string });
 
 const LENGTH_BYTES = 4;
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function encodeStep(step: Step, payload: Uint8Array = EMPTY_BYTES): Uint8Array {
-	const json = encoder.encode(JSON.stringify(step));
-	const bytes = new Uint8Array(LENGTH_BYTES + json.length + payload.length);
-	writeUint32(bytes, 0, json.length);
-	bytes.set(json, LENGTH_BYTES);
-	bytes.set(payload, LENGTH_BYTES + json.length);
-	return bytes;
+	const json = encodeJson(step);
+	return concatBytes([uint32Bytes(json.length), json, payload]);
 }
 
 /** The payload is a view of `bytes`. Returns null if the bytes are malformed. */
 export function decodeStep(bytes: Uint8Array): { readonly step: Step; readonly payload: Uint8Array } | null {
-	try {
-		const end = LENGTH_BYTES + readUint32(bytes, 0);
-		const step = JSON.parse(decoder.decode(bytes.subarray(LENGTH_BYTES, end))) as Step;
-		return typeof step.kind === 'string' ? { step, payload: bytes.subarray(end) } : null;
-	} catch {
-		return null;
-	}
+	const end = LENGTH_BYTES + readUint32(bytes, 0);
+	const step = parseObject(decoder.decode(bytes.subarray(LENGTH_BYTES, end))) as Step | null;
+	return typeof step?.kind === 'string' ? { step, payload: bytes.subarray(end) } : null;
 }

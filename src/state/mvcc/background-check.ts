@@ -5,9 +5,9 @@
  */
 import { concatBytes, copyBytes, equalBytes } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
+import { damagedRecord, missingRecord } from '../../base/store-record.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { checkStoreRecord } from './check-record.ts';
-import { damagedRecord, missingRecord } from './damage.ts';
 import { getHistory, isTombstoneAt, keyOf, mustGetHistory, readBody, readHeader, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';

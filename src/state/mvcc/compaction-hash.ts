@@ -8,13 +8,13 @@
  *   crc u32 | the nine u48 fields of Run | for each stored hash, u48 each: revision, previous compaction + 1, hash
  */
 import { assert } from '../../base/assert.ts';
-import { crc32 } from '../../base/crc32.ts';
+import { concatBytes } from '../../base/bytes.ts';
 import { joinCrc32c } from '../../base/crc32c.ts';
 import { type ReadView, skim, type WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { CRC_BYTES, damagedRecord, isIntact, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { damagedRecord } from './damage.ts';
+import { readUint48, uint48Bytes } from '../../base/uint48.ts';
 import { BUCKET_HASH, type HashKvOutcome, hashedBytes, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
 import { currentRevision, readStoreState, type StoreState } from './store-state.ts';
@@ -51,7 +51,6 @@ export interface BasePage {
 /** The number of stored hashes, as in etcd. */
 const KEPT_MAX = 10;
 const KEY = new Uint8Array([0x73, 0x77, 0x65, 0x65, 0x70]);
-const CRC_BYTES = 4;
 const NUMBER_BYTES = 6;
 const RUN_NUMBERS = 9;
 const HASH_NUMBERS = 3;
@@ -133,12 +132,7 @@ export class SweepHash {
 		for (const { revision, compactRevision, hash } of this.#kept.slice(-KEPT_MAX)) {
 			numbers.push(revision, compactRevision + 1, hash);
 		}
-		const bytes = new Uint8Array(CRC_BYTES + NUMBER_BYTES * numbers.length);
-		for (const [i, number] of numbers.entries()) {
-			writeUint48(bytes, CRC_BYTES + NUMBER_BYTES * i, number);
-		}
-		writeUint32(bytes, 0, crc32(bytes, crc32(KEY), CRC_BYTES));
-		view.put(TREE.meta, KEY, bytes);
+		putContent(view, TREE.meta, KEY, concatBytes(numbers.map(uint48Bytes)));
 	}
 }
 
@@ -205,7 +199,7 @@ function readNumbers(view: ReadView): { readonly run: Run | null; readonly kept:
 		return { run: null, kept: [] };
 	}
 	const count = (bytes.length - CRC_BYTES) / NUMBER_BYTES;
-	if (count < RUN_NUMBERS || (count - RUN_NUMBERS) % HASH_NUMBERS !== 0 || readUint32(bytes, 0) !== crc32(bytes, crc32(KEY), CRC_BYTES)) {
+	if (count < RUN_NUMBERS || (count - RUN_NUMBERS) % HASH_NUMBERS !== 0 || !isIntact(KEY, bytes)) {
 		throw damagedRecord('meta', KEY);
 	}
 	const at = (i: number): number => readUint48(bytes, CRC_BYTES + NUMBER_BYTES * i);

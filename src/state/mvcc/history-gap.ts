@@ -3,19 +3,18 @@
  * revision cannot express this: the load advances it only at the end, and watchers may read compacted history until the sweep has deleted it.
  */
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
-import { readMetaRecord, writeMetaRecord } from './meta-record.ts';
+import { getContent, putContent } from '../../base/store-record.ts';
+import { TREE } from '../../base/store-trees.ts';
+import { readUint48, uint48Bytes } from '../../base/uint48.ts';
 
 const KEY = new TextEncoder().encode('gap');
 
 /** Returns the lowest revision from which a watcher may read, or -1 if the history has no gap. */
 export function readHistoryGap(view: ReadView): number {
-	const bytes = readMetaRecord(view, KEY);
+	const bytes = getContent(view, TREE.meta, KEY);
 	return bytes === null ? -1 : readUint48(bytes, 0);
 }
 
 export function writeHistoryGap(view: WriteView, revision: number): void {
-	const bytes = new Uint8Array(UINT48_BYTES);
-	writeUint48(bytes, 0, revision);
-	writeMetaRecord(view, KEY, bytes);
+	putContent(view, TREE.meta, KEY, uint48Bytes(revision));
 }

@@ -10,13 +10,13 @@
 import { assert } from '../../base/assert.ts';
 import { crc32, crc32OfView, NATIVE_CRC_BYTES_MIN } from '../../base/crc32.ts';
 import { peek, type ReadView, type WriteView } from '../../base/engine.ts';
+import { damagedRecord, missingRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, setUint48, writeUint32 } from '../../base/uint48.ts';
 import { type Allocate, decompressBody, dictionaryIdOf, originalSize } from './compression/compressed-body.ts';
 import { releaseDictionary } from './compression/dictionaries.ts';
 import type { OriginalRecords } from './compression/original-records.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
-import { damagedRecord, missingRecord } from './damage.ts';
 import { scratchBuffer, scratchBytes } from './scratch.ts';
 import type { CompressionTotals } from './store-state.ts';
 import { type KeyValue, keyValueSize, locateKey, writeKeyValue } from './stored-key-value.ts';

@@ -7,11 +7,10 @@
  * immediately after the short key that equals its prefix, so the tree as a whole stays in byte order.
  */
 import { concatBytes } from '../../base/bytes.ts';
-import { crc32, crc32OfView } from '../../base/crc32.ts';
+import { crc32OfView } from '../../base/crc32.ts';
 import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, checkRecord, damagedRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, writeUint32 } from '../../base/uint48.ts';
-import { damagedRecord } from './damage.ts';
 import { isEmptyRange, type KeyRange } from './key-range.ts';
 import { type LatestRecord, latestSize, readLatest, writeLatest } from './latest-record.ts';
 import { type Bucket, decodeBucket, encodeBucket, searchBucket } from './long-key-bucket.ts';
@@ -20,7 +19,6 @@ import { scratchBuffer } from './scratch.ts';
 /** Returns false to stop. The key is only valid during the call. */
 export type VisitLatest = (key: Uint8Array, record: LatestRecord) => boolean;
 
-const CRC_BYTES = 4;
 const NAME = 'latest';
 const ZERO = new Uint8Array(1);
 const keyBytes = new Uint8Array(ENGINE_KEY_BYTES_MAX);
@@ -103,7 +101,7 @@ export class LatestTree {
 
 	#visitBucket(bucketKey: Uint8Array, bytes: Uint8Array, range: KeyRange, visit: VisitLatest): boolean {
 		const shared = bucketKey.subarray(0, this.#limit);
-		const bucket = decodeBucket(checked(bucketKey, bytes), CRC_BYTES);
+		const bucket = decodeBucket(checkRecord(TREE.latest, bucketKey, bytes), CRC_BYTES);
 		// Only the buckets at the two ends of the range may hold keys outside it.
 		const inside = (key: Uint8Array): boolean =>
 			!isEmptyRange({ lo: range.lo, hi: concatBytes([key, ZERO]), single: false }) &&
@@ -134,7 +132,7 @@ export class LatestTree {
 
 	#bucket(view: ReadView, bucketKey: Uint8Array): Bucket {
 		const bytes = view.get(TREE.latest, bucketKey);
-		return bytes === null ? [] : decodeBucket(checked(bucketKey, bytes), CRC_BYTES);
+		return bytes === null ? [] : decodeBucket(checkRecord(TREE.latest, bucketKey, bytes), CRC_BYTES);
 	}
 
 	#putBucket(view: WriteView, bucketKey: Uint8Array, bucket: Bucket): void {
@@ -142,9 +140,7 @@ export class LatestTree {
 			view.remove(TREE.latest, bucketKey);
 			return;
 		}
-		const bytes = encodeBucket(bucket, CRC_BYTES);
-		writeUint32(bytes, 0, crc32(bytes, crc32(bucketKey), CRC_BYTES));
-		view.put(TREE.latest, bucketKey, bytes);
+		putRecord(view, TREE.latest, bucketKey, encodeBucket(bucket, CRC_BYTES));
 	}
 }
 
@@ -164,11 +160,4 @@ function decode(key: Uint8Array, record: Uint8Array): LatestRecord {
 		throw damagedRecord(NAME, key);
 	}
 	return readLatest(dataView, CRC_BYTES);
-}
-
-function checked(key: Uint8Array, bytes: Uint8Array): Uint8Array {
-	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(key), CRC_BYTES)) {
-		throw damagedRecord(NAME, key);
-	}
-	return bytes;
 }

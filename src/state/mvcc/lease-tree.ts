@@ -8,11 +8,11 @@
  */
 import { assert } from '../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../base/bytes.ts';
-import { crc32 } from '../../base/crc32.ts';
 import { ENGINE_KEY_BYTES_MAX, type ReadView, type WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, checkRecord, getRecord, putContent, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, UINT48_MAX, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { damagedRecord } from './damage.ts';
+import { readUint32, readUint48, UINT48_MAX, uint32Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
+import { endOfPrefix } from './key-range.ts';
 import { scratchBytes } from './scratch.ts';
 
 export interface LeaseRecord {
@@ -24,11 +24,9 @@ export interface LeaseRecord {
 	readonly remaining: number;
 }
 
-const NAME = 'leases';
 const RECORD = 0x4c;
 const KEY = 0x4b;
 const PREFIX_BYTES = 9;
-const CRC_BYTES = 4;
 const RECORD_BYTES = CRC_BYTES + 12;
 
 export class LeaseTree {
@@ -57,7 +55,7 @@ export class LeaseTree {
 		const bytes = scratchBytes(RECORD_BYTES);
 		writeUint48(bytes, CRC_BYTES, ttl);
 		writeUint48(bytes, CRC_BYTES + 6, remaining);
-		putChecked(view, key, bytes);
+		putRecord(view, TREE.leases, key, bytes);
 	}
 
 	/** The lease's keys must already have been deleted. */
@@ -68,7 +66,7 @@ export class LeaseTree {
 	attach(view: WriteView, id: bigint, key: Uint8Array): void {
 		const row = this.#rowKey(id, key);
 		if (key.length <= this.#limit) {
-			putChecked(view, row, scratchBytes(CRC_BYTES));
+			putRecord(view, TREE.leases, row, scratchBytes(CRC_BYTES));
 			return;
 		}
 		const suffixes = this.#suffixes(view, row);
@@ -96,9 +94,9 @@ export class LeaseTree {
 	/** Visits the keys of a lease in ascending order, until `visit` returns false. The key is valid only during the call. */
 	scanKeys(view: ReadView, id: bigint, visit: (key: Uint8Array) => boolean): void {
 		const lo = prefix(KEY, id);
-		view.scan(TREE.leases, lo, after(lo), (row, bytes) => {
+		view.scan(TREE.leases, lo, endOfPrefix(lo), (row, bytes) => {
 			const key = row.subarray(PREFIX_BYTES);
-			checkRow(row, bytes);
+			checkRecord(TREE.leases, row, bytes);
 			if (key.length <= this.#limit) {
 				return visit(key);
 			}
@@ -132,12 +130,8 @@ export class LeaseTree {
 	}
 
 	#suffixes(view: ReadView, row: Uint8Array): Uint8Array[] {
-		const bytes = view.get(TREE.leases, row);
-		if (bytes === null) {
-			return [];
-		}
-		checkRow(row, bytes);
-		return decodeSuffixes(bytes);
+		const bytes = getRecord(view, TREE.leases, row);
+		return bytes === null ? [] : decodeSuffixes(bytes);
 	}
 }
 
@@ -153,43 +147,15 @@ function prefix(kind: number, id: bigint): Uint8Array {
 	return bytes;
 }
 
-/** Returns the smallest key above all keys with this prefix. */
-function after(bytes: Uint8Array): Uint8Array {
-	const next = copyBytes(bytes);
-	for (let at = next.length - 1; at >= 0; at--) {
-		if (next[at] !== 0xff) {
-			next[at] = (next[at] as number) + 1;
-			return next.subarray(0, at + 1);
-		}
-	}
-	assert(false, 'row prefix consists only of 0xff bytes');
-}
-
-function putChecked(view: WriteView, key: Uint8Array, bytes: Uint8Array): void {
-	writeUint32(bytes, 0, crc32(bytes, crc32(key), CRC_BYTES));
-	view.put(TREE.leases, key, bytes);
-}
-
-function checkRow(key: Uint8Array, bytes: Uint8Array): void {
-	if (bytes.length < CRC_BYTES || readUint32(bytes, 0) !== crc32(bytes, crc32(key), CRC_BYTES)) {
-		throw damagedRecord(NAME, key);
-	}
-}
-
 function readRecord(key: Uint8Array, bytes: Uint8Array): LeaseRecord {
-	checkRow(key, bytes);
+	checkRecord(TREE.leases, key, bytes);
 	assert(key.length === PREFIX_BYTES && bytes.length === RECORD_BYTES, () => `invalid lease key/value sizes ${key.length}/${bytes.length}`);
 	const id = BigInt.asIntN(64, (BigInt(readUint32(key, 1)) << 32n) | BigInt(readUint32(key, 5)));
 	return { id, ttl: readUint48(bytes, CRC_BYTES), remaining: readUint48(bytes, CRC_BYTES + 6) };
 }
 
 function putSuffixes(view: WriteView, row: Uint8Array, suffixes: readonly Uint8Array[]): void {
-	const parts = suffixes.flatMap((suffix) => {
-		const length = new Uint8Array(4);
-		writeUint32(length, 0, suffix.length);
-		return [length, suffix];
-	});
-	putChecked(view, row, concatBytes([new Uint8Array(CRC_BYTES), ...parts]));
+	putContent(view, TREE.leases, row, concatBytes(suffixes.flatMap((suffix) => [uint32Bytes(suffix.length), suffix])));
 }
 
 function decodeSuffixes(bytes: Uint8Array): Uint8Array[] {

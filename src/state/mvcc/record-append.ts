@@ -1,6 +1,6 @@
 /** Writes a new version of a key to the `history` tree, links it to older versions, and updates the `latest` tree. Also moves keys between leases. */
 import type { WriteView } from '../../base/engine.ts';
-import { missingRecord } from './damage.ts';
+import { missingRecord } from '../../base/store-record.ts';
 import { type Compression, getHeader, type HistoryHeader, putHistory, revisionKey } from './history.ts';
 import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';

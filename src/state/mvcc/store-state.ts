@@ -10,12 +10,11 @@
 
 import { assert } from '../../base/assert.ts';
 import type { Index, Term } from '../../base/brand.ts';
-import { crc32 } from '../../base/crc32.ts';
 import { peek, type ReadView, type WriteView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { CRC_BYTES, checkRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { damagedRecord } from './damage.ts';
 import { scratchBytes } from './scratch.ts';
 
 /** These totals differ between members, because each member compresses its own store. */
@@ -61,9 +60,7 @@ export function readStoreState(view: ReadView): StoreState {
 			savedBytes: 0,
 		};
 	}
-	if (bytes.length < 5 || readUint32(bytes, 0) !== crc32(bytes, crc32(KEY), 4)) {
-		throw damagedRecord('meta', KEY);
-	}
+	checkRecord(TREE.meta, KEY, bytes, CRC_BYTES + 1);
 	const isCompressed = bytes[4] === FORMAT_COMPRESSED && bytes.length === BYTES_COMPRESSED;
 	if (!isCompressed && (bytes[4] !== FORMAT_UNCOMPRESSED || bytes.length !== BYTES_UNCOMPRESSED)) {
 		throw new FatalError('data_dir_unusable', `store: unsupported format ${bytes[4]}, this version supports only formats 1 and 2`);
@@ -99,8 +96,7 @@ export function writeStoreState(view: WriteView, state: StoreState): void {
 		writeUint48(bytes, 45, state.compressedRecords);
 		writeUint48(bytes, 51, state.savedBytes);
 	}
-	writeUint32(bytes, 0, crc32(bytes, crc32(KEY), 4));
-	view.put(TREE.meta, KEY, bytes);
+	putRecord(view, TREE.meta, KEY, bytes);
 }
 
 export function currentRevision(view: ReadView): number {

@@ -1,7 +1,7 @@
 /** Finds the version of a key that is visible at an old revision, by following the pointers between the key's history records (jump-pointers.ts). */
 import { assert } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { missingRecord } from './damage.ts';
+import { missingRecord } from '../../base/store-record.ts';
 import { getHeader, revisionKey } from './history.ts';
 import type { LatestRecord } from './latest-record.ts';
 

@@ -7,20 +7,17 @@
  * Older releases ignore tenant commands. This is safe: limits are never enforced at apply time, so the keyspace stays the same on all members.
  */
 import { copyBytes, equalBytes } from '../../base/bytes.ts';
-import { crc32 } from '../../base/crc32.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { FatalError } from '../../base/exit-codes.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { TENANTS_MAX } from '../../base/limits.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { CRC_BYTES, isIntact, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, writeUint32 } from '../../base/uint48.ts';
 import { decodeTenant, decodeTenantName, encodeTenant, type StoredTenant } from './tenant.ts';
 
 const PREFIX = 'tenant:';
 const LO = new TextEncoder().encode(PREFIX);
 const HI = new TextEncoder().encode('tenant;');
-const CRC_BYTES = 4;
 const encoder = new TextEncoder();
 
 /** Maintains usage counters for key prefixes. */
@@ -52,8 +49,7 @@ export function scanTenantRecords(view: ReadView, visit: (key: Uint8Array, bytes
 
 /** Returns null if the record is corrupt or its key does not match the tenant's name. */
 export function decodeTenantRecord(key: Uint8Array, bytes: Uint8Array): StoredTenant | null {
-	const isIntact = bytes.length > CRC_BYTES && readUint32(bytes, 0) === crc32(bytes, crc32(key), CRC_BYTES);
-	const tenant = isIntact ? decodeTenant(copyBytes(bytes.subarray(CRC_BYTES))) : null;
+	const tenant = isIntact(key, bytes) ? decodeTenant(copyBytes(bytes.subarray(CRC_BYTES))) : null;
 	return tenant !== null && equalBytes(key, keyOf(tenant.name)) ? tenant : null;
 }
 
@@ -86,12 +82,7 @@ export function executeTenant(view: WriteView, body: Uint8Array, counts: PrefixC
 }
 
 function put(view: WriteView, tenant: StoredTenant): void {
-	const key = keyOf(tenant.name);
-	const json = encodeTenant(tenant);
-	const bytes = new Uint8Array(CRC_BYTES + json.length);
-	bytes.set(json, CRC_BYTES);
-	writeUint32(bytes, 0, crc32(bytes, crc32(key), CRC_BYTES));
-	view.put(TREE.meta, key, bytes);
+	putContent(view, TREE.meta, keyOf(tenant.name), encodeTenant(tenant));
 }
 
 function keyOf(name: string): Uint8Array {

@@ -3,6 +3,7 @@
  * older release can ignore kinds of limits that were added later. This file neither tracks usage nor enforces the limits.
  */
 import { assert } from '../../base/assert.ts';
+import { encodeJson, isObject, parseObject } from '../../base/json.ts';
 
 /** Null means unlimited. */
 export interface TenantLimits {
@@ -63,16 +64,15 @@ export function validateTenant({ name, prefix, user, role, limits }: Tenant): st
 	return null;
 }
 
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function encodeTenant({ prefix, ...fields }: Tenant): Uint8Array {
-	return encoder.encode(JSON.stringify({ ...fields, prefix: [...prefix] }));
+	return encodeJson({ ...fields, prefix: [...prefix] });
 }
 
 /** Returns null if the bytes are not a valid tenant. */
 export function decodeTenant(bytes: Uint8Array): StoredTenant | null {
-	const value = parse(bytes);
+	const value = parseObject(decoder.decode(bytes));
 	const { name, prefix, user, role, limits, number = 0 } = value ?? {};
 	if (typeof name !== 'string' || typeof user !== 'string' || typeof role !== 'string' || typeof number !== 'number' || !isObject(limits)) {
 		return null;
@@ -95,24 +95,11 @@ export function decodeTenant(bytes: Uint8Array): StoredTenant | null {
 /** Encodes the command that removes a tenant. */
 export function encodeTenantName(name: string): Uint8Array {
 	assert(name !== '', 'tenant name is empty');
-	return encoder.encode(JSON.stringify({ removed: name }));
+	return encodeJson({ removed: name });
 }
 
 /** Returns null if the command is not a removal. */
 export function decodeTenantName(bytes: Uint8Array): string | null {
-	const removed = parse(bytes)?.['removed'];
+	const removed = parseObject(decoder.decode(bytes))?.['removed'];
 	return typeof removed === 'string' ? removed : null;
-}
-
-function parse(bytes: Uint8Array): Readonly<Record<string, unknown>> | null {
-	try {
-		const value: unknown = JSON.parse(decoder.decode(bytes));
-		return isObject(value) ? value : null;
-	} catch {
-		return null;
-	}
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null;
 }

@@ -12,11 +12,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../base/bytes.ts';
-import { crc32 } from '../../base/crc32.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, damagedRecord, getRecord, isIntact, putContent, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { damagedRecord } from '../mvcc/damage.ts';
+import { readUint48, uint48Bytes, writeUint48 } from '../../base/uint48.ts';
 import { type KeyObserver, liveBytes } from '../mvcc/key-observer.ts';
 import { endOfPrefix } from '../mvcc/key-range.ts';
 import { LATEST, type LatestTree } from '../mvcc/latest-tree.ts';
@@ -149,7 +148,7 @@ export class WatchedPrefixes implements KeyObserver {
 		for (const watched of this.#all) {
 			if (!watched.isSaved) {
 				if (watched.next === null) {
-					view.put(TREE.meta, rowKey(watched.prefix), encodeRow(watched));
+					putRecord(view, TREE.meta, rowKey(watched.prefix), encodeRow(watched));
 				} else {
 					view.remove(TREE.meta, rowKey(watched.prefix));
 				}
@@ -157,7 +156,7 @@ export class WatchedPrefixes implements KeyObserver {
 			}
 		}
 		if (this.#marked !== revision) {
-			view.put(TREE.meta, MARK, encodeMark(revision));
+			putContent(view, TREE.meta, MARK, uint48Bytes(revision));
 			this.#marked = revision;
 		}
 	}
@@ -199,36 +198,25 @@ function rowKey(prefix: Uint8Array): Uint8Array {
 	return concatBytes([ROW, prefix]);
 }
 
-function encodeRow({ prefix, keys, bytes }: Watched): Uint8Array {
+function encodeRow({ keys, bytes }: Watched): Uint8Array {
 	const row = new Uint8Array(ROW_BYTES);
 	writeUint48(row, 4, keys);
 	writeUint48(row, 10, bytes);
-	writeUint32(row, 0, crc32(row, crc32(rowKey(prefix)), 4));
 	return row;
 }
 
 function decodeRow(key: Uint8Array, row: Uint8Array): LiveCounts {
-	if (row.length !== ROW_BYTES || readUint32(row, 0) !== crc32(row, crc32(key), 4)) {
+	if (row.length !== ROW_BYTES || !isIntact(key, row)) {
 		throw damagedRecord('meta', key);
 	}
 	return { keys: readUint48(row, 4), bytes: readUint48(row, 10) };
 }
 
-function encodeMark(revision: number): Uint8Array {
-	const mark = new Uint8Array(MARK_BYTES);
-	writeUint48(mark, 4, revision);
-	writeUint32(mark, 0, crc32(mark, crc32(MARK), 4));
-	return mark;
-}
-
 /** Returns 0 if no revision is stored. */
 function readMark(view: ReadView): number {
-	const mark = view.get(TREE.meta, MARK);
-	if (mark === null) {
-		return 0;
-	}
-	if (mark.length !== MARK_BYTES || readUint32(mark, 0) !== crc32(mark, crc32(MARK), 4)) {
+	const mark = getRecord(view, TREE.meta, MARK);
+	if (mark !== null && mark.length !== MARK_BYTES) {
 		throw damagedRecord('meta', MARK);
 	}
-	return readUint48(mark, 4);
+	return mark === null ? 0 : readUint48(mark, CRC_BYTES);
 }

@@ -6,14 +6,12 @@
  * nodes.ts drops a node's deadline when it removes the node. tree.ts updates the deadline when it writes the node.
  */
 import { assert } from '../../base/assert.ts';
+import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, checkRecord, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
+import { readUint48, uint48Bytes } from '../../base/uint48.ts';
 import type { NodeRecord } from './record.ts';
-import { seal, verify } from './record.ts';
-
-const CRC_BYTES = 4;
-const NOTHING = new Uint8Array(0);
 
 export interface Deadline {
 	/** Unix time in milliseconds. */
@@ -23,10 +21,7 @@ export interface Deadline {
 
 export function addDeadline(view: WriteView, node: NodeRecord, path: Uint8Array): void {
 	if (node.expiration !== 0) {
-		const key = keyOf(node);
-		const bytes = new Uint8Array(CRC_BYTES + path.length);
-		bytes.set(path, CRC_BYTES);
-		view.put(TREE.v2_deadlines, key, seal(key, bytes));
+		putContent(view, TREE.v2_deadlines, keyOf(node), path);
 	}
 }
 
@@ -48,8 +43,8 @@ export function freeDeadlineIndex(view: ReadView, expiration: number, from: numb
 /** Returns the node that expires first, or null if no node has a TTL. */
 export function firstDeadline(view: ReadView): Deadline | null {
 	let first: Deadline | null = null;
-	view.scan(TREE.v2_deadlines, NOTHING, null, (key, bytes) => {
-		verify(key, bytes, CRC_BYTES);
+	view.scan(TREE.v2_deadlines, EMPTY_BYTES, null, (key, bytes) => {
+		checkRecord(TREE.v2_deadlines, key, bytes);
 		first = { at: readUint48(key, 0), path: Uint8Array.prototype.slice.call(bytes, CRC_BYTES) };
 		return false;
 	});
@@ -57,8 +52,5 @@ export function firstDeadline(view: ReadView): Deadline | null {
 }
 
 function keyOf(node: Pick<NodeRecord, 'expiration' | 'expirationIndex'>): Uint8Array {
-	const key = new Uint8Array(2 * UINT48_BYTES);
-	writeUint48(key, 0, node.expiration);
-	writeUint48(key, UINT48_BYTES, node.expirationIndex);
-	return key;
+	return concatBytes([uint48Bytes(node.expiration), uint48Bytes(node.expirationIndex)]);
 }

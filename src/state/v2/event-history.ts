@@ -7,11 +7,11 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { checkRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { readUint32, readUint48, UINT48_BYTES, writeUint32, writeUint48 } from '../../base/uint48.ts';
+import { readUint32, readUint48, uint48Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import type { NodeInfo, V2Action, V2Event } from './event.ts';
 import { INDEX_AT_START } from './nodes.ts';
-import { seal, verify } from './record.ts';
 
 /** Same as in etcd. */
 export const EVENTS_KEPT = 1_000;
@@ -24,25 +24,17 @@ const NODE_BYTES = 22;
 
 /** The event's index must directly follow that of the previous event, because the history has no gaps. */
 export function addEvent(view: WriteView, event: V2Event): void {
-	const key = keyOf(event.index);
-	view.put(TREE.v2_events, key, seal(key, encode(event)));
+	putRecord(view, TREE.v2_events, uint48Bytes(event.index), encode(event));
 	if (event.index > EVENTS_KEPT) {
-		view.remove(TREE.v2_events, keyOf(event.index - EVENTS_KEPT));
+		view.remove(TREE.v2_events, uint48Bytes(event.index - EVENTS_KEPT));
 	}
-}
-
-/** Returns null if no event is stored for the index, for example because the index is too old or in the future. */
-export function readEvent(view: ReadView, index: number): V2Event | null {
-	const key = keyOf(index);
-	const bytes = view.get(TREE.v2_events, key);
-	return bytes === null ? null : decode(key, bytes);
 }
 
 /** Returns up to `max` events in index order, starting at or after `from`. */
 export function readEvents(view: ReadView, from: number, max: number): V2Event[] {
 	assert(max > 0, () => `event limit must be positive, got ${max}`);
 	const events: V2Event[] = [];
-	view.scan(TREE.v2_events, keyOf(from), null, (key, bytes) => {
+	view.scan(TREE.v2_events, uint48Bytes(from), null, (key, bytes) => {
 		events.push(decode(key, bytes));
 		return events.length < max;
 	});
@@ -64,12 +56,6 @@ export function oldestEventIndex(view: ReadView): number {
 		return false;
 	});
 	return oldest <= INDEX_AT_START + 1 ? Math.max(oldest === 0 ? 0 : 1, newest - EVENTS_KEPT + 1) : oldest;
-}
-
-function keyOf(index: number): Uint8Array {
-	const key = new Uint8Array(UINT48_BYTES);
-	writeUint48(key, 0, index);
-	return key;
 }
 
 function encode(event: V2Event): Uint8Array {
@@ -113,7 +99,7 @@ function writeNode(bytes: Uint8Array, at: number, info: NodeInfo): void {
 }
 
 function decode(key: Uint8Array, record: Uint8Array): V2Event {
-	verify(key, record, HEAD_BYTES);
+	checkRecord(TREE.v2_events, key, record, HEAD_BYTES);
 	// `record` is valid only temporarily. Copy it once, and return the path and values as views of the copy.
 	const bytes: Uint8Array = Uint8Array.prototype.slice.call(record);
 	const flags = bytes[5] as number;

@@ -5,9 +5,10 @@
  *   body: version u8 (1) | cutoff ms u48          result: u8, 1 if the command stopped after V2_EXPIRIES_MAX nodes
  */
 import { assert } from '../../base/assert.ts';
+import { prependByte } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { V2_EXPIRIES_MAX } from '../../base/limits.ts';
-import { readUint48, writeUint48 } from '../../base/uint48.ts';
+import { readUint48, uint48Bytes } from '../../base/uint48.ts';
 import { firstDeadline } from './deadlines.ts';
 import { nodeInfoOf } from './event.ts';
 import { addEvent } from './event-history.ts';
@@ -21,10 +22,7 @@ const BYTES = 7;
 
 /** `cutoff` is Unix time in milliseconds. */
 export function encodeV2Sync(cutoff: number): Uint8Array {
-	const bytes = new Uint8Array(BYTES);
-	bytes[0] = VERSION;
-	writeUint48(bytes, 1, cutoff);
-	return bytes;
+	return prependByte(VERSION, uint48Bytes(cutoff));
 }
 
 /** Runs in the store's transaction. Returns null if the body is malformed or has an unknown format version. */

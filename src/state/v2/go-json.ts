@@ -2,6 +2,8 @@
  * Escapes strings exactly as Go's encoding/json does, because v2 clients compare bodies byte for byte. A Go string can contain arbitrary bytes. Each
  * byte that is not valid UTF-8 becomes the six characters \ufffd. A U+FFFD character in the input is not escaped.
  */
+import { decodeUtf8 } from '../../base/text-encoding.ts';
+
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const BAD_BYTE = '\\ufffd';
 
@@ -11,16 +13,8 @@ export function goJsonString(bytes: Uint8Array): string {
 
 /** Escapes without adding quotes. Parts of a string can be escaped separately if it is split at an ASCII character. */
 export function goJsonEscape(bytes: Uint8Array): string {
-	const text = decode(bytes);
+	const text = decodeUtf8(bytes);
 	return text === null ? escapeInvalidUtf8(bytes) : escapeText(text);
-}
-
-function decode(bytes: Uint8Array): string | null {
-	try {
-		return decoder.decode(bytes);
-	} catch {
-		return null;
-	}
 }
 
 // Unlike JSON.stringify, Go escapes these characters. The Go version of etcd 3.4 also writes \b and \f as \u0008 and \u000c.

@@ -5,6 +5,7 @@
 import { assert, must } from '../../base/assert.ts';
 import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { dropDeadline } from './deadlines.ts';
 import { CHUNK_BYTES, childKey, childrenRange, chunkOf, FIRST_FREE_CONTAINER, ROOT_CONTAINER, STATE_KEY, segmentKey } from './layout.ts';
@@ -40,7 +41,7 @@ export function readState(view: ReadView): TreeState {
 }
 
 export function writeState(view: WriteView, state: TreeState): void {
-	view.put(TREE.v2, STATE_KEY, encodeState(STATE_KEY, state));
+	putRecord(view, TREE.v2, STATE_KEY, encodeState(state));
 }
 
 function readNode(view: ReadView, key: Uint8Array): NodeRecord | null {
@@ -71,13 +72,13 @@ export function putChild(view: WriteView, options: { parent: NodeRecord; name: N
 		let segment = readNode(view, key);
 		if (segment === null) {
 			segment = { ...ROOT, kind: NODE_KIND.segment, container: takeContainer() };
-			view.put(TREE.v2, key, encodeNode(key, segment));
+			putRecord(view, TREE.v2, key, encodeNode(segment));
 		}
 		container = segment.container;
 		remainder = remainder.subarray(CHUNK_BYTES);
 	}
 	const key = childKey(container, remainder);
-	view.put(TREE.v2, key, encodeNode(key, options.node));
+	putRecord(view, TREE.v2, key, encodeNode(options.node));
 }
 
 /** Removes a child recursively. Also removes segments that become empty, because hasChildren would count them as children. */

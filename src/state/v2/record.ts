@@ -1,13 +1,5 @@
-/**
- * Encodes the records of the v2 tree. Each has a CRC of its key and contents, which is verified on every read.
- *
- *   node   crc u32 | kind u8 | created u48 | modified u48 | expiration ms u48 (0: never) | container u48 (0: file)
- *          | expiration index u48, unless it never expires | value
- *   state  crc u32 | index u48 | next container u48
- */
-import { crc32 } from '../../base/crc32.ts';
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { checkRecord } from '../../base/store-record.ts';
+import { TREE } from '../../base/store-trees.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 
 export const NODE_KIND = { file: 1, directory: 2, segment: 3 } as const;
@@ -33,11 +25,10 @@ export interface TreeState {
 	readonly nextContainer: number;
 }
 
-const CRC_BYTES = 4;
 const NODE_BYTES = 29;
 const STATE_BYTES = 16;
 
-export function encodeNode(key: Uint8Array, node: NodeRecord): Uint8Array {
+export function encodeNode(node: NodeRecord): Uint8Array {
 	const expires = node.expiration !== 0;
 	const valueAt = NODE_BYTES + (expires ? UINT48_BYTES : 0);
 	const bytes = new Uint8Array(valueAt + node.value.length);
@@ -50,12 +41,12 @@ export function encodeNode(key: Uint8Array, node: NodeRecord): Uint8Array {
 		writeUint48(bytes, NODE_BYTES, node.expirationIndex);
 	}
 	bytes.set(node.value, valueAt);
-	return seal(key, bytes);
+	return bytes;
 }
 
 /** The returned value is a copy. */
 export function decodeNode(key: Uint8Array, bytes: Uint8Array): NodeRecord {
-	verify(key, bytes, NODE_BYTES);
+	checkRecord(TREE.v2, key, bytes, NODE_BYTES);
 	const expiration = readUint48(bytes, 17);
 	const valueAt = NODE_BYTES + (expiration === 0 ? 0 : UINT48_BYTES);
 	return {
@@ -69,40 +60,14 @@ export function decodeNode(key: Uint8Array, bytes: Uint8Array): NodeRecord {
 	};
 }
 
-export function encodeState(key: Uint8Array, state: TreeState): Uint8Array {
+export function encodeState(state: TreeState): Uint8Array {
 	const bytes = new Uint8Array(STATE_BYTES);
 	writeUint48(bytes, 4, state.index);
 	writeUint48(bytes, 10, state.nextContainer);
-	return seal(key, bytes);
-}
-
-export function decodeState(key: Uint8Array, bytes: Uint8Array): TreeState {
-	verify(key, bytes, STATE_BYTES);
-	return { index: readUint48(bytes, 4), nextContainer: readUint48(bytes, 10) };
-}
-
-/** Covers the key too, so that a record under the wrong key is detected as corrupt. */
-function checksum(key: Uint8Array, bytes: Uint8Array): number {
-	return crc32(bytes.subarray(CRC_BYTES), crc32(key));
-}
-
-/** Writes the checksum into the first four bytes. */
-export function seal(key: Uint8Array, bytes: Uint8Array): Uint8Array {
-	new DataView(bytes.buffer).setUint32(0, checksum(key, bytes));
 	return bytes;
 }
 
-export function isSealed(key: Uint8Array, bytes: Uint8Array, bytesMin = CRC_BYTES): boolean {
-	return bytes.length >= bytesMin && new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(0) === checksum(key, bytes);
-}
-
-/** Throws FatalError store_damaged if the record is too short or its checksum does not match. */
-export function verify(key: Uint8Array, bytes: Uint8Array, bytesMin: number): void {
-	if (!isSealed(key, bytes, bytesMin)) {
-		throw new FatalError('store_damaged', `v2 tree: checksum mismatch in the record of key ${hex(key)} (${bytes.length} bytes); ${REBUILD}`);
-	}
-}
-
-function hex(bytes: Uint8Array): string {
-	return Array.from(bytes.subarray(0, 64), (byte) => byte.toString(16).padStart(2, '0')).join('');
+export function decodeState(key: Uint8Array, bytes: Uint8Array): TreeState {
+	checkRecord(TREE.v2, key, bytes, STATE_BYTES);
+	return { index: readUint48(bytes, 4), nextContainer: readUint48(bytes, 10) };
 }

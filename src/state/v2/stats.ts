@@ -5,11 +5,11 @@
  *   crc u32 | a counter u48 for each of V2_COUNTERS
  */
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { CRC_BYTES, getRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import type { V2Result } from './event.ts';
 import { STATS_KEY } from './layout.ts';
-import { seal, verify } from './record.ts';
 import { V2_OPERATION, type V2Operation } from './request-codec.ts';
 
 /** etcd's counter names, in record order. Append new ones at the end. */
@@ -31,27 +31,17 @@ const V2_COUNTERS = [
 export type V2Counter = (typeof V2_COUNTERS)[number];
 export type V2Stats = Readonly<Record<V2Counter, number>>;
 
-const CRC_BYTES = 4;
 const STATS_BYTES = CRC_BYTES + V2_COUNTERS.length * UINT48_BYTES;
 
-const SUCCESS: Readonly<Record<V2Operation, V2Counter>> = {
-	[V2_OPERATION.set]: 'setsSuccess',
-	[V2_OPERATION.create]: 'createSuccess',
-	[V2_OPERATION.create_in_order]: 'createSuccess',
-	[V2_OPERATION.update]: 'updateSuccess',
-	[V2_OPERATION.compare_and_swap]: 'compareAndSwapSuccess',
-	[V2_OPERATION.delete]: 'deleteSuccess',
-	[V2_OPERATION.compare_and_delete]: 'compareAndDeleteSuccess',
-};
-const FAIL: Readonly<Record<V2Operation, V2Counter>> = {
-	[V2_OPERATION.set]: 'setsFail',
-	[V2_OPERATION.create]: 'createFail',
-	[V2_OPERATION.create_in_order]: 'createFail',
-	[V2_OPERATION.update]: 'updateFail',
-	[V2_OPERATION.compare_and_swap]: 'compareAndSwapFail',
-	[V2_OPERATION.delete]: 'deleteFail',
-	[V2_OPERATION.compare_and_delete]: 'compareAndDeleteFail',
-};
+const COUNTER_PREFIX = {
+	[V2_OPERATION.set]: 'sets',
+	[V2_OPERATION.create]: 'create',
+	[V2_OPERATION.create_in_order]: 'create',
+	[V2_OPERATION.update]: 'update',
+	[V2_OPERATION.compare_and_swap]: 'compareAndSwap',
+	[V2_OPERATION.delete]: 'delete',
+	[V2_OPERATION.compare_and_delete]: 'compareAndDelete',
+} as const;
 
 export function readV2Stats(view: ReadView): V2Stats {
 	const bytes = read(view);
@@ -60,7 +50,7 @@ export function readV2Stats(view: ReadView): V2Stats {
 
 /** Counts a successful or failed mutation. As in etcd, a create that fails because a parent is a file also counts as a failed set. */
 export function countMutation(view: WriteView, operation: V2Operation, result: V2Result): void {
-	count(view, (result.ok ? SUCCESS : FAIL)[operation], 1);
+	count(view, `${COUNTER_PREFIX[operation]}${result.ok ? 'Success' : 'Fail'}`, 1);
 	const creates = operation === V2_OPERATION.create || operation === V2_OPERATION.create_in_order;
 	if (creates && !result.ok && result.error === 'not_a_directory') {
 		count(view, 'setsFail', 1);
@@ -77,17 +67,13 @@ function count(view: WriteView, name: V2Counter, more: number): void {
 	const bytes = read(view);
 	const at = offsetOf(V2_COUNTERS.indexOf(name));
 	writeUint48(bytes, at, readUint48(bytes, at) + more);
-	view.put(TREE.v2, STATS_KEY, seal(STATS_KEY, bytes));
+	putRecord(view, TREE.v2, STATS_KEY, bytes);
 }
 
 /** Returns a writable copy. */
 function read(view: ReadView): Uint8Array {
-	const bytes = view.get(TREE.v2, STATS_KEY);
-	if (bytes === null) {
-		return new Uint8Array(STATS_BYTES);
-	}
-	verify(STATS_KEY, bytes, STATS_BYTES);
-	return Uint8Array.from(bytes);
+	const bytes = getRecord(view, TREE.v2, STATS_KEY, STATS_BYTES);
+	return bytes === null ? new Uint8Array(STATS_BYTES) : Uint8Array.from(bytes);
 }
 
 function offsetOf(counter: number): number {

@@ -7,6 +7,7 @@ import { closeSync, existsSync, fchownSync, openSync, readFileSync, realpathSync
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FatalError } from '../../base/exit-codes.ts';
+import { orNull } from '../../base/reason.ts';
 import { type LockHolder, type LockKind, lockBySocket, parseHolder } from './socket-lock.ts';
 
 export interface DirectoryLock {
@@ -142,9 +143,5 @@ function makeFile(directory: string, file: string, text: string): void {
 }
 
 function readHolder(directory: string): LockHolder | null {
-	try {
-		return parseHolder(readFileSync(join(directory, HOLDER_FILE), 'utf8'));
-	} catch {
-		return null;
-	}
+	return orNull(() => parseHolder(readFileSync(join(directory, HOLDER_FILE), 'utf8')));
 }

@@ -4,6 +4,8 @@
  */
 
 import { FatalError } from '../../base/exit-codes.ts';
+import { decodeJson, isObject } from '../../base/json.ts';
+import { orNull } from '../../base/reason.ts';
 import { isRestoredState } from '../../state/members/restored-state.ts';
 import { checksumOf } from '../fs/checksummed-file.ts';
 
@@ -49,8 +51,8 @@ export function encodeIdentity(identity: MemberIdentity): Uint8Array {
 
 /** `path` is used in error messages. Throws FatalError data_dir_unusable if the bytes were not written by encodeIdentity. */
 export function decodeIdentity(bytes: Uint8Array, path: string): MemberIdentity {
-	const file = parse(bytes);
-	if (file === null) {
+	const file = orNull(() => decodeJson<IdentityFile>(bytes));
+	if (file === null || !isObject(file.member)) {
 		throw new FatalError('data_dir_unusable', `${path}: not a valid JSON member identity`);
 	}
 	if (file.format !== FORMAT) {
@@ -85,19 +87,6 @@ export function identityWarnings(configured: ConfiguredIdentity, stored: MemberI
 		warnings.push(`--initial-cluster-token=${token} has no effect: ${founded}`);
 	}
 	return warnings;
-}
-
-function parse(bytes: Uint8Array): IdentityFile | null {
-	let value: unknown;
-	try {
-		value = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-	} catch {
-		return null;
-	}
-	if (typeof value !== 'object' || value === null || !('member' in value) || typeof value.member !== 'object' || value.member === null) {
-		return null;
-	}
-	return value as IdentityFile;
 }
 
 /** Selects the checksummed fields and fixes their order. */

@@ -8,6 +8,7 @@ import { createConnection, createServer, type Server, type Socket } from 'node:n
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
+import { parseObject } from '../../base/json.ts';
 
 /** Identifies the process that holds a data directory. It is sent to other processes as one line of JSON. */
 export interface LockHolder {
@@ -157,15 +158,8 @@ async function moveAside(address: string, attempt: number): Promise<void> {
 }
 
 export function parseHolder(text: string): LockHolder | null {
-	try {
-		const value = JSON.parse(text) as Partial<LockHolder> | null;
-		if (typeof value?.pid !== 'number' || typeof value.name !== 'string') {
-			return null;
-		}
-		return { pid: value.pid, name: value.name, host: typeof value.host === 'string' ? value.host : null };
-	} catch {
-		return null;
-	}
+	const { pid, name, host } = parseObject(text) ?? {};
+	return typeof pid === 'number' && typeof name === 'string' ? { pid, name, host: typeof host === 'string' ? host : null } : null;
 }
 
 /** Includes the host only if it differs from the local host name, for example if the holder runs in another container. */

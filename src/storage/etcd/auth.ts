@@ -3,8 +3,8 @@
  * within minutes, and etcd keeps them only in memory.
  */
 
+import { byBytes } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
-import { byBytes } from '../../base/name-order.ts';
 import { UINT48_MAX } from '../../base/uint48.ts';
 import { putRole, putUser, readAuthState, readRoles, readUsers } from '../../state/auth/auth-tree.ts';
 import { writeEtcdAuthState } from '../../state/auth/etcd-state.ts';

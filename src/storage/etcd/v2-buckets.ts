@@ -4,9 +4,9 @@
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
+import { isIntact } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { internalKey } from '../../state/v2/layout.ts';
-import { isSealed } from '../../state/v2/record.ts';
 import type { BboltFileReader, Entry } from './bbolt/file-reader.ts';
 import type { BboltFileWriter } from './bbolt/file-writer.ts';
 import { damagedPage } from './bbolt/format.ts';
@@ -57,7 +57,7 @@ export function v2Entries(reader: BboltFileReader, withAccess: boolean): readonl
 
 /** Throws if the record belongs to a v2 bucket and fails its checksum. */
 export function checkV2(bucket: string, { key, value, page }: Entry): void {
-	if (BUCKETS.some(([name]) => name === bucket) && !isSealed(key, value)) {
+	if (BUCKETS.some(([name]) => name === bucket) && !isIntact(key, value)) {
 		throw damagedPage(page, `checksum mismatch in a record of bucket "${bucket}"`);
 	}
 }

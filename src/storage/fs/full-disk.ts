@@ -5,6 +5,7 @@
 import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
+import { orNull } from '../../base/reason.ts';
 
 const { EIO, ENOSPC, EDQUOT } = constants.errno;
 const MDB_MAP_FULL = -30792;
@@ -109,9 +110,5 @@ export function withWalHeadroom(storeHeadroomBytes: number | null, walDirectory:
 }
 
 function readSpace(path: string, read: (space: FileSystemSpace) => number): number | null {
-	try {
-		return read(statfsSync(path));
-	} catch {
-		return null;
-	}
+	return orNull(() => read(statfsSync(path)));
 }

@@ -2,8 +2,7 @@
  * Verifies the store's data file, read-only, before LMDB opens it. Each tree's record count must match the count in the checkpoint. All pages are
  * read only if at most `wholeBytesMax` bytes are in use (lmdb/walk.ts). A larger store is scanned in the background (store/integrity-scan.ts).
  */
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { PageDamage } from '../lmdb/page.ts';
 import { type TreeCount, type VisitRecord, type WalkResult, walkPages } from '../lmdb/walk.ts';
 import type { Checkpoint } from './checkpoint-file.ts';

@@ -2,8 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { assert } from '../../base/assert.ts';
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import {
 	fsyncDirectory,
 	fsyncDirectoryAsync,

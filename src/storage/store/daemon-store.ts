@@ -1,8 +1,7 @@
 /** Opens a member's store with the daemon's settings: record checksums are verified, and the applied index must match the checkpoint. */
 
-import { FatalError } from '../../base/exit-codes.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
-import { REBUILD } from '../../base/rebuild.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
 import { appliedPoint } from '../../state/mvcc/store-state.ts';

@@ -7,9 +7,8 @@
 import { closeSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { FatalError } from '../../base/exit-codes.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { pauseAfter } from '../../base/pacing.ts';
-import { REBUILD } from '../../base/rebuild.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { BackgroundCheck } from '../../state/mvcc/background-check.ts';
 import { readNewerMetaPage } from '../lmdb/meta-page.ts';

@@ -1,6 +1,5 @@
 /** The fatal errors for a corrupt or incomplete log. Each names the location, the violated rule and the remedy. */
-import { FatalError } from '../../base/exit-codes.ts';
-import { REBUILD } from '../../base/rebuild.ts';
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 
 /** Returns the error for an fsynced record that does not read back as it was written. No repair is attempted; the process exits. */
 export function damaged(where: string, rule: string): FatalError {

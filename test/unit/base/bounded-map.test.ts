@@ -1,4 +1,4 @@
-// The eviction order of bounded maps and sets.
+/** The eviction order of bounded maps and sets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addBounded, BoundedMap } from '../../../src/base/bounded-map.ts';

@@ -9,9 +9,9 @@ import { copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import { crc32 } from '../../../base/crc32.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 import { peek, type ReadView, type WriteView } from '../../../base/engine.ts';
+import { CRC_BYTES, checkRecord, missingRecord, putContent, putRecord } from '../../../base/store-record.ts';
 import { TREE } from '../../../base/store-trees.ts';
-import { readUint32, readUint48, writeUint32, writeUint48 } from '../../../base/uint48.ts';
-import { damagedRecord, missingRecord } from '../damage.ts';
+import { readUint48, writeUint48 } from '../../../base/uint48.ts';
 
 export interface Dictionary {
 	readonly id: number;
@@ -21,7 +21,6 @@ export interface Dictionary {
 /** Stands for compression without a dictionary. It is never stored. */
 export const NO_DICTIONARY: Dictionary = { id: 0, content: EMPTY_BYTES };
 
-const CRC_BYTES = 4;
 const ID_AT = 5;
 const PART_AT = 11;
 const CONTENT = 0x63;
@@ -52,9 +51,7 @@ export function retainDictionary(view: WriteView, { id, content }: Dictionary): 
 	}
 	const count = readCount(view, id);
 	if (count === 0) {
-		const record = new Uint8Array(CRC_BYTES + content.length);
-		record.set(content, CRC_BYTES);
-		writePart(view, keyOf(id, CONTENT), record);
+		putContent(view, TREE.meta, keyOf(id, CONTENT), content);
 	}
 	writeCount(view, id, count + 1);
 }
@@ -83,21 +80,13 @@ function readCount(view: ReadView, id: number): number {
 
 function writeCount(view: WriteView, id: number, count: number): void {
 	writeUint48(countRecord, CRC_BYTES, count);
-	writePart(view, keyOf(id, COUNT), countRecord);
+	putRecord(view, TREE.meta, keyOf(id, COUNT), countRecord);
 }
 
 /** The result is valid until the next read. */
 function readPart(view: ReadView, id: number, part: number): Uint8Array | null {
 	const record = peek(view, TREE.meta, keyOf(id, part));
-	if (record !== null && (record.length < CRC_BYTES || readUint32(record, 0) !== crc32(record, crc32(key), CRC_BYTES))) {
-		throw damagedRecord('meta', key);
-	}
-	return record?.subarray(CRC_BYTES) ?? null;
-}
-
-function writePart(view: WriteView, partKey: Uint8Array, record: Uint8Array): void {
-	writeUint32(record, 0, crc32(record, crc32(partKey), CRC_BYTES));
-	view.put(TREE.meta, partKey, record);
+	return record === null ? null : checkRecord(TREE.meta, key, record).subarray(CRC_BYTES);
 }
 
 function keyOf(id: number, part: number): Uint8Array {

@@ -10,20 +10,19 @@
 import { assert } from '../../../base/assert.ts';
 import { concatBytes, copyBytes } from '../../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../../base/engine.ts';
-import { FatalError } from '../../../base/exit-codes.ts';
+import { FatalError, REBUILD } from '../../../base/exit-codes.ts';
+import { encodeJson } from '../../../base/json.ts';
 import { V2_AUTH_NAME_BYTES_MAX } from '../../../base/limits.ts';
-import { REBUILD } from '../../../base/rebuild.ts';
+import { CRC_BYTES, getRecord, putContent } from '../../../base/store-record.ts';
 import { TREE } from '../../../base/store-trees.ts';
 import { consumeIndexes } from '../internal-events.ts';
 import { internalKey } from '../layout.ts';
-import { seal, verify } from '../record.ts';
 import { type V2Role, type V2User, withRootRole } from './auth-data.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const ENABLED_KEY = internalKey(encoder.encode('auth/enabled'));
 const PREFIX = { users: internalKey(encoder.encode('auth/users/')), roles: internalKey(encoder.encode('auth/roles/')) } as const;
-const CRC_BYTES = 4;
 /** Before storing its first user or role, etcd uses up four v2 indexes: it creates three directories and writes enabled=false. */
 const INDEXES_OF_FIRST_WRITE = 4;
 
@@ -61,14 +60,12 @@ export function listNames(view: ReadView, kind: AuthKind): Uint8Array[] {
 export function prepare(view: WriteView): void {
 	if (view.get(TREE.v2, ENABLED_KEY) === null) {
 		consumeIndexes(view, INDEXES_OF_FIRST_WRITE);
-		putRecord(view, ENABLED_KEY, false);
+		putContent(view, TREE.v2, ENABLED_KEY, encodeJson(false));
 	}
 }
 
 export function writeEnabled(view: WriteView, enabled: boolean): void {
-	prepare(view);
-	consumeIndexes(view, 1);
-	putRecord(view, ENABLED_KEY, enabled);
+	write(view, ENABLED_KEY, enabled);
 }
 
 export function writeUser(view: WriteView, user: V2User): void {
@@ -89,10 +86,10 @@ export function remove(view: WriteView, kind: AuthKind, name: Uint8Array): boole
 	return found;
 }
 
-function write(view: WriteView, key: Uint8Array, value: V2User | V2Role): void {
+function write(view: WriteView, key: Uint8Array, value: V2User | V2Role | boolean): void {
 	prepare(view);
 	consumeIndexes(view, 1);
-	putRecord(view, key, value);
+	putContent(view, TREE.v2, key, encodeJson(value));
 }
 
 function keyOf(kind: AuthKind, name: Uint8Array): Uint8Array {
@@ -105,20 +102,12 @@ function isName(name: Uint8Array): boolean {
 	return name.length > 0 && name.length <= V2_AUTH_NAME_BYTES_MAX;
 }
 
-function putRecord(view: WriteView, key: Uint8Array, value: V2User | V2Role | boolean): void {
-	const text = encoder.encode(JSON.stringify(value));
-	const bytes = new Uint8Array(CRC_BYTES + text.length);
-	bytes.set(text, CRC_BYTES);
-	view.put(TREE.v2, key, seal(key, bytes));
-}
-
 /** Returns null if the record does not exist. A record with a valid checksum is trusted without further validation. */
 function readRecord(view: ReadView, key: Uint8Array): unknown {
-	const bytes = view.get(TREE.v2, key);
+	const bytes = getRecord(view, TREE.v2, key);
 	if (bytes === null) {
 		return null;
 	}
-	verify(key, bytes, CRC_BYTES);
 	try {
 		return JSON.parse(decoder.decode(bytes.subarray(CRC_BYTES)));
 	} catch {

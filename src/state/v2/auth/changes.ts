@@ -2,6 +2,9 @@
  * Encodes changes to v2 users and roles as the body of a command (COMMAND_KIND.v2_auth): version u8 (1), then JSON. server/v2/auth builds these
  * commands after stateless validation, and execute.ts applies them. Passwords are hashed beforehand, so they never enter the log.
  */
+
+import { prependByte } from '../../../base/bytes.ts';
+import { encodeJson, isObject, isStringArray, parseObject } from '../../../base/json.ts';
 import type { KeyPatterns, Names } from './auth-data.ts';
 
 export interface PutUser {
@@ -36,15 +39,10 @@ export interface V2AuthCommand {
 }
 
 const VERSION = 1;
-const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export function encodeV2AuthCommand(command: V2AuthCommand): Uint8Array {
-	const text = encoder.encode(JSON.stringify(command));
-	const bytes = new Uint8Array(1 + text.length);
-	bytes[0] = VERSION;
-	bytes.set(text, 1);
-	return bytes;
+	return prependByte(VERSION, encodeJson(command));
 }
 
 /** Returns null if the bytes are malformed or have an unknown format version. */
@@ -52,13 +50,8 @@ export function decodeV2AuthCommand(bytes: Uint8Array): V2AuthCommand | null {
 	if (bytes[0] !== VERSION) {
 		return null;
 	}
-	let parsed: unknown;
-	try {
-		parsed = JSON.parse(decoder.decode(bytes.subarray(1)));
-	} catch {
-		return null;
-	}
-	return isObject(parsed) && isByteString(parsed['by']) && isChange(parsed['change']) ? { by: parsed['by'], change: parsed['change'] } : null;
+	const { by, change } = parseObject(decoder.decode(bytes.subarray(1))) ?? {};
+	return isByteString(by) && isChange(change) ? { by, change } : null;
 }
 
 function isChange(value: unknown): value is V2AuthChange {
@@ -90,7 +83,7 @@ function isPatterns(value: unknown): boolean {
 }
 
 function isNames(value: unknown): boolean {
-	return value === null || (Array.isArray(value) && value.every((each) => typeof each === 'string'));
+	return value === null || isStringArray(value);
 }
 
 function isText(value: unknown): boolean {
@@ -99,8 +92,4 @@ function isText(value: unknown): boolean {
 
 function isByteString(value: unknown): value is string {
 	return typeof value === 'string' && !/[^\0-\xff]/.test(value);
-}
-
-function isObject(value: unknown): value is { readonly [name: string]: unknown } {
-	return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

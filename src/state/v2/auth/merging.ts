@@ -1,6 +1,6 @@
 /** Applies grants and revocations to a v2 user or role, with etcd's quirks. */
 
-import { byBytes } from '../../../base/name-order.ts';
+import { byBytes } from '../../../base/bytes.ts';
 import type { KeyPatterns, Names, V2Role, V2User } from './auth-data.ts';
 import { V2AuthError } from './auth-error.ts';
 import type { PutRole, PutUser } from './changes.ts';

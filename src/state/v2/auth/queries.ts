@@ -1,6 +1,7 @@
 /** Builds the responses to GET requests of the v2 auth API, as pure functions of a store view. */
+
+import { byBytes } from '../../../base/bytes.ts';
 import type { ReadView } from '../../../base/engine.ts';
-import { byBytes } from '../../../base/name-order.ts';
 import { printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, type V2Role } from './auth-data.ts';
 import { printMessage, V2AuthError } from './auth-error.ts';
 import { isV2AuthEnabled, listNames, readRole, readUser } from './auth-tree.ts';

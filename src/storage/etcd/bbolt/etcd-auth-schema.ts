@@ -6,6 +6,7 @@
  *   authRoles   name -> authpb.Role: name = 1, keyPermission = 2 (permType = 1, key = 2, range_end = 3)
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { decodeUtf8 } from '../../../base/text-encoding.ts';
 import { bytesOf, DELIMITED, type ProtoField, readProtoFields, unsignedOf, VARINT } from '../../../protocol/etcdpb/proto-reader.ts';
 import { ProtoWriter } from '../../../protocol/etcdpb/proto-writer.ts';
 
@@ -36,7 +37,6 @@ const PERMISSION = { type: 1, key: 2, rangeEnd: 3 } as const;
 const NO_PASSWORD = 1;
 const TYPE_MAX = 2 ** 31 - 1;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** The `options` field is written even if empty, because etcd assumes that it exists when changing a password. */
 export function encodeEtcdUser({ name, password, roles, noPassword }: EtcdUser): Uint8Array {
@@ -60,7 +60,7 @@ export function decodeEtcdUser(bytes: Uint8Array): EtcdUser | null {
 	if (fields === null || name === null || options === null) {
 		return null;
 	}
-	const roles = fields.filter(({ number }) => number === USER.roles).map(({ bytes: role }) => toText(role ?? EMPTY_BYTES));
+	const roles = fields.filter(({ number }) => number === USER.roles).map(({ bytes: role }) => decodeUtf8(role ?? EMPTY_BYTES));
 	const known = roles.filter((role) => role !== null);
 	const noPassword = options.some(({ number, value }) => number === NO_PASSWORD && value !== 0n);
 	return known.length === roles.length ? { name, password: bytesOf(fields, USER.password), roles: known, noPassword } : null;
@@ -101,16 +101,7 @@ function toPermission(bytes: Uint8Array): EtcdPermission | null {
 }
 
 function textOf(fields: readonly ProtoField[], number: number): string | null {
-	return toText(bytesOf(fields, number));
-}
-
-/** Returns null for invalid UTF-8, which is not allowed in user or role names. */
-function toText(bytes: Uint8Array): string | null {
-	try {
-		return decoder.decode(bytes);
-	} catch {
-		return null;
-	}
+	return decodeUtf8(bytesOf(fields, number));
 }
 
 function tagOf(number: number, wireType = DELIMITED): number {

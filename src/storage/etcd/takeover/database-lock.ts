@@ -6,6 +6,7 @@ import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
+import { orNull } from '../../../base/reason.ts';
 import { loadLibc } from '../../fs/libc.ts';
 import type { MemberFolder } from './member-folder.ts';
 
@@ -64,11 +65,7 @@ async function lockShared(descriptor: number): Promise<string | null> {
 function holderOf(file: string): string | null {
 	const { dev, ino } = statSync(file, { bigint: true });
 	const line = new RegExp(`^\\d+: +FLOCK +\\S+ +WRITE +(\\d+) +${deviceText(dev)}:${ino} `, 'm');
-	try {
-		return line.exec(readFileSync(LOCKS, 'utf8'))?.[1] ?? null;
-	} catch {
-		return null;
-	}
+	return orNull(() => line.exec(readFileSync(LOCKS, 'utf8'))?.[1] ?? null);
 }
 
 /** Formats a packed Linux device number as major:minor in hex. */

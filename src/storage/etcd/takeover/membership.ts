@@ -6,6 +6,7 @@
  *   members_removed   id in hex -> "removed"
  */
 
+import { parseObject } from '../../../base/json.ts';
 import { isId } from '../../../state/members/storage.ts';
 import type { BboltFileReader } from '../bbolt/file-reader.ts';
 import { damagedPage } from '../bbolt/format.ts';
@@ -36,13 +37,4 @@ export function readMembership(reader: BboltFileReader): Membership {
 /** True if the ID belongs to a current or removed member. */
 export function wasAdmitted({ members, removed }: Membership, id: string): boolean {
 	return removed.includes(id) || members.some((member) => member.id === id);
-}
-
-function parseObject(text: string): Readonly<Record<string, unknown>> | null {
-	try {
-		const value: unknown = JSON.parse(text);
-		return typeof value === 'object' ? (value as Readonly<Record<string, unknown>> | null) : null;
-	} catch {
-		return null;
-	}
 }

@@ -5,6 +5,7 @@
  *   /0/members/ID/raftAttributes, /0/members/ID/attributes, /0/removed_members/ID, /0/version      /1/... user keys      /2/... v2 auth
  */
 import { crc32c } from '../../../base/crc32c.ts';
+import { parseObject } from '../../../base/json.ts';
 import { readProtoFields } from '../../../protocol/etcdpb/proto-reader.ts';
 import { damagedWal } from '../wal/wal-records.ts';
 
@@ -61,13 +62,9 @@ export function readSnapshotFile(bytes: Uint8Array, name: string): V2Store | nul
 		return null;
 	}
 	const json = readProtoFields(data)?.findLast(({ number }) => number === 1)?.bytes;
-	try {
-		const store = JSON.parse(decoder.decode(json ?? undefined)) as V2Store;
-		if (store.Root.Path === '/' && Number.isSafeInteger(store.CurrentIndex)) {
-			return store;
-		}
-	} catch {
-		// Reported below.
+	const store = parseObject(decoder.decode(json ?? undefined)) as V2Store | null;
+	if (store?.Root?.Path === '/' && Number.isSafeInteger(store.CurrentIndex)) {
+		return store;
 	}
 	throw damagedWal(name, 'the snapshot contains no v2 store');
 }

@@ -3,6 +3,7 @@
  * the protobuf message, because JavaScript would round the numbers in the JSON.
  */
 import { idToHex } from '../../../base/bytes.ts';
+import { isStringArray, parseObject } from '../../../base/json.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { bytesOf, numberOf, readProtoFields, unsignedOf } from '../../../protocol/etcdpb/proto-reader.ts';
 import { encodeAddMember, encodeMemberId, encodeUpdateMember } from '../../../state/members/commands.ts';
@@ -22,36 +23,20 @@ export function translateMemberChange(entry: EtcdEntry, learnersMax: number): Tr
 	if (type === CHANGE.remove) {
 		return { ...NO_OP, kind: COMMAND_KIND.remove_member, body: encodeMemberId({ id }), v2Indexes: V2_INDEXES.removal };
 	}
-	const context = readContext(bytesOf(fields, 4));
-	if (context === null || (type !== CHANGE.add && type !== CHANGE.update && type !== CHANGE.addLearner)) {
+	const context = parseObject(decoder.decode(bytesOf(fields, 4)));
+	// A promotion has no URLs, and Go encodes that as null.
+	const urls = context?.['peerURLs'] ?? [];
+	if (context === null || !isStringArray(urls) || (type !== CHANGE.add && type !== CHANGE.update && type !== CHANGE.addLearner)) {
 		throw unknownEntry(entry, `unknown or malformed membership change of type ${type}`);
 	}
-	const { peerUrls, isPromotion, isLearner } = context;
+	const peerUrls = urls.toSorted();
 	if (type === CHANGE.update) {
 		return { ...NO_OP, kind: COMMAND_KIND.update_member, body: encodeUpdateMember({ id, peerUrls }), v2Indexes: V2_INDEXES.change };
 	}
-	if (isPromotion) {
+	if (context['isPromote'] === true) {
 		return { ...NO_OP, kind: COMMAND_KIND.promote_member, body: encodeMemberId({ id }), v2Indexes: V2_INDEXES.change };
 	}
-	const learner = type === CHANGE.addLearner || isLearner;
+	const learner = type === CHANGE.addLearner || context['isLearner'] === true;
 	const body = encodeAddMember({ id, peerUrls, learner, learnersMax, slot: slotOf(id) });
 	return { ...NO_OP, kind: COMMAND_KIND.add_member, body, v2Indexes: V2_INDEXES.change };
-}
-
-interface Context {
-	readonly peerUrls: readonly string[];
-	readonly isLearner: boolean;
-	readonly isPromotion: boolean;
-}
-
-function readContext(bytes: Uint8Array): Context | null {
-	try {
-		const { peerURLs, isLearner = false, isPromote = false } = JSON.parse(decoder.decode(bytes)) as Readonly<Record<string, unknown>>;
-		// A promotion has no URLs, and Go encodes that as null.
-		const urls = peerURLs ?? [];
-		const isValid = Array.isArray(urls) && urls.every((url) => typeof url === 'string');
-		return isValid ? { peerUrls: [...urls].sort(), isLearner: isLearner === true, isPromotion: isPromote === true } : null;
-	} catch {
-		return null;
-	}
 }

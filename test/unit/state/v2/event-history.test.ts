@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { checkStoreRecord } from '../../../../src/state/mvcc/check-record.ts';
-import { EVENTS_KEPT, oldestEventIndex, readEvent, readEvents } from '../../../../src/state/v2/event-history.ts';
+import { EVENTS_KEPT, oldestEventIndex, readEvents } from '../../../../src/state/v2/event-history.ts';
 import { eventJson } from '../../../../src/state/v2/event-json.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { INDEX_AT_START, writeState } from '../../../../src/state/v2/nodes.ts';
@@ -73,10 +73,10 @@ test('v2: history: a rejected request leaves no event, and an unused index reads
 	);
 	history.run('set', '/a');
 	assert.equal(
-		history.engine.read((view) => readEvent(view, FIRST + 1)),
-		null,
+		history.engine.read((view) => readEvents(view, FIRST + 1, 1)[0]),
+		undefined,
 	);
-	assert.equal(history.engine.read((view) => readEvent(view, FIRST))?.action, 'set');
+	assert.equal(history.engine.read((view) => readEvents(view, FIRST, 1)[0])?.action, 'set');
 	assert.equal(history.oldest(), 1, 'only cluster events precede the first write');
 });
 
@@ -115,5 +115,5 @@ test('v2: history: a read detects a flipped bit in a record that passed the stor
 		bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
 		view.put(TREE.v2_events, key, bytes);
 	});
-	assert.throws(() => history.engine.read((view) => readEvent(view, FIRST)), FatalError);
+	assert.throws(() => history.engine.read((view) => readEvents(view, FIRST, 1)[0]), FatalError);
 });
