@@ -3,7 +3,9 @@
  * clearly, while a light client is always served. STORE_MB sets the size of the store, and LOADS selects loads by a regular expression.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { request as httpRequest } from 'node:http';
 import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -22,6 +24,12 @@ const KEYS = (Number(process.env['STORE_MB'] ?? 2_000) * 1e6) / VALUE_BYTES;
 const SELECTED = new RegExp(process.env['LOADS'] ?? '');
 const DEADLINE_MS = 1_800_000;
 const ALL = { key: Buffer.from(MANY_KEYS_RANGE.from), range_end: Buffer.from(MANY_KEYS_RANGE.end) };
+const MEGABYTE = 'x'.repeat(1e6);
+/** A list of this many keys just fits in the budget of the smaller container. */
+const FITTING_KEYS = 7_500;
+const JSON_LIST = JSON.stringify({ key: ALL.key.toString('base64'), range_end: ALL.range_end.toString('base64'), limit: FITTING_KEYS });
+const V2_PUT = { method: 'PUT', headers: { 'Content-Type': 'application/x-www-form-urlencoded' }, body: `value=${MEGABYTE}` };
+const V2_MEGABYTES = 200;
 const CLEAR_REFUSAL = /does not fit in the memory|response is too large|too many requests|is low on memory/;
 const CONTAINERS = [
 	{ placement: 'single', mebibytes: 256 },
@@ -45,12 +53,51 @@ function send(member, path: string, request: Uint8Array, clients: number): Promi
 	return settleAll(Array.from({ length: clients }, one));
 }
 
-async function watchWithoutReading(member): Promise<void> {
-	const request = frame(pb.WatchRequest.encode({ create_request: { ...ALL, start_revision: 1 } }).finish());
+/** The same for HTTP/1.1. */
+function sendHttp(member, path: string, init: RequestInit, clients: number): Promise<unknown> {
+	const one = async (): Promise<void> => {
+		const response = await fetch(member.clientUrl + path, init);
+		const text = await response.text();
+		assert.ok(response.ok || CLEAR_REFUSAL.test(text), `${path}: ${text.slice(0, 200)}`);
+	};
+	return settleAll(Array.from({ length: clients }, one));
+}
+
+/** Sends all but the last byte of each body, like clients on slow links. */
+async function uploadSlowly(member): Promise<void> {
+	const options = { method: 'POST', agent: false, headers: { 'Content-Length': MEGABYTE.length + 1 } };
+	const body = Buffer.from(MEGABYTE);
+	const requests = Array.from({ length: 500 }, () => httpRequest(`${member.clientUrl}/v3/kv/put`, options).on('error', () => {}));
+	for (const request of requests) {
+		request.write(body);
+	}
+	await delay(5_000);
+	for (const request of requests) {
+		request.destroy();
+	}
+}
+
+async function listV2(member): Promise<void> {
+	for (let n = 0; n < V2_MEGABYTES; n++) {
+		await sendHttp(member, `/v2/keys/many/${n}?noValueOnSuccess=true`, V2_PUT, 1);
+	}
+	await sendHttp(member, '/v2/keys/many', {}, 2);
+}
+
+async function listOverWebSocket(member): Promise<void> {
+	const socket = new WebSocket(`${member.clientUrl.replace('http', 'ws')}/v3/kv/range`);
+	socket.onopen = () => socket.send(JSON_LIST);
+	const [{ data }] = await Promise.race([once(socket, 'message'), once(socket, 'close')]);
+	socket.close();
+	assert.ok(CLEAR_REFUSAL.test(data) || JSON.parse(data).kvs.length === FITTING_KEYS);
+}
+
+/** Makes `calls` calls on each of 100 connections. */
+async function sendWithoutReading(member, path: string, request: Uint8Array, calls: number): Promise<void> {
 	const sessions = Array.from({ length: 100 }, () => connect(member.clientUrl).on('error', () => {}));
-	for (const session of sessions) {
-		const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.Watch/Watch', 'content-type': 'application/grpc' });
-		stream.on('error', () => {}).write(request);
+	for (const session of sessions.flatMap((each) => Array(calls).fill(each.setMaxListeners(0)))) {
+		const stream = session.request({ ':method': 'POST', ':path': `/etcdserverpb.${path}`, 'content-type': 'application/grpc' });
+		stream.on('error', () => {}).end(frame(request));
 	}
 	await delay(5_000);
 	for (const session of sessions) {
@@ -67,7 +114,8 @@ const HARMLESS = {
 	lists: (member) => send(member, 'KV/Range', pb.RangeRequest.encode(ALL).finish(), 4),
 	'lists sorted by value': (member) => send(member, 'KV/Range', pb.RangeRequest.encode({ ...ALL, sort_target: 4, sort_order: 1 }).finish(), 2),
 	'lists in transactions': (member) => send(member, 'KV/Txn', pb.TxnRequest.encode({ success: [{ request_range: ALL }] }).finish(), 4),
-	'watchers that do not read': watchWithoutReading,
+	'watchers that do not read': (member) =>
+		sendWithoutReading(member, 'Watch/Watch', pb.WatchRequest.encode({ create_request: { ...ALL, start_revision: 1 } }).finish(), 1),
 	'large puts': (member) => send(member, 'KV/Put', pb.PutRequest.encode({ key: Buffer.from('large'), value: Buffer.alloc(1e6) }).finish(), 1_000),
 	'a snapshot': (member) => ctl(member, 'snapshot', 'save', join(makeTempDirectory('snapshot'), 'snapshot.db')),
 	'a backup': (member) => ctl(member, 'backup', 'now'),
@@ -76,6 +124,22 @@ const HARMLESS = {
 const LOADS = {
 	...HARMLESS,
 	'all of these together': (member) => settleAll(Object.values(HARMLESS).map((load) => load(member))),
+	'gets of a large value that are not read': async (member) => {
+		await member.client.put('large', MEGABYTE);
+		await sendWithoutReading(member, 'KV/Range', pb.RangeRequest.encode({ key: Buffer.from('large') }).finish(), 20);
+	},
+	'gets of a medium value that are not read': async (member) => {
+		await member.client.put('medium', MEGABYTE.slice(0, 60_000));
+		await sendWithoutReading(member, 'KV/Range', pb.RangeRequest.encode({ key: Buffer.from('medium') }).finish(), 100);
+	},
+	'transactions that are not read': (member) =>
+		sendWithoutReading(member, 'KV/Txn', pb.TxnRequest.encode({ success: [{ request_range: { ...ALL, limit: 1_000 } }] }).finish(), 20),
+	'large JSON puts': (member) => sendHttp(member, '/v3/kv/put', { method: 'POST', body: JSON.stringify({ key: 'anNvbg==', value: MEGABYTE }) }, 500),
+	'large v2 puts': (member) => sendHttp(member, '/v2/keys/large?noValueOnSuccess=true', V2_PUT, 500),
+	'slow uploads': uploadSlowly,
+	'JSON lists': (member) => sendHttp(member, '/v3/kv/range', { method: 'POST', body: JSON_LIST }, 4),
+	'a list over a WebSocket': listOverWebSocket,
+	'v2 listings': listV2,
 	'a deletion of everything with prev_kv': (member) =>
 		send(member, 'KV/DeleteRange', pb.DeleteRangeRequest.encode({ ...ALL, prev_kv: true }).finish(), 1),
 };

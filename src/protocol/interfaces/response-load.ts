@@ -9,6 +9,8 @@ export interface ResponseSink {
 export interface ResponseLoad {
 	/** True if too many bytes are in flight to this address. Further large responses should wait. */
 	readonly isFull: boolean;
+	/** Counts the bytes of a response that is still being read from the store. */
+	readonly changeTotal: ChangeResponseBytes;
 	/** Counts `bytes` as in flight until `sink` closes. */
 	track(bytes: number, sink: ResponseSink): void;
 }

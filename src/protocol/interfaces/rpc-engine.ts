@@ -22,8 +22,8 @@ export interface RpcCall extends RpcPeer {
 	succeed(response: Uint8Array, ...more: readonly Uint8Array[]): void;
 	/** Sends the response in chunks, and frees each chunk once it is sent. A chunk must not be empty or end inside a protobuf tag or length. */
 	succeedInChunks(chunks: readonly Uint8Array[]): void;
-	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. Not all transports support this. */
-	onSent?(done: () => void): void;
+	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. */
+	onSent(done: () => void): void;
 	/** Sets the listener for a cancellation, a closed connection or a missed deadline. Not all transports support this. */
 	onCanceled?(listener: () => void): void;
 	fail(status: number, message: string): void;

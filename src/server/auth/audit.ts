@@ -114,7 +114,7 @@ export class AuditedCall implements RpcCall {
 	}
 
 	onSent(done: () => void): void {
-		this.#call.onSent?.(done);
+		this.#call.onSent(done);
 	}
 
 	fail(status: number, message: string): void {

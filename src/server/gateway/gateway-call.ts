@@ -2,6 +2,7 @@
  * One call through the JSON gateway: transcodes the request, invokes the same handler as gRPC, and writes JSON responses to a sink. It implements the
  * call interfaces of protocol/interfaces/rpc-engine.ts, as http2/call.ts does for HTTP/2.
  */
+import { must } from '../../base/assert.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { GRPC } from '../../base/error-codes.ts';
 import type { ResponseLoad, ResponseSink } from '../../protocol/interfaces/response-load.ts';
@@ -9,9 +10,9 @@ import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../proto
 import { type BytesEncoding, messageFromJson } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
 import type { GatewayPeer } from './peer.ts';
-import type { PiecesWriter } from './pieces-writer.ts';
+import { type PartSink, writePieces } from './pieces-writer.ts';
 import type { Sink } from './sinks.ts';
-import { messageToJson } from './to-json.ts';
+import { messageToJson, PiecewiseJson } from './to-json.ts';
 
 export interface CallOptions {
 	readonly method: GatewayMethod;
@@ -23,8 +24,8 @@ export interface CallOptions {
 export interface CallPorts {
 	readonly caller: GatewayPeer;
 	readonly sink: Sink;
-	/** Streams a chunked response to the HTTP body. If null, the chunks are concatenated and sent as one message. */
-	readonly pieces: PiecesWriter | null;
+	/** Writes a large response of a unary call. Null for a streaming call. */
+	readonly pieces: PartSink | null;
 	/** True while the connection has too much unsent data. */
 	readonly isClogged: () => boolean;
 	/** Tracks the connection's large unsent responses. */
@@ -85,16 +86,17 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (this.#isOver) {
 			return;
 		}
-		const { pieces: writer, load, output } = this.#ports;
+		const { pieces: sink, load, output } = this.#ports;
+		const { method, encoding } = this.#options;
 		const wholeBytes = pieces.reduce((bytes, piece) => bytes + piece.length, 0);
 		load.track(wholeBytes, output);
-		if (writer === null) {
-			this.succeed(Buffer.concat(pieces));
-		} else {
-			this.#count(wholeBytes);
-			this.#finish(GRPC.ok);
-			writer.write(pieces);
-		}
+		this.#count(wholeBytes);
+		this.#finish(GRPC.ok);
+		writePieces(pieces.toReversed(), new PiecewiseJson(method.response, encoding), must(sink, 'the sink of a unary call'));
+	}
+
+	onSent(done: () => void): void {
+		this.#ports.output.once('close', done);
 	}
 
 	fail(status: number, message: string): void {

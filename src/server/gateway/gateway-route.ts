@@ -15,7 +15,7 @@ import { GatewayCall, tooLarge } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, PREFIXES } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
-import { PiecesWriter } from './pieces-writer.ts';
+import type { PartSink } from './pieces-writer.ts';
 import { BodySink, LinesSink, type Sink, sendFailure } from './sinks.ts';
 import { type AwaitRevision, openWatchEvents, watchOfParameters } from './watch-events.ts';
 import { type UpgradeHandler, webSocketBridge } from './websocket-bridge.ts';
@@ -89,9 +89,8 @@ function openSingleRequest(exchange: Exchange): void {
 }
 
 function unaryCall(exchange: Exchange): GatewayCall {
-	const { response, method, encoding } = exchange;
-	const sink = new BodySink(response);
-	return makeCall(exchange, sink, new PiecesWriter(response, sink, { shape: method.response, encoding }));
+	const sink = new BodySink(exchange.response);
+	return makeCall(exchange, sink, sink);
 }
 
 function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {
@@ -131,7 +130,7 @@ function openBidi(exchange: Exchange): void {
 	request.on('error', () => call.disconnected());
 }
 
-function makeCall({ request, response, method, encoding, load, options }: Exchange, sink: Sink, pieces: PiecesWriter | null): GatewayCall {
+function makeCall({ request, response, method, encoding, load, options }: Exchange, sink: Sink, pieces: PartSink | null): GatewayCall {
 	const call = new GatewayCall(
 		{ method, encoding, messageBytesMax: options.messageBytesMax },
 		{

@@ -1,37 +1,21 @@
 /** Streams a large response as JSON, with backpressure, so that its full text is never held in memory. */
-import type { ServerResponse } from 'node:http';
-import { GRPC } from '../../base/error-codes.ts';
-import type { BytesEncoding } from './from-json.ts';
-import type { MessageShape } from './message-shape.ts';
-import type { BodySink } from './sinks.ts';
-import { PiecewiseJson } from './to-json.ts';
+import type { PiecewiseJson } from './to-json.ts';
 
-export class PiecesWriter {
-	readonly #response: ServerResponse;
-	readonly #sink: BodySink;
-	readonly #json: PiecewiseJson;
+/** Writes one message in parts. */
+export interface PartSink {
+	/** Returns false if the caller must wait for `onDrain`. */
+	part(text: string, isLast: boolean): boolean;
+	onDrain(listener: () => void): void;
+}
 
-	constructor(response: ServerResponse, sink: BodySink, { shape, encoding }: { readonly shape: MessageShape; readonly encoding: BytesEncoding }) {
-		this.#response = response;
-		this.#sink = sink;
-		this.#json = new PiecewiseJson(shape, encoding);
-	}
-
-	/** `pieces` are consecutive chunks of the protobuf response. Each is released once it is written. */
-	write(pieces: readonly Uint8Array[]): void {
-		// Reversed, so that `pop` returns the next piece.
-		this.#writeNext([...pieces].reverse());
-	}
-
-	#writeNext(left: Uint8Array[]): void {
-		for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
-			const text = this.#json.push(piece);
-			if (text !== '' && !this.#sink.part(text)) {
-				this.#response.once('drain', () => this.#writeNext(left));
-				return;
-			}
+/** `left` holds the chunks of the protobuf response in reverse order. Each is removed once it is written. */
+export function writePieces(left: Uint8Array[], json: PiecewiseJson, sink: PartSink): void {
+	for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
+		const text = json.push(piece);
+		if (text !== '' && !sink.part(text, false)) {
+			sink.onDrain(() => writePieces(left, json, sink));
+			return;
 		}
-		this.#sink.part(this.#json.end());
-		this.#sink.end({ status: GRPC.ok, message: '' });
 	}
+	sink.part(json.end(), true);
 }

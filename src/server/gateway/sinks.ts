@@ -2,6 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { GRPC } from '../../base/error-codes.ts';
 import { type Failure, failureBody, failureHeaders, failureLine, httpStatusOf } from './failures.ts';
+import type { PartSink } from './pieces-writer.ts';
 
 export interface Sink {
 	/** Writes one response message, which is passed both as JSON and as protobuf bytes. Returns false to signal backpressure. */
@@ -14,7 +15,7 @@ export const JSON_TYPE: Readonly<Record<string, string>> = { 'Content-Type': 'ap
 const GRPC_HEADERS = { 'Grpc-Metadata-Content-Type': 'application/grpc' };
 
 /** Writes a single message as the response body. */
-export class BodySink implements Sink {
+export class BodySink implements Sink, PartSink {
 	readonly #response: ServerResponse;
 
 	constructor(response: ServerResponse) {
@@ -28,12 +29,19 @@ export class BodySink implements Sink {
 		return true;
 	}
 
-	/** Writes part of a body of unknown length. Call `end` with status OK after the last part. Returns false if the caller must wait for `drain`. */
-	part(text: string): boolean {
+	part(text: string, isLast: boolean): boolean {
 		if (!this.#response.headersSent) {
 			this.#response.writeHead(200, { ...JSON_TYPE, ...GRPC_HEADERS });
 		}
-		return this.#response.write(text);
+		const isWritable = this.#response.write(text);
+		if (isLast) {
+			this.#response.end();
+		}
+		return isWritable;
+	}
+
+	onDrain(listener: () => void): void {
+		this.#response.once('drain', listener);
 	}
 
 	end(failure: Failure): void {

@@ -14,6 +14,7 @@ import { GatewayCall } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, type GatewayMethod } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
+import type { PartSink } from './pieces-writer.ts';
 import { type Sink, sendFailure } from './sinks.ts';
 
 /** Either sends an HTTP response, or detaches the socket and takes it over. `head` holds the bytes received after the request. */
@@ -55,12 +56,13 @@ export function webSocketBridge({ services, loadOf }: GatewayPorts, options: Gat
 			response.detachSocket(socket);
 			server ??= open();
 			server.handleUpgrade(request, socket, head, (webSocket) => {
+				const sink = new SocketSink(webSocket, socket, method);
 				const call = new GatewayCall(
 					{ method, encoding, messageBytesMax: options.messageBytesMax },
 					{
 						caller: new GatewayPeer(request, token),
-						sink: new SocketSink(webSocket, socket, method),
-						pieces: null,
+						sink,
+						pieces: sink,
 						isClogged: () => socket.writableLength > H2_SOCKET_BYTES_PAUSE,
 						load: loadOf(socket),
 						output: webSocket,
@@ -132,7 +134,7 @@ function keepAlive(webSocket: WebSocket): NodeJS.Timeout {
 }
 
 /** Sends each response as one WebSocket message, and closes the connection when the call ends. */
-class SocketSink implements Sink {
+class SocketSink implements Sink, PartSink {
 	readonly #webSocket: WebSocket;
 	readonly #socket: Socket;
 	readonly #isUnary: boolean;
@@ -144,11 +146,20 @@ class SocketSink implements Sink {
 	}
 
 	message(json: string): boolean {
-		this.#webSocket.send(this.#isUnary ? json : `{"result":${json}}`);
-		if (this.#isUnary) {
+		return this.part(this.#isUnary ? json : `{"result":${json}}`, true);
+	}
+
+	/** Each part is a fragment of the message (RFC 6455, 5.4). */
+	part(text: string, isLast: boolean): boolean {
+		this.#webSocket.send(text, { fin: isLast });
+		if (isLast && this.#isUnary) {
 			this.#webSocket.close(CLOSED_NORMALLY);
 		}
 		return !this.#socket.writableNeedDrain;
+	}
+
+	onDrain(listener: () => void): void {
+		this.#socket.once('drain', listener);
 	}
 
 	end(failure: Failure): void {

@@ -29,7 +29,7 @@ import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
 import { whenDeletionFits } from './deletion-check.ts';
 import { QuotaGate } from './quota-gate.ts';
-import { isGet, sendFoundKey, serveRange } from './range-call.ts';
+import { isGet, sendFoundKey, sendWithinBudget, serveRange } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { failMalformed, failWithCode, headerAt, type LimitedContext, responderFor } from './service-context.ts';
 import { proposeWrite } from './visibility.ts';
@@ -290,7 +290,7 @@ function serveReadOnlyTxn(context: KvContext, operation: TxnOperation, call: Rpc
 		return 0;
 	}
 	const response = encodeTxnResponse(headerAt(context, result.revision), result);
-	call.succeed(response);
+	sendWithinBudget(context, call, [response]);
 	return response.length;
 }
 

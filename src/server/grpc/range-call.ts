@@ -24,6 +24,8 @@ export interface RangeContext extends ServiceContext {
 
 /** Converts `PagedRange.cost` to response bytes: one unit of read work takes about as long as sending this many bytes. */
 const COST_BYTES = 1_024;
+/** A response up to this size is sent even while others exhaust the memory budget. */
+const UNCOUNTED_BYTES = 64 * 2 ** 10;
 
 /** Serves the range. Returns the work done so far, expressed in response bytes, which counts against the worker's time slice. */
 export function serveRange(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity): number {
@@ -78,12 +80,32 @@ function sendSinglePage(context: ServiceContext, call: RpcCall, range: PagedRang
 	const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
 	// Sending the response in parts saves a copy, but rules out compression.
 	if (bytes > GZIP_RESPONSE_BYTES_MAX) {
-		call.onSent?.(recyclerOf(pieces));
-		call.succeed(encodeRangeHead(header), ...pieces, encodeRangeTail(range));
+		sendWithinBudget(context, call, [encodeRangeHead(header), ...pieces, encodeRangeTail(range)], recyclerOf(pieces));
 	} else {
 		call.succeed(encodeRangeResponse(header, { kind: 'range', revision, kvs: [], more, count }, pieces));
 	}
 	return bytes;
+}
+
+/**
+ * Sends the response of a read, and counts a large one against the memory budget until the client has it. Slow readers are detected only after about
+ * half a second, in which their requests could exhaust the memory. `free` is called once the parts of a large response are no longer needed.
+ */
+export function sendWithinBudget(context: ServiceContext, call: RpcCall, parts: readonly [Uint8Array, ...Uint8Array[]], free?: () => void): void {
+	const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+	if (bytes > UNCOUNTED_BYTES) {
+		const release = (): void => {
+			context.changeResponseBytes?.(-bytes);
+			free?.();
+		};
+		if (context.changeResponseBytes?.(bytes) === false || call.isOver) {
+			release();
+			call.fail(GRPC.resourceExhausted, CODES.too_many_requests.text);
+			return;
+		}
+		call.onSent(release);
+	}
+	call.succeed(...parts);
 }
 
 class LargeRange implements LongRead {
@@ -169,7 +191,7 @@ class LargeRange implements LongRead {
 		}
 		const pieces = this.#pieces;
 		this.#pieces = [];
-		this.#call.onSent?.(recyclerOf(pieces));
+		this.#call.onSent(recyclerOf(pieces));
 		this.#call.succeedInChunks(pieces);
 		return false;
 	}

@@ -1,5 +1,25 @@
 /** Reads a request body up to a size limit, and discards any excess. */
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { CODES, GRPC } from '../../base/error-codes.ts';
+import { sendJson } from './router.ts';
+
+/** Adds `bytes`, which may be negative, to the API worker's incomplete requests. Returns false if they then exceed the memory budget. */
+export type ChangeArrivingBytes = (bytes: number) => boolean;
+
+/** A smaller body is read even while other requests exhaust the budget. */
+const UNREFUSED_BYTES = 16 * 2 ** 10;
+const { text } = CODES.too_many_requests;
+const REFUSAL = JSON.stringify({ error: text, code: GRPC.resourceExhausted, message: text });
+
+const budgets = new WeakMap<IncomingMessage, { readonly response: ServerResponse; readonly change: ChangeArrivingBytes }>();
+
+/** Makes `readBody` count this request against a budget. If the body does not fit, it responds with status 429, and does not call `done`. */
+export function budgetBody(response: ServerResponse, change: ChangeArrivingBytes): void {
+	const { headers } = response.req;
+	if (headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > UNREFUSED_BYTES) {
+		budgets.set(response.req, { response, change });
+	}
+}
 
 /**
  * Calls `done` with the body, or with null as soon as the body exceeds `bytesMax`. `done` is not called if the client disconnects first. The
@@ -7,26 +27,33 @@ import type { IncomingMessage } from 'node:http';
  * once the response is sent, and closes the connection at the keep-alive timeout.
  */
 export function readBody(request: IncomingMessage, bytesMax: number, done: (body: Buffer | null) => void): void {
-	let chunks: Buffer[] = [];
+	const budget = budgets.get(request);
+	const chunks: Buffer[] = [];
 	let bytes = 0;
-	request.on('data', (chunk: Buffer) => {
-		const fitted = bytes <= bytesMax;
+	const stop = (): void => {
+		request.off('data', receive).off('end', end);
+		budget?.change(-bytes);
+		chunks.length = 0;
+		bytes = 0;
+	};
+	const receive = (chunk: Buffer): void => {
+		chunks.push(chunk);
 		bytes += chunk.length;
-		if (bytes <= bytesMax) {
-			chunks.push(chunk);
-		} else if (fitted) {
-			chunks = [];
+		const isOverBudget = budget !== undefined && !budget.change(chunk.length);
+		if (bytes > bytesMax) {
+			stop();
 			done(null);
+		} else if (isOverBudget && bytes > UNREFUSED_BYTES) {
+			stop();
+			sendJson(budget.response, 429, REFUSAL);
 		}
-	});
-	request.on('end', () => {
-		if (bytes <= bytesMax) {
-			done(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, bytes));
-		}
-	});
-	request.on('error', () => {
-		chunks = [];
-	});
+	};
+	const end = (): void => {
+		const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, bytes);
+		stop();
+		done(body);
+	};
+	request.on('data', receive).on('end', end).on('error', stop).on('close', stop);
 }
 
 /** Like `readBody`, for the v2 parsers, which take byte strings with one character per byte. */

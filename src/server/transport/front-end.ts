@@ -43,7 +43,7 @@ import type { MemberChanges } from '../members/member-changes.ts';
 import type { WorkerAccess } from './access/worker-access.ts';
 import type { Callers } from './callers.ts';
 import { ClientListener } from './client-listener.ts';
-import { ClientHttp1 } from './http1/http1-server.ts';
+import { ClientHttp1, type Http1Options } from './http1/http1-server.ts';
 import { guardUpgrades } from './http1/upgrades.ts';
 import type { KeepAlive } from './http2/connection.ts';
 import { HttpStreams } from './http2/exchange.ts';
@@ -143,8 +143,9 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const gate = makeGate(options, ports);
 	const blame = gate.blame.bind(gate);
 	const refused = refusalReporter(ports.logger, audit, new RefusedConnections(blame));
-	const httpPorts = { origins, callers: ports.callers, largeResponses, blame, refused, unsentMax: options.memory?.unsent };
-	const engine = openHttp2(options, httpPorts, { services, audit, messageBytesMax, isReady: readinessOf(worker) });
+	const shared = { origins, callers: ports.callers, largeResponses, blame, refused, unsentMax: options.memory?.unsent };
+	const engine = openHttp2(options, shared, { services, audit, messageBytesMax, isReady: readinessOf(worker) });
+	const httpPorts = { ...shared, changeArriving: engine.changeArriving };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
@@ -351,7 +352,7 @@ function listenerGroupsOf(
 	];
 }
 
-interface HttpPorts {
+interface HttpPorts extends Pick<Http1Options, 'changeArriving'> {
 	readonly origins: OriginRules;
 	readonly callers: Callers | undefined;
 	readonly largeResponses: LargeResponses;
@@ -360,14 +361,10 @@ interface HttpPorts {
 	readonly unsentMax: number | undefined;
 }
 
-function openHttp1(
-	{ origins, callers, largeResponses, blame, refused, unsentMax }: HttpPorts,
-	routes: readonly HttpRoute[],
-	take: UpgradeHandler | null,
-): ClientHttp1 {
+function openHttp1({ origins, callers, refused, ...limits }: HttpPorts, routes: readonly HttpRoute[], take: UpgradeHandler | null): ClientHttp1 {
 	const takeUpgrade = take === null ? null : guardUpgrades(origins, take, refused);
 	const handle = guardOrigins(origins, createHttpHandler(routes), refused);
-	return new ClientHttp1({ ...HTTP1_LIMITS, blame, largeResponses, unsentMax, handleUpgrade: takeUpgrade }, (request, response) => {
+	return new ClientHttp1({ ...HTTP1_LIMITS, ...limits, handleUpgrade: takeUpgrade }, (request, response) => {
 		callers?.add(addressOf(request.socket), 1);
 		handle(request, response);
 	});

@@ -176,6 +176,7 @@ function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListi
 		get mustWait(): boolean {
 			return load?.isFull === true;
 		},
+		changeBytes: load?.changeTotal,
 		write: (piece) => void response.write(piece),
 		end: () => void response.end(),
 		open: () => {

@@ -3,12 +3,16 @@
  * transaction ("view"), and then written to the socket. Each API worker runs one listing at a time (server/fairness/long-reads.ts). A queued listing
  * holds no resources. It stays queued while its client address has too many unsent large responses, whether v2 or v3.
  */
+import { releaseBytes } from '../../base/large-bytes.ts';
+import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
 import type { V2Listing } from '../../state/v2/listing.ts';
 import { LISTING_BYTES_MAX } from '../../state/v2/read.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 
 /** The HTTP side of a listing. */
 export interface ListingResponse extends Omit<LongRead, 'page'> {
+	/** Counts the listing against the memory budget while it is printed. */
+	readonly changeBytes?: ChangeResponseBytes | undefined;
 	/** Returns null if an error was sent instead, or the request has ended. */
 	open(): OpenListing | null;
 	/** Writes part of the body. Must be called after `OpenListing.begin`. */
@@ -80,24 +84,39 @@ export class LargeListing implements LongRead {
 	#print(open: OpenListing): boolean {
 		if (open.isLost) {
 			this.#open = null;
-			this.#pieces = [];
-			this.#bytes = 0;
+			this.#discard();
 			return true;
 		}
 		const piece = this.isOver ? null : open.listing.print(LISTING_PIECE_CHARACTERS);
-		if (piece !== null && this.#bytes + piece.length <= LISTING_BYTES_MAX) {
-			this.#bytes += piece.length;
-			this.#pieces.push(piece);
+		if (piece !== null && this.#keep(piece)) {
 			return true;
 		}
 		open.release();
-		if (piece !== null) {
-			open.refuseAsTooLarge();
-		} else if (!this.isOver) {
+		if (piece === null && !this.isOver) {
+			// From here on, the connection counts the bytes.
+			this.#response.changeBytes?.(-this.#bytes);
 			open.begin(this.#bytes);
 			this.#written = 0;
+			return true;
 		}
-		return this.#written !== null;
+		this.#discard();
+		if (piece !== null) {
+			open.refuseAsTooLarge();
+		}
+		return false;
+	}
+
+	/** Returns false if the listing has become too large. */
+	#keep(piece: Uint8Array): boolean {
+		this.#bytes += piece.length;
+		this.#pieces.push(piece);
+		return this.#response.changeBytes?.(piece.length) !== false && this.#bytes <= LISTING_BYTES_MAX;
+	}
+
+	#discard(): void {
+		this.#response.changeBytes?.(-this.#bytes);
+		this.#pieces.splice(0).forEach(releaseBytes);
+		this.#bytes = 0;
 	}
 
 	#write(written: number): boolean {

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import { SLOWLORIS_GROUPS } from '../../../base/limits.ts';
 import type { UpgradeHandler } from '../../gateway/websocket-bridge.ts';
+import { budgetBody, type ChangeArrivingBytes } from '../../http/body.ts';
 import type { ConnectionLoad } from '../limits/large-responses.ts';
 import { type Reader, SlowReaders } from '../limits/slow-readers.ts';
 import { Http1Scheduler } from './request-scheduler.ts';
@@ -15,6 +16,8 @@ export interface Http1Options {
 	readonly requestMilliseconds: number;
 	/** Limit on unsent response bytes over all connections. Above it, the slowest readers are disconnected. */
 	readonly unsentMax?: number | undefined;
+	/** If absent, the total size of incomplete request bodies is not limited. */
+	readonly changeArriving?: ChangeArrivingBytes;
 	/** Called when a connection is closed for abuse. */
 	readonly blame?: (socket: Socket) => void;
 	/** Reports the size of a connection's pending large responses, and whether other requests from its address are waiting for them. */
@@ -43,7 +46,7 @@ export class ClientHttp1 {
 	#closing = false;
 
 	constructor(options: Http1Options, handle: HttpHandler) {
-		const { blame = () => {}, largeResponses, unsentMax } = options;
+		const { blame = () => {}, changeArriving = () => true, largeResponses, unsentMax } = options;
 		this.#largeResponses = largeResponses;
 		const scheduler = new Http1Scheduler(handle, { blame });
 		this.#server = createServer({
@@ -58,6 +61,7 @@ export class ClientHttp1 {
 		this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => {
 			this.#slowloris.requestReceived(request.socket);
 			response.shouldKeepAlive &&= !this.#closing;
+			budgetBody(response, changeArriving);
 			scheduler.add(request, response);
 		});
 		this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {

@@ -100,7 +100,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	get isBackedUp(): boolean {
-		return this.#ports.outbox.isClogged;
+		return this.#ports.outbox.isBackedUp;
 	}
 
 	get hasLargeResponse(): boolean {

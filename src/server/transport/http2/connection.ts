@@ -27,7 +27,7 @@ import type { HttpStreams } from './exchange.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
 import { H2Frames } from './frame-rules.ts';
 import type { OriginCheck } from './origins.ts';
-import { H2Outbox, type OutboxListener } from './outbox.ts';
+import { H2Outbox, type OutboxListener, type UnsentTotal } from './outbox.ts';
 import { H2Requests, type RequestsOptions } from './requests.ts';
 import type { H2Stream } from './stream.ts';
 import { CallBacklog, type ConnectionCaller } from './stream-ports.ts';
@@ -51,6 +51,7 @@ export interface ConnectionPorts {
 	readonly socket: Socket;
 	readonly services: RpcServices;
 	readonly ledger: CallLedger;
+	readonly unsent: UnsentTotal;
 	readonly writer: FrameWriter;
 	readonly origins: OriginCheck;
 	readonly caller: ConnectionCaller;
@@ -119,7 +120,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 				this.#reads.charge(milliseconds);
 			},
 		);
-		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this });
+		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, total: ports.unsent });
 		const shared = { ledger, outbox: this.#outbox, floods: this.#floods, caller, load, backlog: this.#backlog };
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
 		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) }, options.windowBytes);

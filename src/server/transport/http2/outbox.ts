@@ -5,7 +5,13 @@
 
 import type { Socket } from 'node:net';
 import { assert } from '../../../base/assert.ts';
-import { H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_PAUSE, H2_UNSENT_BYTES_MAX } from '../../../base/limits.ts';
+import {
+	H2_SOCKET_BYTES_LIST,
+	H2_SOCKET_BYTES_MAX,
+	H2_SOCKET_BYTES_PAUSE,
+	H2_UNSENT_BYTES_MAX,
+	SLOW_READER_BYTES_MIN,
+} from '../../../base/limits.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { H2_ERROR, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from '../../../net/http2/frames.ts';
 import { PEER_SETTINGS_DEFAULT, type PeerSettings } from '../../../net/http2/peer-settings.ts';
@@ -20,6 +26,13 @@ export interface OutboxPorts {
 	readonly writer: FrameWriter;
 	readonly flushScheduler: Pick<FlushScheduler, 'add' | 'addLater' | 'addHeavy' | 'addQueued'>;
 	readonly listener: OutboxListener;
+	readonly total: UnsentTotal;
+}
+
+/** The bytes that are buffered in the calls of all connections of the API worker, and their part of the memory budget. */
+export interface UnsentTotal {
+	bytes: number;
+	readonly bytesMax: number;
 }
 
 export interface OutboxListener {
@@ -35,6 +48,7 @@ export class H2Outbox implements Flushable {
 	readonly #socket: Socket;
 	readonly #flushScheduler: OutboxPorts['flushScheduler'];
 	readonly #listener: OutboxListener;
+	readonly #total: UnsentTotal;
 	readonly #link: ResponseLink;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#controls: ((writer: FrameWriter) => void)[] = [];
@@ -55,6 +69,7 @@ export class H2Outbox implements Flushable {
 		this.#socket = ports.socket;
 		this.#flushScheduler = ports.flushScheduler;
 		this.#listener = ports.listener;
+		this.#total = ports.total;
 		this.#link = {
 			writer: ports.writer,
 			encoder: new ResponseEncoder(),
@@ -76,6 +91,11 @@ export class H2Outbox implements Flushable {
 	/** True if the client is not reading its responses fast enough. New calls must be rejected while this is true. */
 	get isClogged(): boolean {
 		return this.unsent > H2_UNSENT_BYTES_MAX;
+	}
+
+	/** True if reads must wait for the client. While the worker is over its budget, a small backlog is enough. */
+	get isBackedUp(): boolean {
+		return this.#total.bytes > this.#total.bytesMax ? this.unsent >= SLOW_READER_BYTES_MIN : this.isClogged;
 	}
 
 	get isHeld(): boolean {
@@ -133,6 +153,7 @@ export class H2Outbox implements Flushable {
 	/** Adjusts the count of bytes that are buffered in calls. */
 	unsentChanged(bytes: number): void {
 		this.#unsent += bytes;
+		this.#total.bytes += bytes;
 		assert(this.#unsent >= 0, () => `negative unsent byte count ${this.#unsent}`);
 	}
 

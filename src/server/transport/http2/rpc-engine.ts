@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { largeBytes } from '../../../base/large-bytes.ts';
-import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX } from '../../../base/limits.ts';
+import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX, UNSENT_BYTES_MAX } from '../../../base/limits.ts';
 import { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
@@ -22,6 +22,7 @@ import { H2Connection, type KeepAlive } from './connection.ts';
 import type { HttpStreams } from './exchange.ts';
 import { FlushScheduler } from './flush-scheduler.ts';
 import { makeOriginCheck, NO_ORIGIN_CHECK } from './origins.ts';
+import type { UnsentTotal } from './outbox.ts';
 
 export interface RpcEngineOptions {
 	/** Maximum size of one request message: --max-request-bytes plus overhead. */
@@ -70,6 +71,7 @@ export class H2RpcEngine {
 	readonly #services: RpcServices;
 	readonly #connections = new Set<H2Connection>();
 	readonly #ledger: CallLedger;
+	readonly #unsent: UnsentTotal;
 	readonly #largeResponses: LargeResponses;
 	readonly #writer = new FrameWriter(largeBytes);
 	readonly #timer: NodeJS.Timeout;
@@ -88,6 +90,7 @@ export class H2RpcEngine {
 		});
 		this.#readScheduler = new ReadScheduler(LOOP_CLOCK, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
 		this.#largeResponses = options.largeResponses ?? new LargeResponses();
+		this.#unsent = { bytes: 0, bytesMax: options.unsentMax ?? UNSENT_BYTES_MAX };
 		this.#slowReaders = new SlowReaders(options);
 		this.#timer = setInterval(() => this.#checkTimeouts(performance.now()), CHECK_MILLISECONDS);
 	}
@@ -106,6 +109,7 @@ export class H2RpcEngine {
 				socket,
 				services: this.#services,
 				ledger: this.#ledger,
+				unsent: this.#unsent,
 				writer: this.#writer,
 				origins: origins === undefined ? NO_ORIGIN_CHECK : makeOriginCheck(origins, connectionKindOf(socket), refused),
 				caller,
@@ -155,6 +159,9 @@ export class H2RpcEngine {
 		clearInterval(this.#timer);
 		clearTimeout(this.#deadlineTimer ?? undefined);
 	}
+
+	/** Counts incomplete HTTP/1.1 requests together with those of HTTP/2. Returns false if their total exceeds the limit. */
+	readonly changeArriving = (bytes: number): boolean => this.#ledger.bufferedChanged(bytes);
 
 	/** For tests and metrics. */
 	get load(): { readonly sessions: number; readonly reading: number; readonly timed: number; readonly bufferedBytes: number } {

@@ -21,12 +21,12 @@ interface AddressLoad {
 export class ConnectionLoad implements ResponseLoad {
 	readonly #all: Map<string, AddressLoad>;
 	readonly #address: string;
-	readonly #changeTotal: ChangeResponseBytes;
+	readonly changeTotal: ChangeResponseBytes;
 	#bytes = 0;
 
 	constructor(all: Map<string, AddressLoad>, address: string, changeTotal: ChangeResponseBytes) {
 		this.#all = all;
-		this.#changeTotal = changeTotal;
+		this.changeTotal = changeTotal;
 		this.#address = networkOf(address);
 	}
 
@@ -57,7 +57,7 @@ export class ConnectionLoad implements ResponseLoad {
 	/** `bytes` is positive when a response starts, and negative when it ends. */
 	change(bytes: number): void {
 		this.#bytes += bytes;
-		this.#changeTotal(bytes);
+		this.changeTotal(bytes);
 		const addressLoad = this.#all.get(this.#address) ?? { bytes: 0, hasWaiters: false };
 		addressLoad.bytes += bytes;
 		assert(this.#bytes >= 0 && addressLoad.bytes >= 0, () => `negative byte count: connection ${this.#bytes}, address ${addressLoad.bytes}`);

@@ -180,3 +180,19 @@ test('v2: large listing: a listing restarts if the store is replaced while it is
 	fixture.isLost = false;
 	assert.deepEqual(fixture.run(), ['a opened', ...wholeOf('a')]);
 });
+
+for (const [bytesMax, last] of [
+	[2 * LISTING_CHARACTERS_AT_ONCE, 'refused'],
+	[4 * LISTING_CHARACTERS_AT_ONCE, 'ended'],
+] as const) {
+	test(`v2: large listing: with a memory budget of ${bytesMax} bytes it is ${last}, and returns its memory`, () => {
+		const fixture = new Fixture();
+		let used = 0;
+		const changeBytes = (bytes: number): boolean => {
+			used += bytes;
+			return used <= bytesMax;
+		};
+		Object.assign(fixture.add('a'), { changeBytes });
+		assert.deepEqual([fixture.run().at(-1), used], [`a ${last}`, 0]);
+	});
+}

@@ -19,6 +19,7 @@ function makeOutbox() {
 	};
 	const scheduled = { now: 0, later: 0, waitForQueueLength: 0, heavy: 0 };
 	const outbox = new H2Outbox({
+		total: { bytes: 0, bytesMax: Number.POSITIVE_INFINITY },
 		socket: socket as never,
 		writer: new FrameWriter(),
 		flushScheduler: {
