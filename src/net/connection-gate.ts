@@ -5,8 +5,7 @@
 
 import { BlockList, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
-import { BoundedMap } from '../base/bounded-map.ts';
-import { LeakyBucket } from '../base/leaky-bucket.ts';
+import { AddressBuckets } from '../base/leaky-bucket.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { Counts } from '../runtime/shared-limits/replicas.ts';
 
@@ -35,7 +34,6 @@ const BLAME_REPEAT = 8;
  */
 const SILENT_MAX = 4_096;
 const SILENT_ADMIT_EVERY = 16;
-const BLAMED_ADDRESSES_MAX = 4_096;
 /** The key in `counts` for the total number of connections. */
 const ALL = 'all';
 
@@ -44,8 +42,8 @@ export class ConnectionGate {
 	readonly #logger: Logger;
 	readonly #now: () => number;
 	readonly #counts: Counts;
-	readonly #silent = new Map<string, number>();
-	readonly #blamed = new BoundedMap<string, LeakyBucket>(BLAMED_ADDRESSES_MAX);
+	readonly #silent = new Counts();
+	readonly #blamed = new AddressBuckets({ max: BLAME_MAX + BLAME_REPEAT, perSecond: BLAME_FORGIVEN_PER_SECOND });
 	#dropped = 0;
 	/** Connections that arrived while their address was at SILENT_MAX. */
 	#crowding = 0;
@@ -73,8 +71,8 @@ export class ConnectionGate {
 	/** Counts a silent connection. The returned function must be called once the protocol is known or the connection has closed. */
 	silent({ remoteAddress }: Socket): () => void {
 		const address = remoteAddress === undefined ? '' : networkOf(remoteAddress);
-		change(this.#silent, address, 1);
-		return () => change(this.#silent, address, -1);
+		this.#silent.add(address, 1);
+		return () => this.#silent.add(address, -1);
 	}
 
 	/** Closes the socket and returns false if a limit is exceeded. */
@@ -101,7 +99,7 @@ export class ConnectionGate {
 			return;
 		}
 		const address = networkOf(socket.remoteAddress);
-		this.#addBlame(address, this.#blameOf(address) > BLAME_MAX - 1 ? BLAME_REPEAT : 1);
+		this.#blamed.add(address, this.#blameOf(address) > BLAME_MAX - 1 ? BLAME_REPEAT : 1, this.#now());
 	}
 
 	/** Returns true, and logs the rejection, if a connection limit is reached or the address is blocked for abuse. */
@@ -123,23 +121,14 @@ export class ConnectionGate {
 
 	/** Blames a new connection in advance if its address is above half of BLAME_MAX. Otherwise a burst could connect before any abuse is seen. */
 	#suspect(address: string): void {
-		const count = this.#blameOf(address);
-		if (count === 0) {
-			this.#blamed.delete(address);
-		} else if (count > BLAME_MAX / 2) {
-			this.#addBlame(address);
+		if (this.#blameOf(address) > BLAME_MAX / 2) {
+			this.#blamed.add(address, 1, this.#now());
 		}
-	}
-
-	#addBlame(address: string, more = 1): void {
-		const blame = this.#blamed.get(address) ?? new LeakyBucket({ max: BLAME_MAX + BLAME_REPEAT, perSecond: BLAME_FORGIVEN_PER_SECOND });
-		blame.add(more, this.#now());
-		this.#blamed.set(address, blame);
 	}
 
 	/** The address's current blame, after decay. */
 	#blameOf(address: string): number {
-		return this.#blamed.get(address)?.at(this.#now()) ?? 0;
+		return this.#blamed.at(address, this.#now());
 	}
 
 	#release(address: string | null): void {
@@ -151,7 +140,7 @@ export class ConnectionGate {
 
 	/** Returns true, and logs the rejection, if the connection must be refused because its address has too many silent connections. */
 	#isCrowded(address: string): boolean {
-		if ((this.#silent.get(address) ?? 0) < SILENT_MAX) {
+		if (this.#silent.get(address) < SILENT_MAX) {
 			return false;
 		}
 		this.#crowding += 1;
@@ -174,15 +163,6 @@ export class ConnectionGate {
 			});
 			this.#dropped = 0;
 		}
-	}
-}
-
-function change(counts: Map<string, number>, address: string, more: 1 | -1): void {
-	const count = (counts.get(address) ?? 0) + more;
-	if (count === 0) {
-		counts.delete(address);
-	} else {
-		counts.set(address, count);
 	}
 }
 

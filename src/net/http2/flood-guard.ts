@@ -1,7 +1,8 @@
 /**
- * HTTP/2 flood protection. A connection has one token bucket for each kind of overhead frame, and is closed with ENHANCE_YOUR_CALM if a bucket runs
- * out. Each response frame exempts a few of the client's overhead frames, so a well-behaved client uses no tokens even under full load.
+ * HTTP/2 flood protection. A connection has one leaky bucket for each kind of overhead frame, and is closed with ENHANCE_YOUR_CALM if a bucket
+ * overflows. Each response frame exempts a few of the client's overhead frames, so a well-behaved client is not counted even under full load.
  */
+import { type BucketLimits, LeakyBucket } from '../../base/leaky-bucket.ts';
 import {
 	H2_BOMB_RESETS,
 	H2_CANCELS_BURST,
@@ -23,42 +24,29 @@ import { H2_ERROR, H2ConnectionError } from './frames.ts';
 const PING_MILLISECONDS_MIN = 5_000;
 const PING_STRIKES_MAX = 2;
 
-class TokenBucket {
-	readonly #reason: string;
-	readonly #burst: number;
-	readonly #perMillisecond: number;
-	#left: number;
-	#at = 0;
-
-	constructor(reason: string, limits: { readonly burst: number; readonly perSecond: number }) {
-		this.#reason = reason;
-		this.#burst = limits.burst;
-		this.#perMillisecond = limits.perSecond / 1_000;
-		this.#left = limits.burst;
-	}
-
-	take(now: number, count = 1): void {
-		this.#left = Math.min(this.#burst, this.#left + (now - this.#at) * this.#perMillisecond) - count;
-		this.#at = now;
-		if (this.#left < 0) {
-			throw new H2ConnectionError(H2_ERROR.enhanceYourCalm, this.#reason);
+/** Returns a function that counts frames, and throws once they exceed the limits. */
+function limiter(reason: string, limits: BucketLimits): (now: number, count?: number) => void {
+	const bucket = new LeakyBucket(limits);
+	return (now, count = 1) => {
+		if (!bucket.add(count, now)) {
+			throw new H2ConnectionError(H2_ERROR.enhanceYourCalm, reason);
 		}
-	}
+	};
 }
 
 export class FloodGuard {
 	/** The arrival time of the data being parsed, in milliseconds. */
 	now = 0;
-	readonly #resets = new TokenBucket('too_many_resets', { burst: H2_RESETS_BURST, perSecond: H2_RESETS_PER_SECOND });
-	readonly #cancels = new TokenBucket('too_many_resets', { burst: H2_CANCELS_BURST, perSecond: H2_CANCELS_PER_SECOND });
-	readonly #controls = new TokenBucket('too_many_control_frames', { burst: H2_CONTROL_FRAMES_BURST, perSecond: H2_CONTROL_FRAMES_PER_SECOND });
-	readonly #tinyFrames = new TokenBucket('too_many_tiny_frames', { burst: H2_TINY_FRAMES_BURST, perSecond: H2_TINY_FRAMES_PER_SECOND });
+	readonly #resets = limiter('too_many_resets', { max: H2_RESETS_BURST, perSecond: H2_RESETS_PER_SECOND });
+	readonly #cancels = limiter('too_many_resets', { max: H2_CANCELS_BURST, perSecond: H2_CANCELS_PER_SECOND });
+	readonly #controls = limiter('too_many_control_frames', { max: H2_CONTROL_FRAMES_BURST, perSecond: H2_CONTROL_FRAMES_PER_SECOND });
+	readonly #tinyFrames = limiter('too_many_tiny_frames', { max: H2_TINY_FRAMES_BURST, perSecond: H2_TINY_FRAMES_PER_SECOND });
 	readonly #pingMillisecondsMin: number;
 	#pingedAt = Number.NEGATIVE_INFINITY;
 	#strikes = 0;
 	/** True if a response frame was sent since the last ping. */
 	#hasResponded = false;
-	/** The number of overhead frames that the client may still send without using tokens. */
+	/** The number of overhead frames that the client may still send without being counted. */
 	#credit = 0;
 
 	/** If `pingMillisecondsMin` is 0, pings are limited only like other control frames. */
@@ -68,42 +56,42 @@ export class FloodGuard {
 
 	/** Counts a stream that the server reset because of a client error, or that the client reset before sending a message (CVE-2023-44487). */
 	reset(): void {
-		this.#resets.take(this.now);
+		this.#resets(this.now);
 	}
 
 	/** Counts a call that the client canceled. The limit is high, because a canceled call costs the server no more than a completed one. */
 	cancel(): void {
 		if (!this.#takeCredit()) {
-			this.#cancels.take(this.now);
+			this.#cancels(this.now);
 		}
 	}
 
 	/** Counts an HPACK bomb (a header block that expands excessively). The reset of its stream is counted separately. */
 	bomb(): void {
-		this.#resets.take(this.now, H2_BOMB_RESETS - 1);
+		this.#resets(this.now, H2_BOMB_RESETS - 1);
 	}
 
 	/** Counts a SETTINGS frame, which requires an ACK. */
 	settings(): void {
-		this.#controls.take(this.now);
+		this.#controls(this.now);
 	}
 
 	/** Counts PRIORITY frames, unknown frames, and frames that arrive on a recently closed stream (RFC 9113, 5.1). */
 	control(): void {
 		if (!this.#takeCredit()) {
-			this.#controls.take(this.now);
+			this.#controls(this.now);
 		}
 	}
 
 	/** Counts a SETTINGS change that resizes the windows of `streams` streams. */
 	resized(streams: number): void {
-		this.#controls.take(this.now, streams / H2_RESIZES_PER_CONTROL_FRAME);
+		this.#controls(this.now, streams / H2_RESIZES_PER_CONTROL_FRAME);
 	}
 
 	/** Counts a DATA frame that carries very few bytes and does not complete a message. */
 	tinyFrame(): void {
 		if (!this.#takeCredit()) {
-			this.#tinyFrames.take(this.now);
+			this.#tinyFrames(this.now);
 		}
 	}
 
@@ -122,7 +110,7 @@ export class FloodGuard {
 			this.#pingedAt = this.now;
 			return;
 		}
-		this.#controls.take(this.now);
+		this.#controls(this.now);
 		if (this.now - this.#pingedAt < this.#pingMillisecondsMin) {
 			this.#strikes += 1;
 		}

@@ -8,6 +8,7 @@
  * address as debt. An address whose debt reaches one slice is throttled while a light client is active.
  */
 import { networkOf } from '../../base/address-network.ts';
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { LeakyBucket } from '../../base/leaky-bucket.ts';
 import {
 	READ_ADDRESSES_KEPT_MAX,
@@ -43,11 +44,23 @@ interface ReadAddress {
 	connections: number;
 }
 
+/** One connection's handle on the read scheduler. */
+export interface ConnectionReads {
+	readonly address: ReadAddress;
+	readonly reader: SlicedReader;
+	readonly use: LeakyBucket;
+	/** Called when input arrives on a connection with no backlog. Returns true if some of the input has to wait for a later slice. */
+	receive(bytes: number): boolean;
+	/** Charges this client for work that its most recent input caused elsewhere on the thread. */
+	charge(milliseconds: number): void;
+	close(): void;
+}
+
 export class ReadScheduler {
 	readonly #clock: LoopClock;
 	readonly #addresses = new Map<string, ReadAddress>();
 	/** Addresses without a connection, oldest first. They are remembered so that reconnecting does not reset a client's usage. */
-	readonly #disconnected = new Map<string, ReadAddress>();
+	readonly #disconnected = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
 	/** Addresses with unprocessed input, without duplicates. */
 	#waiting: ReadAddress[] = [];
 	/** The time of the last read from a light client. */
@@ -74,13 +87,18 @@ export class ReadScheduler {
 		this.#disconnected.delete(name);
 		this.#addresses.set(name, address);
 		address.connections += 1;
-		return new ConnectionReads(this, address, reader);
+		const reads: ConnectionReads = {
+			address,
+			reader,
+			use: new LeakyBucket(USE),
+			receive: (bytes) => this.#receive(reads, bytes),
+			charge: (milliseconds) => address.debt.add(milliseconds, this.#clock.now()),
+			close: () => this.#close(address),
+		};
+		return reads;
 	}
 
-	// ---- Callbacks from connections
-
-	/** Called when input arrives. Returns true if some of it has to wait. */
-	receive(reads: ConnectionReads, bytes: number): boolean {
+	#receive(reads: ConnectionReads, bytes: number): boolean {
 		const now = this.#clock.now();
 		const { address } = reads;
 		if (this.#connections >= this.#connectionsMax && !this.#read(reads, now, Number.POSITIVE_INFINITY)) {
@@ -98,24 +116,13 @@ export class ReadScheduler {
 		return true;
 	}
 
-	/** Charges the address for work caused by its most recent input. */
-	charge({ debt }: ReadAddress, milliseconds: number): void {
-		debt.add(milliseconds, this.#clock.now());
-	}
-
-	close(address: ReadAddress): void {
+	#close(address: ReadAddress): void {
 		address.connections -= 1;
 		if (address.connections === 0) {
 			this.#addresses.delete(address.name);
 			this.#disconnected.set(address.name, address);
-			const [oldest] = this.#disconnected.keys();
-			if (this.#disconnected.size > READ_ADDRESSES_KEPT_MAX && oldest !== undefined) {
-				this.#disconnected.delete(oldest);
-			}
 		}
 	}
-
-	// ---- Internals
 
 	#isHeavy({ address, use }: ConnectionReads, now: number): boolean {
 		return address.use.at(now) >= READ_SLICE_MILLISECONDS || use.at(now) >= READ_SLICE_MILLISECONDS || hasMuchDebt(address, now);
@@ -215,32 +222,4 @@ function newAddress(name: string): ReadAddress {
 
 function hasMuchDebt({ debt }: ReadAddress, now: number): boolean {
 	return debt.at(now) >= READ_SLICE_MILLISECONDS;
-}
-
-/** One connection's handle on the read scheduler. */
-export class ConnectionReads {
-	readonly address: ReadAddress;
-	readonly reader: SlicedReader;
-	readonly use = new LeakyBucket(USE);
-	readonly #scheduler: ReadScheduler;
-
-	constructor(scheduler: ReadScheduler, address: ReadAddress, reader: SlicedReader) {
-		this.#scheduler = scheduler;
-		this.address = address;
-		this.reader = reader;
-	}
-
-	/** Called when input arrives on a connection with no backlog. Returns true if some of the input has to wait for a later slice. */
-	receive(bytes: number): boolean {
-		return this.#scheduler.receive(this, bytes);
-	}
-
-	/** Charges this client for work that its most recent input caused elsewhere on the thread. */
-	charge(milliseconds: number): void {
-		this.#scheduler.charge(this.address, milliseconds);
-	}
-
-	close(): void {
-		this.#scheduler.close(this.address);
-	}
 }

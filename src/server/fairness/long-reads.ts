@@ -5,6 +5,7 @@
 import { networkOf } from '../../base/address-network.ts';
 import { assert } from '../../base/assert.ts';
 import { READS_DEFERRED_MAX } from '../../base/limits.ts';
+import { Counts } from '../../runtime/shared-limits/replicas.ts';
 import type { ServicePorts } from '../grpc/service-context.ts';
 import { ConnectionQueues } from './connection-queues.ts';
 
@@ -41,8 +42,7 @@ export class LongReads {
 	readonly #max: LongReadsMax;
 	readonly #active = new ConnectionQueues<Entry>();
 	readonly #waiting = new ConnectionQueues<Entry>();
-	/** Active reads per connection and per network. Zero counts are omitted. */
-	readonly #activeCounts = new Map<object | string, number>();
+	readonly #activeByNetwork = new Counts();
 	#isScheduled = false;
 
 	constructor(later: ServicePorts['later'], max: LongReadsMax) {
@@ -94,8 +94,7 @@ export class LongReads {
 		if (entry.read.page()) {
 			this.#active.add(entry);
 		} else {
-			this.#count(entry.connection, -1);
-			this.#count(entry.network, -1);
+			this.#activeByNetwork.add(entry.network, -1);
 		}
 	}
 
@@ -105,8 +104,7 @@ export class LongReads {
 			assert(!read.page(), 'a canceled read requested another page');
 		}
 		for (let entry = this.#next(); entry !== null; entry = this.#next()) {
-			this.#count(entry.connection, 1);
-			this.#count(entry.network, 1);
+			this.#activeByNetwork.add(entry.network, 1);
 			this.#active.add(entry);
 		}
 	}
@@ -117,21 +115,8 @@ export class LongReads {
 
 	#mayBegin({ connection, network, read }: Entry): boolean {
 		const { all, ofConnection, ofAddress } = this.#max;
-		return this.#active.size < all && this.#activeCountOf(connection) < ofConnection && this.#activeCountOf(network) < ofAddress && !read.mustWait;
-	}
-
-	#activeCountOf(key: object | string): number {
-		return this.#activeCounts.get(key) ?? 0;
-	}
-
-	#count(key: object | string, more: number): void {
-		const count = this.#activeCountOf(key) + more;
-		assert(count >= 0, 'negative count of active reads');
-		if (count === 0) {
-			this.#activeCounts.delete(key);
-		} else {
-			this.#activeCounts.set(key, count);
-		}
+		const isFree = this.#active.size < all && this.#active.countOf(connection) < ofConnection && this.#activeByNetwork.get(network) < ofAddress;
+		return isFree && !read.mustWait;
 	}
 }
 

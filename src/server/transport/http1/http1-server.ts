@@ -73,7 +73,7 @@ export class ClientHttp1 {
 		});
 		// This server is handed its sockets and never listens. Emit the event anyway, because node:http enforces timeouts only after it.
 		this.#server.emit('listening');
-		this.#slowReaders = new SlowReaders({ unsentMax });
+		this.#slowReaders = new SlowReaders(unsentMax);
 		this.#timers = [
 			setInterval(() => this.#slowReaders.check(performance.now(), this.#readers()), CHECK_MILLISECONDS),
 			setInterval(() => this.#slowloris.check(), SLOWLORIS_CHECK_MILLISECONDS),

@@ -91,7 +91,7 @@ export class H2RpcEngine {
 		this.#readScheduler = new ReadScheduler(LOOP_CLOCK, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
 		this.#largeResponses = options.largeResponses ?? new LargeResponses();
 		this.#unsent = { bytes: 0, bytesMax: options.unsentMax ?? UNSENT_BYTES_MAX };
-		this.#slowReaders = new SlowReaders(options);
+		this.#slowReaders = new SlowReaders(options.unsentMax);
 		this.#timer = setInterval(() => this.#checkTimeouts(performance.now()), CHECK_MILLISECONDS);
 	}
 

@@ -5,7 +5,7 @@
  */
 import type { Socket } from 'node:net';
 import { networkOf } from '../../../base/address-network.ts';
-import { LeakyBucket } from '../../../base/leaky-bucket.ts';
+import { AddressBuckets } from '../../../base/leaky-bucket.ts';
 import {
 	SLOW_READER_BYTES_MIN,
 	SLOW_READER_BYTES_PER_SECOND,
@@ -24,10 +24,6 @@ export interface Reader {
 	readonly isBlockingOthers: boolean;
 }
 
-export interface SlowReaderOptions {
-	readonly unsentMax?: number | undefined;
-}
-
 /** The last sample of a connection with unsent bytes. */
 interface Sample {
 	at: number;
@@ -43,13 +39,13 @@ const CHECK_MILLISECONDS = 250;
 const TIMEOUT_FACTOR_MAX = 5;
 
 export class SlowReaders {
-	readonly #options: SlowReaderOptions;
+	readonly #unsentMax: number;
 	readonly #samples = new WeakMap<Socket, Sample>();
-	readonly #stallTimeout = new StallTimeout();
+	readonly #stalls = new AddressBuckets({ max: STALLS_FREE + TIMEOUT_FACTOR_MAX, perSecond: STALLS_FORGIVEN_PER_SECOND });
 	#checkedAt = Number.NEGATIVE_INFINITY;
 
-	constructor(options: SlowReaderOptions = {}) {
-		this.#options = options;
+	constructor(unsentMax = UNSENT_BYTES_MAX) {
+		this.#unsentMax = unsentMax;
 	}
 
 	check(now: number, readers: Iterable<Reader>): void {
@@ -77,12 +73,14 @@ export class SlowReaders {
 		this.#disconnect(slow, total);
 	}
 
+	/** The timeout grows if the address has had many recent stalls. This slows down clients that keep requesting responses and never read them. */
 	#isTimedOut({ remoteAddress = '' }: Socket, { stalledSince }: Sample, now: number): boolean {
 		const network = networkOf(remoteAddress);
-		if (now - stalledSince < this.#stallTimeout.of(network, now)) {
+		const factor = Math.max(1, Math.ceil(this.#stalls.at(network, now) - STALLS_FREE));
+		if (now - stalledSince < factor * STALLED_MILLISECONDS) {
 			return false;
 		}
-		this.#stallTimeout.recordDisconnect(network, now);
+		this.#stalls.add(network, 1, now);
 		return true;
 	}
 
@@ -104,44 +102,14 @@ export class SlowReaders {
 	}
 
 	#disconnect(slow: { readonly socket: Socket; readonly unsent: number }[], total: number): void {
-		const max = this.#options.unsentMax ?? UNSENT_BYTES_MAX;
-		if (total <= max) {
-			return;
-		}
 		slow.sort((a, b) => b.unsent - a.unsent);
 		let left = total;
 		for (const { socket, unsent } of slow) {
-			if (left <= max) {
+			if (left <= this.#unsentMax) {
 				break;
 			}
 			socket.destroy();
 			left -= unsent;
-		}
-	}
-}
-
-/**
- * How long a stalled connection may block other requests from its address before it is closed. The timeout grows if the address has had many recent
- * disconnects. This slows down clients that keep requesting large responses and never read them.
- */
-class StallTimeout {
-	readonly #disconnects = new Map<string, LeakyBucket>();
-
-	/** In milliseconds. */
-	of(network: string, now: number): number {
-		const beyond = Math.ceil((this.#disconnects.get(network)?.at(now) ?? 0) - STALLS_FREE);
-		return STALLED_MILLISECONDS * Math.min(Math.max(1, beyond), TIMEOUT_FACTOR_MAX);
-	}
-
-	recordDisconnect(network: string, now: number): void {
-		const disconnects =
-			this.#disconnects.get(network) ?? new LeakyBucket({ max: STALLS_FREE + TIMEOUT_FACTOR_MAX, perSecond: STALLS_FORGIVEN_PER_SECOND });
-		disconnects.add(1, now);
-		this.#disconnects.set(network, disconnects);
-		for (const [each, count] of this.#disconnects) {
-			if (count.at(now) === 0) {
-				this.#disconnects.delete(each);
-			}
 		}
 	}
 }
