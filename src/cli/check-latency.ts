@@ -4,8 +4,8 @@
  * client URL, the report continues with that cluster's leader placement.
  */
 
-import { Agent, createServer, request } from 'node:http';
-import { request as requestTls, Agent as TlsAgent } from 'node:https';
+import { createServer } from 'node:http';
+import { finished } from 'node:stream/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { fetchPlacement, placementLines } from '../admin/ctl/extras/placement-report.ts';
 import { Failure } from '../admin/ctl/failure.ts';
@@ -19,7 +19,7 @@ import { EXIT_CODES } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { ChannelOptions } from '../clients/library/channel.ts';
 import { dualStackHost, hostPortOf } from '../net/bind-url.ts';
-import { withSystemCas } from '../net/trust/system-cas.ts';
+import { HttpClient } from '../net/http1/client.ts';
 import { type CommandSpec, readCommandLine } from './arguments/command-line.ts';
 import { endWithCode } from './fatal-exit.ts';
 import { describeVerdict, verdictJson } from './latency-verdict.ts';
@@ -143,33 +143,18 @@ function listen(url: string): void {
 
 /** Measures round trips on one connection. The first sample is discarded, because it includes the connection setup. */
 async function measureLink(endpoint: string, rounds: number, tls: ConnectionOptions): Promise<Measured> {
-	const options = { keepAlive: true, maxSockets: 1 };
-	const agent = isHttps(endpoint) ? new TlsAgent({ ...withSystemCas(tls), ...options }) : new Agent(options);
+	const client = new HttpClient(new URL('/version', endpoint), { tls, timeoutMs: TIMEOUT_MILLISECONDS });
 	const values: number[] = [];
 	try {
-		await roundTrip(endpoint, agent);
-		for (let i = 0; i < rounds; i++) {
-			values.push(await roundTrip(endpoint, agent));
+		for (let i = 0; i <= rounds; i++) {
+			const startedAt = performance.now();
+			await finished((await client.send()).body.resume());
+			values.push(performance.now() - startedAt);
 		}
-		return { what: endpoint, values, trouble: null };
+		return { what: endpoint, values: values.slice(1), trouble: null };
 	} catch (error) {
 		return { what: endpoint, values: [], trouble: reasonOf(error) };
 	} finally {
-		agent.destroy();
+		client.close();
 	}
-}
-
-function roundTrip(endpoint: string, agent: Agent): Promise<number> {
-	return new Promise((resolve, reject) => {
-		const startedAt = performance.now();
-		const outgoing = (isHttps(endpoint) ? requestTls : request)(
-			new URL('/version', endpoint),
-			{ agent, timeout: TIMEOUT_MILLISECONDS },
-			(response) => {
-				response.resume().on('end', () => resolve(performance.now() - startedAt));
-			},
-		);
-		outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${TIMEOUT_MILLISECONDS} ms`)));
-		outgoing.on('error', reject).end();
-	});
 }

@@ -3,8 +3,6 @@
  * data directory. At every startup, the saved options are merged into the configuration. Local settings take precedence.
  */
 import { existsSync } from 'node:fs';
-import { type IncomingMessage, request as requestHttp } from 'node:http';
-import { type RequestOptions, request as requestHttps } from 'node:https';
 import { join } from 'node:path';
 import { fingerprintOf, type JoinToken, proofOf, readToken, unseal } from '../admin/ctl/members/join-token.ts';
 import { resolveSecurity } from '../admin/preflight/join-security.ts';
@@ -13,13 +11,13 @@ import { FatalError } from '../base/exit-codes.ts';
 import { type Admission, JOIN_PATH, JOINED_FILE, WITH_SECURITY } from '../base/invitations.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Configured } from '../config/load.ts';
-import { systemCas } from '../net/trust/system-cas.ts';
+import { type HttpOptions, type HttpRequest, readPage, sendRequest } from '../net/http1/client.ts';
 import { hasJoined, JOINED_CERTIFICATES, writeJoined } from '../storage/data-dir/joined-file.ts';
 import { IDENTITY_FILE } from '../storage/data-dir/member-identity.ts';
 
 const TIMEOUT_MILLISECONDS = 10_000;
 /** Enough for two CA files and two revocation lists of 4 MiB each, encoded as PEM. */
-const RESPONSE_CHARACTERS_MAX = 24 * 2 ** 20;
+const RESPONSE_BYTES_MAX = 24 * 2 ** 20;
 const ADDRESSES_MAX = 32;
 
 /** Adds the settings received with a join token to the configuration. Returns it unchanged if the member does not use a token. */
@@ -115,14 +113,13 @@ function urlOf(address: string, { fingerprint }: JoinToken): URL {
 async function redeem(url: URL, token: JoinToken): Promise<Admission> {
 	const { proof, id } = proofOf(token);
 	const at = new URL(`${JOIN_PATH}${id}`, url);
-	const bySystem = at.protocol === 'https:' ? { ca: systemCas() } : {};
-	const trust = token.fingerprint === null ? bySystem : { ca: await fetchAuthority(at, token.fingerprint) };
-	return (await requestJson(new URL(WITH_SECURITY, at), { ...trust, method: 'POST' }, proof)) as Admission;
+	const tls = token.fingerprint === null ? {} : { ca: await fetchAuthority(at, token.fingerprint) };
+	return (await requestJson(new URL(WITH_SECURITY, at), { tls, method: 'POST', body: proof })) as Admission;
 }
 
 async function fetchAuthority(url: URL, fingerprint: string): Promise<string> {
 	// This connection is unverified, so the CA certificate is trusted only if its fingerprint matches.
-	const { authority } = (await requestJson(url, { rejectUnauthorized: false })) as Admission;
+	const { authority } = (await requestJson(url, { tls: { rejectUnauthorized: false } })) as Admission;
 	if (authority === null || fingerprintOf(authority) !== fingerprint) {
 		throw new FatalError(
 			'join_failed',
@@ -132,26 +129,15 @@ async function fetchAuthority(url: URL, fingerprint: string): Promise<string> {
 	return authority;
 }
 
-async function requestJson(url: URL, options: RequestOptions, body = ''): Promise<unknown> {
-	const response = await new Promise<IncomingMessage>((resolve, reject) => {
-		const all = { ...options, timeout: TIMEOUT_MILLISECONDS, agent: false as const, ALPNProtocols: ['http/1.1'] };
-		const outgoing = url.protocol === 'https:' ? requestHttps(url, all, resolve) : requestHttp(url, all, resolve);
-		outgoing.on('timeout', () => outgoing.destroy(new Error(`no response within ${TIMEOUT_MILLISECONDS / 1_000} s`)));
-		outgoing.on('error', reject).end(body);
-	});
-	let text = '';
-	for await (const part of response.setEncoding('utf8')) {
-		text += String(part);
-		if (text.length > RESPONSE_CHARACTERS_MAX) {
-			throw new Error('the response is too large');
-		}
-	}
-	if (response.statusCode === 200) {
+async function requestJson(url: URL, request: HttpRequest & Pick<HttpOptions, 'tls'>): Promise<unknown> {
+	const response = await sendRequest(url, { ...request, timeoutMs: TIMEOUT_MILLISECONDS });
+	const { status, text } = await readPage(response, { bytesMax: RESPONSE_BYTES_MAX });
+	if (status === 200) {
 		return JSON.parse(text);
 	}
 	// A 404 that mentions "invitation" means that the token was rejected. Any other 404 comes from an older member that lacks this route.
-	if (response.statusCode === 404 && text.includes('invitation')) {
+	if (status === 404 && text.includes('invitation')) {
 		throw new FatalError('join_failed', `--join-token: ${url.origin} rejected the token: ${text.trim().slice(0, 200)}`);
 	}
-	throw new Error(`${response.statusCode} ${text.trim().slice(0, 200)}`);
+	throw new Error(`${status} ${text.trim().slice(0, 200)}`);
 }

@@ -49,7 +49,7 @@ const ENTRIES = {
 /** A single bundle with the daemon and the actors, for when both run on one thread. */
 const DAEMON_WITH_ACTORS = 'src/cli/daemon-with-actors';
 const ACTORS = 'workers/actors';
-/** `quorate ctl` must start quickly, so it is minified and includes all its packages. */
+/** `quorate ctl` must start quickly, so it is minified and includes all its packages except undici, which few commands need. */
 const COMMAND_LINE = 'src/cli/ctl.ts';
 const READ_AT_START = ['src/cli/daemon.js', 'src/cli/daemon-with-actors.js', 'src/cli/ctl.js', 'workers/actors.js', 'late/undici.js'];
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -132,11 +132,11 @@ const lazyHttp2 = {
 	},
 };
 
-const lazyPackages = (folder) => ({
+const lazyPackages = (folder, packages = Object.keys(LAZY)) => ({
 	name: 'late-packages',
 	setup(bundle) {
 		bundle.onResolve({ filter: /./ }, ({ path, kind }) =>
-			kind === 'import-statement' && Object.hasOwn(LAZY, path) ? { path, namespace: 'late' } : null,
+			kind === 'import-statement' && packages.includes(path) ? { path, namespace: 'late' } : null,
 		);
 		bundle.onResolve({ filter: /./, namespace: 'late' }, ({ path }) => ({ path, external: true }));
 		bundle.onLoad({ filter: /./, namespace: 'late' }, ({ path }) => {
@@ -161,7 +161,7 @@ await Promise.all([
 		),
 	),
 	bundleOfDaemon('src/cli', [`${DAEMON_WITH_ACTORS}.ts`], join(root, ACTORS)),
-	bundle('src/cli', { entryPoints: [COMMAND_LINE], plugins: [otherEntries('src/cli')], minify: true }),
+	bundle('src/cli', { entryPoints: [COMMAND_LINE], plugins: [otherEntries('src/cli'), lazyPackages('src/cli', ['undici'])], minify: true }),
 	bundle('late', {
 		entryPoints: lazyFiles.map(([name, path]) => ({ in: path, out: `late/${name}` })),
 		external: OUTSIDE,

@@ -1,6 +1,5 @@
 /** The proxy's HTTP routes, which use etcd's paths. /metrics and /health describe the cluster. The routes under /proxy describe the proxy. */
-import { get as getPlain, type IncomingMessage } from 'node:http';
-import { get as getSecure } from 'node:https';
+import type { IncomingMessage } from 'node:http';
 import type { ConnectionOptions } from 'node:tls';
 import { counter, gauge, type Metric } from '../base/metric.ts';
 import { formatMetricsPage } from '../base/metric-page.ts';
@@ -8,7 +7,7 @@ import { reasonOf } from '../base/reason.ts';
 import { QUORATE_VERSION } from '../base/version.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import { GRPC, RpcError } from '../clients/library/rpc-error.ts';
-import { withSystemCas } from '../net/trust/system-cas.ts';
+import { type Page, readPage, sendRequest } from '../net/http1/client.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import { metricsRoute } from '../server/http/metrics-route.ts';
 import { type HttpRoute, sendText } from '../server/http/router.ts';
@@ -86,43 +85,17 @@ async function checkHealth(channel: Channel): Promise<string> {
 }
 
 /** Fetches `path` from the first member that responds, forwarding the caller's credentials. */
-async function fetchFromMember(
-	{ channel, tls }: HttpRoutesPorts,
-	{ headers }: IncomingMessage,
-	path: string,
-): Promise<{ readonly status: number; readonly text: string }> {
+async function fetchFromMember({ channel, tls }: HttpRoutesPorts, { headers: { authorization } }: IncomingMessage, path: string): Promise<Page> {
+	const request = { tls: tls ?? {}, headers: authorization === undefined ? {} : { authorization }, timeoutMs: PAGE_MILLISECONDS };
 	let failure: unknown = new Error('no endpoint has an HTTP address');
 	for (const endpoint of channel.endpoints.filter((each) => each.startsWith('http'))) {
 		try {
-			return await getPage(new URL(path, endpoint), tls, headers.authorization);
+			return await readPage(await sendRequest(new URL(path, endpoint), request), { bytesMax: PAGE_BYTES_MAX });
 		} catch (error) {
 			failure = error;
 		}
 	}
 	throw failure;
-}
-
-function getPage(
-	url: URL,
-	tls: ConnectionOptions | null,
-	authorization: string | undefined,
-): Promise<{ readonly status: number; readonly text: string }> {
-	return new Promise((resolve, reject) => {
-		const headers = authorization === undefined ? {} : { authorization };
-		const options = { headers, timeout: PAGE_MILLISECONDS, agent: false as const };
-		const take = (response: IncomingMessage): void => {
-			let text = '';
-			response.setEncoding('utf8').on('data', (part: string) => {
-				text += part;
-				if (text.length > PAGE_BYTES_MAX) {
-					response.destroy(new Error(`the response exceeds ${PAGE_BYTES_MAX} bytes`));
-				}
-			});
-			response.on('end', () => resolve({ status: response.statusCode ?? BAD_GATEWAY, text })).on('error', reject);
-		};
-		const request = url.protocol === 'https:' ? getSecure(url, { ...options, ...withSystemCas({ ...tls }) }, take) : getPlain(url, options, take);
-		request.on('timeout', () => request.destroy(new Error(`no response within ${PAGE_MILLISECONDS} ms`))).on('error', reject);
-	});
 }
 
 function processMetrics(): readonly Metric[] {

@@ -66,21 +66,17 @@ async function runDiscovery({ config, directory, logger, discovery, former: prev
 		return members;
 	}
 	const registry = openRegistry(discovery);
-	try {
-		logger.log('info', 'searching for the other members', { discovery: source, 'local-member-id': id });
-		const members = await findMembers({
-			registry,
-			own: { id, value: urls.map((url) => `${config.name}=${url}`).join(',') },
-			isRegistered: previous !== null && previous.place === source && previous.memberId === id,
-			willRegister: () => writeFounders(directory, { place: source, memberId: id, members: null }),
-			logger,
-			pause,
-		});
-		writeFounders(directory, { place: source, memberId: id, members });
-		return members;
-	} finally {
-		await registry.close();
-	}
+	logger.log('info', 'searching for the other members', { discovery: source, 'local-member-id': id });
+	const members = await findMembers({
+		registry,
+		own: { id, value: urls.map((url) => `${config.name}=${url}`).join(',') },
+		isRegistered: previous !== null && previous.place === source && previous.memberId === id,
+		willRegister: () => writeFounders(directory, { place: source, memberId: id, members: null }),
+		logger,
+		pause,
+	});
+	writeFounders(directory, { place: source, memberId: id, members });
+	return members;
 }
 
 function openRegistry(discovery: Exclude<DiscoveryMethod, { readonly kind: 'srv' }>): Registry {

@@ -35,7 +35,6 @@ export interface Registry {
 	register(entry: Entry): Promise<'registered' | 'taken'>;
 	/** Waits until there may be new entries, or until a timeout expires. */
 	awaitMore(listing: Listing): Promise<void>;
-	close(): Promise<void>;
 }
 
 export type Verdict =

@@ -2,10 +2,10 @@
  * The v2 discovery protocol: a token is a v2 directory that holds `URL/_config/size` and one `URL/<member id>` key per member. The service may be
  * etcd, quorate, or a proxy in front of either.
  */
-import type { Dispatcher } from 'undici';
+
+import { reasonOf } from '../../base/reason.ts';
 import { encodingOf } from '../../base/text-encoding.ts';
-import { externalDispatcher } from '../../net/peers/http-client.ts';
-import { systemCas } from '../../net/trust/system-cas.ts';
+import { readBounded, sendRequest } from '../../net/http1/client.ts';
 import { type Entry, type Listing, type Registry, RegistryUnavailable } from './registry.ts';
 
 interface Request {
@@ -32,19 +32,19 @@ const REQUEST_MILLISECONDS = 5_000;
 const WAIT_MILLISECONDS = 60_000;
 /** The polling interval for a service whose long polls are unsupported or return immediately. */
 const POLL_MILLISECONDS = 2_000;
+const REDIRECTS_MAX = 5;
 const KEY_NOT_FOUND = 100;
 const RESPONSE_BYTES_MAX = 2 ** 20;
 
 export class V2Registry implements Registry {
 	readonly location: string;
-	readonly #dispatcher: Dispatcher;
+	readonly #proxy: string;
 	readonly #pause: (milliseconds: number) => Promise<void>;
 
 	/** `url` is the token's URL, without a trailing slash. */
 	constructor({ url, proxy }: { readonly url: string; readonly proxy: string }, pause: (milliseconds: number) => Promise<void>) {
 		this.location = url;
-		const ca = url.startsWith('https:') ? systemCas() : null;
-		this.#dispatcher = externalDispatcher({ proxy, ca });
+		this.#proxy = proxy;
 		this.#pause = pause;
 	}
 
@@ -94,10 +94,6 @@ export class V2Registry implements Registry {
 		}
 	}
 
-	async close(): Promise<void> {
-		await this.#dispatcher.destroy();
-	}
-
 	async #request(method: Request['method'], url: string, form: Request['form'] = null): Promise<V2Response> {
 		const response = await this.#send({ method, url, form, timeoutMilliseconds: REQUEST_MILLISECONDS });
 		if (!response.ok) {
@@ -112,21 +108,20 @@ export class V2Registry implements Registry {
 	}
 
 	async #send({ method, url, form, timeoutMilliseconds }: Request): Promise<HttpResult> {
-		const { origin, pathname, search } = new URL(url);
 		const signal = AbortSignal.timeout(timeoutMilliseconds);
 		try {
-			const response = await this.#dispatcher.request({
-				origin,
-				path: pathname + search,
+			const { status, headers, body } = await sendRequest(new URL(url), {
 				method,
 				headers: form === null ? {} : { 'content-type': 'application/x-www-form-urlencoded' },
 				body: form === null ? null : new URLSearchParams(form).toString(),
 				signal,
-				headersTimeout: timeoutMilliseconds,
-				bodyTimeout: timeoutMilliseconds,
+				timeoutMs: timeoutMilliseconds,
+				proxy: this.#proxy,
+				redirectsMax: REDIRECTS_MAX,
 			});
-			const body = await readBoundedText(response.body);
-			return { ok: true, status: response.statusCode, body, headers: response.headers };
+			const bytes = await readBounded(body, { bytesMax: RESPONSE_BYTES_MAX });
+			// Detect the text encoding, because the response may be a static file that was saved from an editor.
+			return { ok: true, status, headers, body: new TextDecoder(encodingOf(bytes)).decode(bytes) };
 		} catch (error) {
 			return { ok: false, isTimeout: signal.aborted, reason: reasonOf(error) };
 		}
@@ -166,29 +161,4 @@ function parse(text: string): Readonly<Record<string, unknown>> | null {
 
 function recordOf(value: unknown): Readonly<Record<string, unknown>> {
 	return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
-}
-
-/** Detects the text encoding, because the response may be a static file that was saved from an editor. */
-async function readBoundedText(body: AsyncIterable<Uint8Array>): Promise<string> {
-	const chunks: Uint8Array[] = [];
-	let length = 0;
-	for await (const chunk of body) {
-		length += chunk.length;
-		if (length > RESPONSE_BYTES_MAX) {
-			throw new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`);
-		}
-		chunks.push(chunk);
-	}
-	const bytes = Buffer.concat(chunks);
-	return new TextDecoder(encodingOf(bytes)).decode(bytes);
-}
-
-/** undici's own message is "fetch failed" or empty, and the real reason is in the cause. */
-function reasonOf(error: unknown): string {
-	if (!(error instanceof Error)) {
-		return String(error);
-	}
-	const inner = error.cause instanceof Error ? error.cause : error;
-	const code = 'code' in inner && typeof inner.code === 'string' ? inner.code : inner.name;
-	return inner.message === '' ? code : inner.message;
 }

@@ -7,19 +7,22 @@ import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { timerBound } from '../../base/timer-bound.ts';
+import { Connection, PREFIX_BYTES } from '../../clients/library/connection.ts';
 import { endOfPrefix } from '../../clients/library/keys.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import type { V3Discovery } from '../../config/discovery-config.ts';
+import { readBounded } from '../../net/http1/client.ts';
 import { cleanPem } from '../../net/tls/lenient-pem.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import { callUnary } from './grpc-caller.ts';
 import { type Entry, type Listing, type Registry, RegistryUnavailable } from './registry.ts';
 
 const { RangeRequest, RangeResponse, TxnRequest, TxnResponse, AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
 const { CREATE } = etcdserverpb.Compare.CompareTarget;
 const { EQUAL } = etcdserverpb.Compare.CompareResult;
+const RESPONSE_BYTES_MAX = 16 * 2 ** 20;
 
 export class V3Registry implements Registry {
 	readonly location: string;
@@ -68,8 +71,6 @@ export class V3Registry implements Registry {
 		return this.#pause(this.#discovery.pollMs);
 	}
 
-	async close(): Promise<void> {}
-
 	/** Reads one key. If `key` ends with a slash, reads all keys with that prefix. */
 	#read(key: string): Promise<readonly Row[]> {
 		const start = Buffer.from(key, 'utf8');
@@ -95,7 +96,7 @@ export class V3Registry implements Registry {
 				if (error.code === GRPC.unauthenticated) {
 					this.#token = null;
 				}
-				reason = `${endpoint}: ${error.message}`;
+				reason = error.message.startsWith(endpoint) ? error.message : `${endpoint}: ${error.message}`;
 			}
 		}
 		throw new RegistryUnavailable(reason);
@@ -110,10 +111,24 @@ export class V3Registry implements Registry {
 		return this.#send(endpoint, path, message);
 	}
 
-	#send(endpoint: string, path: string, message: Uint8Array): Promise<Uint8Array> {
+	/** Makes one unary call on a new connection. Rejects with an RpcError. */
+	async #send(endpoint: string, path: string, message: Uint8Array): Promise<Uint8Array> {
 		const { dialMs, requestMs } = this.#discovery;
 		const metadata: Readonly<Record<string, string>> = this.#token === null ? {} : { token: this.#token };
-		return callUnary({ endpoint, path, message, metadata, dialMs, requestMs, tls: this.#tls });
+		let connection: Connection | null = null;
+		try {
+			// A slow service gets the full request timeout.
+			connection = new Connection(endpoint, this.#tls, timerBound(dialMs), { detectsHangs: false });
+			await connection.ready({});
+			const call = connection.stream(path, { metadata, timeoutMs: timerBound(requestMs), isRaw: true });
+			call.write(message);
+			call.end();
+			return messageOf(await readBounded(call.messages, { bytesMax: RESPONSE_BYTES_MAX }));
+		} catch (error) {
+			throw error instanceof RpcError ? error : new RpcError(GRPC.unavailable, reasonOf(error));
+		} finally {
+			connection?.close();
+		}
 	}
 }
 
@@ -150,4 +165,11 @@ function readPem(option: string, path: string): string | null {
 
 function textOf(bytes: Uint8Array | null | undefined): string {
 	return Buffer.from(bytes ?? []).toString('utf8');
+}
+
+function messageOf(body: Buffer): Uint8Array {
+	if (body.length < PREFIX_BYTES || body[0] !== 0 || body.readUInt32BE(1) !== body.length - PREFIX_BYTES) {
+		throw new Error(`the response (${body.length} bytes) is not exactly one gRPC message`);
+	}
+	return body.subarray(PREFIX_BYTES);
 }

@@ -51,21 +51,26 @@ const SESSION_MEGABYTES_MAX = 1_000;
 export class Connection {
 	readonly endpoint: string;
 	readonly #session: ClientHttp2Session;
+	readonly #detectsHangs: boolean;
 	#calls = 0;
 	readonly #opening: Promise<void>;
 	#isReady = false;
 	#failure: Error | null = null;
 	#pings: NodeJS.Timeout | null = null;
 
-	/** `endpoint` is http://host:port, https://host:port, unix://path or unixs://path. */
-	constructor(endpoint: string, given: ConnectionOptions, connectMs: number) {
+	/**
+	 * `endpoint` is http://host:port, https://host:port, unix://path or unixs://path. If `detectsHangs` is false, the connection is ready as soon as
+	 * its socket connects, and sends no pings.
+	 */
+	constructor(endpoint: string, given: ConnectionOptions, connectMs: number, { detectsHangs = true } = {}) {
+		this.#detectsHangs = detectsHangs;
 		this.endpoint = endpoint;
 		const tls = /^(https|unixs):/i.test(endpoint) ? withSystemCas(given) : given;
 		const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
 		this.#session = connect(authorityOf(endpoint), { ...tls, settings, maxSessionMemory: SESSION_MEGABYTES_MAX, ...socketOf(endpoint, tls) });
 		const connectTimer = setTimeout(() => this.#session.destroy(new Error(`no response within ${connectMs} ms`)), connectMs);
 		this.#opening = new Promise((resolve) => {
-			this.#session.once('remoteSettings', () => {
+			this.#session.once(detectsHangs ? 'remoteSettings' : 'connect', () => {
 				this.#isReady = true;
 				clearTimeout(connectTimer);
 				this.#session.setLocalWindowSize(WINDOW_BYTES);
@@ -226,7 +231,7 @@ export class Connection {
 
 	/** Detects a dead server. Without pings, calls to it would wait forever. */
 	#ping(): void {
-		if (this.ended || !this.#isReady) {
+		if (this.ended || !this.#isReady || !this.#detectsHangs) {
 			return;
 		}
 		const pingTimer = setTimeout(
@@ -249,7 +254,7 @@ function isReset(failure: Error): boolean {
 	return 'code' in failure && (failure.code === 'ECONNRESET' || failure.code === 'EPIPE');
 }
 
-export function callHeaders(path: string, timeoutMs: number | undefined): Readonly<Record<string, string>> {
+function callHeaders(path: string, timeoutMs: number | undefined): Readonly<Record<string, string>> {
 	const timeout = timeoutMs === undefined ? {} : { 'grpc-timeout': timeoutText(timeoutMs) };
 	return { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', ...timeout };
 }

@@ -1,9 +1,9 @@
 /**
- * The HTTP client for the peer port. All calls to undici are in this file. Except in ConnectionPool, each request uses its own undici Client, because
+ * The HTTP client for the peer port. Except in ConnectionPool, each request uses its own undici Client, because
  * the caller takes ownership of the socket after an HTTP upgrade.
  */
 import type { Duplex, Readable } from 'node:stream';
-import { Agent, buildConnector, Client, type Dispatcher, interceptors, Pool, ProxyAgent } from 'undici';
+import { buildConnector, Client, type Dispatcher, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
 
@@ -34,7 +34,6 @@ const RESPONSE_BYTES_MAX = 256 * 1024;
 /** ConnectionPool's limits on the number of peers and on the connections per peer. */
 const POOLED_ORIGINS_MAX = 16;
 const POOLED_CONNECTIONS = 2;
-const EXTERNAL_REDIRECTS_MAX = 5;
 /** Try a host's next address after this fraction of the connect timeout. Node's default of 250 ms can be shorter than an intercontinental RTT. */
 const ADDRESS_SHARE = 1 / 3;
 
@@ -226,12 +225,4 @@ function describe(error: unknown): string {
 	}
 	const code = 'code' in error && typeof error.code === 'string' ? error.code : error.name;
 	return firstLine(error.message === '' ? code : error.message);
-}
-
-/** A dispatcher for external servers, such as a discovery service. It follows redirects and can use a proxy. `ca` replaces Node's root CAs. */
-export function externalDispatcher({ proxy, ca }: { readonly proxy: string; readonly ca: readonly string[] | null }): Dispatcher {
-	const connect = ca === null ? {} : { ca: [...ca] };
-	// Like curl, send http requests to the proxy without a CONNECT tunnel. https requests are always tunneled.
-	const base = proxy === '' ? new Agent({ connect }) : new ProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
-	return base.compose(interceptors.redirect({ maxRedirections: EXTERNAL_REDIRECTS_MAX }));
 }

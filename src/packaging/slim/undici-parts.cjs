@@ -1,5 +1,5 @@
 /**
- * The subset of undici that peers/http-client.ts uses. bundle.mjs substitutes it for the full package, whose other parts (fetch, mocks, caches) would
+ * The subset of undici that net/http1/client.ts uses. bundle.mjs substitutes it for the full package, whose other parts (fetch, mocks, caches) would
  * be a quarter of the code that each thread compiles before a member is ready.
  */
 const Dispatcher = require('undici/lib/dispatcher/dispatcher');

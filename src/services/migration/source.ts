@@ -3,10 +3,11 @@ import type { ConnectionOptions } from 'node:tls';
 import { Channel } from '../../clients/library/channel.ts';
 import type { Call } from '../../clients/library/connection.ts';
 import { RpcError } from '../../clients/library/rpc-error.ts';
+import type { Page } from '../../net/http1/client.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { bigintFromLong, hexFromLong, longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { SourceCredentials } from '../../server/grpc/migration-control.ts';
-import { type Page, SourcePages } from './source-pages.ts';
+import { SourcePages } from './source-pages.ts';
 
 export interface SourceOptions {
 	readonly endpoints: readonly string[];

@@ -1,17 +1,16 @@
 /** The three calls to the Kubernetes API that a pod makes with its service account: read the replica count, and read and update the cluster record. */
 import { readFile } from 'node:fs/promises';
-import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { readPage, sendRequest } from '../../net/http1/client.ts';
 import type { Pods } from './pods.ts';
 import type { ClusterRecord } from './record.ts';
 
 const STANDARD_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 const TIMEOUT_MILLISECONDS = 3_000;
 /** Kubernetes limits an object to about 1.5 MiB. */
-const RESPONSE_CHARACTERS_MAX = 2 * 2 ** 20;
+const RESPONSE_BYTES_MAX = 2 * 2 ** 20;
 /** Guards against a mistyped replica count, because the leader adds a member for each replica. */
 const REPLICAS_MAX = 15;
 const CONFLICT = 409;
@@ -91,13 +90,12 @@ export class KubernetesApi implements Kubernetes {
 			// The files are read for each call, because the kubelet rotates the token.
 			const [token, ca, namespaceName] = await Promise.all([this.#read('token'), this.#read('ca.crt'), this.#read('namespace')]);
 			const headers = { Authorization: `Bearer ${token}`, Accept: 'application/json', 'Content-Type': 'application/json' };
-			const options = { method, headers, ca, signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) };
-			const response = await new Promise<IncomingMessage>((resolve, reject) => {
-				const outgoing = request(`${this.#origin}${group}/namespaces/${namespaceName}/${resource}`, options, resolve);
-				outgoing.on('error', reject).end(body === null ? undefined : JSON.stringify(body));
-			});
-			status = response.statusCode ?? null;
-			const parsed = JSON.parse(await readText(response)) as T & { readonly message?: string };
+			const url = new URL(`${this.#origin}${group}/namespaces/${namespaceName}/${resource}`);
+			const options = { tls: { ca }, timeoutMs: TIMEOUT_MILLISECONDS, signal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) };
+			const response = await sendRequest(url, { ...options, method, headers, body: body === null ? null : JSON.stringify(body) });
+			status = response.status;
+			const { text } = await readPage(response, { bytesMax: RESPONSE_BYTES_MAX });
+			const parsed = JSON.parse(text) as T & { readonly message?: string };
 			if (status !== 200) {
 				throw new Error(`status ${status}: ${parsed.message}`);
 			}
@@ -110,15 +108,4 @@ export class KubernetesApi implements Kubernetes {
 	async #read(file: string): Promise<string> {
 		return (await readFile(join(this.#accountDirectory, file), 'utf8')).trim();
 	}
-}
-
-async function readText(response: IncomingMessage): Promise<string> {
-	let text = '';
-	for await (const part of response.setEncoding('utf8')) {
-		text += String(part);
-		if (text.length > RESPONSE_CHARACTERS_MAX) {
-			throw new Error('the response is too large');
-		}
-	}
-	return text;
 }

@@ -1,10 +1,9 @@
 /** An HTTP client for quorate-specific routes, such as the dashboard's event stream. Errors include the server's message. */
 
-import { type IncomingMessage, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
-import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import type { Readable } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
 import { reasonOf } from '../../../base/reason.ts';
-import { withSystemCas } from '../../../net/trust/system-cas.ts';
+import { type HttpResponse, type Page, readPage, sendRequest } from '../../../net/http1/client.ts';
 import type { ClusterEvent, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { awaitReports } from '../../doctor/cluster/reports.ts';
 import { EXIT, Failure } from '../command.ts';
@@ -21,25 +20,22 @@ const ERROR_BYTES_MAX = 4_096;
 /** The default idle timeout. The event stream sends an event every second, even if nothing happens. */
 const IDLE_MILLISECONDS = 10_000;
 const EVENT_BYTES_MAX = 64 * 2 ** 20;
-const PAGE_CHARACTERS_MAX = 2 ** 20;
+const PAGE_BYTES_MAX = 2 ** 20;
 
 /** Yields the cluster state once per second, from the first endpoint that responds. Ends when the server closes the stream. */
 export async function* clusterEvents(session: Session): AsyncGenerator<ClusterEvent, void, undefined> {
 	const response = await requestMember(session, { path: '/dashboard/events' });
+	const decoder = new TextDecoder();
 	let text = '';
-	try {
-		for await (const part of response.setEncoding('utf8')) {
-			text += String(part);
-			for (let end = text.indexOf('\n\n'); end !== -1; end = text.indexOf('\n\n')) {
-				yield JSON.parse(text.slice(text.indexOf('{'), end)) as ClusterEvent;
-				text = text.slice(end + 2);
-			}
-			if (text.length > EVENT_BYTES_MAX) {
-				throw new Failure(EXIT.badConnection, `the member sent an event longer than ${EVENT_BYTES_MAX} characters`);
-			}
+	for await (const part of response) {
+		text += decoder.decode(part, { stream: true });
+		for (let end = text.indexOf('\n\n'); end !== -1; end = text.indexOf('\n\n')) {
+			yield JSON.parse(text.slice(text.indexOf('{'), end)) as ClusterEvent;
+			text = text.slice(end + 2);
 		}
-	} finally {
-		response.destroy();
+		if (text.length > EVENT_BYTES_MAX) {
+			throw new Failure(EXIT.badConnection, `the member sent an event longer than ${EVENT_BYTES_MAX} characters`);
+		}
 	}
 }
 
@@ -62,16 +58,16 @@ export interface MemberRequest {
 	readonly retries?: number;
 }
 
-export async function requestMember(session: Session, request: MemberRequest): Promise<IncomingMessage> {
+export async function requestMember(session: Session, request: MemberRequest): Promise<Readable> {
 	const { endpoints } = await session.channel();
 	const problems: string[] = [];
 	for (const endpoint of endpoints) {
 		try {
 			const response = await sendWithRetries(session, endpoint, request);
-			if (response.statusCode !== OK) {
+			if (response.status !== OK) {
 				throw await failureOf(response, endpoint, request);
 			}
-			return response;
+			return response.body;
 		} catch (error) {
 			if (error instanceof Failure) {
 				throw error;
@@ -83,54 +79,32 @@ export async function requestMember(session: Session, request: MemberRequest): P
 }
 
 /** Sends a GET to the member at `url`. Resolves for any status code, and rejects only if the connection fails or times out. */
-export async function memberPage(session: Session, url: string, path: string): Promise<{ readonly status: number; readonly text: string }> {
-	const response = await send(session, url, { path });
-	let text = '';
-	for await (const part of response.setEncoding('utf8')) {
-		text += String(part);
-		if (text.length > PAGE_CHARACTERS_MAX) {
-			response.destroy();
-			break;
-		}
-	}
-	return { status: response.statusCode ?? 0, text };
+export async function memberPage(session: Session, url: string, path: string): Promise<Page> {
+	return readPage(await send(session, url, { path }), { bytesMax: PAGE_BYTES_MAX, truncates: true });
 }
 
-async function sendWithRetries(session: Session, endpoint: string, request: MemberRequest): Promise<IncomingMessage> {
+async function sendWithRetries(session: Session, endpoint: string, request: MemberRequest): Promise<HttpResponse> {
 	let response = await send(session, endpoint, request);
-	for (let left = request.retries ?? 0; left > 0 && response.statusCode === UNAVAILABLE; left--) {
-		response.destroy();
-		await new Promise((resolve) => setTimeout(resolve, RETRY_MILLISECONDS));
+	for (let left = request.retries ?? 0; left > 0 && response.status === UNAVAILABLE; left--) {
+		response.body.destroy();
+		await pause(RETRY_MILLISECONDS);
 		response = await send(session, endpoint, request);
 	}
 	return response;
 }
 
-async function send(session: Session, endpoint: string, request: MemberRequest): Promise<IncomingMessage> {
+async function send(session: Session, endpoint: string, request: MemberRequest): Promise<HttpResponse> {
 	const { path, method = 'GET', idleMilliseconds = IDLE_MILLISECONDS } = request;
-	const url = new URL(path, endpoint);
 	const { tls = {}, user } = await session.connection();
 	const token = session.callOptions().metadata?.['token'];
 	const basic = user === undefined ? null : `Basic ${Buffer.from(`${user.name}:${user.password}`).toString('base64')}`;
 	const authorization = token === undefined ? basic : `Bearer ${token}`;
 	const headers = authorization === null ? BY_CERTIFICATE : { authorization };
-	const options = { ...(url.protocol === 'https:' ? withSystemCas(tls) : {}), method, headers, timeout: idleMilliseconds, agent: false as const };
-	return new Promise((resolve, reject) => {
-		const outgoing = (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve);
-		outgoing.on('timeout', () => outgoing.destroy(new Error(`no data received for ${idleMilliseconds / MILLISECONDS_PER_SECOND} s`)));
-		outgoing.on('error', reject).end();
-	});
+	return sendRequest(new URL(path, endpoint), { method, headers, tls, timeoutMs: idleMilliseconds });
 }
 
-async function failureOf(response: IncomingMessage, endpoint: string, { notFoundText }: MemberRequest): Promise<Failure> {
-	let text = '';
-	for await (const part of response.setEncoding('utf8')) {
-		text += String(part);
-		if (text.length > ERROR_BYTES_MAX) {
-			break;
-		}
-	}
-	const status = response.statusCode;
+async function failureOf(response: HttpResponse, endpoint: string, { notFoundText }: MemberRequest): Promise<Failure> {
+	const { status, text } = await readPage(response, { bytesMax: ERROR_BYTES_MAX, truncates: true });
 	if (status === NOT_FOUND && notFoundText !== undefined) {
 		return new Failure(EXIT.error, text.startsWith('404 page') ? `${endpoint} ${notFoundText}` : text.trim());
 	}

@@ -2,12 +2,13 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { readPage, sendRequest } from '../../../net/http1/client.ts';
 import { countFormatter } from '../bars.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { untilSignal } from '../concurrency/signals.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { cleanUp, type Measured, mustBeEmpty, putMany } from './check-load.ts';
-import { residentBytes } from './resident-bytes.ts';
 
 const PERF_LOADS = {
 	s: { perSecond: 150, clients: 50 },
@@ -29,6 +30,10 @@ const DATASCALE_BYTES = { keyBytes: 512, valueBytes: 512 };
 const THROUGHPUT_MIN = 0.9;
 const SLOWEST_SECONDS_MAX = 0.5;
 const DEVIATION_SECONDS_MAX = 0.1;
+
+const METRICS_MILLISECONDS = 60_000;
+const METRICS_BYTES_MAX = 16 * 2 ** 20;
+const RESIDENT_BYTES = /^process_resident_memory_bytes ([\d.e+]+)$/m;
 
 export async function perf(context: Context): Promise<void> {
 	const { flags, out } = context;
@@ -126,4 +131,22 @@ function loadOf({ flags }: Context): keyof typeof PERF_LOADS {
 		throw new Failure(EXIT.badFeature, `unknown load option ${flags.text('load')}: must be s, m, l or xl`);
 	}
 	return load;
+}
+
+/** Reads the resident memory (RSS) of the first endpoint's member from /metrics. */
+async function residentBytes({ session }: Context, when: 'before' | 'after'): Promise<number> {
+	const { endpoints, tls } = await session.connection();
+	const [endpoint = ''] = endpoints;
+	const url = new URL('/metrics', /^https?:/.test(endpoint) ? endpoint : `${tls === undefined ? 'http' : 'https'}://${endpoint}`);
+	try {
+		const response = await sendRequest(url, { tls: tls ?? {}, timeoutMs: METRICS_MILLISECONDS });
+		const { status, text } = await readPage(response, { bytesMax: METRICS_BYTES_MAX });
+		const [, bytes] = RESIDENT_BYTES.exec(text) ?? [];
+		if (status !== 200 || bytes === undefined) {
+			throw new Error(status === 200 ? 'the metric is missing' : `status ${status}`);
+		}
+		return Number(bytes);
+	} catch (error) {
+		throw new Failure(EXIT.error, `Could not read process_resident_memory_bytes ${when} the put operations: ${url}: ${reasonOf(error)}`);
+	}
 }

@@ -5,6 +5,7 @@
 import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
+import { readBounded } from '../../../net/http1/client.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
 import { type Credentials, type Environment, isToken, withoutToken } from './credentials.ts';
 import { reasonWithCause, TargetError } from './error.ts';
@@ -74,7 +75,7 @@ export async function readToken({ tokenVariable, tokenFile }: CredentialService)
 	if (tokenFile.startsWith(JWT_PREFIX)) {
 		throw new TargetError('settings', `${tokenVariable} must be the path of a file, not the token itself`);
 	}
-	const text = await readBounded(createReadStream(tokenFile)).catch((error: unknown) => {
+	const text = await readText(createReadStream(tokenFile)).catch((error: unknown) => {
 		throw new TargetError('settings', `${tokenVariable}: cannot read ${tokenFile}: ${reasonWithCause(error)}`);
 	});
 	const token = text?.trim();
@@ -106,7 +107,7 @@ async function exchange(service: CredentialService, token: string, timeoutMs: nu
 	// Following a redirect would send the token to a host that the operator did not configure.
 	const response = await fetch(service.url, { ...service.request(token), redirect: 'manual', signal: AbortSignal.timeout(timeoutMs) });
 	const { status } = response;
-	const body = response.body === null ? '' : await readBounded(response.body);
+	const body = response.body === null ? '' : await readText(response.body);
 	const isUnavailable = status === 429 || status >= 500;
 	if (body === null) {
 		return { reason: `status ${status}: the response exceeds ${BYTES_MAX} bytes`, isTransient: isUnavailable };
@@ -129,16 +130,8 @@ function validated({ accessKeyId, secretAccessKey, sessionToken, expiration }: R
 	return { credentials: { accessKeyId, secretAccessKey, sessionToken }, expiresAt };
 }
 
-/** Returns null, and closes the stream, as soon as the content exceeds BYTES_MAX. */
-async function readBounded(stream: AsyncIterable<Uint8Array>): Promise<string | null> {
-	const chunks: Uint8Array[] = [];
-	let bytes = 0;
-	for await (const chunk of stream) {
-		bytes += chunk.length;
-		if (bytes > BYTES_MAX) {
-			return null;
-		}
-		chunks.push(chunk);
-	}
-	return Buffer.concat(chunks).toString();
+/** Returns null if the content exceeds BYTES_MAX. */
+async function readText(stream: AsyncIterable<Uint8Array>): Promise<string | null> {
+	const bytes = await readBounded(stream, { bytesMax: BYTES_MAX + 1, truncates: true });
+	return bytes.length > BYTES_MAX ? null : bytes.toString();
 }

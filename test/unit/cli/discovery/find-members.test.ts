@@ -45,8 +45,6 @@ class FakeRegistry implements Registry {
 		this.meanwhile();
 	}
 
-	async close(): Promise<void> {}
-
 	#maybeFail(): void {
 		if (this.failures > 0) {
 			this.failures -= 1;

@@ -24,6 +24,5 @@ for (const how of Object.keys(SAVED)) {
 		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${how}`;
 		const registry = new V2Registry({ url, proxy: '' }, async () => {});
 		assert.equal(await registry.readSize(), '3');
-		await registry.close();
 	});
 }

@@ -22,8 +22,8 @@ async function fetchThree(broken: readonly number[]): Promise<(string | undefine
 
 test('pages: one connection serves all requests', async () => assert.deepEqual(await fetchThree([]), ['1', '1', '1']));
 
-test('pages: a request that fails on an old connection is repeated on a new one', async () =>
-	assert.deepEqual(await fetchThree([2]), ['1', '2', '3']));
+test('pages: a request that fails on an old connection is repeated on a new one, which is then reused', async () =>
+	assert.deepEqual(await fetchThree([2]), ['1', '2', '2']));
 
 test('pages: a request that fails on a new connection is not repeated', async () => assert.deepEqual(await fetchThree([1]), [undefined, '2', '2']));
 

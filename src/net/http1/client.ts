@@ -1,0 +1,120 @@
+/**
+ * The HTTP/1.1 client, and the only file that imports undici. `quorate ctl` runs it on Node 20, so it must not use undici's fetch. The peer port needs
+ * upgrades, Unix sockets and rotating certificates, so peers/http-client.ts uses undici's classes directly.
+ */
+import type { Readable } from 'node:stream';
+import type { ConnectionOptions } from 'node:tls';
+import { Agent, type Dispatcher, interceptors, ProxyAgent } from 'undici';
+import { withSystemCas } from '../trust/system-cas.ts';
+
+export { buildConnector, Client, type Dispatcher, Pool } from 'undici';
+
+export interface HttpOptions {
+	/** The longest wait for the connection, for the headers, and for each part of the body. undici's timers can fire up to a second late. */
+	readonly timeoutMs: number;
+	/** For https URLs. Without `ca`, the system's CAs are trusted. */
+	readonly tls?: ConnectionOptions;
+	/** The URL of an HTTP proxy, or empty. */
+	readonly proxy?: string;
+	/** By default, a redirect is returned like any other response. */
+	readonly redirectsMax?: number;
+}
+
+export type HttpRequest = Partial<Pick<Dispatcher.RequestOptions, 'method' | 'body' | 'signal'>> & { readonly headers?: Record<string, string> };
+
+export interface HttpResponse {
+	readonly status: number;
+	readonly headers: Dispatcher.ResponseData['headers'];
+	/** The caller must read it to the end, or destroy it. */
+	readonly body: Readable;
+}
+
+export interface Page {
+	readonly status: number;
+	readonly text: string;
+}
+
+export interface SizeLimit {
+	readonly bytesMax: number;
+	/** If true, a longer body is truncated. By default, it is an error. */
+	readonly truncates?: boolean;
+}
+
+/** undici's default of 4 s is shorter than the interval of most polls. */
+const KEEP_ALIVE_MILLISECONDS = 600_000;
+
+/** Sends requests to one URL, one at a time, over a keep-alive connection. It reconnects when necessary, but never repeats a request. */
+export class HttpClient {
+	readonly #url: URL;
+	readonly #timeoutMs: number;
+	readonly #dispatcher: Dispatcher;
+
+	constructor(url: URL, { timeoutMs, tls = {}, proxy = '', redirectsMax = 0 }: HttpOptions) {
+		if (!/^https?:$/.test(url.protocol)) {
+			throw new Error(`Protocol "${url.protocol}" not supported. Expected "http:"`);
+		}
+		const connect = (url.protocol === 'https:' ? withSystemCas(tls) : {}) as NonNullable<ProxyAgent.Options['requestTls']>;
+		const options = { allowH2: false, connections: 1, connectTimeout: timeoutMs, keepAliveTimeout: KEEP_ALIVE_MILLISECONDS };
+		// Like curl, send http requests to the proxy without a CONNECT tunnel. https requests are always tunneled.
+		const agent = proxy === '' ? new Agent({ ...options, connect }) : new ProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
+		this.#url = url;
+		this.#timeoutMs = timeoutMs;
+		this.#dispatcher = redirectsMax === 0 ? agent : agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
+	}
+
+	/** Resolves for any status code. */
+	async send({ method = 'GET', headers = {}, body = null, signal = null }: HttpRequest = {}): Promise<HttpResponse> {
+		const { origin, pathname, search, username, password } = this.#url;
+		const user = username === '' ? {} : { authorization: `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}` };
+		const request = { origin, path: pathname + search, method, headers: { ...user, ...headers }, body, signal };
+		try {
+			const response = await this.#dispatcher.request({ ...request, headersTimeout: this.#timeoutMs, bodyTimeout: this.#timeoutMs });
+			// Destroying an unfinished body emits an error, which would be uncaught without a listener.
+			return { status: response.statusCode, headers: response.headers, body: response.body.on('error', () => {}) };
+		} catch (error) {
+			const { code = '' } = error as NodeJS.ErrnoException;
+			if (/^UND_ERR_\w+_TIMEOUT$/.test(code)) {
+				throw new Error(`no response within ${this.#timeoutMs} ms`);
+			}
+			throw code === 'UND_ERR_SOCKET' ? new Error('socket hang up') : error;
+		}
+	}
+
+	close(): void {
+		this.#dispatcher.destroy().catch(() => {});
+	}
+}
+
+/** Sends one request on a new connection, which is closed together with the response's body. */
+export async function sendRequest(url: URL, request: HttpOptions & HttpRequest): Promise<HttpResponse> {
+	const client = new HttpClient(url, request);
+	try {
+		const response = await client.send(request);
+		response.body.once('close', () => client.close());
+		return response;
+	} catch (error) {
+		client.close();
+		throw error;
+	}
+}
+
+export async function readPage({ status, body }: HttpResponse, limit: SizeLimit): Promise<Page> {
+	return { status, text: (await readBounded(body, limit)).toString() };
+}
+
+/** Closes the stream as soon as it exceeds the limit. */
+export async function readBounded(stream: AsyncIterable<Uint8Array>, { bytesMax, truncates = false }: SizeLimit): Promise<Buffer> {
+	const chunks: Uint8Array[] = [];
+	let bytes = 0;
+	for await (const chunk of stream) {
+		chunks.push(chunk);
+		bytes += chunk.length;
+		if (bytes > bytesMax) {
+			if (truncates) {
+				return Buffer.concat(chunks, bytesMax);
+			}
+			throw new Error(`the response exceeds ${bytesMax} bytes`);
+		}
+	}
+	return Buffer.concat(chunks);
+}
