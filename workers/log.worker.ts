@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { LogActor } from '../src/actors/log/log-actor.ts';
 import { LOG_SWEEP_RECORDS_MAX, WAL_ASYNC_FSYNC_AT_BYTES, WAL_ASYNC_FSYNC_AT_ENTRIES } from '../src/base/limits.ts';
-import { ROLES } from '../src/protocol/routes.ts';
+import { ROLES } from '../src/config/settings/roles.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';

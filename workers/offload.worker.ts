@@ -1,7 +1,7 @@
 /** Entry point of the threads that hash passwords and write snapshots. Imports are dynamic, for the reason given in thread.worker.ts. */
-import type { OffloadJob, OffloadResult } from '../src/protocol/offload-jobs.ts';
+import type { MainRoutes } from '../src/protocol/routes.ts';
 
-export default async function run(job: OffloadJob): Promise<OffloadResult> {
+export default async function run(job: MainRoutes['offload']['request']): Promise<MainRoutes['offload']['reply']> {
 	if (job.kind === 'export_snapshot') {
 		const { exportStore } = await import('../src/storage/etcd/export-job.ts');
 		const digest = exportStore(job);

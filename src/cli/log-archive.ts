@@ -2,6 +2,7 @@
  * Supervises the thread that archives the Raft log to the backup target for point-in-time recovery (services/backups/pitr). If the thread fails, the
  * member keeps running and restarts it. That is safe because all of the thread's state is on disk or at the target.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { counter, gauge, type Metric } from '../base/metric.ts';
@@ -9,9 +10,11 @@ import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
 import type { BackupSettings } from '../config/settings/backups.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
+import type { MainRoutes } from '../protocol/routes.ts';
+import type { ArchiveStatus } from '../protocol/thread-messages.ts';
+import { Broadcast } from '../runtime/threads/broadcast.ts';
 import type { Self } from '../runtime/threads/control.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from '../runtime/threads/thread-pool.ts';
-import type { ArchiveStatus } from '../services/backups/pitr/log-archive.ts';
 import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 
 const RESTART_MILLISECONDS = 10_000;
@@ -29,6 +32,9 @@ export class LogArchiveThread {
 	#running: { readonly pool: ThreadPool; readonly port: MessagePort; readonly ended: Promise<void> } | null = null;
 	#restartTimer: NodeJS.Timeout | null = null;
 	#figures: ArchiveStatus | null = null;
+	readonly #statuses = new Broadcast('log_archive', (status) => {
+		this.#figures = status;
+	});
 	#isStopping = false;
 
 	constructor({ dataDir, logLevel, logging }: Config, backups: BackupSettings, self: Self, logger: Logger) {
@@ -59,9 +65,6 @@ export class LogArchiveThread {
 			oldMegabytes: null,
 		});
 		const { port1, port2 } = new MessageChannel();
-		port1.on('message', (figures: ArchiveStatus) => {
-			this.#figures = figures;
-		});
 		const task: ArchiveTask = { ...this.#task, port: port2 };
 		const ended = pool.run(task, { transferList: [port2] }).then(
 			() => {},
@@ -73,10 +76,11 @@ export class LogArchiveThread {
 	/** Must be called before the log and the store are closed. */
 	async stop(): Promise<void> {
 		this.#isStopping = true;
+		this.#statuses.close();
 		clearTimeout(this.#restartTimer ?? undefined);
 		if (this.#running !== null) {
 			const { pool, port, ended } = this.#running;
-			port.postMessage('end');
+			port.postMessage('end' satisfies MainRoutes['log_archive']['request']);
 			await Promise.race([ended, sleep(STOP_MILLISECONDS, null, { ref: false })]);
 			port.close();
 			// The thread's code stops at once, but the thread cannot exit during a DNS lookup of the target.

@@ -4,19 +4,14 @@
  * The value is own, single, main, auto, or groups of roles such as raft+log+peer,store,watch+api. The api and watch roles can have several workers.
  * If either role is alone in its group, each of its workers gets a thread. Any other group runs on a single thread.
  */
-export type PlacedRole = 'raft' | 'log' | 'store' | 'peer' | 'watch' | 'api';
+import { type Address, ROLES, type Role } from './settings/roles.ts';
 
-export interface PlacedActor {
-	readonly role: PlacedRole;
-	readonly workerId: number;
-}
-export type PlacementGroups = readonly (readonly PlacedActor[])[];
+export type PlacementGroups = readonly (readonly Address[])[];
 export type Placement = { readonly ok: true; readonly groups: PlacementGroups } | { readonly ok: false; readonly rule: string };
 
 /** Runs all actors on the process's main thread. With any other placement, the main thread runs no actors. */
 export const MAIN_PLACEMENT = 'main';
 
-const ROLES: readonly PlacedRole[] = ['raft', 'log', 'store', 'peer', 'watch', 'api'];
 const OWN = 'raft,log,store,peer,watch,api';
 const SINGLE = 'raft+log+store+peer+watch+api';
 /** With fewer cores, `auto` uses one thread. Separate threads would be slower, because a put passes between threads five times. */
@@ -47,7 +42,7 @@ export function makePlacement(options: { readonly placement: string; readonly wo
 	if (!parsed.ok) {
 		return parsed;
 	}
-	const groups = parsed.groups.flatMap((roles): PlacedActor[][] => {
+	const groups = parsed.groups.flatMap((roles): Address[][] => {
 		const actors = roles.flatMap((role) => actorsOf(role, options.workers));
 		return roles.length === 1 ? actors.map((actor) => [actor]) : [actors];
 	});
@@ -62,7 +57,7 @@ export function defaultApiWorkers(placement: string, machine: Machine): number {
 	return hasThreads ? Math.max(1, Math.floor(affordable)) : 1;
 }
 
-function actorsOf(role: PlacedRole, { api, watch }: WorkerCounts): PlacedActor[] {
+function actorsOf(role: Role, { api, watch }: WorkerCounts): Address[] {
 	const count = role === 'api' ? api : role === 'watch' ? watch : 1;
 	return Array.from({ length: count }, (_, workerId) => ({ role, workerId }));
 }
@@ -74,11 +69,11 @@ function resolve(placement: string, { cores, memoryBytes }: Machine): string {
 	return placement === 'own' ? OWN : placement === 'single' || placement === MAIN_PLACEMENT ? SINGLE : placement;
 }
 
-function parseGroups(text: string): { ok: true; groups: PlacedRole[][] } | { ok: false; rule: string } {
-	const seen = new Set<PlacedRole>();
-	const groups: PlacedRole[][] = [];
+function parseGroups(text: string): { ok: true; groups: Role[][] } | { ok: false; rule: string } {
+	const seen = new Set<Role>();
+	const groups: Role[][] = [];
 	for (const group of text.split(',')) {
-		const roles: PlacedRole[] = [];
+		const roles: Role[] = [];
 		for (const name of group.split('+')) {
 			const role = ROLES.find((known) => known === name.trim());
 			if (role === undefined) {

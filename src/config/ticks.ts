@@ -9,6 +9,13 @@ export function electionTicks({ electionTimeout, heartbeatInterval }: Pick<Confi
 	return Math.max(2, ticksOf(heartbeatInterval)(electionTimeout));
 }
 
+/** The request timeout is this plus two election timeouts. */
+const REQUEST_MILLISECONDS = 5_000;
+
+export function requestMillisecondsOf({ electionTimeout }: Pick<Config, 'electionTimeout'>): number {
+	return REQUEST_MILLISECONDS + 2 * electionTimeout;
+}
+
 export const TUNING_TICK_MILLISECONDS = 10;
 /** With a shorter election timeout, a single garbage collection pause on a busy machine would trigger an election. */
 export const TUNED_ELECTION_MILLISECONDS_MIN = 150;

@@ -5,15 +5,15 @@
  * A lookup cannot be canceled, and holds a thread of libuv's pool until the resolver gives up. libuv lends at most half of the pool to lookups, so
  * fsyncs continue. Callers share the pending lookup of a name, so the queue for that half stays short.
  */
+
 import dns from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
-import { BroadcastChannel } from 'node:worker_threads';
+import type { LookupMessage } from '../protocol/thread-messages.ts';
+import { Broadcast } from '../runtime/threads/broadcast.ts';
 import type { Lookups } from './tls/certificate-rules.ts';
 
 type Result = readonly string[] | Error;
-/** Null requests all known results. */
-type Shared = { readonly key: string; readonly result: readonly string[] } | { readonly name: string; readonly address: string } | null;
 
 /** After this time, the last result is used instead of a pending lookup. The lookup continues, and its result serves the next caller. */
 const FALLBACK_MILLISECONDS = 200;
@@ -30,10 +30,8 @@ const announced = new Map<string, { readonly address: string; readonly until: nu
 const pending = new Map<string, { readonly done: Promise<Result>; readonly overdue: Promise<void> }>();
 
 /** The threads share their results, because an API worker may first need a peer's address during an outage, when that peer becomes the leader. */
-const threads = new BroadcastChannel('quorate-lookups');
-threads.onmessage = (event) => onShared((event as { readonly data: Shared }).data);
-threads.unref();
-share(null);
+const threads = new Broadcast('lookups', onShared);
+threads.post({ kind: 'resend' });
 
 /** The `lookup` option for a socket with `autoSelectFamily`, which requests all addresses. */
 export const lookupPeer: LookupFunction = (name, { hints = 0 }, done) => {
@@ -50,8 +48,8 @@ export const lookupPeer: LookupFunction = (name, { hints = 0 }, done) => {
 /** Makes all threads try `address` first for a while, because DNS caches may still return the name's former address. Repeating it has no effect. */
 export function announceAddress(name: string, address: string): void {
 	if (isIP(address) !== 0 && announced.get(name)?.address !== address && (announced.has(name) || announced.size < RESULTS_MAX)) {
-		onShared({ name, address });
-		share({ name, address });
+		onShared({ kind: 'announced', name, address });
+		threads.post({ kind: 'announced', name, address });
 	}
 }
 
@@ -86,7 +84,7 @@ async function run(key: string, query: () => Promise<readonly string[]>): Promis
 		const last = known.get(key);
 		return remember(key, last === undefined || last instanceof Error ? result : last);
 	}
-	share({ key, result });
+	threads.post({ kind: 'resolved', key, result });
 	return remember(key, result);
 }
 
@@ -100,22 +98,18 @@ function remember(key: string, result: Result): Result {
 	return result;
 }
 
-function share(message: Shared): void {
-	threads.postMessage(message);
-}
-
-function onShared(message: Shared): void {
-	if (message !== null && 'name' in message) {
+function onShared(message: LookupMessage): void {
+	if (message.kind === 'announced') {
 		announced.set(message.name, { address: message.address, until: performance.now() + ANNOUNCED_MILLISECONDS });
 		return;
 	}
-	if (message !== null) {
+	if (message.kind === 'resolved') {
 		remember(message.key, message.result);
 		return;
 	}
 	for (const [key, result] of known) {
 		if (!(result instanceof Error)) {
-			share({ key, result });
+			threads.post({ kind: 'resolved', key, result });
 		}
 	}
 }

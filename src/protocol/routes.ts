@@ -1,7 +1,13 @@
+/** Lists every message between the actors and threads of a member. */
+import type { Role } from '../config/settings/roles.ts';
+import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
 import type { DiskChanged, QuorumFreeSpace, StorageStalled, StoreOverdue } from './disk-messages.ts';
+import type { BackupState, SlowLists } from './interfaces/dashboard-state.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage } from './lease-messages.ts';
 import type * as m from './messages.ts';
+import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
+import type * as t from './thread-messages.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
 export interface Routes {
@@ -77,7 +83,46 @@ export interface Routes {
 	readonly watch: { readonly api: m.WatchResponses; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };
 }
 
-export type Role = keyof Routes;
+/** The requests of the main thread to each kind of thread that it starts, and that thread's replies. */
+export interface MainRoutes {
+	readonly actors: { readonly request: NumberedRequest; readonly reply: ControlReply };
+	readonly offload: { readonly request: OffloadJob; readonly reply: OffloadResult };
+	readonly log_archive: { readonly request: 'end' };
+}
+
+/** The broadcast channels (runtime/threads/broadcast.ts). A message reaches every other listener on its channel. */
+export interface Broadcasts {
+	/** Between all threads. */
+	readonly logging: t.LoggingMessage;
+	/** Between the threads that connect to peers. */
+	readonly lookups: t.LookupMessage;
+	/** Between an API worker and the thread that it profiles. */
+	readonly profiles: t.ProfileMessage;
+	/** From the log archive thread to the main thread and API worker 0, after each upload attempt. */
+	readonly log_archive: t.ArchiveStatus;
+	readonly api_workers:
+		| { readonly kind: 'counted'; readonly name: SharedCounts; readonly change: t.CountChange }
+		| { readonly kind: 'advanced'; readonly name: SharedTimes; readonly change: t.TimeChange }
+		| { readonly kind: 'query'; readonly id: string; readonly name: WorkerQuery; readonly args: Parameters<WorkerQueries[WorkerQuery]> }
+		/** `results` is empty if the worker is still starting. */
+		| { readonly kind: 'reply'; readonly id: string; readonly results: readonly ReturnType<WorkerQueries[WorkerQuery]>[] };
+}
+
+/** The maps that the API workers replicate to enforce member-wide limits (runtime/shared-limits/replicas.ts). */
+export type SharedCounts = 'connections' | 'tenant watches';
+export type SharedTimes = 'nameFailures' | 'networkFailures' | 'passwords' | 'tokens' | 'tenant rates' | 'v2 redirects';
+
+/** The queries that an API worker can run on all API workers. */
+export interface WorkerQueries {
+	activity(): t.Activity;
+	backups(startsBackup: boolean): BackupState | null;
+	'slow calls'(): SlowLists;
+	'tenant requests'(): t.TenantRequests;
+	'v2 counts'(): Readonly<Record<'success' | 'fail' | 'watchers', number>>;
+}
+export type WorkerQuery = keyof WorkerQueries;
+
+export type { Role };
 export type Target<From extends Role> = keyof Routes[From] & Role;
 /** Everything that an actor of this role can receive. */
 export type Inbox<To extends Role> = {
@@ -99,5 +144,3 @@ export const TARGETS = {
 type Unlisted = { [From in Role]: Exclude<Target<From>, (typeof TARGETS)[From][number]> }[Role];
 type None<T extends never> = T;
 export type EveryTargetIsListed = None<Unlisted>;
-
-export const ROLES = ['raft', 'log', 'store', 'peer', 'watch', 'api'] as const satisfies readonly Role[];

@@ -1,7 +1,7 @@
 /** Converts a thrown value to a Failure, which holds a message, a stack trace and a reason. The reason determines the exit code. */
 import { AssertionError } from '../base/assert.ts';
 import { FatalError } from '../base/exit-codes.ts';
-import type { Failure } from './threads/control.ts';
+import type { Failure } from '../protocol/control-messages.ts';
 
 /** Matches the error that node-gyp-build or node-gyp-build-optional-packages throws if the native addon for lmdb or bcrypt is missing. */
 const NO_NATIVE_ADDON = /^No native build was found for .*\n.*load(?:ed|ing) from: (\S+)(?: and package: (\S+))?/;

@@ -31,7 +31,7 @@ export interface LocalEndpoint {
 	isUp(): boolean;
 }
 
-/** The same timeout as in workers/api.worker.ts. */
+/** The same timeout as in src/net/peers/wiring.ts. */
 const REQUEST_TIMEOUT_MILLISECONDS = 400;
 const DIAL_MILLISECONDS = 500;
 const LEASES_MILLISECONDS = 2_000;

@@ -1,9 +1,10 @@
 /** Attaches one actor to a simulated thread. It holds the actor's outbox and its incoming frames, in one FIFO port per sender. */
 import type { Outbox } from '../../src/actors/actor.ts';
 import { assert } from '../../src/base/assert.ts';
+import { type Address, addressKey } from '../../src/config/settings/roles.ts';
 import type { Executor } from '../../src/protocol/interfaces/executor.ts';
 import type { AnyMessage, Role } from '../../src/protocol/routes.ts';
-import { type Address, type AnyActor, addressKey } from '../../src/runtime/threads/host.ts';
+import type { AnyActor } from '../../src/runtime/threads/host.ts';
 import type { ProcessContext } from './process-context.ts';
 import type { SimThread } from './thread.ts';
 

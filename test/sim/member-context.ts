@@ -1,8 +1,8 @@
 /** The interface through which a simulated process reaches its member's disks, clock and network, and reports events to the world. */
 
+import type { Address } from '../../src/config/settings/roles.ts';
 import type { LogFields, LogLevel } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
-import type { Address } from '../../src/runtime/threads/host.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
 import type { MemoryEngine } from '../support/memory-engine.ts';
 import type { Identity } from './bootstrap.ts';

@@ -2,9 +2,9 @@
 import { assert } from '../../src/base/assert.ts';
 import type { Slot } from '../../src/base/brand.ts';
 import { FatalError, type FatalReason } from '../../src/base/exit-codes.ts';
+import type { Address } from '../../src/config/settings/roles.ts';
 import type { LogFields, LogLevel } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
-import type { Address } from '../../src/runtime/threads/host.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
 import type { MemoryEngine } from '../support/memory-engine.ts';
 import { type Identity, peerUrl } from './bootstrap.ts';

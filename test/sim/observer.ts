@@ -3,9 +3,9 @@
  * must not modify anything.
  */
 import type { Slot } from '../../src/base/brand.ts';
+import type { Address } from '../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import type { Envelope } from '../../src/raft/message.ts';
-import type { Address } from '../../src/runtime/threads/host.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
 import type { MemoryEngine } from '../support/memory-engine.ts';
 import type { LogDisk } from './log-disk.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Slot } from '../../src/base/brand.ts';
+import type { Address } from '../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
-import type { Address } from '../../src/runtime/threads/host.ts';
 import { fullTest, isFullForm } from '../support/full-form.ts';
 import { FOCUS } from './canaries/focus.ts';
 import { MembershipFacts } from './checkers/membership-facts.ts';

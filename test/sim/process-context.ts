@@ -1,6 +1,7 @@
 /** The interface through which threads and mailboxes reach their process. Implemented by process.ts. */
+
+import type { Address } from '../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
-import type { Address } from '../../src/runtime/threads/host.ts';
 import type { Dice } from './dice.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { Timeline } from './timeline.ts';

@@ -77,6 +77,13 @@ test('tidy: layers: there are no import cycles, including type-only ones', () =>
 	assert.deepEqual(cycles, []);
 });
 
+test('tidy: threads: only the typed channels post messages to other threads', () => {
+	const posting = FILES.filter(({ text }) => /\.postMessage\(|new BroadcastChannel\(/.test(text));
+	// The ring buffer carries the encoded messages of Routes.
+	const untyped = posting.filter(({ text }) => !/\b(MainRoutes|Broadcasts)\[/.test(text)).map(({ path }) => path);
+	assert.deepEqual(untyped, ['src/runtime/threads/frame-ring.ts']);
+});
+
 /** Returns each package name with the files that import it, ignoring type-only imports. */
 function packagesOf(files: readonly SourceFile[]): readonly (readonly [string, readonly string[]])[] {
 	const importers = new Map<string, string[]>();

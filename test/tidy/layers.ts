@@ -9,9 +9,12 @@ interface Layers {
 
 export const LAYERS = readJson<Layers>('test/tidy/layers.json');
 
-/** Returns the entry with the longest path that contains the file, so that a subfolder can have its own rules. */
+/** Returns the entry with the longest path that contains the file, so that a subfolder or a file can have its own rules. */
 export function layerOf(path: string): string {
+	if (path.endsWith('/wiring.ts')) {
+		return 'workers';
+	}
 	const inside = path.replace(/^src\//, '');
-	const entries = Object.keys(LAYERS.imports).filter((entry) => inside.startsWith(`${entry}/`));
+	const entries = Object.keys(LAYERS.imports).filter((entry) => inside === entry || inside.startsWith(`${entry}/`));
 	return entries.sort((left, right) => right.length - left.length)[0] ?? '';
 }

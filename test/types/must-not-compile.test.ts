@@ -20,13 +20,15 @@ import { unreachable } from '${ROOT}src/base/assert.ts';
 import type { Config } from '${ROOT}src/config/config.ts';
 import type { Kind, Role, Routes } from '${ROOT}src/protocol/routes.ts';
 import { WIRE } from '${ROOT}src/protocol/wire.ts';
+declare const workers: import('${ROOT}src/runtime/shared-limits/worker-group.ts').WorkerGroup;
+declare const lookups: import('${ROOT}src/runtime/threads/broadcast.ts').Broadcast<'lookups'>;
 declare const api: Outbox<'api'>;
 declare const log: Outbox<'log'>;
 declare const requestId: RequestId;
 declare const slot: Slot;
 declare const config: Config;
 export type Used = [Actor<'raft'>, Index, Revision, Term, Kind, Role, Routes];
-export const used = [toIndex, toTerm, unreachable, WIRE, api, log, requestId, slot, config];
+export const used = [toIndex, toTerm, unreachable, WIRE, api, log, requestId, slot, config, workers, lookups];
 `;
 
 interface Snippet {
@@ -67,6 +69,9 @@ const SNIPPETS: readonly Snippet[] = [
 		code: `api.post('raft', { kind: 'read_index', witness: null, requestId: undefined });`,
 		error: /TS2322.*'undefined'/,
 	},
+	{ title: 'a broadcast on the wrong channel', code: `lookups.post({ kind: 'reopen' });`, error: /TS2322.*"reopen"/ },
+	{ title: 'a replicated map that is not in the table', code: `workers.counts('locks');`, error: /"locks".*'SharedCounts'/ },
+	{ title: 'the wrong result for a query between API workers', code: `workers.query('slow calls', () => 1);`, error: /'number'.*SlowLists/ },
 	{ title: 'a raw number as a term', code: `export const term: Term = 3;`, error: /'number' is not assignable to type 'Term'/ },
 	{ title: 'an index as a term', code: `export const term: Term = toIndex(3);`, error: /'Index' is not assignable to type 'Term'/ },
 	{

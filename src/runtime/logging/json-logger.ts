@@ -3,21 +3,21 @@
  * the --log-outputs (runtime/logging/outputs.ts). Level changes, and requests to reopen rotated files (runtime/logging/rotation.ts), are broadcast to
  * the loggers of all threads.
  */
-import { BroadcastChannel } from 'node:worker_threads';
+
 import pino from 'pino';
 import { counter, type Metric } from '../../base/metric.ts';
 import { type LogSettings, TO_STANDARD_ERROR } from '../../config/settings/log.ts';
 import type { LogFields, Logger, LogLevel } from '../../protocol/interfaces/logger.ts';
+import type { LoggingMessage } from '../../protocol/thread-messages.ts';
+import { Broadcast } from '../threads/broadcast.ts';
 import { STANDARD_ERROR, unblocked } from './non-blocking.ts';
 import { LogOutputs } from './outputs.ts';
 
-const LEVELS: ReadonlySet<string> = new Set<LogLevel>(['debug', 'info', 'warn', 'error', 'fatal']);
-const REOPEN = 'reopen';
 /** The loggers of this thread. */
 const opened: pino.Logger[] = [];
 /** Shared by all actors of the thread. */
 let outputs: { readonly settings: string; readonly destinations: LogOutputs } | null = null;
-let channel: BroadcastChannel | null = null;
+const threads = new Broadcast('logging', apply);
 
 export function openJsonLogger(level: LogLevel, caller: string, settings: LogSettings = TO_STANDARD_ERROR): Logger {
 	const lines = pino(
@@ -31,7 +31,6 @@ export function openJsonLogger(level: LogLevel, caller: string, settings: LogSet
 		outputsOf(settings),
 	);
 	opened.push(lines);
-	listen();
 	return {
 		log: (at: LogLevel, message: string, fields?: LogFields) => lines[at](fields ?? {}, message),
 		isEnabled: (at: LogLevel) => lines.isLevelEnabled(at),
@@ -40,14 +39,12 @@ export function openJsonLogger(level: LogLevel, caller: string, settings: LogSet
 
 /** Sets the level of all loggers in the process. */
 export function setLogLevel(level: LogLevel): void {
-	apply(level);
-	listen().postMessage(level);
+	applyEverywhere({ kind: 'set_level', level });
 }
 
 /** Reopens the log files on all threads. A busy thread keeps writing to the rotated file until it returns to its event loop. */
 export function reopenLogFiles(): void {
-	outputs?.destinations.reopen();
-	listen().postMessage(REOPEN);
+	applyEverywhere({ kind: 'reopen' });
 }
 
 export function openOutputs(settings: LogSettings): LogOutputs {
@@ -78,24 +75,17 @@ function outputsOf(settings: LogSettings): LogOutputs {
 /** On exit, waits briefly for buffered lines to be written. */
 process.once('exit', () => outputs?.destinations.flushSync());
 
-/** Listens for changes from other threads. The channel does not keep the thread alive. */
-function listen(): BroadcastChannel {
-	if (channel === null) {
-		channel = new BroadcastChannel('quorate-log-level');
-		channel.onmessage = ({ data }: { readonly data?: unknown }) => {
-			if (data === REOPEN) {
-				outputs?.destinations.reopen();
-			} else if (typeof data === 'string' && LEVELS.has(data)) {
-				apply(data as LogLevel);
-			}
-		};
-		channel.unref();
-	}
-	return channel;
+function applyEverywhere(message: LoggingMessage): void {
+	apply(message);
+	threads.post(message);
 }
 
-function apply(level: LogLevel): void {
+function apply(message: LoggingMessage): void {
+	if (message.kind === 'reopen') {
+		outputs?.destinations.reopen();
+		return;
+	}
 	for (const lines of opened) {
-		lines.level = level;
+		lines.level = message.level;
 	}
 }

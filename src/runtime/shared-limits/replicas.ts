@@ -2,6 +2,7 @@
  * Maps that are replicated across the API workers to enforce member-wide limits. A worker broadcasts its changes immediately, and applies the other
  * workers' changes before each read. Limits are exact for sequential requests, but concurrent requests on different workers can exceed them.
  */
+import type { CountChange, TimeChange } from '../../protocol/thread-messages.ts';
 
 export interface ReplicaLink<Change> {
 	send(change: Change): void;
@@ -10,8 +11,6 @@ export interface ReplicaLink<Change> {
 }
 
 const ALONE: ReplicaLink<unknown> = { send: () => {}, receive: () => {} };
-
-export type CountChange = readonly [worker: number, key: string, count: number];
 
 /** Counts of open resources, summed over the workers. A key uses memory only while its count is above zero. */
 export class Counts {
@@ -49,8 +48,6 @@ export class Counts {
 		}
 	}
 }
-
-export type TimeChange = readonly [key: string, atLeast: number, amount: number];
 
 /** Timestamps that only advance, for deadlines and rate limiters. When the map is full, the least recently updated key is evicted (LRU). */
 export class Times {

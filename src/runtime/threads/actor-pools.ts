@@ -4,10 +4,10 @@
  */
 
 import { must } from '../../base/assert.ts';
+import type { Address } from '../../config/settings/roles.ts';
 import { cores, memoryBytes } from '../process-limits.ts';
 import { sharedCounter } from '../shared-limits/shared-bytes.ts';
 import { heapShares, youngShare } from './heap-shares.ts';
-import type { Address } from './host.ts';
 import { type LoadingPool, openQueued } from './queued-pools.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 

@@ -8,15 +8,17 @@ import { EXIT_CODES } from '../../base/exit-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import { isShown, type MetricsScope } from '../../base/shown-metrics.ts';
 import type { Config } from '../../config/config.ts';
+import { type Address, addressKey } from '../../config/settings/roles.ts';
+import type { ControlReply, ControlRequest, Facts, Failure, NumberedRequest } from '../../protocol/control-messages.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
-import type { Role } from '../../protocol/routes.ts';
+import type { MainRoutes, Role } from '../../protocol/routes.ts';
 import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { toFailure } from '../failure.ts';
 import { killProcess } from '../kill-process.ts';
 import type { Channel } from './channel.ts';
-import type { ControlReply, ControlRequest, Facts, Failure, NumberedRequest, Self, ThreadTask } from './control.ts';
-import { type Address, type AnyActor, addressKey, Host } from './host.ts';
+import type { Self, ThreadTask } from './control.ts';
+import { type AnyActor, Host } from './host.ts';
 
 /** The argument of an actor's entry point. */
 export interface ActorContext<R extends Role> {
@@ -242,7 +244,7 @@ class ActorThread {
 		return ports;
 	}
 
-	#reply(reply: ControlReply): void {
+	#reply(reply: MainRoutes['actors']['reply']): void {
 		this.#task.control.postMessage(reply);
 	}
 

@@ -5,8 +5,8 @@
 
 import { MEBIBYTE } from '../../base/bytes.ts';
 import { RESERVED_BYTES } from '../../config/memory-budget.ts';
+import type { Address } from '../../config/settings/roles.ts';
 import type { Role } from '../../protocol/routes.ts';
-import type { Address } from './host.ts';
 
 /** The actors' fraction of the process's memory. The rest is for the main thread, offloaded jobs, buffers and the store's pages. */
 const ACTORS_SHARE = 0.75;

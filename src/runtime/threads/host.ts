@@ -2,9 +2,11 @@
  * The actor loop of one thread. Each iteration delivers the queued messages, calls each actor's `endIteration`, and then runs any ticks that are due.
  * Actors do their batched work, such as group commit, in `endIteration`. The host delivers messages without interpreting them.
  */
+
 import type { Actor, Outbox } from '../../actors/actor.ts';
 import { assert } from '../../base/assert.ts';
 import type { Metric } from '../../base/metric.ts';
+import { type Address, addressKey } from '../../config/settings/roles.ts';
 import { decodeFrame } from '../../protocol/frame.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { AnyMessage, Role } from '../../protocol/routes.ts';
@@ -13,16 +15,6 @@ import { InboundRings } from './inbound-rings.ts';
 import { ActorMeter, LoadMeter } from './load-meter.ts';
 import { type Outbound, OutboundRings, openOutbound } from './outbound-rings.ts';
 import { TickTimer } from './tick-timer.ts';
-
-/** Identifies an actor within the process. `workerId` is 0 for roles with a single actor. */
-export interface Address {
-	readonly role: Role;
-	readonly workerId: number;
-}
-
-export function addressKey(address: Address): string {
-	return `${address.role}/${address.workerId}`;
-}
 
 /** An actor of any role. Message types are checked at compile time where each message is posted, not here. */
 export type AnyActor = Actor<Role>;

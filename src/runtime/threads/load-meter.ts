@@ -6,26 +6,12 @@
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Labels, type Metric } from '../../base/metric.ts';
-
-/** The same as Address in host.ts. */
-interface Address {
-	readonly role: string;
-	readonly workerId: number;
-}
+import type { Address } from '../../config/settings/roles.ts';
+import type { Load } from '../../protocol/control-messages.ts';
 
 export class ActorMeter {
 	messages = 0;
 	milliseconds = 0;
-}
-
-/** The load since the last call to `takeLoad`. The field names appear in log lines. In them, "turn" means an iteration. */
-export interface Load {
-	/** The fraction of time spent in iterations, from 0 to 1. */
-	readonly saturation: number;
-	readonly turns: number;
-	readonly messages: number;
-	readonly messagesPerTurnMax: number;
-	readonly turnMillisecondsMax: number;
 }
 
 const NO_LOAD = { busy: 0, turns: 0, messages: 0, messagesPerTurnMax: 0, turnMillisecondsMax: 0 };

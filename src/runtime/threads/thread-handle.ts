@@ -2,14 +2,16 @@
  * The main thread's handle on one actor thread. The thread runs as one long task in a single-thread Piscina pool, and receives requests on a control
  * port. A failure or unexpected exit is reported once. The thread is never restarted, because its actors' in-memory state is lost.
  */
+
 import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
 import { must } from '../../base/assert.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
+import type { ControlReply, ControlRequest, Done, Failure } from '../../protocol/control-messages.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
+import type { MainRoutes } from '../../protocol/routes.ts';
 import { toFailure } from '../failure.ts';
 import { StaleFallbackQuery } from '../stale-fallback-query.ts';
-import type { ControlReply, ControlRequest, Facts, Failure, NumberedRequest, ThreadTask } from './control.ts';
-import type { Load } from './load-meter.ts';
+import type { ThreadTask } from './control.ts';
 import type { ThreadPool } from './thread-pool.ts';
 
 export interface ThreadEvents {
@@ -21,12 +23,6 @@ export interface ThreadEvents {
 	/** Never rejects. Errors are part of the result. */
 	readonly offload: (job: OffloadJob) => Promise<OffloadResult>;
 	readonly scrape: (scope: MetricsScope) => Promise<string>;
-}
-
-export interface Done {
-	readonly facts: Partial<Facts> | null;
-	readonly load: Load | null;
-	readonly metrics: string | null;
 }
 
 export interface ThreadStart {
@@ -66,7 +62,7 @@ export class ThreadHandle {
 		const id = this.#nextId++;
 		return new Promise((resolve) => {
 			this.#waiting.set(id, resolve);
-			this.#control.postMessage({ id, request } satisfies NumberedRequest);
+			this.#control.postMessage({ id, request } satisfies MainRoutes['actors']['request']);
 		});
 	}
 
@@ -81,7 +77,7 @@ export class ThreadHandle {
 	/** Ends the task and closes the pool. */
 	async end(): Promise<void> {
 		this.#ending = true;
-		this.#control.postMessage({ id: 0, request: { kind: 'end' } } satisfies NumberedRequest);
+		this.#control.postMessage({ id: 0, request: { kind: 'end' } } satisfies MainRoutes['actors']['request']);
 		await this.#ended;
 		this.#control.close();
 		await this.#pool.close();
@@ -96,7 +92,7 @@ export class ThreadHandle {
 	#onReply(reply: ControlReply, events: ThreadEvents): void {
 		switch (reply.kind) {
 			case 'done':
-				this.#waiting.get(reply.id)?.({ facts: reply.facts, load: reply.load, metrics: reply.metrics });
+				this.#waiting.get(reply.id)?.(reply);
 				this.#waiting.delete(reply.id);
 				return;
 			case 'failed':
@@ -116,7 +112,7 @@ export class ThreadHandle {
 
 	#respond(requestId: number, result: OffloadResult | string): void {
 		if (!this.#ending) {
-			this.#control.postMessage({ id: 0, request: { kind: 'result', requestId, result } } satisfies NumberedRequest);
+			this.#control.postMessage({ id: 0, request: { kind: 'result', requestId, result } } satisfies MainRoutes['actors']['request']);
 		}
 	}
 

@@ -1,64 +1,43 @@
 /**
- * Profiles threads for --enable-pprof. Each thread listens on a process-wide BroadcastChannel (serveProfiles), and an API worker sends requests
+ * Profiles threads for --enable-pprof. Each thread listens on a broadcast channel (serveProfiles), and an API worker sends requests
  * (requestProfile). The formats are .cpuprofile and .heapsnapshot, which Chrome DevTools and VS Code read. The HTTP route is in
  * server/http/pprof-route.ts.
  */
+
 import { randomUUID } from 'node:crypto';
 import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { writeHeapSnapshot } from 'node:v8';
-import { BroadcastChannel } from 'node:worker_threads';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import type { Profile, ProfileRequest } from '../../protocol/thread-messages.ts';
+import { Broadcast } from './broadcast.ts';
 
-export interface ProfileRequest {
-	/** The name of an actor on the thread, such as `raft/0`, or `main`. */
-	readonly thread: string;
-	readonly kind: 'cpu' | 'heap';
-	/** Duration of a CPU profile. */
-	readonly seconds: number;
-}
-
-/** `text` is a CPU profile. `file` is the path of a heap snapshot, which the caller must delete. */
-export type Profile = { readonly text: string } | { readonly file: string } | { readonly problem: string };
-
-type Message =
-	| { readonly id: string; readonly request: ProfileRequest }
-	| { readonly id: string; readonly accepted: true }
-	| { readonly id: string; readonly profile: Profile };
-
-const CHANNEL = 'quorate-profiles';
 const ACCEPT_MILLISECONDS = 2_000;
 
 /** Serves requests for the actors in `names`, one profile at a time. The listener does not keep the thread alive. */
 export function serveProfiles(names: readonly string[]): void {
-	const channel = new BroadcastChannel(CHANNEL);
 	let isBusy = false;
-	channel.onmessage = ({ data }: { readonly data?: unknown }) => {
-		const message = data as Message;
-		if (!('request' in message) || !names.includes(message.request.thread)) {
+	const channel = new Broadcast('profiles', async (message) => {
+		if (message.kind !== 'profile' || !names.includes(message.request.thread)) {
 			return;
 		}
 		const { id, request } = message;
-		const respond = (profile: Profile): void => {
-			isBusy = false;
-			channel.postMessage({ id, profile } satisfies Message);
-		};
-		channel.postMessage({ id, accepted: true } satisfies Message);
 		if (isBusy) {
-			channel.postMessage({ id, profile: { problem: 'this thread is already being profiled' } } satisfies Message);
+			channel.post({ kind: 'profiled', id, profile: { problem: 'this thread is already being profiled' } });
 			return;
 		}
+		channel.post({ kind: 'accepted', id });
 		isBusy = true;
-		makeProfile(request).then(respond, (error: unknown) => respond({ problem: String(error) }));
-	};
-	channel.unref();
+		const profile = await makeProfile(request).catch((error: unknown) => ({ problem: String(error) }));
+		isBusy = false;
+		channel.post({ kind: 'profiled', id, profile });
+	});
 }
 
 /** Resolves to null if no thread has an actor of that name. */
 export function requestProfile(request: ProfileRequest): Promise<Profile | null> {
-	const channel = new BroadcastChannel(CHANNEL);
 	const id = randomUUID();
 	return new Promise((resolve) => {
 		const end = (profile: Profile | null): void => {
@@ -67,16 +46,14 @@ export function requestProfile(request: ProfileRequest): Promise<Profile | null>
 			resolve(profile);
 		};
 		const acceptTimer = setTimeout(() => end(null), ACCEPT_MILLISECONDS);
-		channel.onmessage = ({ data }: { readonly data?: unknown }) => {
-			const message = data as Message;
-			if (message.id === id && 'accepted' in message) {
+		const channel = new Broadcast('profiles', (message) => {
+			if (message.id === id && message.kind === 'accepted') {
 				clearTimeout(acceptTimer);
-			} else if (message.id === id && 'profile' in message) {
+			} else if (message.id === id && message.kind === 'profiled') {
 				end(message.profile);
 			}
-		};
-		channel.unref();
-		channel.postMessage({ id, request } satisfies Message);
+		});
+		channel.post({ kind: 'profile', id, request });
 	});
 }
 

@@ -10,13 +10,14 @@ import type { ApiWorker, MemberProgress } from '../../protocol/interfaces/api-wo
 import type { ElectionState, LinkState, MemberState, PlacementState, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
 import type { LatencyStats, PeerStats, RaftStatus } from '../../protocol/messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
+import type { Activity } from '../../protocol/thread-messages.ts';
 import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import { readMigration } from '../../state/migration/record.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
 import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
-import { type Activity, mergeActivity } from './activity.ts';
+import { mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
 import { CpuWait, SHORTAGE_MILLISECONDS } from './cpu-wait.ts';
 import { migrationStateOf } from './migration-state.ts';

@@ -2,8 +2,10 @@
  * Finds the hottest key prefixes by sampling KV calls. Sampling runs only while `counts` is being polled. During that time, the sampler replaces each
  * method's call observer and forwards every call to the observer that it replaced.
  */
+
 import type { CallMeter, CallObserver, EndedCall } from '../../base/call-meter.ts';
 import type { PrefixState } from '../../protocol/interfaces/dashboard-state.ts';
+import type { PrefixCounts } from '../../protocol/thread-messages.ts';
 import type { MeteredMethod } from '../grpc/call-metrics.ts';
 import { decoded } from '../grpc/service-context.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
@@ -26,8 +28,6 @@ interface Counts {
 	reads: number;
 	writes: number;
 }
-
-export type PrefixCounts = ReadonlyMap<string, Counts>;
 
 export class BusyPrefixes implements CallObserver {
 	readonly #paths = new Map<CallMeter, RpcPath>();

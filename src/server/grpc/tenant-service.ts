@@ -4,9 +4,10 @@ import { CODES, GRPC } from '../../base/error-codes.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
+import type { TenantRequests } from '../../protocol/thread-messages.ts';
 import { encodeTenant, encodeTenantName, type Tenant, validateTenant } from '../../state/tenants/tenant.ts';
 import type { Served } from '../auth/gate.ts';
-import type { TenantRequests, TenantState } from '../tenants/tenant-gate.ts';
+import type { TenantState } from '../tenants/tenant-gate.ts';
 import { decodeFor, failWithCode, type LimitedContext, responderFor } from './service-context.ts';
 
 const { TenantSetRequest, TenantRemoveRequest, TenantListResponse } = quoratepb;

@@ -2,21 +2,15 @@
  * /debug/pprof/ (--enable-pprof): CPU and heap profiles of the member's threads, in V8's formats rather than Go's. Like all of /debug/, it requires
  * root while auth is enabled (server/auth/rules.ts). The profiler is in runtime/threads/thread-profiler.ts.
  */
+
 import { createReadStream, rmSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream';
+import type { Profile, ProfileRequest } from '../../protocol/thread-messages.ts';
 import { allowOnly, type HttpRoute, parametersOf, pathOf, sendText } from './router.ts';
 
-export type ProfileResult = { readonly text: string } | { readonly file: string } | { readonly problem: string };
-
-export interface ProfileRequest {
-	readonly thread: string;
-	readonly kind: 'cpu' | 'heap';
-	readonly seconds: number;
-}
-
 /** Resolves to null if the thread does not exist. */
-export type TakeProfile = (request: ProfileRequest) => Promise<ProfileResult | null>;
+export type TakeProfile = (request: ProfileRequest) => Promise<Profile | null>;
 
 const PATH = '/debug/pprof/';
 const SECONDS_DEFAULT = 30;

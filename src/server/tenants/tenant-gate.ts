@@ -8,6 +8,7 @@ import type { ReadView } from '../../base/engine.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
+import type { TenantRequests } from '../../protocol/thread-messages.ts';
 import type { Counts, Times } from '../../runtime/shared-limits/replicas.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
@@ -52,9 +53,6 @@ export interface TenantState {
 	/** Across all workers. */
 	readonly watches: number;
 }
-
-/** The requests that one worker admitted and rejected, by tenant name. */
-export type TenantRequests = ReadonlyMap<string, Readonly<Record<'requests' | 'refused', number>>>;
 
 /** The keys and bytes that a request's puts add to one tenant's usage. */
 interface Growth {

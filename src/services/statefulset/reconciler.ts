@@ -4,13 +4,12 @@
  */
 import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import type { Config } from '../../config/config.ts';
 import { announceAddress } from '../../net/lookups.ts';
 import { recoveryAdvice } from './advice.ts';
 import { Departure, type DeparturePorts } from './departure.ts';
-import { KubernetesApi, KubernetesError, type StoredRecord } from './kubernetes-api.ts';
+import { KubernetesError, type StoredRecord } from './kubernetes-api.ts';
 import { isQuorumLost, type LeaderView, type MemberChange, memberChanges, replicasNeeded, updatedRecord } from './leader-plan.ts';
-import { Pods } from './pods.ts';
+import type { Pods } from './pods.ts';
 import { addressesIn, CLUSTER_ID, entryOf, valueIn, withAddress } from './record.ts';
 import type { MemberIds } from './startup-plan.ts';
 import { StatusLog } from './status-log.ts';
@@ -27,15 +26,6 @@ export interface ReconcilerPorts extends DeparturePorts {
 
 /** `address` is the pod's IP address, or empty if it is unknown. */
 type Self = MemberIds & { readonly address: string };
-
-export function openPodReconciler(config: Config, self: MemberIds, ports: Omit<ReconcilerPorts, 'kubernetes'>): Reconciler {
-	const pods = new Pods(config);
-	return new Reconciler(
-		pods,
-		{ ...self, address: process.env['POD_IP'] ?? '' },
-		{ ...ports, kubernetes: new KubernetesApi(pods, config.serviceAccountDir, process.env) },
-	);
-}
 
 export class Reconciler {
 	readonly #pods: Pods;

@@ -3,10 +3,10 @@
  * campaign based on an outdated membership, such as the one from before a snapshot, contacts the wrong members or too few.
  */
 import type { Slot } from '../../../src/base/brand.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { Envelope } from '../../../src/raft/message.ts';
 import type { Membership } from '../../../src/raft/state.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import { isQuorum, membershipIn } from './membership-facts.ts';

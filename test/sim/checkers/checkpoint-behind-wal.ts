@@ -2,8 +2,9 @@
  * Checks the two rules for a store that applies entries ahead of the member's own WAL. A checkpoint never contains an entry that a crash could remove
  * from the WAL. And the WAL holds no stale entry at an applied index, because the backup archiver would take it for a committed one.
  */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import { durableTermAt, isDurable } from './promised-log.ts';

@@ -4,10 +4,10 @@
  * leader, or commit on its promise. Only a leader commits a membership change.
  */
 import type { Slot } from '../../../src/base/brand.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { Envelope } from '../../../src/raft/message.ts';
 import { ENTRY_KIND } from '../../../src/raft/state.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import { isQuorum, type MembershipFacts } from './membership-facts.ts';

@@ -2,8 +2,9 @@
  * Checks that no log ever drops or replaces a committed entry (thesis 3.6.3). A member's log may lag behind the committed log, but never contradict
  * it.
  */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import { durableTermAt } from './promised-log.ts';

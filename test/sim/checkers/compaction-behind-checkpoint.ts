@@ -1,6 +1,7 @@
 /** Checks that the log is compacted only up to a durable checkpoint of the store. Otherwise the store could not be recovered after a crash. */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 

@@ -1,6 +1,7 @@
 /** Checks that a committed entry is in the log of every later leader ("Leader Completeness", figure 3 of the Raft paper). */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import type { ShadowLogs } from './shadow-logs.ts';

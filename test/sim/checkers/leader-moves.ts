@@ -3,11 +3,11 @@
  * manual transfer. A follower campaigns before its election timeout only if it could not redial the leader, or if another member campaigned first.
  */
 import type { Slot } from '../../../src/base/brand.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import { decodeEnvelope } from '../../../src/protocol/peer-codec.ts';
 import { decodeReport } from '../../../src/protocol/placement-codec.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { PlacementReport, StartedTransfer } from '../../../src/raft/placement/report.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { priorityOf } from '../draw-plan.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import type { Plan } from '../plan.ts';

@@ -3,8 +3,9 @@
  * for the TTL in the response, as measured by the fastest possible clock. No member may renew or report a lease that ended before the request was
  * sent, or deny one that still exists.
  */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import type { LeaseRecord, ObservedLease } from '../lease-record.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { SECOND } from '../timeline.ts';

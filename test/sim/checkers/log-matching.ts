@@ -3,8 +3,8 @@
  * including that entry. By induction, it is enough to check that each (index, term) has only one payload and one preceding term.
  */
 import { crc32 } from 'node:zlib';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import type { ShadowLogs } from './shadow-logs.ts';

@@ -3,9 +3,9 @@
  * itself; membership-rules.ts checks that the stores agree. Quorums are computed here independently of the product's code.
  */
 import type { Slot } from '../../../src/base/brand.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { Membership } from '../../../src/raft/state.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import type { MemberRecord } from '../../../src/state/members/record.ts';
 import { list, removedIds } from '../../../src/state/members/table.ts';
 import { readStoreState } from '../../../src/state/mvcc/store-state.ts';

@@ -6,9 +6,10 @@
  * - Learners neither vote nor lead.
  * - Slots and IDs are never reused.
  */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import { ENTRY_KIND, type Membership } from '../../../src/raft/state.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import { type MembershipFacts, membershipIn } from './membership-facts.ts';

@@ -3,8 +3,8 @@
  * one process.
  */
 
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { readStoreState } from '../../../src/state/mvcc/store-state.ts';
 import type { MemoryEngine } from '../../support/memory-engine.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';

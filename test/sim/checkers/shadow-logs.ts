@@ -3,8 +3,8 @@
  * from Raft's appends. Other checkers use it; it checks nothing itself.
  */
 import type { Slot } from '../../../src/base/brand.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import type { LogContents } from '../../../src/storage/wal/log-store.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { durableTerms } from './promised-log.ts';

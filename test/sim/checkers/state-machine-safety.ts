@@ -2,9 +2,10 @@
  * Checks that no two members apply different commands at the same index ("State Machine Safety", figure 3 of the Raft paper). It also checks that
  * each process applies entries once and in order, and that a proposal is applied at only one index.
  */
+
+import type { Address } from '../../../src/config/settings/roles.ts';
 import { decodeCommand } from '../../../src/protocol/command.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 

@@ -4,8 +4,8 @@
  * been sent.
  */
 
+import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { tunedElection } from '../../../src/state/members/tuning-record.ts';
 import type { MemoryEngine } from '../../support/memory-engine.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';

@@ -5,11 +5,11 @@
  */
 import type { Slot } from '../../../src/base/brand.ts';
 import { readUint32 } from '../../../src/base/uint48.ts';
+import type { Address } from '../../../src/config/settings/roles.ts';
 import { COMMAND_KIND, decodeCommand } from '../../../src/protocol/command.ts';
 import { decodeEnvelope } from '../../../src/protocol/peer-codec.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import type { Envelope } from '../../../src/raft/message.ts';
-import type { Address } from '../../../src/runtime/threads/host.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 import type { MembershipFacts } from './membership-facts.ts';

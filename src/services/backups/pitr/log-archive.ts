@@ -4,9 +4,11 @@
  * that follow it without a gap. If an entry leaves the WAL before it is uploaded, the archiver logs an error and starts a new chain. A step of the
  * wall clock also starts a new chain, so the timestamps within a chain come from one clock and do not run backwards.
  */
+
 import { rm } from 'node:fs/promises';
 import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
+import type { ArchiveStatus } from '../../../protocol/thread-messages.ts';
 import { readMembers } from '../../../state/members/storage.ts';
 import type { LogBatch } from '../../../storage/wal/log-store.ts';
 import { chainName, FOLDER, type Milliseconds, parseName, startOfChain } from '../archive-names.ts';
@@ -45,15 +47,6 @@ export interface LogArchivePorts extends Clocks {
 	readonly restores: () => Promise<readonly Restore[]>;
 	/** Returns 32 random bits. */
 	readonly random: () => number;
-}
-
-export interface ArchiveStatus {
-	readonly isArchiver: boolean;
-	/** As far as this member knows, all writes before this time are archived. 0 if unknown. */
-	readonly covered: Milliseconds;
-	/** Why the last access to the target failed, or empty if it succeeded. */
-	readonly fault: string;
-	readonly gaps: number;
 }
 
 /** An archiver that misses this many heartbeats is considered dead. */

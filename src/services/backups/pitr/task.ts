@@ -11,6 +11,6 @@ export interface ArchiveTask extends LogArchiveOptions {
 	readonly beatMilliseconds: number;
 	readonly logLevel: LogLevel;
 	readonly logging: LogSettings;
-	/** The thread posts its ArchiveStatus here, and stops when it receives any message. */
+	/** The thread stops when it receives a message here. */
 	readonly port: MessagePort;
 }

@@ -2,24 +2,16 @@
  * Health of the PITR log archive, for `backup status`. The archive thread broadcasts its status after each upload attempt. The thread that serves
  * `backup status` keeps the latest broadcast. The two threads share nothing else, so they can start in any order.
  */
-import { BroadcastChannel } from 'node:worker_threads';
+
 import type { BackupLogState } from '../../../protocol/interfaces/dashboard-state.ts';
+import type { ArchiveStatus } from '../../../protocol/thread-messages.ts';
 import { isInFuture } from '../clock.ts';
 
-export interface LogStatus {
-	/** All writes before this time (Unix milliseconds) are archived. 0 if unknown. */
-	readonly covered: number;
-	/** Why the last attempt failed, or empty if it succeeded. */
-	readonly fault: string;
-}
+export type LogStatus = Pick<ArchiveStatus, 'covered' | 'fault'>;
 
 /** If the archiving member stops, another member takes over within this many --backup-log-interval periods. */
 const STALL_INTERVALS = 3;
 const STALL_GRACE_MILLISECONDS = 10_000;
-
-export function openLogStatusChannel(dataDirectory: string): BroadcastChannel {
-	return new BroadcastChannel(`quorate/backup-log/${dataDirectory}`).unref();
-}
 
 /** `figures` maps member IDs to their statuses. `intervalMs` is --backup-log-interval. */
 export function assessLogArchive(

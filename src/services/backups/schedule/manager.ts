@@ -3,19 +3,20 @@
  * Members send each other requests as numbers from ORDERS. An older member ignores numbers that it does not know, and the leader tries another
  * member.
  */
+
 import { join } from 'node:path';
-import type { BroadcastChannel } from 'node:worker_threads';
 import { counter, gauge, type Metric } from '../../../base/metric.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
+import { Broadcast } from '../../../runtime/threads/broadcast.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
 import { readRestoreMarker } from '../restores/marker.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
 import { BackupSchedule, type Order, type ScheduledMember, type ScheduleState } from './leader.ts';
-import { assessLogArchive, type LogStatus, openLogStatusChannel } from './log-health.ts';
+import { assessLogArchive } from './log-health.ts';
 import { BackupMaker, type MakerReport } from './maker.ts';
 
 /** The first three return a MakerReport. `overview` and `want` (back up now) return the leader's BackupState. Never reuse a number. */
@@ -54,7 +55,7 @@ export class BackupManager {
 	readonly #maker: BackupMaker;
 	readonly #schedule: BackupSchedule;
 	readonly #timer: NodeJS.Timeout;
-	readonly #logStatus: BroadcastChannel;
+	readonly #logStatus: Broadcast<'log_archive'>;
 	/** Fields that this member adds to its MakerReport. */
 	#reportExtras: Pick<MakerReport, 'marker' | 'log'>;
 	/** True once close() has been called. From then on, pending work must not access the store. */
@@ -69,10 +70,9 @@ export class BackupManager {
 		const members = (): readonly ScheduledMember[] => (this.#isClosed ? [] : ports.members());
 		const marker = readRestoreMarker(dataDirectory);
 		this.#reportExtras = marker === null ? {} : { marker };
-		this.#logStatus = openLogStatusChannel(dataDirectory);
-		this.#logStatus.onmessage = ({ data }) => {
-			this.#reportExtras = { ...this.#reportExtras, log: data as LogStatus };
-		};
+		this.#logStatus = new Broadcast('log_archive', (log) => {
+			this.#reportExtras = { ...this.#reportExtras, log };
+		});
 		this.#maker = new BackupMaker({
 			isCurrent: async () => (await isCurrent()) && !this.#isClosed,
 			monotonic: SYSTEM_CLOCKS.monotonic,

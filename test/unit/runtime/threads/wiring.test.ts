@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Address, addressKey } from '../../../../src/runtime/threads/host.ts';
+import { type Address, addressKey } from '../../../../src/config/settings/roles.ts';
 import { wirePorts } from '../../../../src/runtime/threads/supervisor.ts';
 
 const OWN: readonly (readonly Address[])[] = [

@@ -1,0 +1,59 @@
+/** Connects the observers of calls (slow calls, tracing and busy prefixes) and the /debug/ routes to an API worker. */
+
+import { randomBytes } from 'node:crypto';
+import { QUORATE_VERSION } from '../../base/version.ts';
+import { withoutSecrets } from '../../config/command-line.ts';
+import { setLogLevel } from '../../runtime/logging/json-logger.ts';
+import { processClock } from '../../runtime/process-clock.ts';
+import { commandLine, descriptorLimit } from '../../runtime/process-facts.ts';
+import { requestProfile } from '../../runtime/threads/thread-profiler.ts';
+import type { MeteredMethod } from '../grpc/call-metrics.ts';
+import { logLevelRoute } from '../http/log-level-route.ts';
+import { pprofRoute } from '../http/pprof-route.ts';
+import { slowRoute } from '../http/slow-route.ts';
+import { varsRoute } from '../http/vars-route.ts';
+import type { ApiContext } from '../wiring.ts';
+import { repeat } from '../wiring.ts';
+import { BusyPrefixes } from './busy-prefixes.ts';
+import { mergeSlowLists, SlowCalls } from './slow-calls.ts';
+import { TracedCalls } from './traced-calls.ts';
+
+export async function openDiagnostics(context: ApiContext) {
+	const { config, workerId, worker, workers, logger } = context;
+	const ports = { stages: worker.stages, logger, clock: processClock, wallClock: () => Date.now() };
+	const randomHex = (bytes: number): string => randomBytes(bytes).toString('hex');
+	const slow = new SlowCalls({ warningMilliseconds: config.warningUnaryRequestDuration }, { ...ports, randomHex });
+	const busy = new BusyPrefixes();
+	repeat(context, () => {
+		slow.tick();
+		busy.tick();
+	});
+	const lists = workers.query('slow calls', () => slow.lists());
+	// The OpenTelemetry packages are loaded only if tracing is enabled.
+	const traces = config.tracing && (await import('../tracing/open-telemetry.ts')).openTraces(config.tracing, { version: QUORATE_VERSION, logger });
+	const traced = traces && new TracedCalls({ ...ports, traces });
+	const profiles = config.enablePprof ? [pprofRoute(requestProfile)] : [];
+	return {
+		routes: [slowRoute(workerId, () => lists().then(mergeSlowLists)), openVars(context), logLevelRoute(setLogLevel), ...profiles],
+		activity: () => ({ slow: slow.lists(), prefixes: [busy.counts()] }),
+		watch: (methods: readonly MeteredMethod[]): void => {
+			slow.watch(methods);
+			traced?.watch(methods);
+			busy.watch(methods);
+		},
+		close: () => new Promise<void>((closed) => (traces === null ? closed() : traces.close(closed))),
+	};
+}
+
+function openVars({ self: { memberId }, worker }: ApiContext) {
+	return varsRoute({
+		memberId,
+		describe: async () => ({
+			commandLine: withoutSecrets(await commandLine()),
+			descriptorLimit: await descriptorLimit(),
+			memory: process.memoryUsage(),
+		}),
+		queryStatus: (done) => worker.queryStatus(done),
+		isLeader: () => worker.leaderView.role === 'leader',
+	});
+}
