@@ -359,70 +359,7 @@ enable-log-rotation: false
 # in file names (default false). compress: compress old files (default false).
 log-rotation-config-json: "{}"
 
-# ---- Options that etcd does not have ----
-
-# DNS servers for --discovery-srv: address:port,... Default: the system's resolvers.
-dns-servers: ""
-
-# How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to
-# the leader. One of redirect, forward.
-v2-write-routing: "redirect"
-
-# Maximum rate at which the leader sends a snapshot to a member. A limit leaves network bandwidth for requests, but
-# delays the recovery of a voter. 0 means no limit. From 0 to 1000000 MB/s.
-snapshot-send-rate: 0
-
-# Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
-# zstd, off.
-value-compression: "zstd"
-
-# Report the sizes of this many of the largest key prefixes in /metrics. 0 reports none. Any client that can read the
-# metrics can see these prefixes. From 0 to 100 prefixes.
-metrics-prefixes: 0
-
-# Comma-separated common names. A client certificate must have one of them. In etcd's configuration file, this is
-# allowed-cn under client-transport-security.
-client-cert-allowed-cn: ""
-
-# Renew this member's certificates when a third of their validity period remains. The private keys do not change.
-# Certificates issued by quorate pki are renewed by a member that has --pki-dir set. The member renews self-signed
-# certificates (--auto-tls, --peer-auto-tls) itself.
-renew-certificates: false
-
-# Local directory, created by quorate pki, that contains the CA key. This member uses it to renew certificates for
-# itself and other members (--renew-certificates). Only one member per cluster needs it.
-pki-dir: ""
-
-# Allow v2 requests without credentials while v3 auth is enabled, as etcd does. If false, they are rejected with 401.
-# Applies to the key, lock, leader election, member, statistics and discovery endpoints.
-v2-anonymous-access: true
-
-# File for the audit log, which has one JSON line (user, address, request, result) for each request to the v3 and v2
-# APIs and to other paths that require authentication. 'stderr' writes the lines to the member's log. Empty disables the
-# audit log.
-audit-log: ""
-
-# Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
-# requests in flight and event loop lag. Large reads are rejected first, then all reads, then puts. Deletes, lease
-# renewals and requests from root are never rejected. One of off, memory, all.
-overload-guard: "memory"
-
-# Maximum number of client connections per member. If you set --api-lanes to N, the limit is N times this value; an
-# automatically chosen worker count does not scale it. Further connections are closed. The maximum is reduced if the
-# process's open file limit is too low for it. From 16 to 1000000 connections.
-lane-connections-max: 16384
-
-# Maximum number of client connections from one address (for IPv6, from one /64 network). Scaled like
-# --lane-connections-max. From 1 to 1000000 connections.
-lane-address-connections-max: 12288
-
-# Allow the dashboard to put and delete keys. Each write succeeds only if the key has not changed since it was
-# displayed. If false, the dashboard is read-only.
-dashboard-writes: false
-
-# DANGER. Start even if quorate's patched LMDB addon is missing. The member then runs the published LMDB binary, which
-# can corrupt the store.
-unsafe-allow-unpatched-lmdb: false
+# ---- Adding members (quorate only) ----
 
 # Comma-separated client URLs of a running cluster to join. Requires --join-token, which quorate member add prints when
 # run with --join. Options that are not set locally are inherited from the cluster.
@@ -439,10 +376,14 @@ join-as: "voter"
 # writes. The member never promotes itself. Has no effect on a voter.
 read-replica: false
 
-# Preset for the heartbeat interval and election timeout: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and
-# 3000 ms). With auto, the leader measures its RTTs and all members adjust their timeouts together. Must be the same on
-# every member. One of off, lan, wan, cloud, auto.
-tuning: "off"
+# Maximum rate at which the leader sends a snapshot to a member. A limit leaves network bandwidth for requests, but
+# delays the recovery of a voter. 0 means no limit. From 0 to 1000000 MB/s.
+snapshot-send-rate: 0
+
+# DNS servers for --discovery-srv: address:port,... Default: the system's resolvers.
+dns-servers: ""
+
+# ---- Kubernetes (quorate only) ----
 
 # Name of the Kubernetes StatefulSet to which this pod belongs. The pods then found the cluster, join it and leave it
 # automatically. Replaces --initial-cluster.
@@ -456,52 +397,7 @@ restore-from: ""
 # pod's standard mount is used.
 service-account-dir: ""
 
-# Leadership moves to the healthy, caught-up voter with the highest priority. A member with priority 0 leads only if no
-# other member can. From 0 to 100 points.
-leader-priority: 50
-
-# With auto, the leader hands over to a member of equal priority if that lowers the write latency, as predicted from
-# RTTs, fsync times and where writes arrive. Set it on every member. One of off, auto.
-leader-placement: "off"
-
-# How long this member stays leader after move-leader has chosen it, regardless of --leader-priority and
-# --leader-placement. From 0s to 720h.
-manual-leader-hold: "10m"
-
-# How the member's components (actors) are assigned to threads. own: one thread per actor. single: one thread for all.
-# main: all on the process's main thread, which starts fastest and is meant for tests. auto: own if there are at least
-# four cores and 1 GiB of memory, otherwise single. You can also list the groups of actors that share a thread, such as
-# raft+log+peer,store,watch+api.
-placement: "auto"
-
-# The most cores for which --placement auto and the default number of API workers plan. Set it to a container's CPU
-# request if the container has no limit. 0 means all cores that the process may use. From 0 to 4096 cores.
-cores: 0
-
-# Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor.
-# 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with
-# another actor. Connections are spread across workers only for TCP on Linux. From 0 to 64 workers.
-api-lanes: 0
-
-# Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has
-# its own thread, unless --placement groups watch with another actor. From 1 to 64 workers.
-watch-lanes: 1
-
-# Maximum number of messages that an actor (an internal component, such as raft or store) handles before it sends its
-# batched output. From 1 to 100000 messages.
-turn-messages: 2000
-
-# Maximum time that an actor (an internal component, such as raft or store) spends handling messages before it sends its
-# batched output. From 1 to 1000 ms.
-turn-milliseconds: 10
-
-# Maximum number of requests in flight per API worker. Further requests fail with "etcdserver: too many requests". From
-# 1 to 1000000 requests.
-lane-requests-max: 4096
-
-# Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.
-# From 1048576 to 4294967296 bytes.
-lane-bytes-max: 67108864
+# ---- Backups (quorate only) ----
 
 # Where to store scheduled backups: an existing directory, or s3://BUCKET/FOLDER. Must be the same on every member.
 # Empty disables backups.
@@ -551,3 +447,123 @@ backup-s3-auth: "access-key"
 # temporary key. If it has several sections, [default] is used. If unset, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
 # AWS_SESSION_TOKEN are used.
 backup-s3-credentials-file: ""
+
+# ---- Certificates and access (quorate only) ----
+
+# Comma-separated common names. A client certificate must have one of them. In etcd's configuration file, this is
+# allowed-cn under client-transport-security.
+client-cert-allowed-cn: ""
+
+# Renew this member's certificates when a third of their validity period remains. The private keys do not change.
+# Certificates issued by quorate pki are renewed by a member that has --pki-dir set. The member renews self-signed
+# certificates (--auto-tls, --peer-auto-tls) itself.
+renew-certificates: false
+
+# Local directory, created by quorate pki, that contains the CA key. This member uses it to renew certificates for
+# itself and other members (--renew-certificates). Only one member per cluster needs it.
+pki-dir: ""
+
+# File for the audit log, which has one JSON line (user, address, request, result) for each request to the v3 and v2
+# APIs and to other paths that require authentication. 'stderr' writes the lines to the member's log. Empty disables the
+# audit log.
+audit-log: ""
+
+# Allow the dashboard to put and delete keys. Each write succeeds only if the key has not changed since it was
+# displayed. If false, the dashboard is read-only.
+dashboard-writes: false
+
+# ---- Timeouts and leadership (quorate only) ----
+
+# Preset for the heartbeat interval and election timeout: lan (50 and 500 ms), cloud (150 and 1500 ms) or wan (300 and
+# 3000 ms). With auto, the leader measures its RTTs and all members adjust their timeouts together. Must be the same on
+# every member. One of off, lan, wan, cloud, auto.
+tuning: "off"
+
+# Leadership moves to the healthy, caught-up voter with the highest priority. A member with priority 0 leads only if no
+# other member can. From 0 to 100 points.
+leader-priority: 50
+
+# With auto, the leader hands over to a member of equal priority if that lowers the write latency, as predicted from
+# RTTs, fsync times and where writes arrive. Set it on every member. One of off, auto.
+leader-placement: "off"
+
+# How long this member stays leader after move-leader has chosen it, regardless of --leader-priority and
+# --leader-placement. From 0s to 720h.
+manual-leader-hold: "10m"
+
+# ---- Storage (quorate only) ----
+
+# Compression of new values of 1 KiB or more in the store. With off, values that are already compressed stay so. One of
+# zstd, off.
+value-compression: "zstd"
+
+# Report the sizes of this many of the largest key prefixes in /metrics. 0 reports none. Any client that can read the
+# metrics can see these prefixes. From 0 to 100 prefixes.
+metrics-prefixes: 0
+
+# DANGER. Start even if quorate's patched LMDB addon is missing. The member then runs the published LMDB binary, which
+# can corrupt the store.
+unsafe-allow-unpatched-lmdb: false
+
+# ---- v2 API (quorate only) ----
+
+# How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to
+# the leader. One of redirect, forward.
+v2-write-routing: "redirect"
+
+# Allow v2 requests without credentials while v3 auth is enabled, as etcd does. If false, they are rejected with 401.
+# Applies to the key, lock, leader election, member, statistics and discovery endpoints.
+v2-anonymous-access: true
+
+# ---- Threads and overload (quorate only) ----
+
+# How the member's components (actors) are assigned to threads. own: one thread per actor. single: one thread for all.
+# main: all on the process's main thread, which starts fastest and is meant for tests. auto: own if there are at least
+# four cores and 1 GiB of memory, otherwise single. You can also list the groups of actors that share a thread, such as
+# raft+log+peer,store,watch+api.
+placement: "auto"
+
+# The most cores for which --placement auto and the default number of API workers plan. Set it to a container's CPU
+# request if the container has no limit. 0 means all cores that the process may use. From 0 to 4096 cores.
+cores: 0
+
+# Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor.
+# 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with
+# another actor. Connections are spread across workers only for TCP on Linux. From 0 to 64 workers.
+api-lanes: 0
+
+# Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has
+# its own thread, unless --placement groups watch with another actor. From 1 to 64 workers.
+watch-lanes: 1
+
+# Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
+# requests in flight and event loop lag. Large reads are rejected first, then all reads, then puts. Deletes, lease
+# renewals and requests from root are never rejected. One of off, memory, all.
+overload-guard: "memory"
+
+# ---- Advanced: batching and worker limits (quorate only) ----
+
+# Maximum number of messages that an actor (an internal component, such as raft or store) handles before it sends its
+# batched output. From 1 to 100000 messages.
+turn-messages: 2000
+
+# Maximum time that an actor (an internal component, such as raft or store) spends handling messages before it sends its
+# batched output. From 1 to 1000 ms.
+turn-milliseconds: 10
+
+# Maximum number of client connections per member. If you set --api-lanes to N, the limit is N times this value; an
+# automatically chosen worker count does not scale it. Further connections are closed. The maximum is reduced if the
+# process's open file limit is too low for it. From 16 to 1000000 connections.
+lane-connections-max: 16384
+
+# Maximum number of client connections from one address (for IPv6, from one /64 network). Scaled like
+# --lane-connections-max. From 1 to 1000000 connections.
+lane-address-connections-max: 12288
+
+# Maximum number of requests in flight per API worker. Further requests fail with "etcdserver: too many requests". From
+# 1 to 1000000 requests.
+lane-requests-max: 4096
+
+# Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.
+# From 1048576 to 4294967296 bytes.
+lane-bytes-max: 67108864

@@ -1,4 +1,4 @@
-/** Parses --auth-token and builds the auth settings. The options are defined in options/auth.ts. */
+/** Parses --auth-token and builds the auth settings. The options are defined in options/security.ts. */
 import { assert } from '../base/assert.ts';
 import { parseDuration } from '../base/duration.ts';
 import type { BrokenRule } from './setting.ts';

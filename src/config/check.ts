@@ -9,7 +9,6 @@ import { brokenGates, gateWarnings, isGateEnabled } from './feature-gates.ts';
 import type { ClusterMember } from './initial-cluster.ts';
 import { brokenLogging, loggingOf, loggingWarnings } from './logging.ts';
 import { type OptionName, shownDefault } from './options/table.ts';
-import { tracingOf } from './options/tracing.ts';
 import { makePlacement } from './placement.ts';
 import { type AutoCompaction, parseRetention } from './retention.ts';
 import { brokenSecurity, securityWarnings, tlsSettingsOf } from './security-check.ts';
@@ -195,6 +194,17 @@ function assemble(values: Values, initialCluster: readonly ClusterMember[]): Con
 		backups: backupsOf(values),
 		logLevel: values.debug && values['log-level'] === 'info' ? 'debug' : toLogLevel(values['log-level']),
 	});
+}
+
+function tracingOf(values: Values): Config['tracing'] {
+	return values['enable-distributed-tracing']
+		? {
+				address: values['distributed-tracing-address'],
+				serviceName: values['distributed-tracing-service-name'],
+				instanceId: values['distributed-tracing-instance-id'],
+				samplingRate: values['distributed-tracing-sampling-rate'],
+			}
+		: null;
 }
 
 function autoCompactionOf(values: Values): AutoCompaction {

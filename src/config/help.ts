@@ -1,7 +1,6 @@
 /** Generates the text of --help from the option table. */
 import { showDuration } from './duration.ts';
-import { GROUPS, type Group } from './options/spec.ts';
-import { environmentName, OPTION_NAMES, type OptionName, optionSpec, shownDefault } from './options/table.ts';
+import { environmentName, GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
 /** The name under which the server was called. */
 export type ServerName = 'quorate' | 'etcd';
@@ -39,7 +38,7 @@ const COMMON_COLUMNS = 30;
 /** Under the name etcd, the help is always complete, because scripts search it for flags. */
 export function helpText(program: ServerName = 'quorate', { isComplete = true } = {}): string {
 	const common = Object.entries(COMMON).map(([name, text]) => `  --${name.padEnd(COMMON_COLUMNS)}${text}\n`);
-	const groups = (Object.keys(GROUPS) as Group[]).map(groupText);
+	const groups = GROUPS.map(({ title, names }) => `${title}:\n${names.map(optionText).join('')}`);
 	if (program === 'etcd') {
 		return `${ETCD_USAGE}\n\n${groups.join('\n')}`;
 	}
@@ -74,11 +73,6 @@ or in the configuration file. Flags and variables match etcd's. etcd flags that 
 support are ignored with a warning, or rejected if ignoring them would be unsafe.
 
 ${isComplete ? groups.join('\n') : `Common flags:\n${common.join('')}`}`;
-}
-
-function groupText(group: Group): string {
-	const names = OPTION_NAMES.filter((name) => optionSpec(name).group === group);
-	return `${GROUPS[group]}:\n${names.map(optionText).join('')}`;
 }
 
 function optionText(name: OptionName): string {

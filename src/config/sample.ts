@@ -1,20 +1,19 @@
 /** Generates config/default.yml, which lists every option with its default and help. Run `npm run fix` to update that file. */
 import { rangeText, wrap } from './help.ts';
-import { GROUPS, type Group } from './options/spec.ts';
-import { OPTION_NAMES, type OptionName, optionSpec, shownDefault } from './options/table.ts';
+import { GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
 const COLUMNS = 120;
 
 export function sampleText(): string {
-	const groups = (Object.keys(GROUPS) as Group[]).map(groupText).filter((text) => text !== '');
+	const groups = GROUPS.map(groupText);
 	return `# Every option of quorate with its default. Generated from src/config/options/table.ts by npm run fix: do not edit.
 # Usage: quorate --config-file FILE. All other flags and environment variables are then ignored.
 ${groups.join('')}`;
 }
 
-function groupText(group: Group): string {
-	const names = OPTION_NAMES.filter((name) => optionSpec(name).group === group && optionSpec(name).flagOnly !== true);
-	return names.length === 0 ? '' : `\n# ---- ${GROUPS[group]} ----\n${names.map(optionText).join('')}`;
+function groupText(group: (typeof GROUPS)[number]): string {
+	const names = group.names.filter((name) => optionSpec(name).flagOnly !== true);
+	return names.length === 0 ? '' : `\n# ---- ${group.title} ----\n${names.map(optionText).join('')}`;
 }
 
 /** A default that depends on another option is shown commented out. */

@@ -1,55 +1,43 @@
-/** The logging options of the option table (table.ts): level, format and outputs. config/logging.ts validates them. */
+/** The logging options: level, format and outputs. config/logging.ts validates them. */
 import type { OptionSpec } from './spec.ts';
 
 export const LOGGING_OPTIONS = {
 	debug: {
-		group: 'logging',
 		type: 'boolean',
 		default: false,
 		help: 'Same as --log-level=debug, as in etcd 3.4. --log-level takes precedence.',
 	},
 	'log-level': {
-		group: 'logging',
 		type: 'choice',
 		choices: ['debug', 'info', 'warn', 'error', 'panic', 'fatal'],
 		default: 'info',
 		help: 'Lowest severity to log.',
 	},
 	logger: {
-		group: 'logging',
 		type: 'choice',
 		choices: ['zap', 'capnslog'],
 		default: 'zap',
 		help: "Accepted but has no effect: log lines always have the format of etcd's zap logger.",
 	},
 	'log-format': {
-		group: 'logging',
 		type: 'choice',
 		choices: ['json', 'console'],
 		default: 'json',
 		help: 'Log format. json: one object per line. console: human-readable columns.',
 	},
 	'log-outputs': {
-		group: 'logging',
 		type: 'text',
 		default: 'default',
 		help: 'Comma-separated log outputs: stderr, stdout or file paths. default and systemd/journal both mean standard error, and cannot be combined with other outputs.',
 	},
 	'enable-log-rotation': {
-		group: 'logging',
 		type: 'boolean',
 		default: false,
 		help: 'Rotate the log file when it reaches its maximum size. --log-outputs must name exactly one file.',
 	},
 	'log-rotation-config-json': {
-		group: 'logging',
 		type: 'text',
 		default: '{}',
 		help: 'Log rotation settings, as a JSON object. maxsize: maximum file size in MB (default 100). maxage: days to keep old files (default 0, no limit). maxbackups: number of old files to keep (default 0, no limit). localtime: use local time in file names (default false). compress: compress old files (default false).',
 	},
 } as const satisfies Record<string, OptionSpec>;
-
-/** The name used by etcd 3.3. */
-export const LOGGING_ALIASES = {
-	'log-output': 'log-outputs',
-} as const satisfies Record<string, keyof typeof LOGGING_OPTIONS>;

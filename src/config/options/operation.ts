@@ -1,11 +1,9 @@
-/** The operational options of the option table (table.ts): slow request logs, profiling, feature gates, gRPC keepalives and unsafe switches. */
-
+/** The options for slow request logs, profiling, feature gates, gRPC keepalives, unsafe switches, tracing and the program itself. */
 import { MILLISECONDS_PER_DAY, MILLISECONDS_PER_HOUR } from '../../base/duration.ts';
 import type { OptionSpec } from './spec.ts';
 
 export const OPERATION_OPTIONS = {
 	'warning-unary-request-duration': {
-		group: 'operation',
 		type: 'duration',
 		min: 0,
 		max: MILLISECONDS_PER_HOUR,
@@ -13,7 +11,6 @@ export const OPERATION_OPTIONS = {
 		help: 'Log requests that take longer than this.',
 	},
 	'warning-apply-duration': {
-		group: 'operation',
 		type: 'duration',
 		min: 0,
 		max: MILLISECONDS_PER_HOUR,
@@ -21,19 +18,16 @@ export const OPERATION_OPTIONS = {
 		help: 'Log commands that take longer than this to apply.',
 	},
 	'enable-pprof': {
-		group: 'operation',
 		type: 'boolean',
 		default: false,
 		help: 'Serve profiles of every thread (.cpuprofile, .heapsnapshot) under /debug/pprof/ on the client URLs.',
 	},
 	'feature-gates': {
-		group: 'operation',
 		type: 'text',
 		default: '',
 		help: "etcd's feature gates: Name=true,Name=false. Only InitialCorruptCheck has an effect. The others log a warning.",
 	},
 	'grpc-keepalive-min-time': {
-		group: 'operation',
 		type: 'duration',
 		min: 0,
 		max: MILLISECONDS_PER_DAY,
@@ -41,7 +35,6 @@ export const OPERATION_OPTIONS = {
 		help: 'Minimum interval between pings from a gRPC client. Clients that ping more often are disconnected (too_many_pings).',
 	},
 	'grpc-keepalive-interval': {
-		group: 'operation',
 		type: 'duration',
 		min: 0,
 		max: MILLISECONDS_PER_DAY,
@@ -49,7 +42,6 @@ export const OPERATION_OPTIONS = {
 		help: 'Idle time after which the member pings a gRPC connection. 0 disables these pings.',
 	},
 	'grpc-keepalive-timeout': {
-		group: 'operation',
 		type: 'duration',
 		min: 0,
 		max: MILLISECONDS_PER_DAY,
@@ -57,33 +49,73 @@ export const OPERATION_OPTIONS = {
 		help: 'Time to wait for any data after a keepalive ping before closing the connection.',
 	},
 	'socket-reuse-port': {
-		group: 'operation',
 		type: 'boolean',
 		default: false,
 		help: 'Listen with SO_REUSEPORT, so that other processes can listen on the same ports. Linux only.',
 	},
 	'force-new-cluster': {
-		group: 'operation',
 		type: 'boolean',
 		default: false,
 		help: "DANGER. Turn this member's data into a single-member cluster, after a majority is permanently lost. The other members are removed, and writes that only they had are lost. Never restart the removed members. Remove this option before the next restart.",
 	},
 	'unsafe-no-fsync': {
-		group: 'operation',
 		type: 'boolean',
 		default: false,
 		help: 'DANGER. Disable fsync. A power failure can lose acknowledged writes, and a member that lost writes corrupts the whole cluster. For tests only.',
 	},
-	'unsafe-allow-unpatched-lmdb': {
-		group: 'quorate',
+	'enable-distributed-tracing': {
 		type: 'boolean',
 		default: false,
-		help: "DANGER. Start even if quorate's patched LMDB addon is missing. The member then runs the published LMDB binary, which can corrupt the store.",
+		help: 'Export unary gRPC calls as OpenTelemetry spans, including the stages of each write.',
+	},
+	'distributed-tracing-address': {
+		type: 'text',
+		default: 'localhost:4317',
+		help: 'Address of the OpenTelemetry collector (OTLP over gRPC).',
+	},
+	'distributed-tracing-service-name': {
+		type: 'text',
+		default: 'etcd',
+		help: 'Service name in traces. Must be the same on all members.',
+	},
+	'distributed-tracing-instance-id': {
+		type: 'text',
+		default: '',
+		help: 'Identifier of this member in traces. Must be unique per member.',
+	},
+	'distributed-tracing-sampling-rate': {
+		type: 'integer',
+		unit: 'calls per million',
+		min: 0,
+		max: 1_000_000,
+		default: 0,
+		help: 'Number of calls per million to sample. A call is always exported if its caller has already sampled the trace.',
 	},
 } as const satisfies Record<string, OptionSpec>;
 
-/** Older names of the same options. */
-export const OPERATION_ALIASES = {
-	'experimental-warning-unary-request-duration': 'warning-unary-request-duration',
-	'experimental-warning-apply-duration': 'warning-apply-duration',
-} as const satisfies Record<string, keyof typeof OPERATION_OPTIONS>;
+export const PROGRAM_OPTIONS = {
+	'config-file': {
+		type: 'text',
+		default: '',
+		flagOnly: true,
+		help: 'YAML or JSON configuration file. If set, all other flags and environment variables are ignored. Can also be set by ETCD_CONFIG_FILE.',
+	},
+	version: {
+		type: 'boolean',
+		default: false,
+		flagOnly: true,
+		help: 'Print the version and exit.',
+	},
+	help: {
+		type: 'boolean',
+		default: false,
+		flagOnly: true,
+		help: 'Print the commands and the most common flags, and exit.',
+	},
+	'help-all': {
+		type: 'boolean',
+		default: false,
+		flagOnly: true,
+		help: 'Print the commands and all flags, and exit.',
+	},
+} as const satisfies Record<string, OptionSpec>;

@@ -1,26 +1,9 @@
-/** The shape of a row in the option table (table.ts): its help group, its type, and the type's constraints. */
-
-export const GROUPS = {
-	member: 'Member',
-	cluster: 'Clustering (used only on an empty data directory)',
-	discovery: 'Discovery (used only on an empty data directory)',
-	membership: 'Membership changes',
-	timing: 'Raft and its log',
-	limits: 'Limits',
-	space: 'Space and integrity',
-	security: 'Security (client port, then peer port)',
-	operation: 'Operation',
-	logging: 'Logging',
-	program: 'Program',
-	quorate: 'Options that etcd does not have',
-} as const;
-export type Group = keyof typeof GROUPS;
+/** The shape of a row in the option table (table.ts): its help, its type, and the type's constraints. */
 
 /** 'advertise' is for advertised peer URLs, and 'publish' for advertised client URLs. As in etcd, a 'publish' URL may have port 0. */
 export type UrlUse = 'listen' | 'advertise' | 'publish';
 
 interface Common {
-	readonly group: Group;
 	readonly help: string;
 	/** True if the option has no environment variable or file key. */
 	readonly flagOnly?: true;

@@ -2,9 +2,10 @@
  * Adapts option values that etcd accepts but quorate does not: zero, empty, out of range, or spelled differently. Each is replaced by a supported
  * value, with a warning if its meaning changes. Other values are left unchanged for config/values.ts to validate.
  */
+
 import { parseSignedDuration, parseWholeNumber } from '../../base/arguments/scalars.ts';
 import { showDuration } from '../duration.ts';
-import { FORMERLY_ETCD, type OptionName, optionSpec } from '../options/table.ts';
+import { FORMERLY_ETCD, isOwnOption, type OptionName, optionSpec } from '../options/table.ts';
 import { fitRetention } from '../retention.ts';
 import type { Setting } from '../setting.ts';
 import { quoteShort } from '../values.ts';
@@ -101,7 +102,7 @@ function fitLogLevel(text: string): Fit {
 
 function fitNumber(name: OptionName, text: string): Fit | null {
 	const spec = optionSpec(name);
-	const isStrict = spec.group === 'quorate' ? !FORMERLY_ETCD.includes(name) : STRICT.includes(name);
+	const isStrict = isOwnOption(name) ? !FORMERLY_ETCD.includes(name) : STRICT.includes(name);
 	if ((spec.type !== 'integer' && spec.type !== 'duration') || isStrict) {
 		return null;
 	}

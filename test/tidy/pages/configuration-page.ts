@@ -1,16 +1,7 @@
 /** Generates docs/reference/configuration.md from the option table and the table of unsupported etcd options. */
 import { showDuration } from '../../../src/config/duration.ts';
 import { foreignOption, foreignOptionNames } from '../../../src/config/options/foreign.ts';
-import { GROUPS, type Group } from '../../../src/config/options/spec.ts';
-import {
-	ALIASES,
-	environmentName,
-	FORMERLY_ETCD,
-	OPTION_NAMES,
-	type OptionName,
-	optionSpec,
-	shownDefault,
-} from '../../../src/config/options/table.ts';
+import { ALIASES, environmentName, FORMERLY_ETCD, GROUPS, type OptionName, optionSpec, shownDefault } from '../../../src/config/options/table.ts';
 import { cell, code, generatedFrom, table } from './markdown.ts';
 
 /** etcd's default where it differs from quorate's, according to `etcd --help` of 3.7, or of 3.4 if only that version differs. */
@@ -45,14 +36,14 @@ Set each option with a flag, with an environment variable, or in a configuration
 * [config/default.yml](../../config/default.yml) lists every option with its default.
 * Durations are written as \`100ms\`, \`1m30s\` or \`2h\`.
 
-The options have the same names, environment variables and defaults as in etcd. The tables note where a default differs.
+etcd's options keep their names, variables and, unless noted, defaults.
 
 ## Threads
 
 A member consists of components called actors: \`raft\`, \`log\`, \`store\`, \`peer\`, \`watch\` and \`api\`.
 \`--placement\` determines which actors share a thread. \`--api-lanes\` sets the number of \`api\` actors, or *API workers*,
 which serve clients. (Flags use the word "lane" for a worker.) By default, both options are derived from the available
-cores and memory, taking container limits into account. The option tables below give the exact rules.
+cores and memory, taking container limits into account.
 
 * The kernel assigns each connection to one API worker (\`SO_REUSEPORT\`). This works only for TCP on Linux. On other
   systems, and with Unix sockets, the default is one worker. Although \`SO_REUSEPORT\` lets processes share a port, a
@@ -82,7 +73,7 @@ most of the time is the bottleneck. \`npm run bench -- sweep\` compares the sett
 `;
 
 export function configurationPage(): string {
-	const groups = (Object.keys(GROUPS) as Group[]).map((group) => `\n## ${GROUPS[group]}\n\n${optionTable(group)}`);
+	const groups = GROUPS.map(({ title, names }) => `\n## ${title}\n\n${optionTable(names)}`);
 	return [
 		generatedFrom('the option table'),
 		INTRODUCTION,
@@ -109,8 +100,7 @@ ${foreignTable(false)}`,
 	].join('');
 }
 
-function optionTable(group: Group): string {
-	const names = OPTION_NAMES.filter((name) => optionSpec(name).group === group);
+function optionTable(names: readonly OptionName[]): string {
 	return table(
 		['Option', 'Default', 'Values', 'Description'],
 		names.map((name) => [nameCell(name), defaultCell(name), valuesOf(name), cell(optionSpec(name).help)]),

@@ -1,4 +1,5 @@
 /** Tests values that etcd accepts: zero, empty, very large, or spelled differently. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { checkOwnPeerUrls } from '../../../src/admin/preflight/own-peer-urls.ts'
 import type { Config } from '../../../src/config/config.ts';
 import { effectiveFields } from '../../../src/config/effective.ts';
 import { type Configured, type Loaded, loadConfig } from '../../../src/config/load.ts';
-import { environmentName, OPTION_NAMES, type OptionName, optionSpec } from '../../../src/config/options/table.ts';
+import { environmentName, isOwnOption, OPTION_NAMES, type OptionName, optionSpec } from '../../../src/config/options/table.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 function load(argv: readonly string[], environment: Readonly<Record<string, string>> = {}, text = ''): Loaded {
@@ -72,8 +73,8 @@ for (const [name, text, effective, warning] of FITTED) {
 test('config: etcd values: every number and duration accepts the extremes of its Go type', () => {
 	const ends = { integer: ['0', '1', '4294967295', '9223372036854775807'], duration: ['0', '1ns', '-1s', '2562047h'] };
 	for (const name of OPTION_NAMES.filter((each) => each !== 'heartbeat-interval' && each !== 'election-timeout')) {
-		const { type, group } = optionSpec(name);
-		for (const text of group !== 'quorate' && (type === 'integer' || type === 'duration') ? ends[type] : []) {
+		const { type } = optionSpec(name);
+		for (const text of !isOwnOption(name) && (type === 'integer' || type === 'duration') ? ends[type] : []) {
 			served([`--${name}=${text}`]);
 		}
 	}

@@ -5,7 +5,7 @@ import { COMMANDS } from '../../../src/cli/commands.ts';
 import { SHORT_NAMES } from '../../../src/cli/short-names.ts';
 import { helpText } from '../../../src/config/help.ts';
 import { foreignOptionNames } from '../../../src/config/options/foreign.ts';
-import { environmentName, isOptionName, OPTION_NAMES, optionSpec } from '../../../src/config/options/table.ts';
+import { environmentName, GROUPS, isOptionName, OPTION_NAMES, optionSpec } from '../../../src/config/options/table.ts';
 
 test('config: help: every option and variable is listed, within 100 columns', () => {
 	const text = helpText();
@@ -47,5 +47,22 @@ test('config: help: the usage lists every command, and every pki subcommand', ()
 	assert.deepEqual(
 		[...commands.map((name) => `quorate ${name}`), ...verbs].filter((text) => !usage.includes(text)),
 		[],
+	);
+});
+
+test('config: table: every option is in exactly one group', () => {
+	assert.deepEqual(
+		GROUPS.flatMap(({ names }) => names),
+		OPTION_NAMES,
+	);
+});
+
+test('config: help: the --turn-* and --lane-* options are marked as advanced', () => {
+	const advanced = helpText()
+		.split('\n\n')
+		.find((block) => block.startsWith('Advanced'));
+	assert.deepEqual(
+		advanced?.match(/(?<=^ {2}--)\S+/gm),
+		OPTION_NAMES.filter((name) => /^(turn|lane)-/.test(name)),
 	);
 });
