@@ -55,9 +55,9 @@ const READ_AT_START = ['src/cli/daemon.js', 'src/cli/daemon-with-actors.js', 'sr
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 /** Packages that locate their native addons relative to their own file, so the bundle must give them that path. */
 const WITH_NATIVE_PARTS = ['lmdb', 'msgpackr-extract'];
-/** Bundled dependencies. Every file that is resolved and read separately slows each startup. */
+/** The runtimeDependencies that are bundled too, like all other dependencies. Every file that is resolved and read separately slows each startup. */
 const INSIDE = [...WITH_NATIVE_PARTS, 'long', 'protobufjs'];
-const OUTSIDE = [...Object.keys(manifest.dependencies).filter((name) => !INSIDE.includes(name)), 'bufferutil', 'utf-8-validate'];
+const OUTSIDE = [...manifest.runtimeDependencies.filter((name) => !INSIDE.includes(name)), 'bufferutil', 'utf-8-validate'];
 
 /**
  * Lazily loaded packages, and the module that provides each. Most startups need them only after the member is ready, or never. Each is loaded on

@@ -83,9 +83,11 @@ export interface StageOptions {
 /** Fills `directory` with node, dist, node_modules, package.json, LICENSE and SECURITY.md. */
 export function stageProgram({ checkout, directory, architecture }: StageOptions): string {
 	mkdirSync(directory, { recursive: true });
-	for (const file of ['package.json', 'package-lock.json']) {
-		copyFileSync(join(checkout, file), join(directory, file));
-	}
+	const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+	// The other dependencies are in the bundles. package.json lists them so that npm audit covers them.
+	const dependencies = Object.fromEntries(manifest.runtimeDependencies.map((name: string) => [name, manifest.dependencies[name]]));
+	writeFileSync(join(directory, 'package.json'), JSON.stringify({ ...manifest, dependencies }));
+	copyFileSync(join(checkout, 'package-lock.json'), join(directory, 'package-lock.json'));
 	const system = ['--os=linux', `--cpu=${architecture}`, '--libc=glibc'];
 	run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund', ...system], { cwd: directory });
 	const node = join(directory, 'node_modules', `node-linux-${architecture}`);
@@ -109,13 +111,8 @@ export function stageProgram({ checkout, directory, architecture }: StageOptions
 	for (const file of ['LICENSE', 'SECURITY.md']) {
 		copyFileSync(join(checkout, file), join(directory, file));
 	}
-	writeManifest(directory);
+	// The program reads only these fields.
+	const { name, version, description, license, type } = manifest;
+	writeFileSync(join(directory, 'package.json'), `${JSON.stringify({ name, version, description, license, type }, null, '\t')}\n`);
 	return directory;
-}
-
-/** Reduces package.json to the fields that the program reads. */
-function writeManifest(directory: string): void {
-	const file = join(directory, 'package.json');
-	const { name, version, description, license, type } = JSON.parse(readFileSync(file, 'utf8')) as Readonly<Record<string, string>>;
-	writeFileSync(file, `${JSON.stringify({ name, version, description, license, type }, null, '\t')}\n`);
 }

@@ -101,21 +101,24 @@ function packagesOf(files: readonly SourceFile[]): readonly (readonly [string, r
 	return [...importers];
 }
 
-/** The dashboard is bundled at build time, so its packages are not runtime dependencies. */
 const isPage = ({ path }: SourceFile): boolean => path.startsWith('src/clients/dashboard/');
 
 test('tidy: packages: each package is in package.json and, except for its types, is imported by only one file', () => {
 	const { dependencies, devDependencies } = readJson<Manifest>('package.json');
-	// Packages in devDependencies are bundled into the built program.
 	const isThere = (name: string): boolean => dependencies[name] !== undefined || devDependencies[name] !== undefined;
 	const several = packagesOf(FILES.filter((file) => !isPage(file))).filter(([name, paths]) => paths.length > 1 || !isThere(name));
 	assert.deepEqual(several, []);
 });
 
-test('tidy: packages: every package that the dashboard imports is in devDependencies', () => {
-	const { devDependencies } = readJson<Manifest>('package.json');
+test('tidy: packages: npm audit --omit=dev covers every package that the product imports or bundles', () => {
+	const { dependencies } = readJson<Manifest>('package.json');
+	const { packages } = readJson<{ readonly packages: Readonly<Record<string, { readonly dev?: true }>> }>('package-lock.json');
+	// esbuild runs only while the packages are built.
+	const shipped = packagesOf(FILES)
+		.map(([name]) => name)
+		.filter((name) => name !== 'esbuild');
 	assert.deepEqual(
-		packagesOf(FILES.filter(isPage)).filter(([name]) => devDependencies[name] === undefined),
+		shipped.filter((name) => dependencies[name] === undefined || packages[`node_modules/${name}`]?.dev === true),
 		[],
 	);
 });
