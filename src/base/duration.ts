@@ -1,4 +1,4 @@
-/** Units of time, and a parser for durations in Go's notation: 10m0s, 1.5h, 100ms. */
+/** Units of time, exponential backoff, and a parser for durations in Go's notation: 10m0s, 1.5h, 100ms. */
 
 export const MILLISECONDS_PER_SECOND = 1_000;
 export const MILLISECONDS_PER_HOUR = 3_600_000;
@@ -25,4 +25,9 @@ export function parseDuration(text: string): number | null {
 /** Returns a function that converts milliseconds to ticks. It rounds up, so that no timeout fires early. */
 export function ticksOf(tickMilliseconds: number): (milliseconds: number) => number {
 	return (milliseconds) => Math.ceil(milliseconds / tickMilliseconds);
+}
+
+/** Returns the pause before a retry. It doubles with each earlier retry, up to `maxMs`. */
+export function backoffMs(retries: number, { firstMs, maxMs }: { readonly firstMs: number; readonly maxMs: number }): number {
+	return Math.min(maxMs, firstMs * 2 ** retries);
 }

@@ -4,6 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { backoffMs } from '../base/duration.ts';
 import { gauge, type Metric } from '../base/metric.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
@@ -61,7 +62,7 @@ export class CertificateRenewal {
 			await this.#renewIfDue(renewable);
 		}
 		const failures = Math.max(0, ...this.#renewables.map((each) => each.failures));
-		const pause = failures === 0 ? CHECK_MILLISECONDS : Math.min(CHECK_MILLISECONDS, RETRY_MILLISECONDS * 2 ** (failures - 1));
+		const pause = failures === 0 ? CHECK_MILLISECONDS : backoffMs(failures - 1, { firstMs: RETRY_MILLISECONDS, maxMs: CHECK_MILLISECONDS });
 		setTimeout(() => void this.check(), pause).unref();
 	}
 

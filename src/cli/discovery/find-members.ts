@@ -2,6 +2,8 @@
  * The discovery token protocol: a new member registers with the discovery service, then waits until all members have registered. Each step is
  * idempotent, so it is retried with exponential backoff after any service failure.
  */
+
+import { backoffMs } from '../../base/duration.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { ClusterMember } from '../../config/initial-cluster.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -18,8 +20,7 @@ export interface SearchOptions {
 	readonly pause: (milliseconds: number) => Promise<void>;
 }
 
-const BACKOFF_MILLISECONDS_MIN = 500;
-const BACKOFF_MILLISECONDS_MAX = 32_000;
+export const BACKOFF = { firstMs: 500, maxMs: 32_000 };
 
 /** Waits without a timeout. Throws FatalError (discovery_failed) if the cluster is full or the token is invalid. */
 export async function findMembers(options: SearchOptions): Promise<readonly ClusterMember[]> {
@@ -37,16 +38,12 @@ export async function findMembers(options: SearchOptions): Promise<readonly Clus
 			if (!(error instanceof RegistryUnavailable)) {
 				throw error;
 			}
-			const milliseconds = backoffAfter(failures);
+			const milliseconds = backoffMs(failures, BACKOFF);
 			failures += 1;
 			logger.log('warn', 'the discovery service is unavailable; retrying', { discovery: registry.location, reason: error.message, milliseconds });
 			await pause(milliseconds);
 		}
 	}
-}
-
-export function backoffAfter(failures: number): number {
-	return Math.min(BACKOFF_MILLISECONDS_MAX, BACKOFF_MILLISECONDS_MIN * 2 ** Math.min(failures, 16));
 }
 
 class Search {
@@ -111,7 +108,7 @@ class Search {
 		}
 		if (outcome === 'taken') {
 			// This member's earlier registration succeeded, but was not in the listing yet.
-			await this.#options.pause(BACKOFF_MILLISECONDS_MIN);
+			await this.#options.pause(BACKOFF.firstMs);
 			return;
 		}
 		this.#logOnce('registered with the discovery service', { 'local-member-id': own.id });

@@ -1,12 +1,13 @@
 /** Looks up the founding members in DNS, using --dns-servers or else the system's name servers. */
 import { lookup, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { backoffMs } from '../../base/duration.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { Config } from '../../config/config.ts';
 import type { Discovery } from '../../config/discovery-config.ts';
 import type { ClusterMember } from '../../config/initial-cluster.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import { backoffAfter } from './find-members.ts';
+import { BACKOFF } from './find-members.ts';
 import { clusterOfTargets, type OwnUrl, type SrvTarget } from './srv-cluster.ts';
 
 type SrvDiscovery = Extract<Discovery, { readonly kind: 'srv' }>;
@@ -53,7 +54,7 @@ export class SrvLookup {
 				if (error instanceof FatalError || !(error instanceof Error)) {
 					throw error;
 				}
-				const milliseconds = backoffAfter(failures);
+				const milliseconds = backoffMs(failures, BACKOFF);
 				logger.log('warn', 'DNS lookup failed; retrying', { discovery: this.#domain, reason: error.message, milliseconds });
 				await pause(milliseconds);
 			}

@@ -10,6 +10,7 @@ import type { Duplex } from 'node:stream';
 import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { crc32 } from '../../base/crc32.ts';
+import { backoffMs } from '../../base/duration.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
@@ -260,8 +261,7 @@ export class PeerLink {
 
 	/** Equal jitter: half of the delay is fixed and half is random, so that disconnected members do not redial in lockstep. */
 	#backOff(): void {
-		const { backOffFirstMilliseconds, backOffLastMilliseconds } = this.#options.timing;
-		const delay = Math.min(backOffLastMilliseconds, backOffFirstMilliseconds * 2 ** Math.min(this.#failures, 16));
+		const delay = backoffMs(this.#failures, this.#options.timing.backoff);
 		this.#failures += this.#graceEndsAt === null ? 1 : 0;
 		const half = Math.ceil(delay / 2);
 		const timer = setTimeout(() => {

@@ -6,8 +6,7 @@ export interface PeerTiming {
 	/** A connection is dropped if a write stays blocked for this many checks. So is a control connection whose probe is unanswered that long. */
 	readonly silentChecksMax: number;
 	/** The initial and maximum reconnect backoff. The delay doubles after each failure, with jitter, and is reset by a successful dial. */
-	readonly backOffFirstMilliseconds: number;
-	readonly backOffLastMilliseconds: number;
+	readonly backoff: { readonly firstMs: number; readonly maxMs: number };
 	/** After a lost connection, a member is redialed at the initial backoff for this long, before a failed dial reports it as unreachable. */
 	readonly graceMilliseconds: number;
 	/** Timeout for connecting and receiving the upgrade response. */
@@ -31,8 +30,7 @@ export function peerTiming(heartbeatMilliseconds: number): PeerTiming {
 	return {
 		checkMilliseconds: 10 * heartbeatMilliseconds,
 		silentChecksMax: 5,
-		backOffFirstMilliseconds: 50,
-		backOffLastMilliseconds: 1_000,
+		backoff: { firstMs: 50, maxMs: 1_000 },
 		graceMilliseconds: 200,
 		dialMilliseconds: 5_000,
 		headersMilliseconds: 10_000,

@@ -1,11 +1,11 @@
 /** Maintains a fast-path connection (fast-link.ts) to a reachable member. Whenever the connection closes, the next endpoint is tried. */
 import type { ConnectionOptions } from 'node:tls';
+import { backoffMs } from '../../base/duration.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { type Cancelable, FastLink } from './fast-link.ts';
 import { HeaderBlocks } from './header-blocks.ts';
 
-const RETRY_MILLISECONDS_MIN = 50;
-const RETRY_MILLISECONDS_MAX = 2_000;
+const BACKOFF = { firstMs: 50, maxMs: 2_000 };
 
 export class FastPath {
 	readonly #endpoints: readonly URL[];
@@ -15,7 +15,7 @@ export class FastPath {
 	#link: FastLink | null = null;
 	#heads: HeaderBlocks | null = null;
 	#retry: NodeJS.Timeout | null = null;
-	#wait = RETRY_MILLISECONDS_MIN;
+	#retries = 0;
 	#isClosed = false;
 
 	/** `names` lists the metadata to forward. Unix socket endpoints do not use the fast path. */
@@ -32,7 +32,7 @@ export class FastPath {
 			return null;
 		}
 		const response = this.#link.tryUnary(this.#heads.of(path, caller), request, cancelable);
-		this.#wait = response === null ? this.#wait : RETRY_MILLISECONDS_MIN;
+		this.#retries = response === null ? this.#retries : 0;
 		return response;
 	}
 
@@ -59,10 +59,10 @@ export class FastPath {
 				if (this.#link === link) {
 					this.#link = null;
 					this.#at += 1;
+					const pause = backoffMs(this.#retries++, BACKOFF);
 					this.#retry = setTimeout(() => {
 						this.#retry = null;
-					}, this.#wait).unref();
-					this.#wait = Math.min(2 * this.#wait, RETRY_MILLISECONDS_MAX);
+					}, pause).unref();
 				}
 			},
 		});

@@ -3,6 +3,7 @@
  * and the sources resume where they left off. Clients are unaffected, unless the cluster was restored from a backup in the meantime (continuity.ts).
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { backoffMs } from '../../base/duration.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import type { Call } from '../../clients/library/connection.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -38,8 +39,7 @@ export interface LinkEvents {
 }
 
 const WATCH = '/etcdserverpb.Watch/Watch';
-const RETRY_MILLISECONDS_MIN = 50;
-const RETRY_MILLISECONDS_MAX = 2_000;
+const BACKOFF = { firstMs: 50, maxMs: 2_000 };
 /** The maximum number of past revisions that a source requests again when it resumes (see #resume). It bounds the member's history scan. */
 const RECHECKED_REVISIONS_MAX = 1_000;
 
@@ -166,7 +166,7 @@ export class WatchLink {
 		const { signal } = this.#end;
 		const metadata = { hasleader: 'true', ...(token === '' ? {} : { token }) };
 		let isFirst = true;
-		for (let wait = RETRY_MILLISECONDS_MIN; !signal.aborted; wait = Math.min(2 * wait, RETRY_MILLISECONDS_MAX)) {
+		for (let retries = 0; !signal.aborted; retries++) {
 			let reason: unknown = 'the member closed the stream';
 			try {
 				const call = await channel.stream(WATCH, { signal, metadata });
@@ -184,7 +184,7 @@ export class WatchLink {
 					}
 				}
 				for await (const message of call.messages) {
-					wait = RETRY_MILLISECONDS_MIN;
+					retries = 0;
 					this.#onMessage(message);
 				}
 			} catch (error) {
@@ -195,7 +195,7 @@ export class WatchLink {
 			if (!signal.aborted) {
 				this.#events.broken(reason);
 			}
-			await pause(wait, undefined, { signal }).catch(() => {});
+			await pause(backoffMs(retries, BACKOFF), undefined, { signal }).catch(() => {});
 		}
 	}
 

@@ -6,6 +6,7 @@
  * Some threads must keep running if the data disk hangs. They write to log files on that disk through libuv's thread pool.
  */
 import { closeSync, constants, fstatSync, openSync, write, writeSync } from 'node:fs';
+import { backoffMs } from '../../base/duration.ts';
 import { unblocked, waitWhile, wouldBlock } from './non-blocking.ts';
 
 export type OutputTarget = { readonly descriptor: number } | { readonly file: string };
@@ -14,8 +15,7 @@ export type OutputTarget = { readonly descriptor: number } | { readonly file: st
 const WAITING_BYTES_MAX = 2 ** 20;
 /** Approximate memory overhead of a buffered line. */
 const LINE_BYTES = 128;
-const RETRY_MILLISECONDS_MIN = 10;
-const RETRY_MILLISECONDS_MAX = 1_000;
+const BACKOFF = { firstMs: 10, maxMs: 1_000 };
 const OWNER_ONLY = 0o600;
 /** With O_NONBLOCK, a write to a full named pipe fails instead of blocking. */
 const FOR_APPENDING = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | (constants.O_NONBLOCK ?? 0);
@@ -41,7 +41,7 @@ export class LineOutput {
 	#inFlightTo: number | null = null;
 	/** The retry timer. Set while lines are buffered. */
 	#timer: NodeJS.Timeout | null = null;
-	#retryMilliseconds = RETRY_MILLISECONDS_MIN;
+	#retries = 0;
 	/** Lines dropped since the last report, and in total. */
 	#lostSinceReport = 0;
 	#lost = 0;
@@ -128,7 +128,7 @@ export class LineOutput {
 				this.#keepRemainder(remainder);
 				return;
 			}
-			this.#retryMilliseconds = RETRY_MILLISECONDS_MIN;
+			this.#retries = 0;
 			this.#reportLost();
 			this.#writeWaiting();
 		});
@@ -147,7 +147,7 @@ export class LineOutput {
 		try {
 			for (let first = this.#waiting[0]; first !== undefined; first = this.#waiting[0]) {
 				const written = writeSync(this.#descriptor, first);
-				this.#retryMilliseconds = RETRY_MILLISECONDS_MIN;
+				this.#retries = 0;
 				this.#isFirstPartial = written < first.length;
 				if (this.#isFirstPartial) {
 					this.#waiting[0] = first.subarray(written);
@@ -176,10 +176,10 @@ export class LineOutput {
 		if (this.#timer !== null) {
 			return;
 		}
+		const pause = backoffMs(this.#retries++, BACKOFF);
 		this.#timer = setTimeout(() => {
 			this.#timer = null;
 			this.#writeWaiting();
-		}, this.#retryMilliseconds).unref();
-		this.#retryMilliseconds = Math.min(2 * this.#retryMilliseconds, RETRY_MILLISECONDS_MAX);
+		}, pause).unref();
 	}
 }

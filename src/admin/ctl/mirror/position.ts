@@ -4,6 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type Long from 'long';
+import { backoffMs } from '../../../base/duration.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -28,8 +29,7 @@ export interface Position extends Reached {
 }
 
 export const NOTHING_REACHED: Reached = { revision: 0, changes: null };
-const RETRY_MILLISECONDS = 500;
-const RETRY_MILLISECONDS_MAX = 10_000;
+const BACKOFF = { firstMs: 500, maxMs: 10_000 };
 const PARTIAL_READS_MAX = 10;
 const PARTIAL_MILLISECONDS = 100;
 const TRANSIENT_CODES: readonly number[] = [GRPC.unavailable, GRPC.deadlineExceeded];
@@ -116,7 +116,7 @@ export class PositionStore {
 		const compare = [{ key: this.key, target: pb.Compare.CompareTarget.MOD, result: pb.Compare.CompareResult.EQUAL, mod_revision: before }];
 		const value = encode(position);
 		const request = { compare, success: [...operations, { request_put: { key: this.key, value } }] };
-		for (let waitMs = RETRY_MILLISECONDS; ; waitMs = Math.min(2 * waitMs, RETRY_MILLISECONDS_MAX)) {
+		for (let retries = 0; ; retries++) {
 			try {
 				const { message } = await this.#session.call(KV.txn, request);
 				if (message.succeeded) {
@@ -130,10 +130,10 @@ export class PositionStore {
 				if (!isTransient(error) || this.#ports.stop.aborted) {
 					throw error;
 				}
-				if (waitMs === RETRY_MILLISECONDS) {
+				if (retries === 0) {
 					this.#ports.warn(`Warning: destination: ${error.message}; the mirror will resume when a server is reachable`);
 				}
-				await pause(waitMs, undefined, { signal: this.#ports.stop }).catch(() => {
+				await pause(backoffMs(retries, BACKOFF), undefined, { signal: this.#ports.stop }).catch(() => {
 					throw error;
 				});
 			}

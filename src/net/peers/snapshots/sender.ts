@@ -9,6 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { copyBytes } from '../../../base/bytes.ts';
+import { backoffMs } from '../../../base/duration.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
@@ -132,10 +133,9 @@ class OutgoingTransfer {
 	async #awaitOffset(): Promise<number | null> {
 		const { timing, signal } = this.#ports;
 		const deadline = performance.now() + timing.snapshotResumeMilliseconds;
-		let backOff = timing.backOffFirstMilliseconds;
+		let retries = 0;
 		do {
-			await sleep(backOff, null, { signal });
-			backOff = Math.min(2 * backOff, timing.backOffLastMilliseconds);
+			await sleep(backoffMs(retries++, timing.backoff), null, { signal });
 			const response = await fetchText({ ...this.#request(), path: SNAPSHOT_OFFSET_PATH });
 			if (response.ok) {
 				return /^\d{1,16}$/.test(response.body) ? Number(response.body) : null;

@@ -5,6 +5,7 @@
 import { hash } from 'node:crypto';
 import tls from 'node:tls';
 import { S3mini as Client, type S3mini } from 's3mini';
+import { backoffMs } from '../../../base/duration.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
 import type { BackupEntry, BackupTarget } from '../target.ts';
@@ -39,7 +40,7 @@ interface Signer {
 const PART_BYTES = 16 * 2 ** 20;
 const PARTS_MAX = 10_000;
 const ATTEMPTS = 4;
-const FIRST_PAUSE_MILLISECONDS = 250;
+const BACKOFF = { firstMs: 500, maxMs: 2_000 };
 const FULL = /InsufficientStorage|StorageFull|QuotaExceeded|no space left/i;
 /** Error codes that are retried despite their status 400. They mean that the request body was corrupted or stalled in transit. */
 const TRANSIENT_CODES = ['BadDigest', 'RequestTimeout'];
@@ -199,7 +200,7 @@ export class BucketTarget implements BackupTarget {
 				if (attempt === ATTEMPTS || !(isStale || isTransient(error))) {
 					throw this.#faultOf(error, name);
 				}
-				await new Promise((resolve) => setTimeout(resolve, FIRST_PAUSE_MILLISECONDS * 2 ** attempt));
+				await new Promise((resolve) => setTimeout(resolve, backoffMs(attempt - 1, BACKOFF)));
 			}
 		}
 	}

@@ -5,6 +5,7 @@
 import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
+import { backoffMs } from '../../../base/duration.ts';
 import { readBounded } from '../../../net/http1/client.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
 import { type Credentials, type Environment, isToken, withoutToken } from './credentials.ts';
@@ -37,7 +38,7 @@ export interface Failure {
 }
 
 const ATTEMPTS = 3;
-const FIRST_PAUSE_MILLISECONDS = 250;
+const BACKOFF = { firstMs: 250, maxMs: 500 };
 /** Applies to each attempt, including the response body. */
 const TIMEOUT_MILLISECONDS = 10_000;
 /** Limits token files and responses, which normally have a few KiB. */
@@ -67,7 +68,7 @@ export async function requestCredentials(service: CredentialService, timeoutMs =
 				.slice(0, REASON_CHARACTERS_MAX);
 			throw new TargetError('away', `cannot get S3 credentials from ${service.name} at ${service.url.origin}: ${reason}`);
 		}
-		await sleep(FIRST_PAUSE_MILLISECONDS * 2 ** (attempt - 1));
+		await sleep(backoffMs(attempt - 1, BACKOFF));
 	}
 }
 

@@ -132,7 +132,7 @@ test('peer network: a lost member is reported once and dialed again', LIMIT, asy
 });
 
 test('peer network: a member that is dialed dials back immediately, whatever its backoff', LIMIT, async () => {
-	const anHour = { backOffFirstMilliseconds: 3_600_000, backOffLastMilliseconds: 3_600_000 };
+	const anHour = { backoff: { firstMs: 3_600_000, maxMs: 3_600_000 } };
 	const [a, b] = [await cluster.open(1, anHour), await cluster.open(2)];
 	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
 	send(a, b, ['hello']);
