@@ -1,12 +1,17 @@
-/** Types for the commands of `quorate ctl`. A command is an entry in the command tree (commands.ts), plus a function that is loaded on demand. */
+/**
+ * Types and argument checks for the commands of `quorate ctl`. A command is an entry in the command tree (commands.ts), plus a function that is loaded
+ * on demand.
+ */
+
+import { EXIT, Failure } from './failure.ts';
 import type { Flag } from './flag.ts';
 import type { FlagValues } from './flag-values.ts';
 import type { Input } from './input.ts';
 import type { Output } from './output.ts';
 import type { Session } from './session.ts';
 
-export { EXIT, Failure } from './failure.ts';
 export type { Flag, FlagType } from './flag.ts';
+export { EXIT, Failure };
 
 /** Section titles in the help. The group `quorate` holds the commands that etcdctl lacks. */
 export const GROUPS = {
@@ -55,4 +60,19 @@ export interface Context {
 	readonly warn: (line: string) => void;
 	/** The session with the cluster that the flags select. It connects on first use. */
 	readonly session: Session;
+}
+
+/** `usage` is the error message. It differs between commands, as in etcdctl. */
+export function noArguments({ args }: Context, usage: string): void {
+	if (args.length > 0) {
+		throw new Failure(EXIT.badArguments, usage);
+	}
+}
+
+export function onlyArgument({ args }: Context, usage: string): string {
+	const [only] = args;
+	if (only === undefined || args.length > 1) {
+		throw new Failure(EXIT.badArguments, usage);
+	}
+	return only;
 }

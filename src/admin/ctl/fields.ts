@@ -28,6 +28,10 @@ export class Fields {
 		this.unquoted(name, quoted(value));
 	}
 
+	names(name: string, values: readonly string[]): void {
+		this.#context.out.line(`"${name}" :${values.map((value) => ` ${JSON.stringify(value)}`).join('')}`);
+	}
+
 	/** Prints a member or cluster ID. */
 	id(name: string, value: Long): void {
 		this.unquoted(name, this.isHex ? memberText(value) : value.toUnsigned());

@@ -86,6 +86,14 @@ export function formatOf(flags: FlagValues): Format {
 	return format;
 }
 
+export function isSerializable(flags: FlagValues): boolean {
+	const consistency = flags.text('consistency');
+	if (consistency !== 'l' && consistency !== 's') {
+		throw new Failure(EXIT.badFeature, `unknown consistency flag "${consistency}": must be l or s`);
+	}
+	return consistency === 's';
+}
+
 /** The I/O callbacks needed to build the connection options: the password prompt and the DNS lookup of endpoints. */
 export interface ConnectionPorts {
 	readonly password: (prompt: string) => Promise<string>;

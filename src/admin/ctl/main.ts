@@ -1,7 +1,7 @@
 /** The entry point of `quorate ctl`: parses the arguments and runs the selected command. */
 import type { Writable } from 'node:stream';
+import { must } from '../../base/assert.ts';
 import { timerBound } from '../../base/timer-bound.ts';
-import type { ChannelOptions } from '../../clients/library/channel.ts';
 import { type Command, EXIT, Failure } from './command.ts';
 import { ROOT } from './commands.ts';
 import type { FlagValues } from './flag-values.ts';
@@ -59,7 +59,7 @@ async function run({ path, args, argsBeforeDashes, flags }: Parsed, out: Output,
 			warn(setting);
 		}
 		session = sessionOf(flags, input);
-		const execute = await loadOf(path.at(-1));
+		const execute = await must(path.at(-1)?.load, 'the load function of the command')();
 		await execute({ args, argsBeforeDashes, flags, root: path[0] ?? ROOT, env, input, out, warn, session });
 		return 0;
 	} catch (error) {
@@ -81,24 +81,14 @@ function exitCodeOf(error: unknown): number {
 	return error instanceof Error && error.message.startsWith('etcdserver: authentication failed') ? EXIT.badConnection : EXIT.error;
 }
 
-function loadOf(command: Command | undefined): ReturnType<NonNullable<Command['load']>> {
-	if (command?.load === undefined) {
-		throw new TypeError('cannot run a command that has no load function');
-	}
-	return command.load();
-}
-
 function sessionOf(flags: FlagValues, input: Input): Session {
 	const requestBytesMax = Number(flags.integer('max-request-bytes'));
-	let options: Promise<ChannelOptions> | null = null;
 	return new Session({
-		channel: () => {
-			options ??= channelOptions(flags, {
+		channel: () =>
+			channelOptions(flags, {
 				password: async (prompt) => (await import('./password.ts')).promptPassword(prompt, input),
 				endpoints: async () => (await import('./discover.ts')).discoverEndpoints(flags),
-			});
-			return options;
-		},
+			}),
 		commandMs: timerBound(flags.milliseconds('command-timeout')),
 		token: flags.text('auth-jwt-token'),
 		requestBytesMax: requestBytesMax <= 0 ? REQUEST_BYTES_MAX : requestBytesMax,

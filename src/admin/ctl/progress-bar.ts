@@ -13,6 +13,7 @@ export class ProgressBar {
 	readonly #show: (value: number) => string;
 	readonly #startedAt = performance.now();
 	#drawnAt = 0;
+	#done = 0;
 
 	/** `show` formats an amount with its unit. */
 	constructor(show: (value: number) => string, stream: TerminalStream = process.stderr) {
@@ -24,7 +25,12 @@ export class ProgressBar {
 		return this.#stream.isTTY === true;
 	}
 
+	advance(amount = 1): void {
+		this.update(this.#done + amount);
+	}
+
 	update(done: number): void {
+		this.#done = done;
 		const now = performance.now();
 		if (this.isShown && now - this.#drawnAt >= REDRAW_MILLISECONDS) {
 			this.#drawnAt = now;

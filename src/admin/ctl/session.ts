@@ -80,6 +80,12 @@ export class Session {
 		return new Session({ ...this.#options, channel: async () => ({ ...(await this.connection()), endpoints: [endpoint] }) });
 	}
 
+	/** Runs `work` with a session for a single endpoint, and then closes that session. */
+	async withMember<T>(endpoint: string, work: (member: Session) => Promise<T>): Promise<T> {
+		const member = this.at(endpoint);
+		return work(member).finally(() => member.close());
+	}
+
 	async close(): Promise<void> {
 		(await this.#channel?.catch(() => null))?.close();
 		this.#channel = null;

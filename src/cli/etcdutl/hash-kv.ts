@@ -1,7 +1,6 @@
 /** `etcdutl hashkv`: the hash of Maintenance.HashKV, computed from a quorate data directory or from a file in etcd's format. */
 import { statSync } from 'node:fs';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
-import { Fields } from '../../admin/ctl/fields.ts';
 import { keyOfRecord, verifyDigest, withPathInErrors } from '../../admin/ctl/maintenance/snapshot.ts';
 import { showList } from '../../admin/ctl/show.ts';
 import { tableOf } from '../../admin/ctl/table.ts';
@@ -45,8 +44,7 @@ export async function hashKv(context: Context): Promise<void> {
 	showList(context, {
 		simple: () => out.line(row.join(', ')),
 		json: () => out.line(JSON.stringify({ hash, hashRevision, compactRevision })),
-		fields: () => {
-			const fields = new Fields(context);
+		fields: (fields) => {
 			fields.unquoted('Hash', hash);
 			fields.unquoted('Hash revision', hashRevision);
 			fields.unquoted('Compact revision', compactRevision);

@@ -1,7 +1,6 @@
 /** The `auth` commands, which enable or disable authentication and show its status. */
 import { RpcError } from '../../../clients/library/rpc-error.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Context, noArguments } from '../command.ts';
 import { AUTH } from '../methods.ts';
 import { show } from '../show.ts';
 
@@ -9,7 +8,7 @@ const NO_ROOT_ROLE = 'etcdserver: root user does not have root role';
 
 /** etcd requires the root user to have the root role. If the user lacks that role, this command creates the role and grants it. */
 export async function enable(context: Context): Promise<void> {
-	expectNoArguments(context, 'enable');
+	noArguments(context, 'auth enable command does not accept any arguments');
 	const { session, out } = context;
 	try {
 		await session.call(AUTH.enable, {});
@@ -29,28 +28,20 @@ export async function enable(context: Context): Promise<void> {
 }
 
 export async function disable(context: Context): Promise<void> {
-	expectNoArguments(context, 'disable');
+	noArguments(context, 'auth disable command does not accept any arguments');
 	await context.session.call(AUTH.disable, {});
 	context.out.line('Authentication Disabled');
 }
 
 export async function status(context: Context): Promise<void> {
-	expectNoArguments(context, 'status');
+	noArguments(context, 'auth status command does not accept any arguments');
 	const response = await context.session.call(AUTH.status, {});
-	const { header, enabled, authRevision } = response.message;
+	const { enabled, authRevision } = response.message;
 	show(context, response, {
 		simple: () => context.out.lines([`Authentication Status: ${enabled ?? false}`, `AuthRevision: ${authRevision ?? 0}`]),
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			fields.unquoted('Enabled', enabled ?? false);
 			fields.unquoted('AuthRevision', authRevision ?? 0);
 		},
 	});
-}
-
-function expectNoArguments({ args }: Context, name: string): void {
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, `auth ${name} command does not accept any arguments`);
-	}
 }

@@ -1,13 +1,11 @@
 /** The `role` commands, which manage roles and their permissions. */
 import { authpb, type etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Context, EXIT, Failure, noArguments, onlyArgument } from '../command.ts';
 import { OPEN_END, prefixEnd } from '../kv/range.ts';
 import { AUTH } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { RpcResponse } from '../session.ts';
-import { show } from '../show.ts';
-import { headerOnly } from './header-only.ts';
+import { headerOnly, show } from '../show.ts';
 
 const { Type } = authpb.Permission;
 const TYPES: Readonly<Record<string, authpb.Permission.Type>> = { READ: Type.READ, WRITE: Type.WRITE, READWRITE: Type.READWRITE };
@@ -29,19 +27,13 @@ export async function get(context: Context): Promise<void> {
 }
 
 export async function list(context: Context): Promise<void> {
-	const { args, session, out } = context;
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, 'role list command requires no arguments');
-	}
+	const { session, out } = context;
+	noArguments(context, 'role list command requires no arguments');
 	const response = await session.call(AUTH.roleList, {});
 	const roles = response.message.roles ?? [];
 	show(context, response, {
 		simple: () => out.lines(roles),
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(response.message.header);
-			out.line(`"Roles" :${roles.map((role) => ` ${JSON.stringify(role)}`).join('')}`);
-		},
+		fields: (fields) => fields.names('Roles', roles),
 	});
 }
 
@@ -106,9 +98,7 @@ export function showRole(context: Context, role: string, response: RpcResponse<p
 			printSection('KV Read:', Type.READ);
 			printSection('KV Write:', Type.WRITE);
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(response.message.header);
+		fields: (fields) => {
 			for (const { permType, key, range_end: end } of permissions) {
 				out.line(`"PermType" :  ${Type[permType ?? Type.READ]}`);
 				fields.quoted('Key', key ?? EMPTY);
@@ -134,10 +124,6 @@ function permittedText({ key, range_end: rangeEnd }: authpb.Permission.$Properti
 	]);
 }
 
-function roleArgument({ args }: Context, command: string): string {
-	const [name, ...more] = args;
-	if (name === undefined || more.length > 0) {
-		throw new Failure(EXIT.badArguments, `role ${command} command requires role name as its argument`);
-	}
-	return name;
+function roleArgument(context: Context, command: string): string {
+	return onlyArgument(context, `role ${command} command requires role name as its argument`);
 }

@@ -1,10 +1,8 @@
 /** The `user` commands, which manage users, their passwords and their roles. */
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Context, EXIT, Failure, noArguments, onlyArgument } from '../command.ts';
 import { AUTH } from '../methods.ts';
 import { promptPassword } from '../password.ts';
-import { show } from '../show.ts';
-import { headerOnly } from './header-only.ts';
+import { headerOnly, show } from '../show.ts';
 import { showRole } from './role.ts';
 
 export async function add(context: Context): Promise<void> {
@@ -41,28 +39,18 @@ export async function get(context: Context): Promise<void> {
 	}
 	show(context, response, {
 		simple: () => out.lines([`User: ${name}`, `Roles:${roles.map((role) => ` ${role}`).join('')}`]),
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(response.message.header);
-			out.line(`"Roles" :${roles.map((role) => ` ${JSON.stringify(role)}`).join('')}`);
-		},
+		fields: (fields) => fields.names('Roles', roles),
 	});
 }
 
 export async function list(context: Context): Promise<void> {
-	const { args, session, out } = context;
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, 'user list command requires no arguments');
-	}
+	const { session, out } = context;
+	noArguments(context, 'user list command requires no arguments');
 	const response = await session.call(AUTH.userList, {});
 	const users = response.message.users ?? [];
 	show(context, response, {
 		simple: () => out.lines(users),
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(response.message.header);
-			out.line(`"Users" :${users.map((user) => ` ${JSON.stringify(user)}`).join('')}`);
-		},
+		fields: (fields) => fields.names('Users', users),
 	});
 }
 
@@ -97,12 +85,8 @@ async function newPassword({ flags, input }: Context, name: string): Promise<str
 	return password;
 }
 
-function userArgument({ args }: Context, command: string): string {
-	const [name, ...more] = args;
-	if (name === undefined || more.length > 0) {
-		throw new Failure(EXIT.badArguments, `user ${command} command requires user name as its argument`);
-	}
-	return name;
+function userArgument(context: Context, command: string): string {
+	return onlyArgument(context, `user ${command} command requires user name as its argument`);
 }
 
 function userAndRole({ args }: Context, usage: string): { readonly user: string; readonly role: string } {

@@ -1,4 +1,4 @@
-/** Turns SIGINT and SIGTERM into an AbortSignal, for commands that must release something before they exit. */
+/** Signal handling for commands that must release something before they exit. */
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
@@ -19,4 +19,23 @@ export function aborted(...signals: readonly AbortSignal[]): Promise<void> {
 		}
 		any.addEventListener('abort', () => resolve(), { once: true });
 	});
+}
+
+/** Runs `cleanUp` before the process exits or is ended by one of the signals. Returns a function that cancels this, which `cleanUp` must call. */
+export function beforeExit(signals: readonly NodeJS.Signals[], cleanUp: () => void): () => void {
+	const onSignal = (signal: NodeJS.Signals): void => {
+		cleanUp();
+		// This handler is no longer registered, so raising the signal again terminates the process.
+		process.kill(process.pid, signal);
+	};
+	process.once('exit', cleanUp);
+	for (const signal of signals) {
+		process.once(signal, onSignal);
+	}
+	return () => {
+		process.off('exit', cleanUp);
+		for (const signal of signals) {
+			process.off(signal, onSignal);
+		}
+	};
 }

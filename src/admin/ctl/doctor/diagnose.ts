@@ -82,25 +82,19 @@ async function* eventsAt(member: Session): ReturnType<ClusterPorts['events']> {
 }
 
 async function diagnoseCluster({ session }: Context, examination: Examination, { cluster }: Examiners): Promise<Diagnosis> {
-	const at = async <T>(url: string, work: (member: Session) => Promise<T>): Promise<T> => {
-		const member = session.at(url);
-		try {
-			return await work(member);
-		} finally {
-			await member.close();
-		}
-	};
 	const ports: ClusterPorts = {
 		endpoints: (await session.channel()).endpoints,
 		events: (url) => (url === undefined ? clusterEvents(session) : eventsAt(session.at(url))),
 		servesGrpc: (url) =>
-			at(url, (member) => member.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS)).then(
-				() => true,
-				() => false,
-			),
+			session
+				.withMember(url, (member) => member.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS))
+				.then(
+					() => true,
+					() => false,
+				),
 		page: (url, path) => memberPage(session, url, path),
 		hash: (url, revision) =>
-			at(url, async (member) => {
+			session.withMember(url, async (member) => {
 				const { message } = await member.call(MAINTENANCE.hashKv, { revision: longFromNumber(revision) });
 				return { hash: message.hash ?? 0, compactRevision: String(message.compact_revision ?? 0) };
 			}),

@@ -10,7 +10,7 @@ import { WATCH } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import type { Session } from '../session.ts';
 import { differingKeys } from './differing-keys.ts';
-import { countKeys, readKeys } from './keyspace.ts';
+import { countTotal, readKeys } from './keyspace.ts';
 
 export interface Revisions {
 	readonly from: number;
@@ -84,19 +84,10 @@ async function historyOf(session: Session, range: KeyRange, { from, to }: Revisi
 }
 
 function compareStates(session: Session, range: KeyRange, { from, to }: Revisions, progress: ProgressBar): AsyncIterable<Uint8Array> {
-	let keys = 0;
-	if (progress.isShown) {
-		void Promise.all([countKeys(session, range, from), countKeys(session, range, to)]).then(
-			([before, after]) => {
-				progress.total = before + after;
-			},
-			() => {},
-		);
-	}
+	void countTotal(session, range, [from, to], progress);
 	const read = async function* (revision: number) {
 		for await (const kvs of readKeys(session, range, { revision, keysOnly: true })) {
-			keys += kvs.length;
-			progress.update(keys);
+			progress.advance(kvs.length);
 			yield kvs;
 		}
 	};

@@ -1,9 +1,21 @@
-/** Merges two sorted key streams and yields the keys that differ. Only mod revisions are compared, so the streams need not include values. */
+/** Merges two sorted key streams and yields the keys that differ. */
 import type { KeyValue } from './keyspace.ts';
 
 type Pages = AsyncIterable<readonly KeyValue[]>;
 
+/** Only mod revisions are compared, so the streams need not include values. */
 export async function* differingKeys(before: Pages, after: Pages): AsyncGenerator<Uint8Array, void, undefined> {
+	for await (const { key } of differingEntries(before, after, (a, b) => String(a.mod_revision) === String(b.mod_revision))) {
+		yield key;
+	}
+}
+
+/** `after` is null for a key that only the first stream has. */
+export async function* differingEntries(
+	before: Pages,
+	after: Pages,
+	isSame: (a: KeyValue, b: KeyValue) => boolean,
+): AsyncGenerator<{ readonly key: Uint8Array; readonly after: KeyValue | null }, void, undefined> {
 	const [left, right] = [new Cursor(before), new Cursor(after)];
 	try {
 		for (;;) {
@@ -13,8 +25,8 @@ export async function* differingKeys(before: Pages, after: Pages): AsyncGenerato
 				return;
 			}
 			const order = a === null ? 1 : b === null ? -1 : Buffer.compare(a.key ?? EMPTY, b.key ?? EMPTY);
-			if (order !== 0 || String(a?.mod_revision) !== String(b?.mod_revision)) {
-				yield (order > 0 ? b?.key : a?.key) ?? EMPTY;
+			if (order !== 0 || !isSame(a ?? {}, b ?? {})) {
+				yield { key: (order > 0 ? b?.key : a?.key) ?? EMPTY, after: order < 0 ? null : b };
 			}
 			left.step(order <= 0);
 			right.step(order >= 0);
@@ -27,7 +39,7 @@ export async function* differingKeys(before: Pages, after: Pages): AsyncGenerato
 const EMPTY = new Uint8Array();
 
 /** Iterates key by key over a paginated range. */
-export class Cursor {
+class Cursor {
 	readonly #pages: AsyncIterator<readonly KeyValue[]>;
 	#page: readonly KeyValue[] = [];
 	#at = 0;

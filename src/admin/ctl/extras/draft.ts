@@ -1,9 +1,11 @@
 /** The temporary file that the `edit` command opens. Only its owner can read it. It is removed on exit or on a signal, unless `keep` was called. */
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EXIT, Failure } from '../command.ts';
+import { beforeExit } from '../concurrency/signals.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGHUP'] as const;
 const EDITOR = 'vi';
@@ -13,21 +15,14 @@ const OWNER_ONLY = 0o600;
 export class Draft {
 	readonly path: string;
 	readonly #directory: string;
-	readonly #onExit = (): void => this.remove();
-	readonly #onSignal = (signal: NodeJS.Signals): void => {
-		this.remove();
-		// This handler is no longer registered, so raising the signal again terminates the process.
-		process.kill(process.pid, signal);
-	};
+	/** Leaves the file in place when the process exits. */
+	readonly keep: () => void;
 
 	/** `name` is used as the file name, so that editors can choose the right syntax highlighting. */
 	constructor(name: string, text: string) {
 		this.#directory = mkdtempSync(join(tmpdir(), 'quorate-edit-'));
 		this.path = join(this.#directory, name.replace(/[^\w.-]/g, '_').slice(-NAME_MAX) || 'value');
-		process.once('exit', this.#onExit);
-		for (const signal of SIGNALS) {
-			process.once(signal, this.#onSignal);
-		}
+		this.keep = beforeExit(SIGNALS, () => this.remove());
 		writeFileSync(this.path, text, { mode: OWNER_ONLY });
 	}
 
@@ -44,10 +39,7 @@ export class Draft {
 		try {
 			// $VISUAL or $EDITOR may include arguments (`code --wait`), so run the editor through a shell, as git does.
 			const child = spawn('/bin/sh', ['-c', `${editor} "$@"`, editor, this.path], { stdio: 'inherit' });
-			const [code, signal] = await new Promise<readonly [number | null, string | null]>((resolve, reject) => {
-				child.once('error', reject);
-				child.once('close', (...ended) => resolve(ended));
-			});
+			const [code, signal] = await once(child, 'close');
 			if (signal !== null) {
 				throw new Failure(EXIT.interrupted, `the editor was terminated by ${signal}`);
 			}
@@ -56,14 +48,6 @@ export class Draft {
 			}
 		} finally {
 			process.off('SIGINT', ignore);
-		}
-	}
-
-	/** Leaves the file in place when the process exits. */
-	keep(): void {
-		process.off('exit', this.#onExit);
-		for (const signal of SIGNALS) {
-			process.off(signal, this.#onSignal);
 		}
 	}
 

@@ -12,7 +12,7 @@ import { rawBytes } from '../raw-text.ts';
 import { Terminal } from '../terminal.ts';
 import { numberBetween, optionalArgument, wantsJson } from './arguments.ts';
 import { type Rates, ratesOf, readCounted, rowsOf } from './counted-folders.ts';
-import { countKeys, newestRevision, readKeys } from './keyspace.ts';
+import { countTotal, newestRevision, readKeys } from './keyspace.ts';
 import { type SizeRow, SizeTree } from './size-tree.ts';
 
 const SLASH = 0x2f;
@@ -50,23 +50,13 @@ export async function du(context: Context): Promise<void> {
 	const revision = numberBetween(flags, 'rev', 0, newest) || newest;
 	const tree = new SizeTree(rawBytes(prefix), { separator: separator[0] ?? 0, depth, rowsMax });
 	const progress = new ProgressBar(countFormatter('keys'));
-	if (progress.isShown) {
-		// Count in parallel with the scan. Errors are ignored here, because the scan reports them.
-		void countKeys(session, range, revision).then(
-			(keys) => {
-				progress.total = keys;
-			},
-			() => {},
-		);
-	}
-	let keys = 0;
+	void countTotal(session, range, [revision], progress);
 	try {
 		for await (const kvs of readKeys(session, range, { revision, keysOnly: false })) {
 			for (const { key, value } of kvs) {
 				tree.add(key ?? Buffer.of(), (key?.length ?? 0) + (value?.length ?? 0));
 			}
-			keys += kvs.length;
-			progress.update(keys);
+			progress.advance(kvs.length);
 		}
 	} finally {
 		progress.end();

@@ -1,5 +1,6 @@
 /** The `edit` command: opens a key's value in an editor. The result is saved with compare-and-swap, so concurrent changes are detected. */
 import { createInterface } from 'node:readline/promises';
+import { equalBytes } from '../../../base/bytes.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -67,10 +68,10 @@ async function editAndSave(context: Context, draft: Draft, { key, first }: Edite
 	for (;;) {
 		const before = first.value ?? Buffer.of();
 		await draft.edit(context.env).catch((error: unknown) => {
-			throw isSame(withoutAddedNewline(draft.read(), before), before) ? error : unsaved(draft, textOfError(error));
+			throw equalBytes(withoutAddedNewline(draft.read(), before), before) ? error : unsaved(draft, textOfError(error));
 		});
 		const after = withoutAddedNewline(draft.read(), before);
-		if (isSame(after, base.value ?? Buffer.of())) {
+		if (equalBytes(after, base.value ?? Buffer.of())) {
 			return null;
 		}
 		const outcome = await save(context, { key, base, after }).catch((error: unknown) => {
@@ -132,10 +133,6 @@ function versionOf(kv: KeyValue | null): KeyVersion {
 /** Removes the trailing newline that editors add, unless the original value ended in a newline. */
 function withoutAddedNewline(edited: Uint8Array, before: Uint8Array): Uint8Array {
 	return edited.at(-1) === NEWLINE && before.at(-1) !== NEWLINE ? edited.subarray(0, -1) : edited;
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-	return Buffer.compare(a, b) === 0;
 }
 
 /** Prompts for confirmation. Returns false if standard input is not a terminal. */

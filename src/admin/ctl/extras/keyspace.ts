@@ -7,6 +7,7 @@ import type { etcdserverpb, mvccpb } from '../../../protocol/etcdpb/generated/me
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import type { KeyRange } from '../kv/range.ts';
 import { KV } from '../methods.ts';
+import type { ProgressBar } from '../progress-bar.ts';
 import type { Session } from '../session.ts';
 
 export type KeyValue = mvccpb.KeyValue.$Properties;
@@ -24,10 +25,18 @@ export async function newestRevision(session: Session, { key }: KeyRange): Promi
 }
 
 /** Counts the keys in the range. Has no timeout, because the server may take seconds to count a million keys. */
-export async function countKeys(session: Session, { key, end }: KeyRange, revision: number): Promise<number> {
+async function countKeys(session: Session, { key, end }: KeyRange, revision: number): Promise<number> {
 	const request = { key, range_end: end, count_only: true, revision: longFromNumber(revision) };
 	const { message } = await session.call(KV.range, request, Number.POSITIVE_INFINITY);
 	return Number(message.count);
+}
+
+/** Counts the keys at these revisions in parallel with their scan, for its progress bar. Errors are ignored here, because the scan reports them. */
+export async function countTotal(session: Session, range: KeyRange, revisions: readonly number[], progress: ProgressBar): Promise<void> {
+	if (progress.isShown) {
+		const counts = await Promise.all(revisions.map((revision) => countKeys(session, range, revision))).catch(() => [0]);
+		progress.total = counts.reduce((sum, count) => sum + count);
+	}
 }
 
 /** Returns null if the key does not exist. Revision 0 means the current one. */

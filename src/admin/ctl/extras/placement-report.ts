@@ -33,16 +33,13 @@ const NO_MEMBER = 'For a running cluster, add the client URL of a quorate member
 export async function fetchPlacement(session: Session, endpoints: readonly string[]): Promise<PlacementResult> {
 	let problem = NO_MEMBER;
 	for (const endpoint of endpoints) {
-		const member = session.at(endpoint);
 		try {
-			if (DASHBOARD_STATUSES.includes((await memberPage(member, endpoint, '/dashboard/')).status)) {
-				const placement = placementOf(await clusterState(member));
+			if (DASHBOARD_STATUSES.includes((await memberPage(session, endpoint, '/dashboard/')).status)) {
+				const placement = placementOf(await session.withMember(endpoint, clusterState));
 				return placement === null ? { placement, advice: null, problem: NO_REPORTS } : { placement, advice: adviceOf(placement), problem: null };
 			}
 		} catch (error) {
 			problem = reasonOf(error);
-		} finally {
-			await member.close();
 		}
 	}
 	return { placement: null, advice: null, problem };

@@ -1,4 +1,6 @@
 /** A full-screen display with keyboard input, on the terminal's alternate screen. The terminal is restored on exit or on a signal. */
+
+import { beforeExit } from '../concurrency/signals.ts';
 import type { TerminalStream } from '../terminal.ts';
 
 const ENTER = '\x1b[?1049h\x1b[?25l';
@@ -13,21 +15,13 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export class Screen {
 	readonly #stream: TerminalStream;
 	readonly #input: NodeJS.ReadStream;
-	readonly #onExit = (): void => this.close();
-	readonly #onSignal = (signal: NodeJS.Signals): void => {
-		this.close();
-		process.kill(process.pid, signal);
-	};
+	readonly #cancelCleanup = beforeExit(SIGNALS, () => this.close());
 	#isOpen = true;
 
 	/** `pressed` is called for each keystroke. Ctrl-C is reported as 'q'. */
 	constructor(stream: TerminalStream, input: NodeJS.ReadStream, pressed: (key: string) => void) {
 		this.#stream = stream;
 		this.#input = input;
-		process.once('exit', this.#onExit);
-		for (const signal of SIGNALS) {
-			process.once(signal, this.#onSignal);
-		}
 		if (input.isTTY) {
 			input.setRawMode(true);
 			input.setEncoding('utf8').on('data', (text: string) => pressed(text === CONTROL_C ? 'q' : text));
@@ -51,10 +45,7 @@ export class Screen {
 			return;
 		}
 		this.#isOpen = false;
-		process.off('exit', this.#onExit);
-		for (const signal of SIGNALS) {
-			process.off(signal, this.#onSignal);
-		}
+		this.#cancelCleanup();
 		if (this.#input.isTTY) {
 			this.#input.setRawMode(false);
 			this.#input.pause();

@@ -1,7 +1,7 @@
 /** The `top` command: a full-screen view of the cluster, updated every second. If the output is not a terminal, `top` prints one sample. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
+import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { textOfError } from '../session.ts';
 import { Terminal } from '../terminal.ts';
 import { numberBetween, wantsJson } from './arguments.ts';
@@ -18,9 +18,7 @@ const RETRY_MILLISECONDS = 1_000;
 
 export async function top(context: Context): Promise<void> {
 	const { args, flags, out } = context;
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, `${args.join(' ')}: top takes no arguments`);
-	}
+	noArguments(context, `${args.join(' ')}: top takes no arguments`);
 	const isJson = wantsJson(flags);
 	const count = numberBetween(flags, 'count', 0, COUNT_MAX);
 	const terminal = new Terminal(out.stream);

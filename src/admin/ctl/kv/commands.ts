@@ -70,7 +70,7 @@ export const KV_COMMANDS: readonly Command[] = [
 		usage: '[options] <revision>',
 		short: 'Discards the history before a revision',
 		flags: [{ name: 'physical', type: 'bool', help: 'wait until the old revisions are deleted from disk' }],
-		load: async () => (await import('./compaction.ts')).compact,
+		load: async () => (await import('./del.ts')).compact,
 	},
 	{
 		name: 'watch',

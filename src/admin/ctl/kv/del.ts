@@ -1,16 +1,15 @@
-/** The `del` command: deletes a key or a range of keys. */
+/** The commands that remove data: `del` for a key or a range of keys, and `compaction` for their history. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
-import type { FlagValues } from '../flag-values.ts';
+import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
+import { type FlagValues, INT_MAX, parseInteger } from '../flag-values.ts';
 import { KV } from '../methods.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { RpcResponse } from '../session.ts';
-import { show } from '../show.ts';
+import { show, showKeyValue } from '../show.ts';
 import { rangeByFlags } from './range.ts';
-import { showKeyValue } from './simple.ts';
 
 /** Gives the user time to cancel. A user who types `del a b` may expect to delete two keys, not the whole range from a to b. */
 const RANGE_DELAY_MILLISECONDS = 2_000;
@@ -38,7 +37,7 @@ export function deleteRequest([key, end, ...more]: readonly string[], flags: Fla
 }
 
 export function showDeleted(context: Context, response: RpcResponse<pb.DeleteRangeResponse.$Shape>): void {
-	const { header, deleted, prev_kvs: previous } = response.message;
+	const { deleted, prev_kvs: previous } = response.message;
 	show(context, response, {
 		simple: () => {
 			context.out.line(String(deleted ?? 0));
@@ -46,13 +45,23 @@ export function showDeleted(context: Context, response: RpcResponse<pb.DeleteRan
 				showKeyValue(context, kv);
 			}
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			fields.unquoted('Deleted', deleted ?? 0);
 			for (const kv of previous ?? []) {
 				fields.keyValue('Prev', kv);
 			}
 		},
 	});
+}
+
+/** The `compaction` command: discards the history before a revision. */
+export async function compact(context: Context): Promise<void> {
+	const { flags, session, out } = context;
+	const text = onlyArgument(context, 'compaction command needs 1 argument');
+	const revision = parseInteger(text, 0n, INT_MAX);
+	if (revision === null) {
+		throw new Failure(EXIT.error, `compaction ${text}: the revision must be a non-negative integer`);
+	}
+	await session.call(KV.compact, { revision: longFromBigint(revision), physical: flags.isOn('physical') });
+	out.line(`compacted revision ${revision}`);
 }

@@ -2,14 +2,12 @@
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
 import type { FlagValues } from '../flag-values.ts';
-import { formatOf } from '../global-flags.ts';
+import { formatOf, isSerializable } from '../global-flags.ts';
 import { KV } from '../methods.ts';
 import type { RpcResponse, Session } from '../session.ts';
-import { show } from '../show.ts';
+import { show, showKeyValue } from '../show.ts';
 import { type KeyRange, rangeByFlags } from './range.ts';
-import { showKeyValue } from './simple.ts';
 
 const { SortOrder, SortTarget } = pb.RangeRequest;
 const ORDERS: Readonly<Record<string, pb.RangeRequest.SortOrder>> = { '': SortOrder.NONE, ASCEND: SortOrder.ASCEND, DESCEND: SortOrder.DESCEND };
@@ -54,16 +52,14 @@ async function streamRange(session: Session, request: pb.RangeRequest.$Propertie
 }
 
 export function showRange(context: Context, response: RpcResponse<pb.RangeResponse.$Shape>, valueOnly = false): void {
-	const { header, kvs, more, count } = response.message;
+	const { kvs, more, count } = response.message;
 	show(context, response, {
 		simple: () => {
 			for (const kv of kvs ?? []) {
 				showKeyValue(context, kv, valueOnly);
 			}
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			for (const kv of kvs ?? []) {
 				fields.keyValue('', kv);
 			}
@@ -77,10 +73,7 @@ export function rangeRequest(args: readonly string[], flags: FlagValues): pb.Ran
 	const { key, end } = wantedRange(args, flags);
 	const order = flags.text('order');
 	const target = flags.text('sort-by');
-	const consistency = flags.text('consistency');
-	if (consistency !== 'l' && consistency !== 's') {
-		throw new Failure(EXIT.badFeature, `unknown consistency flag "${consistency}": must be l or s`);
-	}
+	const serializable = isSerializable(flags);
 	const sortOrder = ORDERS[order.toUpperCase()];
 	if (sortOrder === undefined) {
 		throw new Failure(EXIT.badFeature, `bad sort order ${order}: must be ASCEND or DESCEND`);
@@ -104,7 +97,7 @@ export function rangeRequest(args: readonly string[], flags: FlagValues): pb.Ran
 		// The server already returns keys in ascending order, so do not ask it to sort them.
 		sort_order: sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND ? SortOrder.NONE : sortOrder,
 		sort_target: sortTarget,
-		serializable: consistency === 's',
+		serializable,
 		keys_only: flags.isOn('keys-only'),
 		count_only: flags.isOn('count-only'),
 		min_mod_revision: bound('min-mod-rev'),

@@ -2,8 +2,8 @@
 import type Long from 'long';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
+import type { Fields } from '../fields.ts';
 import { INT_MAX, parseInteger } from '../flag-values.ts';
 import { formatOf } from '../global-flags.ts';
 import { leaseText, parseId } from '../ids.ts';
@@ -11,7 +11,7 @@ import { type Member, membersOf, objectOf } from '../json.ts';
 import { renew, renewals } from '../keep-alive.ts';
 import { LEASE } from '../methods.ts';
 import { type RpcResponse, textOfError } from '../session.ts';
-import { show } from '../show.ts';
+import { headerOnly, show } from '../show.ts';
 
 type Header = pb.ResponseHeader.$Properties | null | undefined;
 
@@ -25,7 +25,7 @@ export async function grant(context: Context): Promise<void> {
 	const { header, ID: id, TTL: ttl, error } = response.message;
 	show(context, response, {
 		simple: () => context.out.line(`lease ${leaseText(id)} granted with TTL(${ttl}s)`),
-		fields: () => printIdAndTtl(context, header, id, ttl),
+		fields: (fields) => printIdAndTtl(fields, id, ttl),
 		json: () => context.out.line(jsonOf(header, [...idAndTtlMembers(id, ttl), ['Error', JSON.stringify(error ?? '')]])),
 	});
 }
@@ -33,10 +33,7 @@ export async function grant(context: Context): Promise<void> {
 export async function revoke(context: Context): Promise<void> {
 	const id = idArgument(context, 'lease revoke command needs 1 argument');
 	const response = await withErrorContext('failed to revoke lease', context.session.call(LEASE.revoke, { ID: id }));
-	show(context, response, {
-		simple: () => context.out.line(`lease ${leaseText(id)} revoked`),
-		fields: () => new Fields(context).header(response.message.header),
-	});
+	headerOnly(context, response, `lease ${leaseText(id)} revoked`);
 }
 
 export async function timeToLive(context: Context): Promise<void> {
@@ -47,7 +44,7 @@ export async function timeToLive(context: Context): Promise<void> {
 	const names = (keys ?? []).map((key) => Buffer.from(key));
 	show(context, response, {
 		simple: () => {
-			if (isZero(granted) && Number(ttl) === -1) {
+			if (Number(granted ?? 0) === 0 && Number(ttl) === -1) {
 				return out.line(`lease ${leaseText(id)} already expired`);
 			}
 			out.write(`lease ${leaseText(id)} granted with TTL(${granted}s), remaining(${ttl}s)`);
@@ -58,8 +55,8 @@ export async function timeToLive(context: Context): Promise<void> {
 			}
 			out.line();
 		},
-		fields: () => {
-			const fields = printIdAndTtl(context, header, id, ttl);
+		fields: (fields) => {
+			printIdAndTtl(fields, id, ttl);
 			fields.unquoted('GrantedTTL', granted ?? 0);
 			for (const name of names) {
 				fields.quoted('Key', name);
@@ -86,13 +83,9 @@ export async function list(context: Context): Promise<void> {
 	show(context, response, {
 		simple: () => {
 			out.line(`found ${ids.length} leases`);
-			for (const id of ids) {
-				out.line(leaseText(id));
-			}
+			out.lines(ids.map(leaseText));
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			for (const id of ids) {
 				fields.lease('ID', id);
 			}
@@ -124,17 +117,9 @@ function showRenewal(context: Context, response: RpcResponse<pb.LeaseKeepAliveRe
 	const { header, ID: id, TTL: ttl } = response.message;
 	show(context, response, {
 		simple: () => context.out.line(`lease ${leaseText(id)} keepalived with TTL(${ttl})`),
-		fields: () => printIdAndTtl(context, header, id, ttl),
+		fields: (fields) => printIdAndTtl(fields, id, ttl),
 		json: () => context.out.line(jsonOf(header, idAndTtlMembers(id, ttl))),
 	});
-}
-
-function onlyArgument({ args }: Context, usage: string): string {
-	const [only] = args;
-	if (only === undefined || args.length > 1) {
-		throw new Failure(EXIT.badArguments, usage);
-	}
-	return only;
 }
 
 function idArgument(context: Context, usage: string): Long {
@@ -149,12 +134,9 @@ async function withErrorContext<T>(what: string, call: Promise<T>): Promise<T> {
 	}
 }
 
-function printIdAndTtl(context: Context, header: Header, id: Long | null | undefined, ttl: Long | null | undefined): Fields {
-	const fields = new Fields(context);
-	fields.header(header);
+function printIdAndTtl(fields: Fields, id: Long | null | undefined, ttl: Long | null | undefined): void {
 	fields.lease('ID', id ?? longFromNumber(0));
 	fields.unquoted('TTL', ttl ?? 0);
-	return fields;
 }
 
 function idAndTtlMembers(id: Long | null | undefined, ttl: Long | null | undefined): readonly Member[] {
@@ -167,8 +149,4 @@ function idAndTtlMembers(id: Long | null | undefined, ttl: Long | null | undefin
 /** As in etcdctl, the header's fields are inlined instead of nested. */
 function jsonOf(header: Header, own: readonly Member[]): string {
 	return objectOf([...membersOf('etcdserverpb.ResponseHeader', header ?? {}), ...own]);
-}
-
-function isZero(value: Long | null | undefined): boolean {
-	return !value || value.isZero();
 }

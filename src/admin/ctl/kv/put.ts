@@ -1,14 +1,12 @@
 /** The `put` command: sets the value of a key. */
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
 import type { FlagValues } from '../flag-values.ts';
 import { parseId } from '../ids.ts';
 import { KV } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
 import type { RpcResponse } from '../session.ts';
-import { show } from '../show.ts';
-import { showKeyValue } from './simple.ts';
+import { show, showKeyValue } from '../show.ts';
 
 const USAGE = 'put command needs 1 argument and input from stdin or 2 arguments';
 
@@ -43,7 +41,7 @@ export function putRequest(args: readonly string[], flags: FlagValues): pb.PutRe
 }
 
 export function showPut(context: Context, response: RpcResponse<pb.PutResponse.$Shape>): void {
-	const { header, prev_kv: previous } = response.message;
+	const { prev_kv: previous } = response.message;
 	show(context, response, {
 		simple: () => {
 			context.out.line('OK');
@@ -51,9 +49,7 @@ export function showPut(context: Context, response: RpcResponse<pb.PutResponse.$
 				showKeyValue(context, previous);
 			}
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			if (previous) {
 				fields.keyValue('Prev', previous);
 			}

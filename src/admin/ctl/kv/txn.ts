@@ -1,7 +1,6 @@
 /** The `txn` command: reads three parts from standard input (conditions, success requests, failure requests). An empty line ends each part. */
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Command, type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Command, type Context, EXIT, Failure, noArguments } from '../command.ts';
 import type { Input } from '../input.ts';
 import { objectOf, toJson } from '../json.ts';
 import { KV } from '../methods.ts';
@@ -30,10 +29,8 @@ const REQUESTS: Command = {
 };
 
 export async function txn(context: Context): Promise<void> {
-	const { args, flags, session, input, out } = context;
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, 'txn command does not accept argument');
-	}
+	const { flags, session, input, out } = context;
+	noArguments(context, 'txn command does not accept argument');
 	const promptPart = async <T>(title: string, read: (line: string) => T): Promise<T[]> => {
 		if (flags.isOn('interactive')) {
 			out.line(title);
@@ -107,9 +104,7 @@ function showTxn(context: Context, txnResponse: RpcResponse<pb.TxnResponse.$Shap
 				showResponse(context, response);
 			}
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(message.header);
+		fields: (fields) => {
 			fields.unquoted('Succeeded', message.succeeded ?? false);
 			for (const response of message.responses ?? []) {
 				showResponse(context, response);

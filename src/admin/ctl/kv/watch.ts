@@ -5,17 +5,15 @@ import { reasonOf } from '../../../base/reason.ts';
 import type { mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
 import { type Command, type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
 import type { FlagValues } from '../flag-values.ts';
 import { objectOf, toJson } from '../json.ts';
 import { parse } from '../parse.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';
 import { isDeletion, ResumableWatch, type WatchResponse } from '../resumable-watch.ts';
-import { show } from '../show.ts';
+import { show, showKeyValue } from '../show.ts';
 import { WATCH_FLAGS } from './flags.ts';
 import { prefixRange } from './range.ts';
-import { showKeyValue } from './simple.ts';
 import { tokenize } from './txn.ts';
 
 interface WatchSpec {
@@ -38,7 +36,8 @@ export async function watch(context: Context): Promise<void> {
 	if (flags.isOn('interactive')) {
 		return watchLines(context);
 	}
-	await follow(context, createWatch(context, watchSpecOf(context, context)));
+	const { request, command } = watchSpecOf(context, context);
+	await follow(context, createWatch(context, request), command);
 	throw new Failure(EXIT.interrupted, 'watch is canceled by the server');
 }
 
@@ -59,9 +58,10 @@ async function watchLines(context: Context): Promise<void> {
 				warn(`Invalid command ${line} (${parsed.kind === 'error' ? parsed.problem : 'only support watch'})`);
 				continue;
 			}
-			const started = createWatch(context, watchSpecOf(context, parsed));
-			watches.push(started.watching);
-			void follow(context, started).catch((error: unknown) => warn(`watch was canceled (${reasonOf(error)})`));
+			const { request, command } = watchSpecOf(context, parsed);
+			const watching = createWatch(context, request);
+			watches.push(watching);
+			void follow(context, watching, command).catch((error: unknown) => warn(`watch was canceled (${reasonOf(error)})`));
 		} else {
 			warn(name === undefined ? 'Invalid command: (watch and progress supported)' : `Invalid command ${line} (only support watch)`);
 		}
@@ -103,20 +103,11 @@ function watchSpecOf(
 	};
 }
 
-function createWatch(
-	{ session, warn }: Context,
-	{ request, command }: WatchSpec,
-): { readonly watching: ResumableWatch; readonly command: readonly string[] } {
-	const watching = new ResumableWatch(session, request, (error) =>
-		warn(`Warning: ${error.message}; the watch will resume when a server is reachable`),
-	);
-	return { watching, command };
+function createWatch({ session, warn }: Context, request: WatchSpec['request']): ResumableWatch {
+	return new ResumableWatch(session, request, (error) => warn(`Warning: ${error.message}; the watch will resume when a server is reachable`));
 }
 
-async function follow(
-	context: Context,
-	{ watching, command }: { readonly watching: ResumableWatch; readonly command: readonly string[] },
-): Promise<void> {
+async function follow(context: Context, watching: ResumableWatch, command: readonly string[]): Promise<void> {
 	const { out, warn } = context;
 	for await (const response of watching.responses()) {
 		const { canceled, cancel_reason: reason, compact_revision: compacted, events, header } = response.message;
@@ -146,9 +137,7 @@ function showWatchResponse(context: Context, response: WatchResponse): void {
 				showKeyValue(context, event.kv ?? {});
 			}
 		},
-		fields: () => {
-			const fields = new Fields(context);
-			fields.header(header);
+		fields: (fields) => {
 			for (const event of events ?? []) {
 				fields.unquoted('Type', typeOf(event));
 				if (event.prev_kv) {

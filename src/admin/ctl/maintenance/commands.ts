@@ -44,7 +44,7 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 		group: 'maintenance',
 		short: 'Defragments members, returning free space to the file system',
 		flags: [CLUSTER, { name: 'data-dir', type: 'string', help: 'accepted for etcdutl compatibility; the directory is not changed' }, LOCK_TIMEOUT],
-		load: async () => (await import('./defrag.ts')).defrag,
+		load: async () => (await import('./endpoint.ts')).defrag,
 	},
 	{
 		name: 'downgrade',
@@ -133,7 +133,7 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
 		group: 'maintenance',
 		usage: '<transferee-member-id>',
 		short: 'Transfers leadership to another member',
-		load: async () => (await import('./move-leader.ts')).moveLeader,
+		load: async () => (await import('./member.ts')).moveLeader,
 	},
 	{
 		name: 'snapshot',

@@ -1,9 +1,8 @@
 /** The `downgrade` commands, which prepare a cluster to run an earlier version. */
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Context, EXIT, Failure, type Run } from '../command.ts';
-import { Fields } from '../fields.ts';
 import { MAINTENANCE } from '../methods.ts';
-import { show } from '../show.ts';
+import { headerOnly } from '../show.ts';
 
 const { DowngradeAction } = pb.DowngradeRequest;
 
@@ -13,10 +12,7 @@ export const cancel: Run = (context) => requestDowngrade(context, 'cancel', Down
 
 async function requestDowngrade(context: Context, name: string, action: pb.DowngradeRequest.DowngradeAction, version: string): Promise<void> {
 	const response = await context.session.call(MAINTENANCE.downgrade, { action, version });
-	show(context, response, {
-		simple: () => context.out.line(`Downgrade ${name} success, cluster version ${response.message.version}`),
-		fields: () => new Fields(context).header(response.message.header),
-	});
+	headerOnly(context, response, `Downgrade ${name} success, cluster version ${response.message.version}`);
 }
 
 function versionOf({ args }: Context): string {

@@ -1,4 +1,6 @@
-/** The `endpoint` commands, which query each endpoint for its health, status or hash. */
+/** The commands that contact each member individually: `endpoint health`, `endpoint status`, `endpoint hashkv` and `defrag`. */
+
+import { existsSync } from 'node:fs';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -7,12 +9,11 @@ import { showDuration } from '../duration.ts';
 import { Fields } from '../fields.ts';
 import { memberText } from '../ids.ts';
 import { goString, toJson } from '../json.ts';
-import { KV, MAINTENANCE } from '../methods.ts';
+import { CLUSTER, KV, MAINTENANCE } from '../methods.ts';
 import { type RpcResponse, type Session, textOfError } from '../session.ts';
 import { showList } from '../show.ts';
 import { sizeText } from '../sizes.ts';
 import { tableOf } from '../table.ts';
-import { endpointsOf } from './endpoints.ts';
 
 interface Health {
 	readonly endpoint: string;
@@ -34,7 +35,9 @@ const STATUS_TITLES = [
 
 export async function health(context: Context): Promise<void> {
 	const { session, out, warn } = context;
-	const list = await Promise.all((await endpointsOf(context)).map((endpoint) => checkHealth(session, endpoint)));
+	const list = await Promise.all(
+		(await endpointsOf(context)).map((endpoint) => session.withMember(endpoint, (member) => checkHealth(member, endpoint))),
+	);
 	showList(context, {
 		simple: () => {
 			for (const { endpoint, took, error } of list) {
@@ -49,8 +52,7 @@ export async function health(context: Context): Promise<void> {
 			out.line(
 				`[${list.map(({ endpoint, health: isHealthy, took, error }) => `{"endpoint":${goString(endpoint)},"health":${isHealthy},"took":"${took}"${error === '' ? '' : `,"error":${goString(error)}`}}`).join(',')}]`,
 			),
-		fields: () => {
-			const fields = new Fields(context);
+		fields: (fields) => {
 			for (const { endpoint, health: isHealthy, took, error } of list) {
 				fields.quoted('Endpoint', endpoint);
 				fields.unquoted('Health', isHealthy);
@@ -73,8 +75,7 @@ export async function health(context: Context): Promise<void> {
 }
 
 /** A linearizable read proves that there is a quorum. As in etcdctl, a permission error also counts as healthy. */
-async function checkHealth(session: Session, endpoint: string): Promise<Health> {
-	const member = session.at(endpoint);
+async function checkHealth(member: Session, endpoint: string): Promise<Health> {
 	const startedAt = performance.now();
 	try {
 		await member.call(KV.range, { key: Buffer.from('health') }).catch((error: unknown) => {
@@ -91,8 +92,6 @@ async function checkHealth(session: Session, endpoint: string): Promise<Health> 
 		return { endpoint, health: error === '', took, error };
 	} catch (error) {
 		return { endpoint, health: false, took: showDuration(performance.now() - startedAt), error: textOfError(error) };
-	} finally {
-		await member.close();
 	}
 }
 
@@ -165,8 +164,7 @@ export async function hashKv(context: Context): Promise<void> {
 	showList(context, {
 		simple: () => out.lines(rows.map((row) => row.join(', '))),
 		json: () => out.line(jsonOf(list, 'HashKV')),
-		fields: () => {
-			const fields = new Fields(context);
+		fields: (fields) => {
 			for (const { endpoint, response } of list) {
 				fields.header(response.message.header);
 				fields.quoted('Endpoint', endpoint);
@@ -191,14 +189,11 @@ async function queryEach<Response>(
 	const list: EndpointResult<Response>[] = [];
 	let failure: Error | null = null;
 	for (const endpoint of await endpointsOf(context)) {
-		const member = context.session.at(endpoint);
 		try {
-			list.push({ endpoint, response: await query(member) });
+			list.push({ endpoint, response: await context.session.withMember(endpoint, query) });
 		} catch (error) {
 			failure = new Failure(EXIT.error, textOfError(error), { cause: error });
 			context.warn(`Failed to get the ${what} of endpoint ${endpoint} (${failure.message})`);
-		} finally {
-			await member.close();
 		}
 	}
 	return { list, failure };
@@ -208,4 +203,42 @@ async function queryEach<Response>(
 function jsonOf(list: readonly EndpointResult<unknown>[], name: string): string {
 	const members = list.map(({ endpoint, response }) => `{"Endpoint":${goString(endpoint)},"${name}":${toJson(response.type, response.message)}}`);
 	return members.length === 0 ? 'null' : `[${members.join(',')}]`;
+}
+
+/** The `defrag` command: defragments members one at a time to return free space to the file system. */
+export async function defrag(context: Context): Promise<void> {
+	const { session, flags, out, warn } = context;
+	const directory = flags.text('data-dir');
+	if (directory !== '') {
+		if (!existsSync(directory)) {
+			throw new Failure(EXIT.error, `--data-dir=${directory}: no such directory`);
+		}
+		warn(`Warning: --data-dir=${directory}: nothing was changed; to shrink the store of a stopped member, use quorate etcdutl defrag`);
+		return;
+	}
+	let failures = 0;
+	for (const endpoint of await endpointsOf(context)) {
+		const startedAt = performance.now();
+		const took = (): string => showDuration(performance.now() - startedAt);
+		try {
+			await session.withMember(endpoint, (member) => member.call(MAINTENANCE.defragment, {}));
+			out.line(`Finished defragmenting etcd member[${endpoint}]. took ${took()}`);
+			out.flush();
+		} catch (error) {
+			failures++;
+			warn(`Failed to defragment etcd member[${endpoint}]. took ${took()}. (${textOfError(error)})`);
+		}
+	}
+	if (failures > 0) {
+		throw new Failure(EXIT.error, '');
+	}
+}
+
+/** Returns --endpoints or, with --cluster, the client URLs that the members advertise. */
+async function endpointsOf({ flags, session }: Context): Promise<readonly string[]> {
+	if (!flags.isOn('cluster')) {
+		return session.endpoints();
+	}
+	const { message } = await session.call(CLUSTER.list, { linearizable: true });
+	return (message.members ?? []).flatMap(({ clientURLs }) => clientURLs ?? []);
 }

@@ -1,14 +1,16 @@
-/** The `member` commands: add, remove, update, promote and list. */
+/** The `member` commands (add, remove, update, promote and list), and `move-leader`. */
+
+import { isFromLearner } from '../../../clients/library/rpc-error.ts';
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
-import { formatOf } from '../global-flags.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
+import type { Fields } from '../fields.ts';
+import { formatOf, isSerializable } from '../global-flags.ts';
 import { memberText, parseId } from '../ids.ts';
 import { goString, type Member, membersOf, objectOf } from '../json.ts';
-import { CLUSTER } from '../methods.ts';
+import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import { quoted } from '../quoted.ts';
 import type { RpcResponse } from '../session.ts';
-import { type Printers, show } from '../show.ts';
+import { headerOnly, type Printers, show } from '../show.ts';
 import { tableOf } from '../table.ts';
 
 type MemberResponse = RpcResponse<{
@@ -34,7 +36,7 @@ export async function add(context: Context): Promise<void> {
 	}
 	const isReplica = flags.isOn('read-replica');
 	const response = isReplica
-		? await (await import('../members/learner-limit.ts')).addLearner(session, peerUrls(context))
+		? await (await import('../members/preconditions.ts')).addLearner(session, peerUrls(context))
 		: await session.call(CLUSTER.add, { peerURLs: peerUrls(context), isLearner: flags.isOn('learner') });
 	const { member, members } = response.message;
 	const id = memberText(member?.ID);
@@ -70,11 +72,7 @@ export async function promote(context: Context): Promise<void> {
 
 export async function list(context: Context): Promise<void> {
 	const { flags, session, out } = context;
-	const consistency = flags.text('consistency');
-	if (consistency !== 'l' && consistency !== 's') {
-		throw new Failure(EXIT.badFeature, `unknown consistency flag "${consistency}": must be l or s`);
-	}
-	const response = await session.call(CLUSTER.list, { linearizable: consistency === 'l' });
+	const response = await session.call(CLUSTER.list, { linearizable: !isSerializable(flags) });
 	const rows = (response.message.members ?? []).map(({ ID, name, peerURLs, clientURLs, isLearner }) => [
 		memberText(ID),
 		name ? 'started' : 'unstarted',
@@ -86,14 +84,12 @@ export async function list(context: Context): Promise<void> {
 	show(context, response, {
 		...hexPrinters(context, response),
 		simple: () => out.lines(rows.map((row) => row.join(', '))),
-		fields: () => listFields(context, response),
+		fields: (fields) => listFields(context, fields, response),
 		table: () => out.write(tableOf(TITLES, rows)),
 	});
 }
 
-function listFields(context: Context, { message }: MemberResponse): void {
-	const fields = new Fields(context);
-	fields.header(message.header);
+function listFields(context: Context, fields: Fields, { message }: MemberResponse): void {
 	for (const { ID, name, peerURLs, clientURLs, isLearner } of message.members ?? []) {
 		fields.unquoted('ID', fields.isHex ? memberText(ID) : ID?.toUnsigned());
 		fields.quoted('Name', name ?? '');
@@ -113,7 +109,7 @@ function showChange(context: Context, response: MemberResponse, text: string): v
 	show(context, response, {
 		...hexPrinters(context, response),
 		simple: () => context.out.line(`${text} ${memberText(response.message.header?.cluster_id).padStart(16)}`),
-		fields: () => listFields(context, response),
+		fields: (fields) => listFields(context, fields, response),
 	});
 }
 
@@ -145,11 +141,8 @@ function memberHex(member: pb.Member.$Properties): string {
 	return objectOf([own, ...membersOf('etcdserverpb.Member', member).filter(([name]) => name !== 'ID')]);
 }
 
-function memberArgument({ args }: Context) {
-	const [id] = args;
-	if (id === undefined || args.length > 1) {
-		throw new Failure(EXIT.badArguments, 'member ID is not provided');
-	}
+function memberArgument(context: Context) {
+	const id = onlyArgument(context, 'member ID is not provided');
 	return parseId(id, { name: '<memberID>', what: 'member' });
 }
 
@@ -159,4 +152,31 @@ function peerUrls({ flags }: Context): string[] {
 		throw new Failure(EXIT.badArguments, 'member peer urls not provided');
 	}
 	return text.split(',');
+}
+
+/** The `move-leader` command: transfers leadership. The endpoints must include the leader, because other members reject the request. */
+export async function moveLeader(context: Context): Promise<void> {
+	const { session } = context;
+	const text = onlyArgument(context, 'move-leader command needs 1 argument');
+	const targetID = parseId(text, { name: '<transferee-member-id>', what: 'member' });
+	const endpoints = await session.endpoints();
+	for (const endpoint of endpoints) {
+		const member = session.at(endpoint);
+		try {
+			const { message } = await member.call(MAINTENANCE.status, {});
+			const leader = memberText(message.leader);
+			if (leader === memberText(message.header?.member_id)) {
+				const response = await member.call(MAINTENANCE.moveLeader, { targetID });
+				return headerOnly(context, response, `Leadership transferred from ${leader} to ${memberText(targetID)}`);
+			}
+		} catch (error) {
+			// Skip learners: they reject authentication requests, and are never the leader.
+			if (!isFromLearner(error)) {
+				throw error;
+			}
+		} finally {
+			await member.close();
+		}
+	}
+	throw new Failure(EXIT.badArguments, `no leader endpoint given at [${endpoints.join(' ')}]`);
 }

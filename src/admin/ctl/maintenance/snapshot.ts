@@ -10,8 +10,7 @@ import { decodeRevision } from '../../../storage/etcd/bbolt/etcd-schema.ts';
 import { BboltFileReader, type Entry } from '../../../storage/etcd/bbolt/file-reader.ts';
 import { damagedPage } from '../../../storage/etcd/bbolt/format.ts';
 import { EtcdSnapshotFile } from '../../../storage/etcd/snapshot-file.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
-import { Fields } from '../fields.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
 import { MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { type Session, textOfError } from '../session.ts';
@@ -98,8 +97,7 @@ export async function status(context: Context, path = fileArgument(context, 'sta
 	showList(context, {
 		simple: () => out.line(row.join(', ')),
 		json: () => out.line(JSON.stringify({ hash, revision, totalKey: keys, totalSize: size, version })),
-		fields: () => {
-			const fields = new Fields(context);
+		fields: (fields) => {
 			fields.unquoted('Hash', hash);
 			fields.unquoted('Revision', revision);
 			fields.unquoted('Keys', keys);
@@ -206,10 +204,7 @@ export async function restore(context: Context): Promise<void> {
 /** Translates the flags of `snapshot restore` to those of `quorate import`. Under one of etcd's names, the default directory is etcd's. */
 export function importFlagsOf({ flags, root }: Context): readonly string[] {
 	const passed = flags.all.filter(({ name }) => RESTORE_FLAGS.has(name) && flags.isGiven(name));
-	const importFlags = passed.map(({ name, type }) => {
-		const value = type === 'bool' ? flags.isOn(name) : type === 'uint' ? flags.integer(name) : flags.text(name);
-		return `--${name}=${value}`;
-	});
+	const importFlags = passed.map(({ name }) => `--${name}=${flags.shown(name)}`);
 	const hasEtcdDefault = root.name.startsWith('etcd') && flags.text('data-dir') === '';
 	return hasEtcdDefault ? [...importFlags, `--data-dir=${flags.text('name') || 'default'}.etcd`] : importFlags;
 }
@@ -226,10 +221,6 @@ const RESTORE_FLAGS: ReadonlySet<string> = new Set([
 	'wal-dir',
 ]);
 
-export function fileArgument({ args }: Context, name: string): string {
-	const [path, ...more] = args;
-	if (path === undefined || more.length > 0) {
-		throw new Failure(EXIT.badArguments, `snapshot ${name} expects one argument <filename>`);
-	}
-	return path;
+export function fileArgument(context: Context, name: string): string {
+	return onlyArgument(context, `snapshot ${name} expects one argument <filename>`);
 }

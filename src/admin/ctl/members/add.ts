@@ -4,10 +4,9 @@ import { type Context, EXIT, Failure } from '../command.ts';
 import { formatOf } from '../global-flags.ts';
 import { memberText } from '../ids.ts';
 import { CLUSTER } from '../methods.ts';
-import { checkAlarms } from './alarms.ts';
 import { checkInvitation, invite, joinLines, type Member, type NewMember } from './invitation.ts';
-import { addLearner } from './learner-limit.ts';
 import { findMissingSettings } from './missing-settings.ts';
+import { addLearner, checkAlarms } from './preconditions.ts';
 
 const ADDED_AS: Readonly<Record<NewMember['becomes'], string>> = {
 	voter: 'a learner, and becomes a voter once it has caught up',

@@ -13,10 +13,9 @@ import { memberText } from '../ids.ts';
 import { CLUSTER, MAINTENANCE } from '../methods.ts';
 import { ProgressBar } from '../progress-bar.ts';
 import { type Session, textOfError } from '../session.ts';
-import { checkAlarms, disarmCorrupt } from './alarms.ts';
 import { checkInvitation, type Invited, invite, joinLines, type Member } from './invitation.ts';
-import { addLearner, checkLearnerLimit } from './learner-limit.ts';
 import { findMissingSettings } from './missing-settings.ts';
+import { addLearner, checkAlarms, checkLearnerLimit, disarmCorrupt } from './preconditions.ts';
 
 const POLL_MILLISECONDS = 500;
 const PROBE_MILLISECONDS = 2_000;
@@ -257,9 +256,7 @@ async function isReachable(session: Session, member: Member): Promise<boolean> {
 
 async function statusOf(session: Session, { clientURLs, ID }: Member) {
 	for (const url of clientURLs ?? []) {
-		const one = session.at(url);
-		const status = await one.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS).catch(() => null);
-		await one.close();
+		const status = await session.withMember(url, (member) => member.call(MAINTENANCE.status, {}, PROBE_MILLISECONDS)).catch(() => null);
 		// Check the member ID. When dialed from this machine, an advertised URL such as localhost may reach a different member.
 		if (status !== null && memberText(status.message.header?.member_id) === memberText(ID)) {
 			return status.message;

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GRPC, isTemporary, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Context, EXIT, Failure } from '../command.ts';
+import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { wantsJson } from '../extras/arguments.ts';
 import { readFlagFile, userOf } from '../global-flags.ts';
 import { type Method, MIGRATION } from '../methods.ts';
@@ -215,8 +215,6 @@ function progressOf({ phase, revision, load_revision: target, source_revision: s
 }
 
 /** The message omits the arguments, because one may be a misplaced password. */
-function refuseArguments({ args }: Context): void {
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, `this command takes no arguments, but has ${args.length}`);
-	}
+function refuseArguments(context: Context): void {
+	noArguments(context, `this command takes no arguments, but has ${context.args.length}`);
 }

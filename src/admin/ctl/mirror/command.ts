@@ -1,5 +1,5 @@
 /** The `mirror` command: parses the flags, runs the mirror and reports its progress. */
-import { type Context, EXIT, Failure } from '../command.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
 import { untilSignal } from '../concurrency/signals.ts';
 import { destinationOf, prefixesOf } from './destination.ts';
 import { TRANSACTION_BYTES } from './groups.ts';
@@ -10,11 +10,8 @@ import { showLag, showStatus } from './status.ts';
 const REPORT_MILLISECONDS = 30_000;
 
 export async function mirror(context: Context): Promise<void> {
-	const { args, flags, session, out, warn } = context;
-	const [endpoints, ...more] = args;
-	if (endpoints === undefined || more.length > 0) {
-		throw new Failure(EXIT.badArguments, 'mirror requires one argument: the comma-separated endpoints of the destination');
-	}
+	const { flags, session, out, warn } = context;
+	const endpoints = onlyArgument(context, 'mirror requires one argument: the comma-separated endpoints of the destination');
 	const prefixes = prefixesOf(flags);
 	const operationsMax = Number(flags.integer('max-txn-ops'));
 	if (operationsMax < 2) {

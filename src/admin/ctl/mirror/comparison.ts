@@ -1,7 +1,7 @@
 /** Computes the writes that make the destination match the source at a given revision. Both key ranges are read in order and merged. */
 
 import type { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
-import { Cursor } from '../extras/differing-keys.ts';
+import { differingEntries } from '../extras/differing-keys.ts';
 import { type KeyValue, newestRevision, readKeys } from '../extras/keyspace.ts';
 import { type KeyRange, prefixRange } from '../kv/range.ts';
 import { rawText } from '../raw-text.ts';
@@ -32,26 +32,10 @@ export async function* differences(
 	heldAt?: number,
 ): AsyncGenerator<Difference, void, undefined> {
 	const destinationRange = rangeOf(prefixes.to);
-	const wanted = new Cursor(read(source, rangeOf(prefixes.from), revision, (key) => renamed(prefixes, key)));
-	const held = new Cursor(read(destination, destinationRange, heldAt ?? (await newestRevision(destination, destinationRange)), (key) => key));
-	try {
-		for (;;) {
-			const a = wanted.current ?? (await wanted.fill());
-			const b = held.current ?? (await held.fill());
-			if (a === null && b === null) {
-				return;
-			}
-			const order = a === null ? 1 : b === null ? -1 : Buffer.compare(a.key ?? EMPTY, b.key ?? EMPTY);
-			if (order > 0) {
-				yield deletionOf(b?.key ?? EMPTY);
-			} else if (order < 0 || Buffer.compare(a?.value ?? EMPTY, b?.value ?? EMPTY) !== 0) {
-				yield putOf(a ?? {});
-			}
-			wanted.step(order <= 0);
-			held.step(order >= 0);
-		}
-	} finally {
-		await Promise.all([wanted.close(), held.close()]);
+	const wanted = read(source, rangeOf(prefixes.from), revision, (key) => renamed(prefixes, key));
+	const held = read(destination, destinationRange, heldAt ?? (await newestRevision(destination, destinationRange)), (key) => key);
+	for await (const { key, after } of differingEntries(held, wanted, (a, b) => Buffer.compare(a.value ?? EMPTY, b.value ?? EMPTY) === 0)) {
+		yield after === null ? deletionOf(key) : putOf(after);
 	}
 }
 

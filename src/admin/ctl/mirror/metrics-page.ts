@@ -1,30 +1,9 @@
 /** Serves a mirror's Prometheus metrics (/metrics) and /health on a separate address. */
 import { createServer, type Server } from 'node:http';
-import { formatMetricHeader, formatSampleValue } from '../../../base/metric-line.ts';
+import { counter, gauge } from '../../../base/metric.ts';
+import { formatMetricsPage } from '../../../base/metric-page.ts';
 import { EXIT, Failure } from '../failure.ts';
 import type { MirrorFigures } from './mirror.ts';
-
-type Row = readonly [name: string, type: 'gauge' | 'counter', help: string, value: (figures: MirrorFigures) => number];
-
-const ROWS: readonly Row[] = [
-	['quorate_mirror_revision', 'gauge', 'Source revision up to which the destination is complete.', ({ revision }) => revision],
-	['quorate_mirror_behind_revisions', 'gauge', 'Number of source revisions that the destination lacks.', ({ revisions }) => revisions],
-	[
-		'quorate_mirror_behind_seconds',
-		'gauge',
-		'Age of the oldest revision that the destination lacks, or 0 if it is up to date.',
-		({ seconds }) => seconds,
-	],
-	[
-		'quorate_mirror_following',
-		'gauge',
-		'1 while the mirror is streaming changes from the source, 0 while it is verifying, comparing keys or reconnecting.',
-		({ isFollowing }) => Number(isFollowing),
-	],
-	['quorate_mirror_changes_total', 'counter', 'Keys put and deleted in the destination.', ({ changes }) => changes],
-	['quorate_mirror_transactions_total', 'counter', 'Transactions committed in the destination.', ({ transactions }) => transactions],
-	['quorate_mirror_comparisons_total', 'counter', 'Full key comparisons between the source and the destination.', ({ comparisons }) => comparisons],
-];
 
 export async function serveMetrics(address: string, figures: () => MirrorFigures): Promise<Server> {
 	const { hostname, port } = parseAddress(address);
@@ -51,6 +30,16 @@ function parseAddress(address: string): { readonly hostname: string; readonly po
 	return { hostname: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port) };
 }
 
-function metricsText(figures: MirrorFigures): string {
-	return ROWS.map(([name, type, help, value]) => `${formatMetricHeader(name, help, type)}${name} ${formatSampleValue(value(figures))}\n`).join('');
+function metricsText({ revision, revisions, seconds, isFollowing, changes, transactions, comparisons }: MirrorFigures): string {
+	const following = '1 while the mirror is streaming changes from the source, 0 while it is verifying, comparing keys or reconnecting.';
+	const metrics = [
+		gauge('quorate_mirror_revision', 'Source revision up to which the destination is complete.', revision),
+		gauge('quorate_mirror_behind_revisions', 'Number of source revisions that the destination lacks.', revisions),
+		gauge('quorate_mirror_behind_seconds', 'Age of the oldest revision that the destination lacks, or 0 if it is up to date.', seconds),
+		gauge('quorate_mirror_following', following, Number(isFollowing)),
+		counter('quorate_mirror_changes_total', 'Keys put and deleted in the destination.', changes),
+		counter('quorate_mirror_transactions_total', 'Transactions committed in the destination.', transactions),
+		counter('quorate_mirror_comparisons_total', 'Full key comparisons between the source and the destination.', comparisons),
+	];
+	return formatMetricsPage([metrics]);
 }

@@ -4,7 +4,7 @@ import { isFromLearner } from '../../../clients/library/rpc-error.ts';
 import { showBytes as showSize } from '../../../clients/status/format.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
+import { type Context, EXIT, Failure, noArguments, onlyArgument } from '../command.ts';
 import { showBytes, toJsonBytes } from '../display-bytes.ts';
 import { wantsJson } from '../extras/arguments.ts';
 import { tableOf } from '../extras/columns.ts';
@@ -59,7 +59,7 @@ export async function remove(context: Context): Promise<void> {
 }
 
 export async function list(context: Context): Promise<void> {
-	noArguments(context);
+	noArguments(context, `${context.args.join(' ')}: this command takes no arguments`);
 	const { tenants } = (await context.session.call(TENANTS.list, {})).message;
 	if (wantsJson(context.flags)) {
 		context.out.line(JSON.stringify(tenants.map(({ tenant }) => toJson(tenant ?? {}))));
@@ -81,7 +81,7 @@ export async function list(context: Context): Promise<void> {
 }
 
 export async function status(context: Context): Promise<void> {
-	noArguments(context);
+	noArguments(context, `${context.args.join(' ')}: this command takes no arguments`);
 	const { states, missing } = await queryAllMembers(context);
 	showStatus(context, states);
 	if (missing.length > 0) {
@@ -178,18 +178,8 @@ function numberOf(value: Tenant['max_bytes']): number {
 	return value?.toNumber() ?? 0;
 }
 
-function nameArgument({ args }: Context): string {
-	const [name] = args;
-	if (name === undefined || args.length > 1) {
-		throw new Failure(EXIT.badArguments, `expected one argument, the tenant's name, got ${args.length}`);
-	}
-	return name;
-}
-
-function noArguments({ args }: Context): void {
-	if (args.length > 0) {
-		throw new Failure(EXIT.badArguments, `${args.join(' ')}: this command takes no arguments`);
-	}
+function nameArgument(context: Context): string {
+	return onlyArgument(context, `expected one argument, the tenant's name, got ${context.args.length}`);
 }
 
 /** Parses sizes such as 1048576, 512MiB and 1.5GiB. Returns null if the text is not a valid size. */

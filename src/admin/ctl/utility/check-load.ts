@@ -87,8 +87,7 @@ export async function cleanUp({ session, flags, out }: Context, prefix: string, 
 	}
 	for (const endpoint of isComplete && flags.isOn('auto-defrag') ? await session.endpoints() : []) {
 		out.line(`Defragmenting "${endpoint}"`);
-		const member = session.at(endpoint);
-		await member.call(MAINTENANCE.defragment, {}, CLEANUP_MILLISECONDS).finally(() => member.close());
+		await session.withMember(endpoint, (member) => member.call(MAINTENANCE.defragment, {}, CLEANUP_MILLISECONDS));
 		out.line(`Defragmented "${endpoint}"`);
 	}
 }

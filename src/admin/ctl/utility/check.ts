@@ -56,7 +56,7 @@ export async function perf(context: Context): Promise<void> {
 	};
 	const progress = new ProgressBar(countFormatter('writes'));
 	progress.total = Math.floor((perSecond * milliseconds) / MILLISECONDS_PER_SECOND);
-	const measured = await putMany(context, { prefix, clients, ...PERF_BYTES, next, done: counted(progress) });
+	const measured = await putMany(context, { prefix, clients, ...PERF_BYTES, next, done: () => progress.advance() });
 	progress.end();
 	await cleanUp(context, prefix, !stop.aborted);
 	if (stop.aborted) {
@@ -98,7 +98,7 @@ export async function datascale(context: Context): Promise<void> {
 	const next = async (): Promise<boolean> => started++ < keys && !stop.aborted;
 	const progress = new ProgressBar(countFormatter('keys'));
 	progress.total = keys;
-	const measured = await putMany(context, { prefix, clients, ...DATASCALE_BYTES, next, done: counted(progress) });
+	const measured = await putMany(context, { prefix, clients, ...DATASCALE_BYTES, next, done: () => progress.advance() });
 	progress.end();
 	const after = stop.aborted ? before : await residentBytes(context, 'after').finally(() => out.flush());
 	await cleanUp(context, prefix, !stop.aborted);
@@ -111,14 +111,6 @@ export async function datascale(context: Context): Promise<void> {
 		throw new Failure(EXIT.error, '');
 	}
 	out.line(`PASS: Approximate system memory used : ${((after - before) / 2 ** 20).toFixed(2)} MB.`);
-}
-
-function counted(progress: ProgressBar): () => void {
-	let done = 0;
-	return () => {
-		done += 1;
-		progress.update(done);
-	};
 }
 
 function errorLines({ errors }: Measured): readonly string[] {

@@ -3,7 +3,7 @@
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import type { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
-import { type Context, EXIT, Failure } from '../command.ts';
+import { type Context, EXIT, Failure, onlyArgument } from '../command.ts';
 import { newestRevision, readPages } from '../extras/keyspace.ts';
 import { type KeyRange, prefixRange } from '../kv/range.ts';
 import { KV } from '../methods.ts';
@@ -27,11 +27,8 @@ const REPORT_MILLISECONDS = 30_000;
 const TOO_LARGE = /request is too large|too many operations in txn|message larger than max|--max-request-bytes is/;
 
 export async function makeMirror(context: Context): Promise<void> {
-	const { args, flags, session, out, warn } = context;
-	const [endpoint, ...more] = args;
-	if (endpoint === undefined || more.length > 0) {
-		throw new Failure(EXIT.badArguments, 'make-mirror takes one destination argument');
-	}
+	const { flags, session, out, warn } = context;
+	const endpoint = onlyArgument(context, 'make-mirror takes one destination argument');
 	const prefixes = prefixesOf(flags);
 	// As in etcdctl, 0 means no limit.
 	const operationsMax = Number(flags.integer('max-txn-ops')) || Number.POSITIVE_INFINITY;
