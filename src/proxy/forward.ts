@@ -68,24 +68,27 @@ export class Cluster {
 		return this.#translations[path] ?? IDENTITY;
 	}
 
-	/** Forwards a unary call and returns the response. On failure, sends the error to the caller and returns null. */
-	async forward(path: RpcPath, request: Uint8Array, call: RpcCall): Promise<Uint8Array | null> {
+	/** Forwards a unary call, and sends its response or error to the caller. `inspect` sees the response before the caller does. */
+	async forward(path: RpcPath, request: Uint8Array, call: RpcCall, inspect?: (response: Uint8Array) => void): Promise<void> {
 		const translation = this.translation(path);
 		const sent = decodeFor(call, () => translation.request(request));
 		if (sent === null) {
-			return null;
+			return;
 		}
+		let response: Uint8Array;
 		try {
-			const response = await this.#send(path, sent, call);
+			response = await this.#send(path, sent, call);
 			if (response.length > this.#responseBytesMax) {
 				const most = `received message larger than max (${response.length} vs. ${this.#responseBytesMax})`;
 				throw new RpcError(GRPC.resourceExhausted, `grpc: ${most}`, 'unknown');
 			}
-			return translation.response(response);
+			response = translation.response(response);
 		} catch (error) {
 			failCall(call, error);
-			return null;
+			return;
 		}
+		inspect?.(response);
+		call.succeed(response);
 	}
 
 	close(): void {

@@ -9,7 +9,6 @@ import type { RpcCall } from '../protocol/interfaces/rpc-engine.ts';
 import type { RpcPath } from '../server/rpc-table.ts';
 import { Cluster } from './forward.ts';
 import { proxyRoutes } from './http-routes.ts';
-import { makeKeyspace } from './keyspace.ts';
 import { KeepAlives } from './leases.ts';
 import { ProxyMembers } from './members.ts';
 import { reclaimMemory } from './memory.ts';
@@ -17,7 +16,7 @@ import { ReadCache } from './read-cache.ts';
 import { openProxyServer } from './server.ts';
 import { ProxyServices } from './services.ts';
 import type { ProxySettings } from './settings.ts';
-import { makeTranslations } from './translations.ts';
+import { makeKeyspace, makeTranslations } from './translations.ts';
 import { WatchChecks } from './watch/checks.ts';
 import { openProxyWatch } from './watch/service.ts';
 import { ProxyWatches, type WatchCounts } from './watch/watches.ts';
@@ -101,26 +100,16 @@ function readThrough(cluster: Cluster, reads: ReadCache): Handle {
 			call.succeed(cached);
 			return;
 		}
-		void cluster.forward(RANGE, request, call).then((response) => {
-			if (response !== null) {
-				if (cacheKey !== null) {
-					reads.offer(cacheKey, request, response);
-				}
-				call.succeed(response);
+		void cluster.forward(RANGE, request, call, (response) => {
+			if (cacheKey !== null) {
+				reads.offer(cacheKey, request, response);
 			}
 		});
 	};
 }
 
 function writeThrough(cluster: Cluster, reads: ReadCache, path: (typeof WRITES)[number]): Handle {
-	return (request, call) => {
-		void cluster.forward(path, request, call).then((response) => {
-			if (response !== null) {
-				reads.onWrite(path, request, response);
-				call.succeed(response);
-			}
-		});
-	};
+	return (request, call) => void cluster.forward(path, request, call, (response) => reads.onWrite(path, request, response));
 }
 
 function proxyMetrics({ watchers, upstreamWatchers, upstreamStreams, received, delivered }: WatchCounts, reads: ReadCache): readonly Metric[] {

@@ -28,7 +28,8 @@ export class ProxyServices implements RpcServices {
 			if (open !== undefined || RPCS[path].shape !== 'unary' || BLOCKING.has(path)) {
 				this.#methods.set(path, { shape: 'stream', meter, open: open ?? ((stream) => new ForwardedStream(cluster, path, stream)) });
 			} else {
-				this.#methods.set(path, { shape: 'unary', meter, handle: own.unary[path] ?? forwardUnary(cluster, path) });
+				const handle = own.unary[path] ?? ((request, call) => void cluster.forward(path, request, call));
+				this.#methods.set(path, { shape: 'unary', meter, handle });
 			}
 		}
 	}
@@ -46,14 +47,4 @@ export class ProxyServices implements RpcServices {
 	metrics(): readonly Metric[] {
 		return callMetrics(this.#metered);
 	}
-}
-
-function forwardUnary(cluster: Cluster, path: RpcPath): (request: Uint8Array, call: RpcCall) => void {
-	return (request, call) => {
-		void cluster.forward(path, request, call).then((response) => {
-			if (response !== null) {
-				call.succeed(response);
-			}
-		});
-	};
 }

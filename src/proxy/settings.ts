@@ -60,8 +60,8 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	const listenUrl = await listenUrlOf('listen-addr', `${isSecure ? 'https' : 'http'}://${listen}`, listen);
 	const metrics = flags.text('metrics-addr');
 	const metricsUrl = metrics === '' ? '' : await listenUrlOf('metrics-addr', metrics, metrics);
-	const tls = withConfigErrors(() => tlsOptions(flags));
-	refuseCommonName(flags.text('cert'), tls);
+	const tls = await withConfigErrors(() => tlsOptions(flags));
+	await refuseCommonName(flags.text('cert'), tls);
 	const endpoints = await endpointsOf(flags);
 	const addresses = endpoints.map((each) => hostPortOf(new URL(withScheme(each))));
 	await rejectSelfEndpoint('proxy', hostPortOf(new URL(listenUrl)), addresses);
@@ -85,7 +85,7 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 /** As in etcd, SRV discovery takes precedence over --endpoints. */
 async function endpointsOf(flags: FlagValues): Promise<readonly string[]> {
 	const endpoints =
-		flags.text('discovery-srv') === '' ? normalizeEndpoints(flags.texts('endpoints')) : await withConfigErrorsAsync(() => discoverEndpoints(flags));
+		flags.text('discovery-srv') === '' ? normalizeEndpoints(flags.texts('endpoints')) : await withConfigErrors(() => discoverEndpoints(flags));
 	const wrong = endpoints.find((each) => !URL.canParse(withScheme(each)));
 	if (endpoints.length === 0 || wrong !== undefined) {
 		throw bad(`--endpoints=${wrong ?? ''}: must be host:port or a URL`);
@@ -129,9 +129,9 @@ function resolverOf(flags: FlagValues): ProxySettings['resolver'] {
 }
 
 /** If the proxy's certificate had a common name, members would authenticate every anonymous client of the proxy as that user. */
-function refuseCommonName(path: string, tls: ConnectionOptions | null): void {
+async function refuseCommonName(path: string, tls: ConnectionOptions | null): Promise<void> {
 	if (tls?.cert !== undefined) {
-		const name = withConfigErrors(() => /^CN=(.+)$/m.exec(new X509Certificate(tls.cert as Buffer).subject)?.[1]);
+		const name = await withConfigErrors(() => /^CN=(.+)$/m.exec(new X509Certificate(tls.cert as Buffer).subject)?.[1]);
 		if (name !== undefined) {
 			throw bad(`--cert=${path}: the certificate must not have a common name, got "${name}": members would authenticate clients as that user`);
 		}
@@ -159,24 +159,12 @@ async function listenUrlOf(option: string, given: string, typed: string): Promis
 	return `${protocol}//${family === 6 ? `[${address}]` : address}${url.slice(url.lastIndexOf(':'))}`;
 }
 
-function withConfigErrors<T>(work: () => T): T {
-	try {
-		return work();
-	} catch (error) {
-		throw toConfigError(error);
-	}
-}
-
-async function withConfigErrorsAsync<T>(work: () => Promise<T>): Promise<T> {
+async function withConfigErrors<T>(work: () => T | Promise<T>): Promise<T> {
 	try {
 		return await work();
 	} catch (error) {
-		throw toConfigError(error);
+		throw error instanceof Failure || (error instanceof Error && 'code' in error) ? bad(error.message) : error;
 	}
-}
-
-function toConfigError(error: unknown): unknown {
-	return error instanceof Failure || (error instanceof Error && 'code' in error) ? bad(error.message) : error;
 }
 
 function bad(message: string): FatalError {

@@ -3,7 +3,8 @@
  * keys too. Methods that are not listed contain no keys.
  */
 
-import { EMPTY_BYTES } from '../base/bytes.ts';
+import { concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { rangeOf } from '../clients/library/keys.ts';
 import { etcdserverpb, v3electionpb, v3lockpb } from '../protocol/etcdpb/generated/messages.js';
 import type { RpcPath } from '../server/rpc-table.ts';
 import type { Keyspace } from './watch/link.ts';
@@ -160,5 +161,23 @@ function change<Message>(codec: Codec<Message>, work: Change<Message>): (bytes: 
 		const message = codec.decode(bytes);
 		work(message);
 		return codec.encode(message).finish();
+	};
+}
+
+/** Adds the prefix to keys and ranges. An empty `prefix` leaves keys unchanged. */
+export function makeKeyspace(prefix: Uint8Array): Keyspace {
+	if (prefix.length === 0) {
+		return { bytes: 0, key: (key) => key, rangeEnd: (_, rangeEnd) => rangeEnd };
+	}
+	const { range_end: end = EMPTY_BYTES } = rangeOf({ prefix });
+	return {
+		bytes: prefix.length,
+		key: (key) => concatBytes([prefix, key]),
+		rangeEnd: (_, rangeEnd) => {
+			if (rangeEnd.length === 0) {
+				return EMPTY_BYTES;
+			}
+			return rangeEnd.length === 1 && rangeEnd[0] === 0 ? end : concatBytes([prefix, rangeEnd]);
+		},
 	};
 }

@@ -1,4 +1,5 @@
 /** Formats bytes for terminals and JSON, and fits text to a width. Escapes control characters, so that data cannot move the cursor or hide text. */
+import { orNull } from '../../base/reason.ts';
 
 /** Text, or base64 if the bytes are not valid UTF-8. The JSON gateway uses the same form with ?encoding=utf8. */
 export type JsonBytes = string | { readonly base64: string };
@@ -12,11 +13,7 @@ const ZERO_WIDTH = /\p{M}|\u200d/u;
 
 /** Returns null if the bytes are not valid UTF-8. */
 export function textOf(bytes: Uint8Array): string | null {
-	try {
-		return STRICT.decode(bytes);
-	} catch {
-		return null;
-	}
+	return orNull(() => STRICT.decode(bytes));
 }
 
 export function showBytes(bytes: Uint8Array): string {

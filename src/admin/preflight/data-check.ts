@@ -7,6 +7,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FatalError, type FatalReason, REBUILD } from '../../base/exit-codes.ts';
+import { parseObject } from '../../base/json.ts';
 
 /** The signals with which LMDB crashes on a corrupt file. Other signals, and V8's abort when it is out of memory, do not indicate corruption. */
 const SIGNALS_OF_DAMAGE: readonly string[] = ['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'];
@@ -99,9 +100,5 @@ interface StatusLine {
 }
 
 function parseLine(line: string): StatusLine {
-	try {
-		return JSON.parse(line) as StatusLine;
-	} catch {
-		return {};
-	}
+	return parseObject(line) ?? {};
 }

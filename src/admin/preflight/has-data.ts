@@ -1,6 +1,7 @@
 /** Checks whether a member already has data, without opening its store. Returns false when in doubt, so that the bootstrap options are validated. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { orNull } from '../../base/reason.ts';
 import type { HasData } from '../../config/sources/restart.ts';
 import { defaultDirectory } from '../../storage/data-dir/default-directory.ts';
 import { ETCD_FOLDER } from '../../storage/data-dir/etcd-barrier.ts';
@@ -15,9 +16,5 @@ export const hasData: HasData = ({ dataDir, name }, settings) => {
 };
 
 function hasWalOfEtcd(directory: string): boolean {
-	try {
-		return readdirSync(directory, { withFileTypes: true }).some((entry) => entry.isFile() && entry.name.endsWith('.wal'));
-	} catch {
-		return false;
-	}
+	return (orNull(() => readdirSync(directory, { withFileTypes: true })) ?? []).some((entry) => entry.isFile() && entry.name.endsWith('.wal'));
 }

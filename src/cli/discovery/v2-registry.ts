@@ -3,6 +3,7 @@
  * etcd, quorate, or a proxy in front of either.
  */
 
+import { isObject, type JsonObject, parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { encodingOf } from '../../base/text-encoding.ts';
 import { readBounded, sendRequest } from '../../net/http1/client.ts';
@@ -24,7 +25,7 @@ interface V2Response {
 	readonly status: number;
 	/** The current index of the service's store. */
 	readonly index: number;
-	readonly body: Readonly<Record<string, unknown>>;
+	readonly body: JsonObject;
 }
 
 const REQUEST_MILLISECONDS = 5_000;
@@ -88,7 +89,7 @@ export class V2Registry implements Registry {
 			throw new RegistryUnavailable(response.reason);
 		}
 		// Pause after any response other than a watch event, so that a service without long polling does not cause a busy loop.
-		const isEvent = response.ok && response.status === 200 && typeof parse(response.body)?.['action'] === 'string';
+		const isEvent = response.ok && response.status === 200 && typeof parseObject(response.body)?.['action'] === 'string';
 		if (response.ok && !isEvent) {
 			await this.#pause(POLL_MILLISECONDS);
 		}
@@ -99,7 +100,7 @@ export class V2Registry implements Registry {
 		if (!response.ok) {
 			throw new RegistryUnavailable(response.reason);
 		}
-		const body = parse(response.body);
+		const body = parseObject(response.body);
 		if (body === null) {
 			throw new RegistryUnavailable(`not a v2 API response: ${response.status} ${response.body.slice(0, 80)}`);
 		}
@@ -134,7 +135,7 @@ interface EntryNode {
 	readonly createdIndex: number;
 }
 
-function isEntry(node: Readonly<Record<string, unknown>>): node is Readonly<Record<string, unknown>> & EntryNode {
+function isEntry(node: JsonObject): node is JsonObject & EntryNode {
 	return typeof node['key'] === 'string' && typeof node['value'] === 'string' && typeof node['createdIndex'] === 'number';
 }
 
@@ -146,19 +147,10 @@ function toEntry({ key, value }: EntryNode): Entry {
 	return { id: key.slice(key.lastIndexOf('/') + 1), value };
 }
 
-function unexpected(status: number, body: Readonly<Record<string, unknown>>): RegistryUnavailable {
+function unexpected(status: number, body: JsonObject): RegistryUnavailable {
 	return new RegistryUnavailable(`unexpected response: ${status} ${JSON.stringify(body).slice(0, 200)}`);
 }
 
-function parse(text: string): Readonly<Record<string, unknown>> | null {
-	try {
-		const value: unknown = JSON.parse(text);
-		return typeof value === 'object' && value !== null ? recordOf(value) : null;
-	} catch {
-		return null;
-	}
-}
-
-function recordOf(value: unknown): Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
+function recordOf(value: unknown): JsonObject {
+	return isObject(value) ? value : {};
 }

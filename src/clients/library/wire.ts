@@ -2,7 +2,6 @@
  * The etcd messages that the library uses, in a form that both the gRPC and the JSON transport accept. The two transports encode bytes and 64-bit
  * integers differently in responses, and the functions below read both encodings.
  */
-import { base64From, bytesFromBase64 } from './base64.ts';
 
 /** Bytes in a response. JSON encodes them as base64. */
 export type WireBytes = Uint8Array | string | null;
@@ -145,6 +144,9 @@ export interface WatchResponse extends BaseResponse {
 
 const EMPTY = new Uint8Array(0);
 
+/** Limits the number of arguments to String.fromCharCode, which could otherwise overflow the stack. */
+const CHUNK_BYTES = 8_192;
+
 /** Returns a copy, so that the result does not keep the whole response in memory. */
 export function bytesOf(wire: WireBytes | undefined): Uint8Array {
 	if (typeof wire === 'string') {
@@ -170,4 +172,22 @@ export function jsonOf(request: unknown): string {
 		const raw = this[name];
 		return raw instanceof Uint8Array ? base64From(raw) : value;
 	});
+}
+
+/** This function and its inverse use only APIs that every browser has. */
+function base64From(bytes: Uint8Array): string {
+	let text = '';
+	for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+		text += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES));
+	}
+	return btoa(text);
+}
+
+function bytesFromBase64(text: string): Uint8Array {
+	const binary = atob(text);
+	const bytes = new Uint8Array(binary.length);
+	for (let at = 0; at < bytes.length; at++) {
+		bytes[at] = binary.charCodeAt(at);
+	}
+	return bytes;
 }

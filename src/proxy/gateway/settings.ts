@@ -1,9 +1,10 @@
-/** Derives the gateway's settings from its flags, including SRV discovery. */
+/** Defines the gateway's flags, and derives its settings from them, including SRV discovery. */
 import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:tls';
 import { findEndpoints } from '../../admin/ctl/discover.ts';
 import { normalizeEndpoints, withHost } from '../../admin/ctl/endpoint-list.ts';
+import type { Flag } from '../../admin/ctl/flag.ts';
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -26,6 +27,17 @@ interface Discovery {
 
 const HANDSHAKE_MILLISECONDS = 5_000;
 const RETRY_MILLISECONDS_DEFAULT = 300_000;
+
+/** The flags of `quorate gateway start`, with etcd's names and defaults. */
+export const GATEWAY_FLAGS: readonly Flag[] = [
+	{ name: 'endpoints', type: 'strings', default: '127.0.0.1:2379', help: 'client addresses of the members' },
+	{ name: 'listen-addr', type: 'string', default: '127.0.0.1:23790', help: 'address to listen on for clients' },
+	{ name: 'retry-delay', type: 'duration', default: '1m0s', help: 'interval at which an unreachable member is retried' },
+	{ name: 'discovery-srv', type: 'string', help: 'domain to query for SRV records that list the members' },
+	{ name: 'discovery-srv-name', type: 'string', help: 'suffix of the SRV service name' },
+	{ name: 'insecure-discovery', type: 'bool', help: 'accept SRV records for members without TLS or without a valid certificate' },
+	{ name: 'trusted-ca-file', type: 'string', help: 'CA bundle for verifying the members found in SRV records' },
+];
 
 export async function readGatewaySettings(flags: FlagValues, logger: Logger, resolver = new Resolver()): Promise<GatewaySettings> {
 	const { host, port } = parseHostPort('listen-addr', withHost(flags.text('listen-addr'), '0.0.0.0'));

@@ -3,6 +3,7 @@
  * dashboard is open. If a member does not respond, its last report is shown together with the report's age.
  */
 
+import { parseObject } from '../../base/json.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { ClusterState, ElectionState, MemberRow, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
@@ -173,19 +174,15 @@ export class ClusterStates {
 
 /** Validates a peer's report, because it arrives over the network. */
 function parse(json: string | null, id: string): MemberState | null {
-	try {
-		const value = JSON.parse(json ?? '') as MemberState | null;
-		const lists = [
-			value?.links,
-			value?.progress,
-			value?.elections,
-			value?.alarms,
-			value?.metrics,
-			value?.callers ?? [],
-			value?.placement?.members ?? [],
-		];
-		return value?.id === id && lists.every((each) => Array.isArray(each)) ? value : null;
-	} catch {
-		return null;
-	}
+	const value = parseObject(json ?? '') as MemberState | null;
+	const lists = [
+		value?.links,
+		value?.progress,
+		value?.elections,
+		value?.alarms,
+		value?.metrics,
+		value?.callers ?? [],
+		value?.placement?.members ?? [],
+	];
+	return value?.id === id && lists.every((each) => Array.isArray(each)) ? value : null;
 }

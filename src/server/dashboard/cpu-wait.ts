@@ -4,6 +4,7 @@
  * member measures.
  */
 import { readFileSync } from 'node:fs';
+import { orNull } from '../../base/reason.ts';
 
 interface Sample {
 	/** From performance.now(). */
@@ -43,9 +44,5 @@ export class CpuWait {
 
 /** The read must be synchronous: an asynchronous one would report on a thread of the pool. */
 function readSchedulerStatistics(): string {
-	try {
-		return readFileSync('/proc/thread-self/schedstat', 'latin1');
-	} catch {
-		return '';
-	}
+	return orNull(() => readFileSync('/proc/thread-self/schedstat', 'latin1')) ?? '';
 }

@@ -6,6 +6,7 @@ import type { ServerResponse } from 'node:http';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES, codeRow } from '../../base/error-codes.ts';
+import { parseObject } from '../../base/json.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
@@ -145,16 +146,12 @@ function encodeWrite({ key, value, modRevision }: Write): Uint8Array {
 }
 
 function parseWrite(body: string): Write | null {
-	try {
-		const { key, value, modRevision } = JSON.parse(body) as Readonly<Record<string, unknown>>;
-		const isValid = typeof key === 'string' && key !== '' && (value === null || typeof value === 'string');
-		if (!isValid || !Number.isSafeInteger(modRevision) || Number(modRevision) < 0) {
-			return null;
-		}
-		return { key: fromBase64(key), value: value === null ? null : fromBase64(value), modRevision: Number(modRevision) };
-	} catch {
+	const { key, value, modRevision } = parseObject(body) ?? {};
+	const isValid = typeof key === 'string' && key !== '' && (value === null || typeof value === 'string');
+	if (!isValid || !Number.isSafeInteger(modRevision) || Number(modRevision) < 0) {
 		return null;
 	}
+	return { key: fromBase64(key), value: value === null ? null : fromBase64(value), modRevision: Number(modRevision) };
 }
 
 function fromBase64(text: string): Uint8Array {

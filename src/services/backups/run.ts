@@ -1,7 +1,8 @@
 /** Runs a job in the backup child process (process.ts) and returns its outcome. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { parseObject } from '../../base/json.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
@@ -80,16 +81,16 @@ const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
 const SMALL_HEAP = ['--max-semi-space-size=1', '--expose-gc'];
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
-function startWork(job: Job): ChildProcess {
+function startWork(job: Job): ChildProcessWithoutNullStreams {
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './process.ts' : '../services/backups/process.js', import.meta.url));
 	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script], {
 		stdio: ['pipe', 'pipe', 'pipe'],
 		timeout: WORK_MILLISECONDS_MAX,
 		killSignal: 'SIGKILL',
 	});
-	child.stdin?.on('error', () => {});
+	child.stdin.on('error', () => {});
 	// Leave stdin open. It closes when this process exits, which makes the child exit too.
-	child.stdin?.write(`${JSON.stringify(job)}\n`);
+	child.stdin.write(`${JSON.stringify(job)}\n`);
 	return child;
 }
 
@@ -100,16 +101,17 @@ export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 ): Promise<Outcome<JobResults[Task]>> {
 	const child = startWork(job);
 	const captured = { stdout: '', stderr: '' };
-	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+	child.stdout.setEncoding('utf8').on('data', (text: string) => {
 		captured.stdout = takeProgress((captured.stdout + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
 	});
-	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+	child.stderr.setEncoding('utf8').on('data', (text: string) => {
 		captured.stderr = (captured.stderr + text).slice(-2_000);
 	});
-	return new Promise((resolve) => {
-		child.once('error', (error) => resolve(crashed(error.message)));
-		child.once('close', () => resolve((outcomeIn(captured.stdout) ?? crashed(captured.stderr)) as Outcome<JobResults[Task]>));
-	});
+	return outcomeOf(
+		child,
+		() => captured.stdout,
+		() => captured.stderr,
+	);
 }
 
 /** Reports the complete progress lines at the start of `output`, and returns the rest. */
@@ -133,28 +135,20 @@ export interface SentBackup {
 /** The child writes the backup to stdout and the outcome to stderr. */
 export function sendWork(job: SendJob): SentBackup {
 	const child = startWork(job);
-	const { stdout: content } = child;
-	if (content === null) {
-		throw new TypeError('the backup process has no stdout pipe');
-	}
 	let output = '';
-	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+	child.stderr.setEncoding('utf8').on('data', (text: string) => {
 		output = (output + text).slice(-10_000);
 	});
-	const outcome = new Promise<Outcome>((resolve) => {
-		child.once('error', (error) => resolve(crashed(error.message)));
-		child.once('close', () => resolve(outcomeIn(output) ?? crashed(output)));
-	});
-	return { content, outcome, end: () => void child.kill('SIGKILL') };
+	return { content: child.stdout, outcome: outcomeOf(child, () => output), end: () => void child.kill('SIGKILL') };
 }
 
-/** Returns null if the process exited without writing an outcome. */
-function outcomeIn(output: string): Outcome | null {
-	try {
-		return JSON.parse(output.trim().split('\n').at(-1) ?? '') as Outcome;
-	} catch {
-		return null;
-	}
+/** Resolves when the process has exited. It has crashed unless the last line of its output is an outcome. */
+function outcomeOf<Value>(child: ChildProcess, output: () => string, stderr = output): Promise<Outcome<Value>> {
+	const written = () => parseObject(output().trim().split('\n').at(-1) ?? '') as Outcome<Value> | null;
+	return new Promise((resolve) => {
+		child.once('error', (error) => resolve(crashed(error.message)));
+		child.once('close', () => resolve(written() ?? crashed(stderr())));
+	});
 }
 
 function crashed(stderr: string): Failed {

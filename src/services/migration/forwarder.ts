@@ -7,18 +7,21 @@ import { CODES } from '../../base/error-codes.ts';
 import { RpcError } from '../../clients/library/rpc-error.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
-import { decodeCompact } from '../../protocol/etcdpb/kv-codec.ts';
+import { decodeCompact, decodeDeleteRange, decodePut, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
+import { decodeLeaseRevoke } from '../../protocol/etcdpb/lease-codec.ts';
 import { hexFromLong } from '../../protocol/etcdpb/long-id.ts';
 import { ProtoWriter } from '../../protocol/etcdpb/proto-writer.ts';
 import { type HeaderIds, writeHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { MigrationResult } from '../../server/grpc/migration-control.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
+import { type AuthContext, checkDeleteRange, checkPut, checkTxn } from '../../state/auth/check.ts';
+import { checkLeaseWrite } from '../../state/auth/check-lease.ts';
+import { checkKnown, checkRoot } from '../../state/auth/check-user.ts';
 import { isUnusable, isWritable, type Migration, needsSource } from '../../state/migration/record.ts';
 import { lastChangeAt } from '../../state/mvcc/history.ts';
 import { LocalError, type LocalStore } from './local-store.ts';
 import { isEtcdError, type SourceClient } from './source.ts';
 import { FORWARDED, type Router, type Write } from './worker.ts';
-import { authorizeWrite } from './write-access.ts';
 
 export interface SourceClients {
 	/** Logs in with the migration's credentials. */
@@ -276,4 +279,35 @@ function failureOf(error: unknown): Written {
 	}
 	const isRefused = error instanceof RpcError && error.outcome === 'refused';
 	return isRefused ? { code: CODES.source_refused.code, response: Buffer.from(error.message) } : failure(CODES.timeout_connection_lost.code);
+}
+
+/**
+ * Authorizes a write before it is forwarded with the migration's own credentials. These are the checks that the store runs when it applies a write.
+ * Returns 0 or an error code.
+ */
+function authorizeWrite(context: AuthContext, { kind, body }: Write): number {
+	const { auth, identity, view } = context;
+	if (!auth.enabled) {
+		return CODES.ok.code;
+	}
+	// A token without a part for the source would keep working after the source has revoked it. The client must log in again.
+	if (identity.user !== '' && identity.isCertificate !== true) {
+		return CODES.invalid_auth_token.code;
+	}
+	const checked = <Operation>(operation: Operation | null, check: (context: AuthContext, operation: Operation) => number): number =>
+		operation === null ? CODES.permission_denied.code : check(context, operation);
+	switch (kind) {
+		case COMMAND_KIND.put:
+			return checked(decodePut(body), checkPut);
+		case COMMAND_KIND.delete_range:
+			return checked(decodeDeleteRange(body), checkDeleteRange);
+		case COMMAND_KIND.txn:
+			return checked(decodeTxn(body), checkTxn);
+		case COMMAND_KIND.lease_grant:
+			return checkKnown(auth, identity);
+		case COMMAND_KIND.lease_revoke:
+			return checked(decodeLeaseRevoke(body), (_, { id }) => checkLeaseWrite(auth, identity, view, id));
+		default:
+			return checkRoot(auth, identity);
+	}
 }

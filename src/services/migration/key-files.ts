@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { orNull } from '../../base/reason.ts';
 import { createDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
 
 const SUFFIX = '.key';
@@ -17,11 +18,7 @@ export class KeyFiles {
 
 	/** Returns the key in hex, or null if this member has no readable copy. `id` must consist of hex digits. */
 	read(id: string): string | null {
-		try {
-			return readFileSync(join(this.directory, id + SUFFIX), 'latin1');
-		} catch {
-			return null;
-		}
+		return orNull(() => readFileSync(join(this.directory, id + SUFFIX), 'latin1'));
 	}
 
 	write(id: string, key: string): void {

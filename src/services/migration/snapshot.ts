@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES, MEBIBYTE } from '../../base/bytes.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
 import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
@@ -11,7 +11,6 @@ import { type Session, updateReport } from './session.ts';
 const SUFFIX = '.db';
 const DIGEST_BYTES = 32;
 const PROGRESS_MILLISECONDS = 2_000;
-const MEBIBYTE = 2 ** 20;
 
 /**
  * The snapshot has every write that the source acknowledged before the call. The file is deleted when `use` has finished. With `isReported`, the

@@ -198,6 +198,6 @@ function headOf(header: pb.ResponseHeader.$Properties | null | undefined, expect
 	return { revision: header?.revision?.toNumber() ?? 0, clusterId, term: header?.raft_term?.toNumber() ?? 0 };
 }
 
-function tlsOf({ ca, cert, key }: SourceCredentials): ConnectionOptions {
+export function tlsOf({ ca, cert, key }: SourceCredentials): ConnectionOptions {
 	return { ...(ca === '' ? {} : { ca }), ...(cert === '' ? {} : { cert, key }) };
 }

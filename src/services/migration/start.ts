@@ -6,7 +6,7 @@ import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js'
 import type { MigrationStart } from '../../server/grpc/migration-control.ts';
 import { isAuthEnabled } from './access.ts';
 import { LocalError } from './local-store.ts';
-import { isEtcdError, SourceClient } from './source.ts';
+import { isEtcdError, SourceClient, tlsOf } from './source.ts';
 import { AUTH_BYPASS_ADVICE, authBypassOf, type Responder, responderOf, surveyV2 } from './survey.ts';
 
 const ENDPOINTS_MAX = 16;
@@ -77,7 +77,7 @@ async function respondersOf(source: SourceClient): Promise<readonly (Responder &
 	return responders;
 }
 
-function validate({ endpoints, credentials: { ca, cert, key } }: MigrationStart): void {
+function validate({ endpoints, credentials }: MigrationStart): void {
 	if (endpoints.length === 0 || endpoints.length > ENDPOINTS_MAX || new Set(endpoints).size < endpoints.length) {
 		throw refusal(`--source has ${endpoints.length} URLs: it must have 1 to ${ENDPOINTS_MAX}, all different`);
 	}
@@ -90,7 +90,7 @@ function validate({ endpoints, credentials: { ca, cert, key } }: MigrationStart)
 		}
 	}
 	try {
-		createSecureContext({ ...(ca === '' ? {} : { ca }), ...(cert === '' ? {} : { cert, key }) });
+		createSecureContext(tlsOf(credentials));
 	} catch (error) {
 		throw refusal(`--source-cert and --source-key must be a matching pair in PEM format: ${reasonOf(error)}`);
 	}

@@ -5,8 +5,7 @@ import type { FlagValues } from '../../../src/admin/ctl/flag-values.ts';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
 import { HIDDEN_FLAGS, PROXY_FLAGS, REFUSED_FLAGS } from '../../../src/proxy/flags.ts';
-import { GATEWAY_FLAGS } from '../../../src/proxy/gateway/flags.ts';
-import { readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
+import { GATEWAY_FLAGS, readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
 import { readSettings } from '../../../src/proxy/settings.ts';
 
 const COMMAND = { name: 'grpc-proxy', about: 'About.', flags: PROXY_FLAGS, inner: HIDDEN_FLAGS, refused: REFUSED_FLAGS };

@@ -8,8 +8,7 @@ import { test } from 'node:test';
 import { createServer, type Server } from 'node:tls';
 import type { Logger } from '../../../src/protocol/interfaces/logger.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
-import { GATEWAY_FLAGS } from '../../../src/proxy/gateway/flags.ts';
-import { readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
+import { GATEWAY_FLAGS, readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
 import { DnsServer } from '../../support/dns-server.ts';
 import { TestPki } from '../../support/test-pki.ts';
 

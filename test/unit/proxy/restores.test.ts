@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
-import { makeKeyspace } from '../../../src/proxy/keyspace.ts';
+import { makeKeyspace } from '../../../src/proxy/translations.ts';
 import { WatchChecks } from '../../../src/proxy/watch/checks.ts';
 import { RESTORED_REASON } from '../../../src/proxy/watch/continuity.ts';
 import { openProxyWatch } from '../../../src/proxy/watch/service.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
 import { makeHeaderIds } from '../../../src/protocol/etcdpb/response-header.ts';
 import type { WatchStream } from '../../../src/protocol/interfaces/watches.ts';
-import { makeKeyspace } from '../../../src/proxy/keyspace.ts';
+import { makeKeyspace } from '../../../src/proxy/translations.ts';
 import { ProxyWatches } from '../../../src/proxy/watch/watches.ts';
 import { eventually } from '../../support/eventually.ts';
 import { FakeCluster } from './fake-cluster.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../src/base/error-codes.ts';
 import { WORKER_WATCH_CREATES_MAX } from '../../../src/base/limits.ts';
-import { makeKeyspace } from '../../../src/proxy/keyspace.ts';
+import { makeKeyspace } from '../../../src/proxy/translations.ts';
 import { openProxyWatch } from '../../../src/proxy/watch/service.ts';
 
 test('proxy: watches: the messages that a client can queue while waiting for the cluster are bounded', () => {

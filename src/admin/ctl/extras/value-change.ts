@@ -1,4 +1,6 @@
 /** Summarizes how two values differ: by field for JSON, by line for multi-line text, by size for binary data, and otherwise as old → new. */
+
+import { isObject, parseObject } from '../../../base/json.ts';
 import { diffLines } from '../../../clients/status/line-diff.ts';
 import { escapeControls, showBytes, textOf } from '../display-bytes.ts';
 
@@ -63,7 +65,7 @@ function briefOf(value: Uint8Array): string {
 function describeDocuments(before: string, after: string): ValueChange | null {
 	const found: FieldChange[] = [];
 	try {
-		const [left, right] = [parseDocument(before), parseDocument(after)];
+		const [left, right] = [parseObject(before), parseObject(after)];
 		if (left !== null && right !== null) {
 			compare(left, right, '', found);
 		}
@@ -101,19 +103,8 @@ function showField({ path, before, after }: FieldChange): ChangeLine {
 		: { kind: 'changed', text: `${name}${show(before)} → ${show(after)}` };
 }
 
-function parseDocument(text: string): object | null {
-	if (!/^\s*[{[]/.test(text)) {
-		return null;
-	}
-	try {
-		return JSON.parse(text) as object;
-	} catch {
-		return null;
-	}
-}
-
 function compare(before: unknown, after: unknown, path: string, found: FieldChange[]): void {
-	if (isContainer(before) && isContainer(after) && Array.isArray(before) === Array.isArray(after)) {
+	if (isObject(before) && isObject(after) && Array.isArray(before) === Array.isArray(after)) {
 		for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
 			const inside = Array.isArray(before) ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`;
 			compare(Object.hasOwn(before, name) ? before[name] : undefined, Object.hasOwn(after, name) ? after[name] : undefined, inside, found);
@@ -121,10 +112,6 @@ function compare(before: unknown, after: unknown, path: string, found: FieldChan
 	} else if (before !== after) {
 		found.push({ path, before, after });
 	}
-}
-
-function isContainer(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null;
 }
 
 /** Returns the changed lines with their context. */

@@ -2,10 +2,12 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
+import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import { crc32c } from '../../../base/crc32c.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
+import { orNull } from '../../../base/reason.ts';
 import { mvccpb } from '../../../protocol/etcdpb/generated/messages.js';
+import { withCleanup } from '../../../services/backups/cleanup.ts';
 import { decodeRevision } from '../../../storage/etcd/bbolt/etcd-schema.ts';
 import { BboltFileReader, type Entry } from '../../../storage/etcd/bbolt/file-reader.ts';
 import { damagedPage } from '../../../storage/etcd/bbolt/format.ts';
@@ -30,11 +32,7 @@ export async function save(context: Context): Promise<void> {
 	}
 	// The file gets its final name only when it is complete and fsynced, so a partial download is never mistaken for a snapshot.
 	const part = `${path}.part`;
-	const interrupted = (): void => {
-		void rm(part, { force: true }).finally(() => process.kill(process.pid, 'SIGINT'));
-	};
-	process.once('SIGINT', interrupted);
-	try {
+	const saveAsPart = async (): Promise<void> => {
 		const file = await open(part, 'w', 0o600);
 		let version: string;
 		try {
@@ -48,12 +46,10 @@ export async function save(context: Context): Promise<void> {
 		if (version !== '') {
 			out.line(`Server version ${version}`);
 		}
-	} catch (error) {
+	};
+	await withCleanup(part, saveAsPart).catch((error: unknown) => {
 		throw new Failure(EXIT.interrupted, textOfError(error), { cause: error });
-	} finally {
-		process.off('SIGINT', interrupted);
-		await rm(part, { force: true });
-	}
+	});
 }
 
 /** Writes the snapshot to `file` and verifies its SHA-256. Returns the server's version, or '' if the server reports none. */
@@ -159,11 +155,7 @@ function replay({ key, value, page }: Entry, live: Set<string>): number {
 }
 
 export function keyOfRecord(value: Uint8Array): string | null {
-	try {
-		return Buffer.from(mvccpb.KeyValue.decode(value).key).toString('latin1');
-	} catch {
-		return null;
-	}
+	return orNull(() => Buffer.from(mvccpb.KeyValue.decode(value).key).toString('latin1'));
 }
 
 /** Checks the trailing SHA-256, as a restore would. Skips the check if the file has none, like a database copied from a data directory. */

@@ -5,6 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type Long from 'long';
 import { backoffMs } from '../../../base/duration.ts';
+import { parseObject } from '../../../base/json.ts';
 import { GRPC, RpcError } from '../../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
@@ -155,13 +156,10 @@ function encode({ source, prefix, revision, changes, isWhole, at }: Position): B
 }
 
 function parse(value: Uint8Array, name: string): Position {
-	try {
-		const { source, prefix, revision, changes, isWhole, at } = JSON.parse(Buffer.from(value).toString()) as Position;
-		if (typeof source === 'string' && Number.isSafeInteger(revision)) {
-			return { source, prefix, revision, changes, isWhole, at };
-		}
-	} catch {
-		// Reported below.
+	const { source, prefix, revision, changes, isWhole, at } = (parseObject(Buffer.from(value).toString()) ?? {}) as unknown as Position;
+	if (typeof source === 'string' && Number.isSafeInteger(revision)) {
+		return { source, prefix, revision, changes, isWhole, at };
 	}
+
 	throw new Failure(EXIT.error, `the destination's key ${JSON.stringify(name)} does not hold a valid mirror position: delete it to start over`);
 }

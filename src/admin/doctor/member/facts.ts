@@ -1,4 +1,5 @@
 /** The facts that a member reports about itself, its machine and its configuration, as JSON at /debug/facts. `doctor` evaluates them. */
+import { parseObject } from '../../../base/json.ts';
 
 export const FACTS_PATH = '/debug/facts';
 export const FACTS_FORMAT = 1;
@@ -85,10 +86,6 @@ export interface CertificateFacts {
 
 /** Returns null if the text is not in a supported facts format. */
 export function readFacts(text: string): MemberFacts | null {
-	try {
-		const value = JSON.parse(text) as Partial<MemberFacts> | null;
-		return value?.format === FACTS_FORMAT && typeof value.id === 'string' ? (value as MemberFacts) : null;
-	} catch {
-		return null;
-	}
+	const value = parseObject(text) as Partial<MemberFacts> | null;
+	return value?.format === FACTS_FORMAT && typeof value.id === 'string' ? (value as MemberFacts) : null;
 }

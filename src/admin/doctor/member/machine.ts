@@ -1,5 +1,6 @@
 /** Collects operating system facts about this process and its data directory. Read-only. rules.ts evaluates them. */
 import { readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { orNull } from '../../../base/reason.ts';
 import { memoryBytes } from '../../../runtime/process-limits.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import type { DiskFacts, MachineFacts } from './facts.ts';
@@ -31,12 +32,4 @@ export function diskFacts(path: string, quotaBytes: number): DiskFacts | null {
 
 function textOf(path: string): string {
 	return orNull(() => readFileSync(path, 'utf8')) ?? '';
-}
-
-function orNull<T>(work: () => T): T | null {
-	try {
-		return work();
-	} catch {
-		return null;
-	}
 }

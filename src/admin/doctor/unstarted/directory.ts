@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantile } from '../../../base/quantile.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { orNull, reasonOf } from '../../../base/reason.ts';
 import { showMs } from '../../../clients/status/format.ts';
 import { type DirectoryInspection, inspectDirectory } from '../../../storage/data-dir/data-directory.ts';
 import { findLockHolder } from '../../../storage/data-dir/lock.ts';
@@ -137,11 +137,7 @@ function filesBelow(path: string): readonly string[] {
 
 /** Returns no entries if the directory is unreadable. The checks of the data report that, if it is one of quorate's directories. */
 function entriesOf(path: string): readonly string[] {
-	try {
-		return readdirSync(path);
-	} catch {
-		return [];
-	}
+	return orNull(() => readdirSync(path)) ?? [];
 }
 
 /** Runs the startup checks of --wal-dir, and checks the disk that holds or will hold the WAL. */

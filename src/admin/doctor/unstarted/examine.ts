@@ -22,7 +22,7 @@ import { fsyncDisabledFinding, judgeCertificates, judgeTlsFiles } from '../membe
 import { securityFacts } from '../member/security.ts';
 import { examineDirectory } from './directory.ts';
 import { findingsOf } from './fatal-finding.ts';
-import { identityIn } from './identity.ts';
+import { identityIn } from './files.ts';
 import { readStartOptions } from './options.ts';
 import { examinePeers } from './peers.ts';
 

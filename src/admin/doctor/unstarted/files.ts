@@ -1,7 +1,9 @@
-/** Locates a member's files. Unlike existsSync, these functions do not mistake a path that this user cannot read for a missing one. */
+/** Locates and reads a member's files. Unlike existsSync, these functions do not mistake a path that this user cannot read for a missing one. */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { FatalError } from '../../../base/exit-codes.ts';
 import { reasonOf } from '../../../base/reason.ts';
+import { decodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../../../storage/data-dir/member-identity.ts';
 import { isMissing, isSystemError } from '../../../storage/fs/durable-files.ts';
 import { type Checkpoint, readCheckpoint } from '../../../storage/store/checkpoint-file.ts';
 
@@ -26,5 +28,22 @@ export function storeCheckpointIn(dataDirectory: string): Checkpoint | string {
 			return reasonOf(error);
 		}
 		throw error;
+	}
+}
+
+/** Returns null if the directory or its identity file does not exist. Throws FatalError if it cannot be read. */
+export function identityIn(directory: string): MemberIdentity | null {
+	const file = join(directory, IDENTITY_FILE);
+	try {
+		return decodeIdentity(readFileSync(file), file);
+	} catch (error) {
+		if (isMissing(error)) {
+			return null;
+		}
+		if (!isSystemError(error)) {
+			throw error;
+		}
+		const rule = 'must be a directory that this process can read';
+		throw new FatalError('data_dir_unusable', `--data-dir=${directory}: ${rule}: ${String(error)}`, { cause: error });
 	}
 }

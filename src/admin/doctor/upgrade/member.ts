@@ -14,8 +14,7 @@ import { judgeInstallation } from '../member/addon.ts';
 import { diskFacts } from '../member/machine.ts';
 import { judgeDisk } from '../unstarted/directory.ts';
 import { findingsOf } from '../unstarted/fatal-finding.ts';
-import { isAbsent, storeCheckpointIn } from '../unstarted/files.ts';
-import { identityIn } from '../unstarted/identity.ts';
+import { identityIn, isAbsent, storeCheckpointIn } from '../unstarted/files.ts';
 import { readStartOptions } from '../unstarted/options.ts';
 import { ROLLBACK_NOTE } from './rules.ts';
 

@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import type { Index } from '../../../base/brand.ts';
+import { parseObject } from '../../../base/json.ts';
+import { readBounded } from '../../../net/http1/client.ts';
 import { decodeCommand } from '../../../protocol/command.ts';
 import { encodeEntry } from '../../../storage/wal/layout.ts';
 import type { LogColumns } from '../../../storage/wal/log-store.ts';
@@ -52,8 +54,9 @@ const BYTES_MAX = 4_096;
 
 /** Returns null if the file is missing or has an unsupported format. */
 export async function readArchiverRecord(target: BackupTarget): Promise<ArchiverRecord | null> {
-	const bytes = await readSmall(target.get(ARCHIVER_RECORD_NAME)).catch(noneIfMissing);
-	return bytes === null ? null : parse(bytes);
+	const bytes = await readBounded(target.get(ARCHIVER_RECORD_NAME), { bytesMax: BYTES_MAX, truncates: true }).catch(noneIfMissing);
+	const record = parseObject(bytes?.toString() ?? '') as ArchiverRecord | null;
+	return record?.format === 1 ? record : null;
 }
 
 export async function readCoverage(target: BackupTarget): Promise<Coverage | null> {
@@ -82,26 +85,4 @@ export function proofIn({ first, terms, kinds, payloads }: LogColumns): LogProof
 
 export async function* once(bytes: Uint8Array): AsyncIterable<Uint8Array> {
 	yield bytes;
-}
-
-async function readSmall(content: AsyncIterable<Uint8Array>): Promise<Buffer> {
-	const parts: Uint8Array[] = [];
-	let bytes = 0;
-	for await (const part of content) {
-		parts.push(part);
-		bytes += part.length;
-		if (bytes > BYTES_MAX) {
-			break;
-		}
-	}
-	return Buffer.concat(parts);
-}
-
-function parse(bytes: Buffer): ArchiverRecord | null {
-	try {
-		const record = JSON.parse(bytes.toString()) as ArchiverRecord | null;
-		return record?.format === 1 ? record : null;
-	} catch {
-		return null;
-	}
 }

@@ -7,6 +7,7 @@ import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { type Index, NO_MEMBER, type Term } from '../../../base/brand.ts';
@@ -194,11 +195,7 @@ async function findReplacement(missing: ChunkName, relist: ReplayPorts['relist']
 
 async function readChunk(chunk: ChunkName, target: BackupTarget): Promise<Chunk> {
 	const name = nameOf(chunk);
-	const parts: Uint8Array[] = [];
-	for await (const part of target.get(name)) {
-		parts.push(part);
-	}
-	return decodeChunk(`${name} in ${target.location}`, Buffer.concat(parts));
+	return decodeChunk(`${name} in ${target.location}`, await buffer(target.get(name)));
 }
 
 /** Rewrites the store's membership, alarms and (optionally) auth data for the new cluster. The keyspace is kept. */

@@ -5,6 +5,7 @@
  */
 
 import { join } from 'node:path';
+import { parseObject } from '../../../base/json.ts';
 import { counter, gauge, type Metric } from '../../../base/metric.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
@@ -190,9 +191,5 @@ const AGE_HELP = 'Time since the last successful backup started, or since the sc
 
 /** The JSON comes from a member of this cluster, so it is not validated. */
 function parse<T>(json: string | null): T | null {
-	try {
-		return json === null || json === '' ? null : (JSON.parse(json) as T);
-	} catch {
-		return null;
-	}
+	return parseObject(json ?? '') as T | null;
 }

@@ -2,6 +2,8 @@
  * The request to the EKS Pod Identity agent, which runs on each node. The address comes only from the environment, and has no default. See
  * https://docs.aws.amazon.com/sdkref/latest/guide/feature-container-credentials.html.
  */
+
+import { parseObject } from '../../../base/json.ts';
 import { type CredentialService, type ResponseFields, requiredVariable, urlVariable } from './credential-service.ts';
 import type { Environment } from './credentials.ts';
 import { TargetError } from './error.ts';
@@ -32,15 +34,7 @@ export function podIdentityService(environment: Environment): CredentialService 
 }
 
 function readFields(body: string): ResponseFields {
-	const { AccessKeyId: accessKeyId, SecretAccessKey: secretAccessKey, Token: sessionToken, Expiration: expiration } = parseObject(body);
+	// A parse error must not be reported, because it would quote the body, which may contain credentials.
+	const { AccessKeyId: accessKeyId, SecretAccessKey: secretAccessKey, Token: sessionToken, Expiration: expiration } = parseObject(body) ?? {};
 	return { accessKeyId, secretAccessKey, sessionToken, expiration };
-}
-
-function parseObject(body: string): Readonly<Record<string, unknown>> {
-	try {
-		return JSON.parse(body) ?? {};
-	} catch {
-		// The parser's error quotes the body, which may contain credentials.
-		return {};
-	}
 }
