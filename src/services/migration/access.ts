@@ -15,7 +15,7 @@ export function copyAuthOf({ step }: Session, reader: BboltFileReader): Promise<
 	return step({ kind: 'auth', auth: toAuthCopy(readEtcdAuth(reader) ?? { ...NEW_AUTH_STATE, users: [], roles: [] }) });
 }
 
-/** With `isFull`, a snapshot is also taken if a changed password would go unnoticed. */
+/** Copies the users and roles if they differ. With `isFull`, also copies them if the passwords cannot be compared (see `compareAuth`). */
 export async function syncAuth(session: Session, isFull: boolean): Promise<void> {
 	const found = await compareAuth(session, isFull);
 	const own = found === 'different' ? session.local.read(readAuthData) : null;
@@ -30,8 +30,9 @@ export async function syncAuth(session: Session, isFull: boolean): Promise<void>
 }
 
 /**
- * etcd 3.4 does not report its auth revision. The result for it is `similar` if all but the passwords is known to be equal. That auth is still
- * enabled is then checked only with `isFull`, because etcd logs that check as a failed login.
+ * Compares the source's users and roles with the local copy. Usually the auth revisions are compared. etcd 3.4 does not report its auth revision, so
+ * its users, roles and permissions are compared instead. If they match, the result is `similar`, because a password may still differ. Checking
+ * whether auth is enabled makes etcd 3.4 log a failed login. Unless `isFull` is set, auth is therefore assumed to stay enabled.
  */
 export async function compareAuth({ source, local }: Session, isFull: boolean): Promise<'equal' | 'similar' | 'different'> {
 	const status = await source.call('Auth/AuthStatus', pb.AuthStatusRequest.encode({}), pb.AuthStatusResponse).catch((error: unknown) => {
@@ -67,7 +68,7 @@ export async function isAuthEnabled(source: SourceClient): Promise<boolean> {
 	}
 }
 
-/** A fenced source still serves reads. Revoking their roles keeps all users but root's from reading outdated values there. */
+/** Revokes the roles of the source's users, because a fenced source would still serve them stale reads. Users with the root role are exempt. */
 export async function revokeRoles({ source, local }: Session): Promise<void> {
 	const users = local.read((view) => (readAuthState(view).enabled ? readUsers(view) : []));
 	const grants = users.filter(({ roles }) => !roles.includes(ROOT)).flatMap(({ name, roles }) => roles.map((role) => ({ name, role })));

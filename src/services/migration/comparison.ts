@@ -1,4 +1,7 @@
-/** Repeats the source's compactions, and compares the hashes of all members of both clusters. Hashes are comparable only at equal compactions. */
+/**
+ * Applies the source's compactions to this cluster, and compares the hashes of all members of both clusters. Two hashes are comparable only if they
+ * have the same compact revision.
+ */
 import { setTimeout as delay, setImmediate as nextIteration } from 'node:timers/promises';
 import { CODES, codeRow } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -21,11 +24,11 @@ export interface Comparison {
 }
 
 type Hash = { readonly kind: 'hash' } & Omit<SourceHash, 'revision'>;
-/** A member that is `skipped` is only reported. One that has `failed` responds but returned no hash, and blocks the cutover. */
+/** A `skipped` member is listed in the status, but does not block the cutover. A `failed` member responded with an error, and blocks it. */
 type Result = Hash | { readonly kind: 'skipped'; readonly reason: string } | { readonly kind: 'failed'; readonly reason: string };
 type Named = Result & { readonly name: string };
 
-/** A hash with a compaction revision that matches no other, for a member that has compacted the revision in the meantime. */
+/** The result for a member that compacted during the comparison. Its compact revision equals no real one, so the comparison is repeated. */
 const OVERTAKEN: Hash = { kind: 'hash', hash: 0, compactRevision: Number.POSITIVE_INFINITY };
 const SILENT: Result = { kind: 'skipped', reason: 'does not respond' };
 const SPARED: Result = { kind: 'skipped', reason: 'is the leader, and its hash could make leases expire' };
@@ -72,7 +75,7 @@ export async function compareHashes(session: Session, follower: Follower): Promi
 			each.kind === 'hash' && isComparable(each) && each.hash !== reference.hash ? [`${each.name} has ${each.hash}`] : [],
 		);
 		if (differing.length > 0 && migration().report.bumpRevision === undefined) {
-			// An earlier release has loaded the snapshot.
+			// An earlier release loaded the snapshot and did not record `bumpRevision`, which affects the hash. Find it, and compare again.
 			await updateReport(session, { bumpRevision: await findBumpRevision(session) });
 			continue;
 		}
@@ -92,7 +95,10 @@ export async function compareHashes(session: Session, follower: Follower): Promi
 	return null;
 }
 
-/** Returns the hashes of this cluster's members in etcd's terms: only the leader can include the record that --bump-revision has left in etcd. */
+/**
+ * Returns the hashes of this cluster's members. If etcd was restored with --bump-revision, its hash includes an empty record that this store lacks.
+ * The leader then hashes its store with and without that record. A follower that matches the hash without the record is assigned the hash with it.
+ */
 async function clusterHashes(session: Session, reference: Reference): Promise<readonly Named[]> {
 	const { bumpRevision = 0 } = session.migration().report;
 	const [own, peers] = await Promise.all([ownHash(session, reference.revision, 0), peerHashes(session, reference)]);
@@ -154,7 +160,7 @@ async function otherSourceHashes(session: Session, reference: Reference): Promis
 	const { source, migration } = session;
 	const hashes: Named[] = [];
 	for (const endpoint of migration().source.endpoints.filter((each) => each !== reference.endpoint)) {
-		// The session's own member is the reference, unless its hash would endanger leases.
+		// The session's member is in this list only if `hashReference` skipped it because hashing it could make leases expire.
 		hashes.push({ name: `etcd at ${endpoint}`, ...(endpoint === source.endpoint ? SPARED : await sourceResult(session, endpoint, reference)) });
 	}
 	return hashes;
@@ -170,7 +176,7 @@ async function sourceResult(session: Session, endpoint: string, { revision, comp
 		if (endangersLeases(session, await member.status())) {
 			return SPARED;
 		}
-		// etcd cannot hash its compaction revision by number.
+		// etcd rejects a request to hash exactly its compact revision, so request its current revision (0) in that case.
 		const found = await member.hash(revision === compacted ? 0 : revision, hashMilliseconds);
 		return found.revision === revision ? { kind: 'hash', hash: found.hash, compactRevision: found.compactRevision } : OVERTAKEN;
 	} catch (error) {

@@ -113,7 +113,7 @@ export class Migrations implements MigrationControl {
 		];
 	}
 
-	/** Members of earlier releases cannot apply a step, so none is proposed unless a start has passed the check of the cluster version. */
+	/** Proposes the step only if a migration was started. Earlier releases cannot apply steps, and only the start checks the cluster version. */
 	async #change(step: Parameters<LocalStore['step']>[0]): Promise<null> {
 		await this.#local.catchUp();
 		if (this.#local.migration === null) {

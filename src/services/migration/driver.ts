@@ -1,6 +1,7 @@
 /**
- * The driver moves a migration through its phases (state/migration/transitions.ts). It runs on API worker 0 of the leader, and keeps no state that
- * matters: after any error, a new session claims the migration and continues from the replicated state, with the next member of the source.
+ * The driver moves a migration through its phases (state/migration/transitions.ts). It runs on API worker 0 of the leader, and stores its progress
+ * in the replicated state. After any error, it starts a new session, which connects to the next member of the source (etcd) and continues from that
+ * state.
  */
 import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';

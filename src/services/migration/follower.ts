@@ -25,7 +25,7 @@ const REVISION_CHECKS: PollSchedule = { milliseconds: 250, factor: 20, milliseco
 const SILENCE_MILLISECONDS = 10_000;
 const ALL_KEYS = Uint8Array.of(0);
 
-/** The last event of one watch, or the last event that was accepted from any watch. */
+/** Identifies an event by its revision (`main`) and its index within that revision (`sub`). */
 interface Position {
 	main: number;
 	sub: number;
@@ -40,7 +40,10 @@ export class Follower {
 	/** The store's revision when the watch began. */
 	readonly #start: number;
 	readonly #accepted: Position;
-	/** The revisions of the events at `#start` are only compared. Within that revision, the last event of each key must match the store. */
+	/**
+	 * The store already has revision `#start`, so the events of that revision are compared with the store instead of being applied. This set holds the
+	 * keys whose last event in that revision differs from the store.
+	 */
 	readonly #mismatches = new Set<string>();
 	#activeAt = performance.now();
 	#proposing: Promise<void> | null = null;
@@ -78,7 +81,7 @@ export class Follower {
 		const finished = new AbortController();
 		this.#isBlocked = true;
 		if (standby !== null) {
-			// If this watch fails, the events only arrive later.
+			// A failure of the second watch is harmless: the first watch delivers the same events once its member resumes.
 			this.#watch(standby, 0, AbortSignal.any([this.#session.signal, finished.signal])).catch(() => {});
 		}
 		try {

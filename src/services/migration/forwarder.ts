@@ -170,7 +170,10 @@ export class Forwarder implements Router {
 		return isWritable(local.migration) ? null : failure(code);
 	}
 
-	/** A simple token expires on each member of etcd that it is not used on, so the usual member may accept a token that the detour rejects. */
+	/**
+	 * Each etcd member expires a simple token that has not been used on that member. If the member that takes the writes during a hash (detour.ts)
+	 * rejects the token, the write is therefore retried on the usual member.
+	 */
 	async #sendWithFallback(write: Write, source: SourceClients): Promise<Written> {
 		try {
 			return await this.#send(write, source);
@@ -290,7 +293,7 @@ function authorizeWrite(context: AuthContext, { kind, body }: Write): number {
 	if (!auth.enabled) {
 		return CODES.ok.code;
 	}
-	// A token without a part for the source would keep working after the source has revoked it. The client must log in again.
+	// This client's token was issued by this cluster alone, so etcd could not revoke it. The client must log in again to get an etcd token too.
 	if (identity.user !== '' && identity.isCertificate !== true) {
 		return CODES.invalid_auth_token.code;
 	}

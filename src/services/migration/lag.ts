@@ -1,6 +1,6 @@
-/** Tracks how far the store is behind the source. It outlives the driver's sessions, because a watch that is stuck ends each of them. Pure. */
+/** Tracks how far the store is behind the source. The state is kept across the driver's sessions, because a stuck watch ends its session. Pure. */
 
-/** Clients of this cluster wait for the lag, and etcd's clients commonly time out after 5 s. */
+/** A longer lag blocks the cutover. Requests to this cluster wait until the store has caught up, and clients commonly time out after 5 s. */
 const STUCK_MILLISECONDS = 5_000;
 /** Each session watches the next member of the source, so one faulty member does not cause a snapshot. */
 const SILENCES_MAX = 3;

@@ -17,7 +17,7 @@ const REACH_MILLISECONDS = 10_000;
 /** Fetches the TTLs of new leases only, unless `isFull` is set. A client can revoke a lease and grant its ID again with another TTL. */
 export async function syncLeases(session: Session, isFull: boolean): Promise<void> {
 	const { source } = session;
-	// The local leases are listed first. Each of them was therefore granted before the source's list is made, and has ended if that list lacks it.
+	// List the local leases before the source's. A local lease that is missing from the source's list has then certainly ended.
 	const known = localLeases(session.local);
 	const { revision } = await source.head();
 	const listed = await source.leases();

@@ -74,7 +74,7 @@ async function load(session: Session, reader: BboltFileReader): Promise<void> {
 	await step({ kind: 'loaded', revision, compactRevision });
 }
 
-/** Yields a number for a record that only raises the revision. */
+/** Yields the snapshot's history records. For an empty record from --bump-revision, yields only its revision. */
 async function* recordsOf({ signal }: Session, reader: BboltFileReader): AsyncGenerator<NewRecord | number> {
 	let previous: NewRecord | null = null;
 	let count = 0;

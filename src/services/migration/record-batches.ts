@@ -57,7 +57,10 @@ export class RecordBatches {
 		return true;
 	}
 
-	/** Takes whole revisions if possible. A part never takes the last record, so that the final part of a revision is not empty. */
+	/**
+	 * Chooses the records for the next step: whole revisions if possible, otherwise a part of one large revision. At least one record of a split
+	 * revision is left for the step that completes the revision.
+	 */
 	#next(): { readonly count: number; readonly isPartial: boolean } {
 		let whole = 0;
 		let size = 0;

@@ -1,4 +1,4 @@
-/** The driver's work after the cutover is committed. It ends once the source can no longer acknowledge a lease renewal that matters. */
+/** The driver's work after the cutover: revokes the roles on the source, and protects the leases until they expire there or the source stops. */
 import { CODES } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Migration } from '../../state/migration/record.ts';
@@ -24,7 +24,10 @@ export class Retirement {
 		this.guard = new LeaseGuard(local);
 	}
 
-	/** True if the source has no quorum. A member that is merely silent or not listed does not count, because clients may still reach it. */
+	/**
+	 * True if most members of the source are known to be stopped. A member that times out or is missing from --source is assumed to be running,
+	 * because clients may still reach it.
+	 */
 	isStopped({ source: { endpoints }, report: { sourceVoters = 0 } }: Migration): boolean {
 		const now = performance.now();
 		const stopped = endpoints.filter((each) => now - (this.#stoppedSince.get(each) ?? now) > STOPPED_MILLISECONDS);
@@ -57,7 +60,7 @@ export class Retirement {
 			await local.until(() => false, SEAL_MILLISECONDS, sealed.signal);
 			await step({ kind: 'switch' });
 		}
-		// This read comes first, because another cluster may have taken over the endpoint, and must keep its roles.
+		// `head` verifies the cluster ID. Call it first, so that no roles are revoked on an unrelated cluster that now uses the endpoint.
 		let last = (await source.head()).revision;
 		this.#stoppedSince.clear();
 		await revokeRoles(session);
@@ -85,7 +88,7 @@ export class Retirement {
 	}
 }
 
-/** Ends the migration on the operator's word that the source is stopped. Runs on any member. Throws a LocalError if the request is refused. */
+/** Ends the migration after the operator has confirmed that the source is stopped. Runs on any member. Throws a LocalError if it is refused. */
 export async function finishMigration(local: LocalStore): Promise<void> {
 	await local.catchUp();
 	const isDone = (): boolean => local.migration?.phase === 'done';

@@ -1,4 +1,7 @@
-/** One session of the driver. It lasts from a claim of the migration to the first error, and uses a single member of the source, except for a detour. */
+/**
+ * One session of the driver. It begins with a `claim` step, which makes it the only driver of the migration, and ends at the first error. It uses
+ * one member of the source, except while that member computes a hash (detour.ts).
+ */
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
 import type { Migration, Report } from '../../state/migration/record.ts';

@@ -71,7 +71,7 @@ export function authBypassOf(responders: readonly Responder[], unknown: readonly
 	return affected.length === 0 ? '' : `the fence turns off etcd's authorization (${affected.join(', ')}), so that any client can become root there`;
 }
 
-/** All members have the same v2 keys, so one listing settles the question. Members that respond with 404 serve no keys that a client could read. */
+/** Checks for v2 keys. All members have the same keys, so one listing is enough. A 404 means that the member does not serve the v2 API. */
 export async function surveyV2(
 	source: Pages,
 	responders: readonly Responder[],

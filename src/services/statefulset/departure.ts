@@ -49,7 +49,7 @@ export class Departure {
 			const progress = replicas === 0 ? [] : await fetchProgress();
 			this.#leaderSeenAt = progress === null ? this.#leaderSeenAt : performance.now();
 			const step = planStop(this.#pods, { members: membership().members, progress: progress ?? [], replicas });
-			// Without a leader, there is no quorum to protect, and a recovery needs the restart.
+			// Stop waiting if there has been no leader for a while. The quorum is already lost, and recovering it may require this pod to restart.
 			const isQuorumLost = performance.now() - this.#leaderSeenAt >= OUTAGE_MILLISECONDS;
 			if (step.kind === 'stop' || isQuorumLost || (step.kind === 'leave' && isAccepting)) {
 				return;

@@ -47,14 +47,17 @@ export function memberChanges(pods: Pods, { members, record, replicas }: LeaderV
 	];
 }
 
-/** True if the voters whose volumes are not known to be lost are too few for a quorum. `members` may be outdated, so a lost majority of pods counts too. */
+/**
+ * True if at least half of the voters have lost their volumes, so that no quorum is possible. Because `members` may be outdated, it is also true if
+ * the record lists more pods that have lost their data than pods that still have it.
+ */
 export function isQuorumLost(members: readonly { readonly id: string; readonly learner?: boolean }[], record: ClusterRecord): boolean {
 	const voters = members.filter(({ learner }) => learner !== true);
 	const isMinority = voters.length > 0 && voters.filter(({ id }) => !isLost(record, id)).length * 2 <= voters.length;
 	return isMinority || podsIn(record, 'lost').length > podsIn(record, 'member').length;
 }
 
-/** Returns the replica count that would run every voter that is a pod. */
+/** Returns the smallest replica count that includes the pods of all voters. */
 export function replicasNeeded(pods: Pods, members: readonly MemberRecord[]): number {
 	return Math.max(0, ...podMembers(pods, members).map(({ ordinal, member }) => (member.learner ? 0 : ordinal + 1)));
 }

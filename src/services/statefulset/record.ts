@@ -11,7 +11,7 @@ export const CLUSTER_ID = 'cluster-id';
 export const RECOVER_FROM = 'recover-from';
 /** Set by the operator to "latest", a backup's name or a point in time. */
 export const RESTORE_FROM = 'restore-from';
-/** The IDs of all superseded members, which outlast the entries of their pods. */
+/** The IDs of all superseded members. They have their own key, because a pod's entry is overwritten when the pod joins as a new member. */
 const SUPERSEDED_IDS = 'superseded-ids';
 const SUPERSEDED_IDS_MAX = 200;
 const ADDRESS = '.address';

@@ -65,7 +65,7 @@ export function planWithData(pods: Pods, own: MemberIds, record: ClusterRecord):
 	return valueIn(record, RECOVER_FROM) === pods.name ? { kind: 'recover' } : { kind: 'start' };
 }
 
-/** Returns the record that says that this pod's volume has the data of the member `own`. */
+/** Returns a copy of the record in which this pod's volume is assigned to the given member and cluster. */
 export function claim({ name }: Pods, { clusterId, memberId }: MemberIds, record: ClusterRecord): ClusterRecord {
 	return withEntries({ ...record, [CLUSTER_ID]: clusterId }, { pod: name, state: 'member', memberId });
 }
@@ -128,7 +128,7 @@ function planJoining(pods: Pods, { record, reports: all }: EmptyPodView): Startu
 		return wait('waiting for all volumes to be empty before the restore', `${rule}: ${survivors.join(', ')}`);
 	}
 	const lost = podsIn(record, 'lost');
-	// If no peer responds, the record must do, although it does not tell voters from learners.
+	// If no peer responds, decide from the record alone. That is less exact, because the record does not distinguish voters from learners.
 	const isStuck = reports.length > 0 ? reports.every(({ members }) => isQuorumLost(members, record)) : lost.length >= Math.max(1, survivors.length);
 	return isStuck
 		? wait('the cluster has lost its quorum, and waits for the operator', recoveryAdvice(pods, record))

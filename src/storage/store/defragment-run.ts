@@ -2,7 +2,8 @@
  * One online defragmentation, from the first copied record to the deletion of the old file. A crash at any step leaves one whole store:
  *
  *   copying    The copy is built beside the store. Recovery ignores it, and startup deletes it.
- *   switched   The member works on the copy. CURRENT still names the former generation, whose checkpoint the log has not been compacted beyond.
+ *   switched   The member works on the copy. CURRENT still names the former generation. The log keeps all entries after that generation's
+ *              checkpoint, so the member can recover from it after a crash.
  *   adopted    The copy has a durable checkpoint, and CURRENT names it. The former generation is deleted once its readers have moved.
  */
 import { rm } from 'node:fs/promises';
