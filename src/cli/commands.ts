@@ -17,14 +17,3 @@ async function runCtl(): Promise<Run> {
 	await import('./ctl.ts');
 	return () => {};
 }
-
-/** Returns false if the first argument is not one of these commands. */
-export async function runCommand([name = '', ...argv]: readonly string[]): Promise<boolean> {
-	const load = COMMANDS.get(name);
-	if (load === undefined) {
-		return false;
-	}
-	const run = await load();
-	await run(argv);
-	return true;
-}

@@ -11,7 +11,7 @@ import { type Configured, loadConfig } from '../config/load.ts';
 import { takeTestPipe } from '../runtime/process/test-variable.ts';
 import { disableFsync } from '../storage/fs/fsync.ts';
 import { becomeEtcd } from './as-etcd.ts';
-import { runCommand } from './commands.ts';
+import { COMMANDS } from './commands.ts';
 import { endWithCode } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
@@ -50,7 +50,9 @@ async function main(): Promise<void> {
 		const { attachTestControls } = await import('../../workers/actors.ts');
 		await attachTestControls(testPipe);
 	}
-	if (await runCommand(process.argv.slice(2))) {
+	const runCommand = await COMMANDS.get(process.argv[2] ?? '')?.();
+	if (runCommand !== undefined) {
+		await runCommand(process.argv.slice(3));
 		return;
 	}
 	const loaded = loadConfig(programArguments(), process.env, readConfigFile, hasData, programName() === 'etcd' ? 'etcd' : 'quorate');

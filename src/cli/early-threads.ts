@@ -13,7 +13,7 @@ export interface EarlyThreads {
 	/** Overrides for the configuration. The connection limits are totals for the whole member. */
 	readonly resolved: Pick<Config, 'apiLanes' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
 	readonly groups: PlacementGroups;
-	readonly pools: readonly ThreadPool[];
+	readonly pools: readonly Promise<ThreadPool>[];
 }
 
 export function startThreads(config: Config): EarlyThreads {
@@ -24,7 +24,11 @@ export function startThreads(config: Config): EarlyThreads {
 	if (!result.ok) {
 		throw new FatalError('bad_config', `--placement: ${result.rule}`);
 	}
-	return { resolved, groups: result.groups, pools: placement === MAIN_PLACEMENT ? [openMainThread()] : openActorPools(result.groups) };
+	return {
+		resolved,
+		groups: result.groups,
+		pools: placement === MAIN_PLACEMENT ? [Promise.resolve(openMainThread())] : openActorPools(result.groups),
+	};
 }
 
 /** --api-lanes sets the number of API workers. If it is given, the connection limits apply per worker. Otherwise they apply to the whole member. */
@@ -38,7 +42,7 @@ function resolveApiWorkers(config: Config, machine: Machine): EarlyThreads['reso
 }
 
 /**
- * A ThreadPool that runs the actors on the main thread (--placement=main). This loads the program only once and uses a single heap. The drawback is
+ * A ThreadPool that runs the actors on the main thread (--placement=main). This starts no thread and uses a single heap. The drawback is
  * that other work on the main thread, such as rendering metrics, delays the actors.
  */
 export function openMainThread(): ThreadPool {

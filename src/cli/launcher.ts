@@ -4,8 +4,7 @@
  * must import only code that old Node versions can run.
  */
 import { enableCompileCache } from './compile-cache.ts';
-import { normalizeArguments } from './program-name.ts';
-import { SHORT_NAMES } from './short-names.ts';
+import { normalizeArguments, SHORT_NAMES } from './program-name.ts';
 
 normalizeArguments();
 if (process.argv[2] === 'ctl' || process.argv[2] === 'etcdctl' || SHORT_NAMES.includes(process.argv[2])) {

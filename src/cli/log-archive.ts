@@ -20,7 +20,6 @@ import type { ArchiveTask } from '../services/backups/pitr/task.ts';
 const RESTART_MILLISECONDS = 10_000;
 /** This thread's share of the 5 s that a shutdown may take. */
 const STOP_MILLISECONDS = 1_000;
-const YOUNG_GENERATION_MEGABYTES = 16;
 /** The archive takes one base snapshot (a full copy of the store) per this many backup intervals. The log covers the time in between. */
 const INTERVALS_PER_BASE = 24;
 /** Uploads per --backup-log-interval. In the worst case, a write waits one period for the next upload to start and another for it to finish. */
@@ -57,13 +56,7 @@ export class LogArchiveThread {
 
 	/** Must be called after the log and the store have been opened. */
 	start(): void {
-		const pool = openThreadPool({
-			entry: workerUrl('log-archive'),
-			threads: 1,
-			queueMax: 1,
-			youngMegabytes: YOUNG_GENERATION_MEGABYTES,
-			oldMegabytes: null,
-		});
+		const pool = openThreadPool(workerUrl('log-archive'));
 		const { port1, port2 } = new MessageChannel();
 		const task: ArchiveTask = { ...this.#task, port: port2 };
 		const ended = pool.run(task, { transferList: [port2] }).then(

@@ -32,12 +32,7 @@ async function start(): Promise<void> {
 	}
 	const { useCodeCache } = await import('../runtime/compiled-files.ts');
 	useCodeCache('main');
-	if (process.argv.includes('--placement=main')) {
-		// If the placement is set another way, such as in a file, daemon.ts runs instead and loads the actors from their own bundle.
-		await import('./daemon-with-actors.ts');
-	} else {
-		await import('./daemon.ts');
-	}
+	await import('./daemon.ts');
 }
 
 void start();

@@ -5,6 +5,8 @@
 import { fileURLToPath } from 'node:url';
 
 const ETCD_PROGRAMS = ['etcd', 'etcdctl', 'etcdutl'] as const;
+/** The `quorate ctl` commands that have a short form, such as `quorate backup`. */
+export const SHORT_NAMES: readonly (string | undefined)[] = ['backup', 'du', 'member', 'migrate', 'mirror', 'tenant'];
 
 export type ProgramName = (typeof ETCD_PROGRAMS)[number] | 'quorate';
 

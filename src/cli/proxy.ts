@@ -60,7 +60,13 @@ async function run(served: ProxyCommand, serve: (flags: FlagValues, logger: Logg
 	}
 	const notice = await openServiceNotice({ environment: process.env, launcher, logger });
 	const serving = await serve(parsed.flags, logger);
-	stopOnSignals(serving, notice.stopping);
+	onStopSignals(['SIGTERM', 'SIGINT'], {
+		requested: () => {
+			notice.stopping();
+			void serving.close().then(() => exitWith(0));
+		},
+		forced: () => exitWith(1),
+	});
 	logger.log('info', 'ready to serve clients', { addresses: serving.addresses, endpoints: serving.endpoints });
 	notice.ready();
 }
@@ -81,16 +87,6 @@ async function serveGateway(flags: FlagValues, logger: Logger): Promise<RunningP
 	const { targets, ...options } = await readGatewaySettings(flags, logger);
 	const gateway = await openGateway(options, new Targets(targets, new SeededRandom(randomInt(SEEDS))), logger);
 	return { addresses: [gateway.address], endpoints: targets.map(formatAddress), close: gateway.close };
-}
-
-function stopOnSignals(server: { close(): Promise<void> }, stopping: () => void): void {
-	onStopSignals(['SIGTERM', 'SIGINT'], {
-		requested: () => {
-			stopping();
-			void server.close().then(() => exitWith(0));
-		},
-		forced: () => exitWith(1),
-	});
 }
 
 void (programArguments()[0] === 'gateway' ? run(GATEWAY, serveGateway) : run(GRPC_PROXY, serveGrpc));

@@ -2,6 +2,7 @@
  * Runs one member: locks the data directory, determines the member's identity, starts the actors, and stops them on SIGTERM or SIGINT. The
  * configuration is validated before the directory is touched. The ports and the identity are checked before any actor starts.
  */
+
 import { createHash, randomInt } from 'node:crypto';
 import { ensureCertificates, openCertificates } from '../admin/preflight/certificates.ts';
 import { checkOwnPeerUrls } from '../admin/preflight/own-peer-urls.ts';
@@ -12,6 +13,7 @@ import type { Config } from '../config/config.ts';
 import { effectiveFields } from '../config/effective.ts';
 import type { Configured } from '../config/load.ts';
 import type { LogSettings } from '../config/settings/log.ts';
+import { addressKey } from '../config/settings/roles.ts';
 import { claimPorts } from '../net/bind-url.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
@@ -94,7 +96,7 @@ export async function serve(
 		'local-member-id': self.memberId,
 		'cluster-id': self.clusterId,
 		seed: self.seed,
-		threads: groups.map((group) => group.map(({ role, workerId }) => `${role}/${workerId}`).join('+')),
+		threads: groups.map((group) => group.map(addressKey).join('+')),
 	});
 	// This message is copied from etcd, because scripts search the log for it.
 	logger.log('info', 'starting an etcd server', {

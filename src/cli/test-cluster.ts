@@ -1,7 +1,7 @@
 /** `quorate test-cluster`: the command-line equivalent of startCluster, for shell scripts and tests in any language. */
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
-import { startCluster, type TestCluster } from '../clients/testing/cluster.ts';
+import { startCluster } from '../clients/testing/cluster.ts';
 import { exitWith } from '../runtime/process/exit.ts';
 import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
 import { endWithCode } from './fatal-exit.ts';
@@ -41,10 +41,6 @@ export async function runTestCluster(argv: readonly string[]): Promise<void> {
 	const cluster = await startCluster({ members });
 	const endpoints = cluster.endpoints.join(',');
 	const code = command === undefined ? await waitForShutdown(endpoints, parent) : await run([command, ...args], endpoints);
-	await stop(cluster, code);
-}
-
-async function stop(cluster: TestCluster, code: number): Promise<void> {
 	await cluster.stop();
 	exitWith(code);
 }

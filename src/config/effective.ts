@@ -1,25 +1,21 @@
 /** Renders the effective configuration, with secrets redacted: as annotated YAML for `quorate config check`, and as startup log fields. */
+
 import type { Config } from './config.ts';
 import { showDuration } from './duration.ts';
+import type { Configured } from './load.ts';
 import { OPTION_NAMES, type OptionName, optionSpec } from './options/table.ts';
 import type { Setting } from './setting.ts';
 import { readValues } from './values.ts';
 
-export interface Effective {
-	readonly config: Config;
-	readonly settings: readonly Setting[];
-	readonly warnings: readonly string[];
-}
-
+const NAMES = OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true);
 const HIDDEN = '***';
 /** Options whose URLs may contain a user and password. */
 const WITH_LOGIN: ReadonlySet<string> = new Set(['discovery', 'discovery-proxy', 'discovery-endpoints']);
 const SOURCE_COLUMN = 48;
 
-export function effectiveText({ config, settings, warnings }: Effective): string {
+export function effectiveText({ config, settings, warnings }: Configured): string {
 	const given = new Map(settings.map((setting) => [setting.name, setting]));
-	const names = OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true);
-	const lines = names.map((name) => {
+	const lines = NAMES.map((name) => {
 		const setting = given.get(name);
 		const line = `${name}: ${shown(name, setting, config)}`;
 		return `${line.padEnd(SOURCE_COLUMN - 1)} # ${setting === undefined ? 'default' : setting.label}\n`;
@@ -28,14 +24,13 @@ export function effectiveText({ config, settings, warnings }: Effective): string
 }
 
 /** Returns the fields to log at startup, keyed by flag name. As in etcd, durations are strings such as 100ms, and URLs are lists. */
-export function effectiveFields({ config, settings }: Pick<Effective, 'config' | 'settings'>): Readonly<Record<string, unknown>> {
+export function effectiveFields({ config, settings }: Pick<Configured, 'config' | 'settings'>): Readonly<Record<string, unknown>> {
 	const read = readValues(settings);
 	if (!read.ok) {
 		return {};
 	}
-	const names = OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true);
 	return Object.fromEntries(
-		names.map((name) => {
+		NAMES.map((name) => {
 			const spec = optionSpec(name);
 			const value = read.value[name];
 			if (name === 'data-dir') {

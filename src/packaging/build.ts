@@ -9,13 +9,12 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { stageAddon } from './addon.ts';
 import { buildArchive } from './archive.ts';
-import { buildClientPackage } from './client-package.ts';
 import { buildDebian } from './debian.ts';
 import { buildImage } from './image.ts';
 import { checkPrerequisites } from './prerequisites.ts';
 import { ARCHITECTURES, type Architecture, buildProgram, type PortableOptions, readRelease, stageProgram } from './program.ts';
 import { writeSbom } from './sbom.ts';
-import { buildChart, buildNpmPackage } from './tarballs.ts';
+import { buildChart, buildClientPackage, buildNpmPackage } from './tarballs.ts';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PACKAGES = join(ROOT, 'packages');

@@ -46,12 +46,9 @@ const ENTRIES = {
 	'src/clients/testing': ['cluster'],
 	workers: ['thread.worker', 'actors', 'offload.worker', 'log-archive.worker'],
 };
-/** A single bundle with the daemon and the actors, for when both run on one thread. */
-const DAEMON_WITH_ACTORS = 'src/cli/daemon-with-actors';
-const ACTORS = 'workers/actors';
 /** `quorate ctl` must start quickly, so it is minified and includes all its packages except undici, which few commands need. */
 const COMMAND_LINE = 'src/cli/ctl.ts';
-const READ_AT_START = ['src/cli/daemon.js', 'src/cli/daemon-with-actors.js', 'src/cli/ctl.js', 'workers/actors.js', 'late/undici.js'];
+const READ_AT_START = ['src/cli/daemon.js', 'src/cli/ctl.js', 'workers/actors.js', 'late/undici.js'];
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 /** Packages that locate their native addons relative to their own file, so the bundle must give them that path. */
 const WITH_NATIVE_PARTS = ['lmdb', 'msgpackr-extract'];
@@ -81,19 +78,16 @@ const LINE_CHARACTERS = 200;
 const NAMES_OF_FUNCTIONS = ['length', 'name', 'prototype', 'arguments', 'caller'];
 
 /** The paths of the entry points, without extensions. */
-const entryFiles = new Set([
-	...Object.entries(ENTRIES).flatMap(([folder, names]) => names.map((name) => join(root, folder, name))),
-	join(root, DAEMON_WITH_ACTORS),
-]);
+const entryFiles = new Set(Object.entries(ENTRIES).flatMap(([folder, names]) => names.map((name) => join(root, folder, name))));
 const COMMAND_LINE_FILE = join(root, COMMAND_LINE.replace('.ts', ''));
 
-/** Keeps dynamic imports of other entry points out of the bundles in `folder`, except for `inside`, which is inlined. */
-const otherEntries = (folder, inside = null) => ({
+/** Keeps dynamic imports of other entry points out of the bundles in `folder`. */
+const otherEntries = (folder) => ({
 	name: 'other-entries',
 	setup(bundle) {
 		bundle.onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
 			const file = join(resolveDir, path.replace('.ts', ''));
-			const isEntry = kind === 'dynamic-import' && file !== inside && (file === COMMAND_LINE_FILE || entryFiles.has(file));
+			const isEntry = kind === 'dynamic-import' && (file === COMMAND_LINE_FILE || entryFiles.has(file));
 			return isEntry ? { path: pathFrom(folder, `${relative(root, file)}.js`), external: true } : null;
 		});
 	},
@@ -160,7 +154,6 @@ await Promise.all([
 			names.map((name) => `${folder}/${name}.ts`),
 		),
 	),
-	bundleOfDaemon('src/cli', [`${DAEMON_WITH_ACTORS}.ts`], join(root, ACTORS)),
 	bundle('src/cli', { entryPoints: [COMMAND_LINE], plugins: [otherEntries('src/cli'), lazyPackages('src/cli', ['undici'])], minify: true }),
 	bundle('late', {
 		entryPoints: lazyFiles.map(([name, path]) => ({ in: path, out: `late/${name}` })),
@@ -193,8 +186,8 @@ function isExternal(name) {
 	return OUTSIDE.includes(name) || name.startsWith('node:');
 }
 
-function bundleOfDaemon(folder, entryPoints, inside) {
-	const plugins = [otherEntries(folder, inside), lazyPackages(folder), nativeParts];
+function bundleOfDaemon(folder, entryPoints) {
+	const plugins = [otherEntries(folder), lazyPackages(folder), nativeParts];
 	return bundle(folder, { entryPoints, plugins, external: OUTSIDE.flatMap((name) => [name, `${name}/*`]) });
 }
 

@@ -1,18 +1,14 @@
 /** Writes quorate-VERSION-linux-ARCH.cdx.json, the software bill of materials (SBOM) for one architecture, in CycloneDX format. */
+
 import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
-import type { Architecture, Release } from './program.ts';
+import type { PackageOptions } from './program.ts';
 import { run } from './tools.ts';
 
-export interface SbomOptions {
-	readonly release: Release;
-	readonly architecture: Architecture;
-	readonly program: string;
-	readonly checkout: string;
+export interface SbomOptions extends PackageOptions {
 	/** The image's work directory, which exists only if the image was built. */
 	readonly image: string;
-	readonly output: string;
 }
 
 interface Component {

@@ -25,15 +25,18 @@ export interface Load {
 	readonly turnMillisecondsMax: number;
 }
 
-export type ControlRequest =
-	| { readonly kind: 'open'; readonly address: Address; readonly facts: Facts }
+export type LifecycleStep =
+	| { readonly kind: 'open'; readonly facts: Facts }
 	/** Starts listening for clients. */
-	| { readonly kind: 'accept'; readonly address: Address }
-	| { readonly kind: 'stop_accepting'; readonly address: Address }
+	| { readonly kind: 'accept' }
+	| { readonly kind: 'stop_accepting' }
 	/** Completes once the pod of a StatefulSet may stop (services/statefulset/departure.ts). */
-	| { readonly kind: 'leave'; readonly address: Address; readonly isAccepting: boolean }
-	| { readonly kind: 'drain'; readonly address: Address }
-	| { readonly kind: 'close'; readonly address: Address }
+	| { readonly kind: 'leave'; readonly isAccepting: boolean }
+	| { readonly kind: 'drain' }
+	| { readonly kind: 'close' };
+
+export type ControlRequest =
+	| (LifecycleStep & { readonly address: Address })
 	| { readonly kind: 'measure' }
 	/** The `done` reply carries the metrics of all actors on the thread. */
 	| { readonly kind: 'collect_metrics'; readonly scope: MetricsScope }

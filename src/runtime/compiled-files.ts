@@ -25,7 +25,7 @@ export const CODE_CACHE_AT_MILLISECONDS = 4_000;
 /** V8 discards unused code after six full garbage collections, which a busy thread reaches within a second. The cache is saved before that. */
 const CODE_CACHE_AT_COLLECTIONS = 4;
 
-const CACHED_BUNDLES = ['daemon.js', 'daemon-with-actors.js', 'actors.js', 'undici.js'];
+const CACHED_BUNDLES = ['daemon.js', 'actors.js', 'undici.js'];
 /** A cache file starts with two CRC-32s: of the source, and of the cached data. */
 const CHECKSUMS_BYTES = 8;
 

@@ -2,58 +2,63 @@
  * The memory and CPUs that this process may use. The limits are read from its cgroup and all parents. Node's own functions miss the limits of parents
  * and the CPU quota of cgroup v1, and mistake a soft memory limit for a hard one.
  */
+
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { posix } from 'node:path';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 /** Returns an empty string if the file cannot be read. */
 type ReadText = (path: string) => string;
 
-/** The memory limit is read once per thread, so that everything derived from it is consistent. */
-let memory: number | null = null;
+/** A limit that is not set is infinite. */
+interface Cgroup {
+	readonly memoryBytes: number;
+	readonly cores: number;
+	readonly cpuFolders: readonly string[];
+}
+
+const MACHINE_BYTES = totalmem();
+const SHARED_NAME = 'quorate cgroup';
+
+/** All bundles and threads share one reading, so that everything derived from it is consistent. The mount table of a busy node is also large. */
+function ownCgroup(): Cgroup {
+	const cgroup = (getEnvironmentData(SHARED_NAME) as Cgroup | undefined) ?? readCgroup(readText);
+	setEnvironmentData(SHARED_NAME, cgroup);
+	return cgroup;
+}
 
 /** Returns the container's memory limit if there is one, otherwise the machine's memory. */
 export function memoryBytes(): number {
-	memory ??= Math.min(cgroupMemoryBytes(), totalmem());
-	return memory;
+	return Math.min(ownCgroup().memoryBytes, MACHINE_BYTES);
 }
 
 /** Returns the number of threads that can run at once. */
 export function cores(): number {
-	return Math.min(Math.max(1, Math.floor(cgroupCores())), availableParallelism());
+	return Math.min(Math.max(1, Math.floor(ownCgroup().cores)), availableParallelism());
 }
 
-/** Returns infinity if there is no limit. */
-export function cgroupMemoryBytes(read: ReadText = readText): number {
-	const texts = cgroupFolders('memory', read).flatMap((folder) => [
+export function readCgroup(read: ReadText): Cgroup {
+	const tables = { groups: read('/proc/self/cgroup'), mounts: read('/proc/self/mountinfo') };
+	const texts = cgroupFolders('memory', tables).flatMap((folder) => [
 		read(`${folder}/memory.max`),
 		// The kernel stalls a process above this limit.
 		read(`${folder}/memory.high`),
 		// In v1, this includes the limits of parents that a container cannot see.
 		/^hierarchical_memory_limit (\d+)$/m.exec(read(`${folder}/memory.stat`))?.[1] ?? read(`${folder}/memory.limit_in_bytes`),
 	]);
-	return lowest(texts.map(Number));
+	const cpuFolders = cgroupFolders('cpu', tables);
+	const quotas = cpuFolders.map((folder) => {
+		const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
+		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
+		return Number(quota) / Number(period);
+	});
+	return { memoryBytes: lowest(texts.map(Number)), cores: lowest(quotas), cpuFolders };
 }
-
-/** Returns infinity if there is no quota. */
-export function cgroupCores(read: ReadText = readText): number {
-	return lowest(
-		cgroupFolders('cpu', read).map((folder) => {
-			const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
-			const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
-			return Number(quota) / Number(period);
-		}),
-	);
-}
-
-/** throttledSeconds runs for every scrape and status report, and the mount table of a busy node is large. */
-const cpuFolders = new WeakMap<ReadText, readonly string[]>();
 
 /** Returns the total time for which a CPU quota has kept the process's cgroups from running. */
-export function throttledSeconds(read: ReadText = readText): number {
-	const folders = cpuFolders.get(read) ?? cgroupFolders('cpu', read);
-	cpuFolders.set(read, folders);
-	return folders.reduce((total, folder) => {
+export function throttledSeconds({ cpuFolders }: Cgroup = ownCgroup(), read: ReadText = readText): number {
+	return cpuFolders.reduce((total, folder) => {
 		const [, unit, count = 0] = /^throttled_(usec|time) (\d+)$/m.exec(read(`${folder}/cpu.stat`)) ?? [];
 		return total + Number(count) / (unit === 'usec' ? 1e6 : 1e9);
 	}, 0);
@@ -65,11 +70,11 @@ function lowest(limits: readonly number[]): number {
 }
 
 /** Returns the folders of the process's cgroup and of its visible parents. A v1 hierarchy with the controller takes precedence over v2. */
-function cgroupFolders(controller: string, read: ReadText): readonly string[] {
-	const groups = [...read('/proc/self/cgroup').matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
+function cgroupFolders(controller: string, tables: Readonly<Record<'groups' | 'mounts', string>>): readonly string[] {
+	const groups = [...tables.groups.matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
 	const v1 = groups.find(([, controllers = '']) => controllers.split(',').includes(controller));
 	const path = (v1 ?? groups.find(([, controllers]) => controllers === ''))?.[2];
-	const mounts = [...read('/proc/self/mountinfo').matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .* - (cgroup2?) \S+ (\S+)$/gm)];
+	const mounts = [...tables.mounts.matchAll(/^\S+ \S+ \S+ (\S+) (\S+) .* - (cgroup2?) \S+ (\S+)$/gm)];
 	// A root above the cgroup namespace belongs to a bind mount of the host's tree, in which the process's path is unknown.
 	const mount = mounts.findLast(
 		([, root = '', , type, options = '']) =>

@@ -2,6 +2,7 @@
 
 import { readdir, readFile } from 'node:fs/promises';
 import { counter, gauge, type Metric } from '../base/metric.ts';
+import { withoutSecrets } from '../config/command-line.ts';
 import { throttledSeconds } from './process-limits.ts';
 
 const LIMITS = '/proc/self/limits';
@@ -73,15 +74,17 @@ export function networkMetrics(netstat: string): readonly Metric[] {
 	];
 }
 
+/** For /debug/vars. The command line includes the Node flags that a worker's process.argv lacks. Without /proc, it is only the executable. */
+export async function describeProcess() {
+	const commandLine = withoutSecrets(((await textOf('/proc/self/cmdline')) || process.execPath).replace(/\0+$/, '').split('\0'));
+	return { commandLine, descriptorLimit: limitOf(await textOf(LIMITS), 'Max open files'), memory: process.memoryUsage() };
+}
+
 function limitOf(limits: string, name: string): number | null {
 	const soft = new RegExp(`^${name} +(\\d+|unlimited)`, 'm').exec(limits)?.[1];
 	return soft === undefined ? null : soft === 'unlimited' ? UNLIMITED : Number(soft);
 }
 
-async function textOf(path: string): Promise<string> {
-	try {
-		return await readFile(path, 'utf8');
-	} catch {
-		return '';
-	}
+function textOf(path: string): Promise<string> {
+	return readFile(path, 'utf8').catch(() => '');
 }

@@ -47,10 +47,6 @@ export function reopenLogFiles(): void {
 	applyEverywhere({ kind: 'reopen' });
 }
 
-export function openOutputs(settings: LogSettings): LogOutputs {
-	return new LogOutputs(settings, reportLost);
-}
-
 /** Counts only the lines dropped by this thread. */
 export function logMetrics(): readonly Metric[] {
 	const help = 'Log lines dropped because the log disk was full or the log consumer was too slow.';
@@ -67,7 +63,7 @@ function outputsOf(settings: LogSettings): LogOutputs {
 	if (outputs?.settings !== key) {
 		// Make standard error non-blocking even if it is not a log output, because fatal messages are always written to it.
 		unblocked(STANDARD_ERROR);
-		outputs = { settings: key, destinations: openOutputs(settings) };
+		outputs = { settings: key, destinations: new LogOutputs(settings, reportLost) };
 	}
 	return outputs.destinations;
 }

@@ -8,24 +8,32 @@ import type { Address } from '../../config/settings/roles.ts';
 import { cores, memoryBytes } from '../process-limits.ts';
 import { sharedCounter } from '../shared-limits/shared-bytes.ts';
 import { heapShares, youngShare } from './heap-shares.ts';
-import { type LoadingPool, openQueued } from './queued-pools.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 
-/** Returns one pool per thread, in order. The entry point may export `loaded`, a task that ends once the thread has loaded its code. */
-export function openActorPools(threads: readonly (readonly Address[])[], entry: URL = workerUrl('thread')): readonly ThreadPool[] {
+/** Returns one pool per thread, in order. Each resolves once its thread has run the entry point's task `loaded`, which loads the code. */
+export function openActorPools(threads: readonly (readonly Address[])[], entry: URL = workerUrl('thread')): readonly Promise<ThreadPool>[] {
 	sharedCounter();
 	const memory = memoryBytes();
 	const heaps = heapShares(threads, memory);
-	const openers = threads.map((actors, i) => (): LoadingPool => {
-		const pool = openThreadPool({
-			entry,
-			threads: 1,
-			queueMax: 1,
+	const openers = threads.map((actors, i) => async () => {
+		const pool = openThreadPool(entry, {
 			youngMegabytes: youngShare(actors, threads.length, memory),
 			oldMegabytes: must(heaps[i], 'the heap limit of a thread'),
 			data: { roles: [...new Set(actors.map(({ role }) => role))] },
 		});
-		return { pool, loaded: pool.run(null, { name: 'loaded' }) };
+		// A failure is ignored, because it recurs in the thread's next task.
+		await pool.run(null, { name: 'loaded' }).catch(() => {});
+		return pool;
 	});
-	return openQueued(openers, cores());
+	// More loading threads than cores finish no sooner, and starve the machine's other processes.
+	return startStaggered(openers, cores());
+}
+
+/** Starts each task once the task `runningMax` positions before it has settled. */
+export function startStaggered<T>(tasks: readonly (() => Promise<T>)[], runningMax: number): readonly Promise<T>[] {
+	const started: Promise<T>[] = [];
+	for (const task of tasks) {
+		started.push(started.at(-runningMax)?.then(task, task) ?? task());
+	}
+	return started;
 }

@@ -16,7 +16,6 @@ import type { MainRoutes, Role } from '../../protocol/routes.ts';
 import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { toFailure } from '../failure.ts';
 import { killProcess } from '../kill-process.ts';
-import type { Channel } from './channel.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { type AnyActor, Host } from './host.ts';
 
@@ -169,12 +168,13 @@ class ActorThread {
 				this.#reply({ kind: 'serving', workerId: address.workerId });
 			}
 		};
+		const channels = this.#task.ports.filter(({ local }) => addressKey(local) === addressKey(address));
 		const opened = await open({
 			config: this.#task.config,
 			self: this.#task.self,
 			workerId: address.workerId,
 			facts,
-			outbox: this.#host.outbox(this.#portsOf(address)),
+			outbox: this.#host.outbox(new Map(channels.map((channel) => [addressKey(channel.remote), channel]))),
 			executor: this.#host.executorOf(address),
 			runNow: (work) => this.#host.runNow(address, work),
 			announceServing: () => {
@@ -232,16 +232,6 @@ class ActorThread {
 			encoded.push(...metrics.map((metric) => JSON.stringify(metric)));
 		}
 		return `[${encoded.join()}]`;
-	}
-
-	#portsOf(local: Address): ReadonlyMap<string, Channel> {
-		const ports = new Map<string, Channel>();
-		for (const entry of this.#task.ports) {
-			if (addressKey(entry.local) === addressKey(local)) {
-				ports.set(addressKey(entry.remote), entry);
-			}
-		}
-		return ports;
 	}
 
 	#reply(reply: MainRoutes['actors']['reply']): void {

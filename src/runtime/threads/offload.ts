@@ -7,10 +7,9 @@ import { reasonOf } from '../../base/reason.ts';
 import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 
-const EXPORTS_MAX = 16;
+const EXPORTS = { name: 'snapshot exports', jobsMax: 16 };
 /** About four seconds of work at the default bcrypt cost. Requests beyond that would time out anyway. */
-const PASSWORDS_MAX = 64;
-const YOUNG_GENERATION_MEGABYTES = 16;
+const PASSWORDS = { name: 'password hashes', jobsMax: 64 };
 
 export class OffloadPool {
 	readonly #exports = new SerialPool();
@@ -23,14 +22,7 @@ export class OffloadPool {
 		if (job.kind === 'write_snapshot') {
 			return this.#snapshots.run(job);
 		}
-		if (job.kind === 'export_snapshot') {
-			return this.#exports.pending < EXPORTS_MAX
-				? this.#exports.run(job)
-				: { ok: false, reason: `too many pending snapshot exports (${EXPORTS_MAX})` };
-		}
-		return this.#passwords.pending < PASSWORDS_MAX
-			? this.#passwords.run(job)
-			: { ok: false, reason: `too many pending password hashes (${PASSWORDS_MAX})` };
+		return job.kind === 'export_snapshot' ? this.#exports.run(job, EXPORTS) : this.#passwords.run(job, PASSWORDS);
 	}
 
 	/** Waits for the pending jobs. No new jobs may be submitted. */
@@ -50,11 +42,10 @@ class SerialPool {
 	#last: Promise<unknown> = Promise.resolve();
 	#pending = 0;
 
-	get pending(): number {
-		return this.#pending;
-	}
-
-	async run(job: OffloadJob): Promise<OffloadResult> {
+	async run(job: OffloadJob, queue: typeof EXPORTS | null = null): Promise<OffloadResult> {
+		if (queue !== null && this.#pending >= queue.jobsMax) {
+			return { ok: false, reason: `too many pending ${queue.name} (${queue.jobsMax})` };
+		}
 		this.#pending += 1;
 		const done = this.#last.then(() => this.#do(job));
 		this.#last = done;
@@ -73,13 +64,7 @@ class SerialPool {
 	}
 
 	async #do(job: OffloadJob): Promise<OffloadResult> {
-		this.#pool ??= openThreadPool({
-			entry: workerUrl('offload'),
-			threads: 1,
-			queueMax: 1,
-			youngMegabytes: YOUNG_GENERATION_MEGABYTES,
-			oldMegabytes: null,
-		});
+		this.#pool ??= openThreadPool(workerUrl('offload'));
 		try {
 			return (await this.#pool.run(job)) as OffloadResult;
 		} catch (error) {

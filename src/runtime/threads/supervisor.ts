@@ -8,13 +8,12 @@ import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { Config } from '../../config/config.ts';
 import { featuresOf } from '../../config/feature-gates.ts';
 import { type Address, addressKey } from '../../config/settings/roles.ts';
-import type { ControlRequest, Done, Facts, Failure } from '../../protocol/control-messages.ts';
+import type { Done, Facts, Failure, LifecycleStep } from '../../protocol/control-messages.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { OffloadJob } from '../../protocol/offload-jobs.ts';
 import { type Role, TARGETS } from '../../protocol/routes.ts';
 import { killProcess } from '../kill-process.ts';
 import { MetricsPage } from '../metrics-page.ts';
-import { openActorPools } from './actor-pools.ts';
 import { openChannel } from './channel.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { doorbellMemory } from './doorbell.ts';
@@ -32,10 +31,8 @@ export interface SupervisorOptions {
 	readonly logger: Logger;
 	/** The main thread's own metrics. */
 	readonly metrics?: () => readonly Metric[];
-	/** The threads, if they were started in advance. */
-	readonly pools?: readonly ThreadPool[];
-	/** The entry point for new threads if `pools` is omitted. Defaults to workers/thread.worker. */
-	readonly entry?: URL;
+	/** The pool of each thread (actor-pools.ts). */
+	readonly pools: readonly Promise<ThreadPool>[];
 	/** Called once, when all API workers are serving. */
 	readonly ready?: () => void;
 	/** Exits the process. Called at most once. */
@@ -79,7 +76,7 @@ export class Supervisor {
 
 	/** Resolves when all actors are open. A failure exits the process. */
 	async start(): Promise<void> {
-		const { config, self, threads, entry, pools = openActorPools(threads, entry) } = this.#options;
+		const { config, self, threads, pools } = this.#options;
 		const ports = wirePorts(threads);
 		for (const [i, actors] of threads.entries()) {
 			const events = {
@@ -90,19 +87,19 @@ export class Supervisor {
 				scrape: (scope: MetricsScope) => this.#scrape(scope),
 			};
 			const task = { config, self, actors, ports: ports[i] ?? [] };
-			this.#handles.push({ handle: new ThreadHandle({ task, pool: must(pools[i], 'a pool for each thread') }, events), actors });
+			this.#handles.push({ handle: new ThreadHandle(task, must(pools[i], 'a pool for each thread'), events), actors });
 		}
 		let facts: Facts = { isLogEmpty: false, generation: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };
 		for (const role of OPEN_ORDER) {
 			for (const isDue of WORKER_ORDER) {
-				for (const done of await this.#each(role, (address) => ({ kind: 'open', address, facts }), isDue)) {
+				for (const done of await this.#each(role, { kind: 'open', facts }, isDue)) {
 					facts = { ...facts, ...done.facts };
 				}
 			}
 		}
 		// No worker listens before all have opened. Otherwise the member could serve requests, and then exit because another worker fails to open.
 		for (const isDue of WORKER_ORDER) {
-			await this.#each('api', (address) => ({ kind: 'accept', address }), isDue);
+			await this.#each('api', { kind: 'accept' }, isDue);
 		}
 	}
 
@@ -114,23 +111,17 @@ export class Supervisor {
 		this.#stopping = true;
 		if (this.#options.config.statefulset !== '') {
 			// These steps have no timeout, because the kubelet kills the process at the end of the pod's grace period.
-			await this.#each('api', (address) => ({ kind: 'leave', address, isAccepting: true }));
-			await this.#each('api', (address) => ({ kind: 'stop_accepting', address }));
-			await this.#each('api', (address) => ({ kind: 'leave', address, isAccepting: false }));
+			await this.#each('api', { kind: 'leave', isAccepting: true });
+			await this.#each('api', { kind: 'stop_accepting' });
+			await this.#each('api', { kind: 'leave', isAccepting: false });
 		}
 		const watchdog = setTimeout(() => this.#end('stop_timed_out', 'the actors did not stop in time'), STEP_MILLISECONDS_MAX);
-		await this.#each('api', (address) => ({ kind: 'stop_accepting', address }));
-		await withTimeout(
-			LEADER_TRANSFER_MILLISECONDS,
-			this.#each('raft', (address) => ({ kind: 'drain', address })),
-		);
-		await withTimeout(
-			DRAIN_MILLISECONDS,
-			this.#each('api', (address) => ({ kind: 'drain', address })),
-		);
+		await this.#each('api', { kind: 'stop_accepting' });
+		await withTimeout(LEADER_TRANSFER_MILLISECONDS, this.#each('raft', { kind: 'drain' }));
+		await withTimeout(DRAIN_MILLISECONDS, this.#each('api', { kind: 'drain' }));
 		for (const role of CLOSE_ORDER) {
 			watchdog.refresh();
-			await this.#each(role, (address) => ({ kind: 'close', address }));
+			await this.#each(role, { kind: 'close' });
 		}
 		await withTimeout(THREAD_EXIT_MILLISECONDS, Promise.all(this.#handles.map(({ handle }) => handle.end())));
 		await this.#offload.close();
@@ -151,17 +142,13 @@ export class Supervisor {
 		for (const { handle, actors } of this.#handles) {
 			const { load } = await handle.request({ kind: 'measure' });
 			if (load !== null) {
-				this.#options.logger.log('debug', 'actor load', { actors: actors.map(({ role, workerId }) => `${role}/${workerId}`), ...load });
+				this.#options.logger.log('debug', 'actor load', { actors: actors.map(addressKey), ...load });
 			}
 		}
 	}
 
 	#scrape(scope: MetricsScope): Promise<string> {
-		const inProgress = this.#pages.get(scope);
-		if (inProgress !== undefined) {
-			return inProgress;
-		}
-		const page = this.#writePage(scope).finally(() => this.#pages.delete(scope));
+		const page = this.#pages.get(scope) ?? this.#writePage(scope).finally(() => this.#pages.delete(scope));
 		this.#pages.set(scope, page);
 		return page;
 	}
@@ -172,12 +159,12 @@ export class Supervisor {
 		return scope === 'all' ? this.#metrics.write(threads) : this.#metrics.writeForDashboard(threads);
 	}
 
-	#each(role: Role, request: (address: Address) => ControlRequest, isDue = (_workerId: number): boolean => true): Promise<Done[]> {
+	#each(role: Role, step: LifecycleStep, isDue = (_workerId: number): boolean => true): Promise<Done[]> {
 		const results: Promise<Done>[] = [];
 		for (const { handle, actors } of this.#handles) {
 			for (const address of actors) {
 				if (address.role === role && isDue(address.workerId)) {
-					results.push(handle.request(request(address)));
+					results.push(handle.request({ ...step, address }));
 				}
 			}
 		}

@@ -3,7 +3,7 @@
  * port. A failure or unexpected exit is reported once. The thread is never restarted, because its actors' in-memory state is lost.
  */
 
-import { MessageChannel, type MessagePort, type TransferListItem } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { must } from '../../base/assert.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { ControlReply, ControlRequest, Done, Failure } from '../../protocol/control-messages.ts';
@@ -25,17 +25,12 @@ export interface ThreadEvents {
 	readonly scrape: (scope: MetricsScope) => Promise<string>;
 }
 
-export interface ThreadStart {
-	readonly task: Omit<ThreadTask, 'control'>;
-	/** A pool of one thread, dedicated to this task. */
-	readonly pool: ThreadPool;
-}
-
 /** Well below Prometheus's scrape timeout of 10 s. */
 const METRICS_MILLISECONDS = 3_000;
 
 export class ThreadHandle {
-	readonly #pool: ThreadPool;
+	/** Null until the thread has loaded its code. Until then, requests wait in the control port. */
+	#pool: ThreadPool | null = null;
 	readonly #control: MessagePort;
 	readonly #waiting = new Map<number, (done: Done) => void>();
 	readonly #ended: Promise<void>;
@@ -43,15 +38,11 @@ export class ThreadHandle {
 	#nextId = 1;
 	#ending = false;
 
-	constructor({ task, pool }: ThreadStart, events: ThreadEvents) {
+	constructor(task: Omit<ThreadTask, 'control'>, pool: Promise<ThreadPool>, events: ThreadEvents) {
 		const { port1, port2 } = new MessageChannel();
 		this.#control = port1;
 		this.#control.on('message', (reply: ControlReply) => this.#onReply(reply, events));
-		this.#pool = pool;
-		this.#pool.on('error', (error: unknown) => this.#onEnd(events, toFailure(error)));
-		const transferList: TransferListItem[] = [port2, ...task.ports.map(({ port }) => port)];
-		const whole: ThreadTask = { ...task, control: port2, ...(pool.isMainThread === true ? { failed: events.failed } : {}) };
-		this.#ended = this.#pool.run(whole, { transferList }).then(
+		this.#ended = this.#run({ ...task, control: port2 }, pool, events).then(
 			() => this.#onEnd(events, { reason: 'actor_died', message: 'an actor thread exited unexpectedly', stack: '' }),
 			(error: unknown) => this.#onEnd(events, { ...toFailure(error), reason: 'actor_died' }),
 		);
@@ -80,13 +71,22 @@ export class ThreadHandle {
 		this.#control.postMessage({ id: 0, request: { kind: 'end' } } satisfies MainRoutes['actors']['request']);
 		await this.#ended;
 		this.#control.close();
-		await this.#pool.close();
+		await this.#pool?.close();
 	}
 
 	/** Terminates the thread forcibly, which is only safe if the process is about to exit. Never settles if the thread is stuck in the kernel. */
 	async terminate(): Promise<void> {
 		this.#ending = true;
-		await this.#pool.destroy();
+		await this.#pool?.destroy();
+	}
+
+	async #run(task: ThreadTask, loading: Promise<ThreadPool>, events: ThreadEvents): Promise<void> {
+		this.#pool = await loading;
+		this.#pool.on('error', (error: unknown) => this.#onEnd(events, toFailure(error)));
+		if (!this.#ending) {
+			const transferList = [task.control, ...task.ports.map(({ port }) => port)];
+			await this.#pool.run(this.#pool.isMainThread === true ? { ...task, failed: events.failed } : task, { transferList });
+		}
 	}
 
 	#onReply(reply: ControlReply, events: ThreadEvents): void {

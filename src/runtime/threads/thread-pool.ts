@@ -3,14 +3,11 @@ import type { TransferListItem } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 
 export interface ThreadPoolOptions {
-	readonly entry: URL;
-	readonly threads: number;
-	readonly queueMax: number;
-	/** The young generation size of each thread's heap. */
-	readonly youngMegabytes: number;
-	/** The old generation size. Null selects V8's default, half of the available memory. */
-	readonly oldMegabytes: number | null;
-	/** Passed to each thread as `workerData`. */
+	/** The young generation size of the thread's heap. */
+	readonly youngMegabytes?: number;
+	/** The old generation size. V8's default is half of the available memory. */
+	readonly oldMegabytes?: number;
+	/** Passed to the thread as `workerData`. */
 	readonly data?: unknown;
 }
 
@@ -31,20 +28,21 @@ export function workerUrl(name: string): URL {
 	return new URL(import.meta.url.endsWith('.ts') ? `../../../workers/${name}.worker.ts` : `../../workers/${name}.worker.js`, import.meta.url);
 }
 
+const YOUNG_MEGABYTES = 16;
 const CLOSE_MILLISECONDS = 2_000;
 
-/** The first thread starts immediately, and others on demand. Idle threads are kept. */
-export function openThreadPool({ entry, threads, queueMax, youngMegabytes, oldMegabytes, data }: ThreadPoolOptions): ThreadPool {
+/** The pool has one thread, which starts immediately and is kept while idle. */
+export function openThreadPool(entry: URL, { youngMegabytes = YOUNG_MEGABYTES, oldMegabytes, data }: ThreadPoolOptions = {}): ThreadPool {
 	return new Piscina({
 		filename: entry.href,
 		minThreads: 1,
-		maxThreads: threads,
+		maxThreads: 1,
 		workerData: data,
 		concurrentTasksPerWorker: 1,
-		maxQueue: queueMax,
+		maxQueue: 1,
 		atomics: 'disabled',
 		idleTimeout: 0x7fffffff,
-		resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes, ...(oldMegabytes === null ? {} : { maxOldGenerationSizeMb: oldMegabytes }) },
+		resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes, ...(oldMegabytes === undefined ? {} : { maxOldGenerationSizeMb: oldMegabytes }) },
 		closeTimeout: CLOSE_MILLISECONDS,
 	});
 }

@@ -2,10 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { QUORATE_VERSION } from '../../base/version.ts';
-import { withoutSecrets } from '../../config/command-line.ts';
 import { setLogLevel } from '../../runtime/logging/json-logger.ts';
 import { processClock } from '../../runtime/process-clock.ts';
-import { commandLine, descriptorLimit } from '../../runtime/process-facts.ts';
+import { describeProcess } from '../../runtime/process-metrics.ts';
 import { requestProfile } from '../../runtime/threads/thread-profiler.ts';
 import type { MeteredMethod } from '../grpc/call-metrics.ts';
 import { logLevelRoute } from '../http/log-level-route.ts';
@@ -19,7 +18,7 @@ import { mergeSlowLists, SlowCalls } from './slow-calls.ts';
 import { TracedCalls } from './traced-calls.ts';
 
 export async function openDiagnostics(context: ApiContext) {
-	const { config, workerId, worker, workers, logger } = context;
+	const { config, self, workerId, worker, workers, logger } = context;
 	const ports = { stages: worker.stages, logger, clock: processClock, wallClock: () => Date.now() };
 	const randomHex = (bytes: number): string => randomBytes(bytes).toString('hex');
 	const slow = new SlowCalls({ warningMilliseconds: config.warningUnaryRequestDuration }, { ...ports, randomHex });
@@ -32,9 +31,11 @@ export async function openDiagnostics(context: ApiContext) {
 	// The OpenTelemetry packages are loaded only if tracing is enabled.
 	const traces = config.tracing && (await import('../tracing/open-telemetry.ts')).openTraces(config.tracing, { version: QUORATE_VERSION, logger });
 	const traced = traces && new TracedCalls({ ...ports, traces });
+	const isLeader = () => worker.leaderView.role === 'leader';
+	const vars = varsRoute({ memberId: self.memberId, describe: describeProcess, queryStatus: (done) => worker.queryStatus(done), isLeader });
 	const profiles = config.enablePprof ? [pprofRoute(requestProfile)] : [];
 	return {
-		routes: [slowRoute(workerId, () => lists().then(mergeSlowLists)), openVars(context), logLevelRoute(setLogLevel), ...profiles],
+		routes: [slowRoute(workerId, () => lists().then(mergeSlowLists)), vars, logLevelRoute(setLogLevel), ...profiles],
 		activity: () => ({ slow: slow.lists(), prefixes: [busy.counts()] }),
 		watch: (methods: readonly MeteredMethod[]): void => {
 			slow.watch(methods);
@@ -43,17 +44,4 @@ export async function openDiagnostics(context: ApiContext) {
 		},
 		close: () => new Promise<void>((closed) => (traces === null ? closed() : traces.close(closed))),
 	};
-}
-
-function openVars({ self: { memberId }, worker }: ApiContext) {
-	return varsRoute({
-		memberId,
-		describe: async () => ({
-			commandLine: withoutSecrets(await commandLine()),
-			descriptorLimit: await descriptorLimit(),
-			memory: process.memoryUsage(),
-		}),
-		queryStatus: (done) => worker.queryStatus(done),
-		isLeader: () => worker.leaderView.role === 'leader',
-	});
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { cgroupCores, cgroupMemoryBytes, throttledSeconds } from '../../../src/runtime/process-limits.ts';
+import { readCgroup, throttledSeconds } from '../../../src/runtime/process-limits.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
 const V2 = '30 23 0:26 / /cg rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n';
@@ -67,6 +67,7 @@ for (const [what, groups, mounts, files, expected] of [
 ]) {
 	test(`process limits: ${what}`, () => {
 		const read = (path) => ({ '/proc/self/cgroup': groups, '/proc/self/mountinfo': mounts, ...files })[path] ?? '';
-		assert.deepEqual([cgroupMemoryBytes(read), cgroupCores(read), throttledSeconds(read)], expected);
+		const cgroup = readCgroup(read);
+		assert.deepEqual([cgroup.memoryBytes, cgroup.cores, throttledSeconds(cgroup, read)], expected);
 	});
 }

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { LogSettings, RotationSettings } from '../../../../src/config/settings/log.ts';
-import { openOutputs } from '../../../../src/runtime/logging/json-logger.ts';
-import { consoleLine } from '../../../../src/runtime/logging/outputs.ts';
+import { consoleLine, LogOutputs } from '../../../../src/runtime/logging/outputs.ts';
 import { LogRotation } from '../../../../src/runtime/logging/rotation.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
+const openOutputs = (settings) => new LogOutputs(settings, () => {});
 const SETTINGS: LogSettings = { format: 'json', standardError: false, standardOutput: false, files: [], rotation: null };
 const ROTATION: RotationSettings = { megabytesMax: 1, daysMax: 0, backupsMax: 0, isLocalTime: false, compresses: false };
 

@@ -22,7 +22,7 @@ test('supervisor: start: no API worker listens until all are open', async (t) =>
 		config: checked.value.config,
 		self: { memberId: '1', clusterId: '2', boot: 3, seed: 4, slot: 1, bootstrap: null },
 		threads: [[1, 0].map((workerId) => ({ role: 'api', workerId }))],
-		pools: [{ ...openMainThread(), run }],
+		pools: [Promise.resolve({ ...openMainThread(), run })],
 		logger: { log: () => {}, isEnabled: () => false },
 		exit: (code) => assert.fail(`exited with ${code}`),
 	}).start();
