@@ -9,7 +9,7 @@ import { effectiveText } from '../config/effective.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { loadConfig, type ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
-import { endWithCode } from './fatal-exit.ts';
+import { printOrExit } from './fatal-exit.ts';
 
 export type ConfigCheck =
 	| { readonly kind: 'text'; readonly text: string }
@@ -26,11 +26,7 @@ const BAD_FLAG = 2;
 
 /** `argv` holds the arguments after `config`. */
 export function runConfig(argv: readonly string[]): void {
-	const checked = checkConfig(argv, process.env, readConfigFile);
-	if (checked.kind === 'error') {
-		endWithCode(checked.exitCode, checked.line);
-	}
-	process.stdout.write(checked.text);
+	printOrExit(checkConfig(argv, process.env, readConfigFile));
 }
 
 export function checkConfig(argv: readonly string[], environment: Environment, readFile: ReadFile): ConfigCheck {

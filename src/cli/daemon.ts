@@ -12,7 +12,7 @@ import { takeTestPipe } from '../runtime/process/test-variable.ts';
 import { disableFsync } from '../storage/fs/fsync.ts';
 import { becomeEtcd } from './as-etcd.ts';
 import { COMMANDS } from './commands.ts';
-import { endWithCode } from './fatal-exit.ts';
+import { printOrExit } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
 
@@ -56,28 +56,21 @@ async function main(): Promise<void> {
 		return;
 	}
 	const loaded = loadConfig(programArguments(), process.env, readConfigFile, hasData, programName() === 'etcd' ? 'etcd' : 'quorate');
-	switch (loaded.kind) {
-		case 'help':
-		case 'version':
-			process.stdout.write(loaded.text);
-			return;
-		case 'error':
-			return endWithCode(loaded.exitCode, loaded.line);
-		case 'serve': {
-			const given = programName() === 'etcd' ? becomeEtcd(loaded) : loaded;
-			// A member that cannot run must not use up its join token or be added to a cluster.
-			const warnings = [...given.warnings, ...checkLmdbAddon(given.config)];
-			const configured = await resolveMembership({ ...given, warnings });
-			if (configured.config.unsafeNoFsync) {
-				disableFsync();
-			}
-			const { startThreads } = await import('./early-threads.ts');
-			const threads = startThreads(configured.config);
-			const { serve } = await import('./serve.ts');
-			await serve(configured, launcher, threads);
-			await scheduleCodeCacheSave();
-		}
+	if (loaded.kind !== 'serve') {
+		return printOrExit(loaded);
 	}
+	const given = programName() === 'etcd' ? becomeEtcd(loaded) : loaded;
+	// A member that cannot run must not use up its join token or be added to a cluster.
+	const warnings = [...given.warnings, ...checkLmdbAddon(given.config)];
+	const configured = await resolveMembership({ ...given, warnings });
+	if (configured.config.unsafeNoFsync) {
+		disableFsync();
+	}
+	const { startThreads } = await import('./early-threads.ts');
+	const threads = startThreads(configured.config);
+	const { serve } = await import('./serve.ts');
+	await serve(configured, launcher, threads);
+	await scheduleCodeCacheSave();
 }
 
 void main();

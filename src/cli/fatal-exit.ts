@@ -31,6 +31,14 @@ export function endWithCode(exitCode: number, line: string): never {
 	exitWith(exitCode);
 }
 
+/** Ends a command that has nothing to run: prints the help or the version, or exits with a usage error. */
+export function printOrExit(parsed: { readonly text: string } | { readonly exitCode: number; readonly line: string }): void {
+	if ('line' in parsed) {
+		endWithCode(parsed.exitCode, parsed.line);
+	}
+	process.stdout.write(parsed.text);
+}
+
 export function writeLine(line: string): void {
 	writeFatal(`${withProgramName(line)}\n`);
 }

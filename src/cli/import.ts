@@ -1,4 +1,5 @@
 /** `quorate import`: creates a data directory from an etcd snapshot, a backup or a recovery point (import-pitr.ts). */
+
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
@@ -14,7 +15,7 @@ import { EtcdSnapshotFile } from '../storage/etcd/snapshot-file.ts';
 import { runToCompletion } from '../storage/etcd/steps.ts';
 import { type ImportArguments, readImportArguments } from './arguments/import.ts';
 import { bootstrapDirectory, directoryFlags } from './bootstrap-directory.ts';
-import { endWithCode, writeLine } from './fatal-exit.ts';
+import { printOrExit, writeLine } from './fatal-exit.ts';
 
 /** For this long after a restore, importing `latest` prints a warning: it may select a newer backup than the other members imported. */
 const RECENT_RESTORE_MILLISECONDS = 24 * 3_600_000;
@@ -23,10 +24,8 @@ export async function runImport(argv: readonly string[]): Promise<void> {
 	const args = readImportArguments(argv, { environment: process.env, readFile: readConfigFile, isFile });
 	switch (args.kind) {
 		case 'help':
-			process.stdout.write(args.text);
-			return;
 		case 'error':
-			return endWithCode(args.exitCode, args.line);
+			return printOrExit(args);
 		case 'import':
 			if (args.config.backups !== null) {
 				return importBackup(args, args.config.backups);

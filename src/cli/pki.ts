@@ -1,4 +1,5 @@
 /** `quorate pki`: a small certificate authority (CA) in a directory. It never overwrites a key, and only `renew` overwrites a certificate. */
+
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +22,7 @@ import type { CertifiedKey } from '../net/tls/x509-library.ts';
 import { isMissing } from '../storage/fs/durable-files.ts';
 import { type PkiArguments, readPkiArguments } from './arguments/pki.ts';
 import { replaceCertificate } from './certificate-file.ts';
-import { endWithCode } from './fatal-exit.ts';
+import { printOrExit } from './fatal-exit.ts';
 
 const AUTHORITY_YEARS = 10;
 const CERTIFICATE_YEARS = 1;
@@ -33,10 +34,8 @@ export async function runPki(argv: readonly string[]): Promise<void> {
 	const wanted = readPkiArguments(argv);
 	switch (wanted.kind) {
 		case 'help':
-			process.stdout.write(wanted.text);
-			return;
 		case 'error':
-			return endWithCode(wanted.exitCode, wanted.line);
+			return printOrExit(wanted);
 		case 'init':
 			return init(wanted);
 		case 'issue':

@@ -1,4 +1,5 @@
 /** `quorate recover`: uses the surviving data directories to rebuild a cluster that lost its quorum. It writes only after the user confirms. */
+
 import { accessSync, constants } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -13,21 +14,16 @@ import { toFailure } from '../runtime/failure.ts';
 import { hasLockFile, type LockResult, lockDirectory } from '../storage/data-dir/lock.ts';
 import { describeHolder, lockBySocket } from '../storage/data-dir/socket-lock.ts';
 import { type RecoverArguments, readRecoverArguments } from './arguments/recover.ts';
-import { endProcess, endWithCode } from './fatal-exit.ts';
+import { endProcess, printOrExit } from './fatal-exit.ts';
 
 type RecoverOptions = Extract<RecoverArguments, { kind: 'recover' }>;
 
 export async function runRecover(argv: readonly string[]): Promise<void> {
 	const options = readRecoverArguments(argv);
-	switch (options.kind) {
-		case 'help':
-			process.stdout.write(options.text);
-			return;
-		case 'error':
-			return endWithCode(options.exitCode, options.line);
-		case 'recover':
-			return recover({ ...options, directories: [...new Set(options.directories.map((each) => resolve(each)))] }).catch(exitOnFailure);
+	if (options.kind !== 'recover') {
+		return printOrExit(options);
 	}
+	return recover({ ...options, directories: [...new Set(options.directories.map((each) => resolve(each)))] }).catch(exitOnFailure);
 }
 
 /** Errors are handled here, because the caller is in a separate bundle with its own copies of the error classes. */

@@ -1,10 +1,11 @@
 /** `quorate test-cluster`: the command-line equivalent of startCluster, for shell scripts and tests in any language. */
+
 import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import { startCluster } from '../clients/testing/cluster.ts';
 import { exitWith } from '../runtime/process/exit.ts';
 import { type CommandSpec, readCommandLine, usageError } from './arguments/command-line.ts';
-import { endWithCode } from './fatal-exit.ts';
+import { printOrExit } from './fatal-exit.ts';
 
 const TEST_CLUSTER: CommandSpec = {
 	name: 'test-cluster',
@@ -24,17 +25,12 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export async function runTestCluster(argv: readonly string[]): Promise<void> {
 	const read = readCommandLine(TEST_CLUSTER, argv);
-	if (read.kind === 'help') {
-		process.stdout.write(read.text);
-		return;
-	}
-	if (read.kind === 'error') {
-		return endWithCode(read.exitCode, read.line);
+	if (read.kind !== 'run') {
+		return printOrExit(read);
 	}
 	const [command, ...args] = read.args;
 	if (command !== undefined && read.argsBeforeDashes !== 0) {
-		const { exitCode, line } = usageError(TEST_CLUSTER, `unexpected argument ${JSON.stringify(command)}: a command must follow --`);
-		return endWithCode(exitCode, line);
+		return printOrExit(usageError(TEST_CLUSTER, `unexpected argument ${JSON.stringify(command)}: a command must follow --`));
 	}
 	const members = Number(read.flags.integer('members'));
 	const parent = process.ppid;

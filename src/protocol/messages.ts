@@ -497,11 +497,7 @@ export interface RecentRttStats {
 }
 
 /** Probe RTTs over the last hour, accurate to 10%. */
-export interface HourRttStats {
-	readonly count: number;
-	readonly p50: number;
-	readonly p99: number;
-	readonly maximum: number;
+export interface HourRttStats extends Pick<RecentRttStats, 'count' | 'p50' | 'p99' | 'maximum'> {
 	/** `late` counts probes that took longer than two heartbeat intervals. `lost` counts how often the heartbeat connection broke. */
 	readonly late: number;
 	readonly lost: number;

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { posix } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { orNull } from '../base/reason.ts';
 
 /** Returns an empty string if the file cannot be read. */
 type ReadText = (path: string) => string;
@@ -96,9 +97,5 @@ function unescapeMount(text: string): string {
 }
 
 function readText(path: string): string {
-	try {
-		return readFileSync(path, 'utf8');
-	} catch {
-		return '';
-	}
+	return orNull(() => readFileSync(path, 'utf8')) ?? '';
 }

@@ -10,6 +10,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { orNull } from '../../base/reason.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import { type AuthOperation, isStorableName, type Permission, TOKEN_HASH_BYTES, type TokenAssignment } from '../../state/auth/operations.ts';
 import { type authpb, etcdserverpb } from './generated/messages.js';
@@ -42,20 +43,20 @@ const decoder = new TextDecoder();
 const writer = new ProtoWriter();
 
 export const decodeEnable: Decode<'auth_enable'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		AuthEnableRequest.decode(bytes);
 		return { kind: 'auth_enable' };
 	});
 
 export const decodeDisable: Decode<'auth_disable'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		AuthDisableRequest.decode(bytes);
 		return { kind: 'auth_disable' };
 	});
 
 /** Ignores the plaintext password field. The password must be hashed before the command is proposed. */
 export const decodeUserAdd: Decode<'auth_user_add'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { name, hashedPassword, options } = AuthUserAddRequest.decode(bytes);
 		return { kind: 'auth_user_add', name, hashedPassword, noPassword: options?.no_password ?? false };
 	});
@@ -65,10 +66,10 @@ export function encodeUserAdd({ name, hashedPassword, noPassword }: Omit<Of<'aut
 }
 
 export const decodeUserDelete: Decode<'auth_user_delete'> = (bytes) =>
-	decoded(() => ({ kind: 'auth_user_delete', name: AuthUserDeleteRequest.decode(bytes).name }));
+	orNull(() => ({ kind: 'auth_user_delete', name: AuthUserDeleteRequest.decode(bytes).name }));
 
 export const decodeChangePassword: Decode<'auth_user_change_password'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { name, hashedPassword } = AuthUserChangePasswordRequest.decode(bytes);
 		return { kind: 'auth_user_change_password', name, hashedPassword };
 	});
@@ -78,31 +79,31 @@ export function encodeChangePassword({ name, hashedPassword }: Omit<Of<'auth_use
 }
 
 export const decodeGrantRole: Decode<'auth_user_grant_role'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { user, role } = AuthUserGrantRoleRequest.decode(bytes);
 		return { kind: 'auth_user_grant_role', user, role };
 	});
 
 export const decodeRevokeRole: Decode<'auth_user_revoke_role'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { name, role } = AuthUserRevokeRoleRequest.decode(bytes);
 		return { kind: 'auth_user_revoke_role', user: name, role };
 	});
 
 export const decodeRoleAdd: Decode<'auth_role_add'> = (bytes) =>
-	decoded(() => ({ kind: 'auth_role_add', name: AuthRoleAddRequest.decode(bytes).name }));
+	orNull(() => ({ kind: 'auth_role_add', name: AuthRoleAddRequest.decode(bytes).name }));
 
 export const decodeRoleDelete: Decode<'auth_role_delete'> = (bytes) =>
-	decoded(() => ({ kind: 'auth_role_delete', role: AuthRoleDeleteRequest.decode(bytes).role }));
+	orNull(() => ({ kind: 'auth_role_delete', role: AuthRoleDeleteRequest.decode(bytes).role }));
 
 export const decodeGrantPermission: Decode<'auth_role_grant_permission'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { name, perm } = AuthRoleGrantPermissionRequest.decode(bytes);
 		return { kind: 'auth_role_grant_permission', role: name, permission: perm ? toPermission(perm) : null };
 	});
 
 export const decodeRevokePermission: Decode<'auth_role_revoke_permission'> = (bytes) =>
-	decoded(() => {
+	orNull(() => {
 		const { role, key, range_end } = AuthRoleRevokePermissionRequest.decode(bytes);
 		return { kind: 'auth_role_revoke_permission', role, key, rangeEnd: range_end };
 	});
@@ -145,12 +146,4 @@ export function decodeTokenAssigned(response: Uint8Array): number {
 
 function toPermission({ permType, key, range_end }: authpb.Permission.$Properties): Permission {
 	return { type: permType ?? 0, key: key ?? EMPTY_BYTES, rangeEnd: range_end ?? EMPTY_BYTES };
-}
-
-function decoded<T>(decode: () => T): T | null {
-	try {
-		return decode();
-	} catch {
-		return null;
-	}
 }

@@ -1,11 +1,13 @@
 /**
  * Decodes KV requests into the keyspace's operations (mvcc/operations.ts). API workers and the store use the same decoders, so validation and
  * execution see the same request. Decoders return null for malformed bytes, or for nesting deeper than TXN_DEPTH_MAX. Byte fields are views of the
- * request, so copy any that must outlive it.
+ * request, so copy any that must outlive it. Only protobufjs can throw inside the decoders.
  */
+
 import type Long from 'long';
 import protobuf from 'protobufjs/minimal.js';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { orNull } from '../../base/reason.ts';
 import type {
 	CompactOperation,
 	Compare,
@@ -28,23 +30,23 @@ protobuf.Reader.recursionLimit = 2 * TXN_DEPTH_MAX + 2;
 const UNSET = { kind: 'unset' } as const;
 
 export function decodePut(bytes: Uint8Array): PutOperation | null {
-	return decoded(() => toPut(PutRequest.decode(bytes)));
+	return orNull(() => toPut(PutRequest.decode(bytes)));
 }
 
 export function decodeDeleteRange(bytes: Uint8Array): DeleteRangeOperation | null {
-	return decoded(() => toDeleteRange(DeleteRangeRequest.decode(bytes)));
+	return orNull(() => toDeleteRange(DeleteRangeRequest.decode(bytes)));
 }
 
 export function decodeRange(bytes: Uint8Array): RangeOperation | null {
-	return decoded(() => toRange(RangeRequest.decode(bytes)));
+	return orNull(() => toRange(RangeRequest.decode(bytes)));
 }
 
 export function decodeTxn(bytes: Uint8Array): TxnOperation | null {
-	return decoded(() => toTxn(TxnRequest.decode(bytes)));
+	return orNull(() => toTxn(TxnRequest.decode(bytes)));
 }
 
 export function decodeCompact(bytes: Uint8Array): CompactOperation | null {
-	return decoded(() => {
+	return orNull(() => {
 		const request = CompactionRequest.decode(bytes);
 		return { kind: 'compact', revision: toNumber(request.revision), physical: request.physical };
 	});
@@ -53,15 +55,6 @@ export function decodeCompact(bytes: Uint8Array): CompactOperation | null {
 /** Encodes a compaction that this member proposes itself. */
 export function encodeCompact(revision: number): Uint8Array {
 	return CompactionRequest.encode({ revision: longFromNumber(revision) }).finish();
-}
-
-/** Returns null if protobufjs throws, which it does for malformed bytes. Nothing else in the decoders can throw. */
-function decoded<T>(decode: () => T): T | null {
-	try {
-		return decode();
-	} catch {
-		return null;
-	}
 }
 
 function toPut(request: etcdserverpb.PutRequest.$Properties): PutOperation {

@@ -9,6 +9,7 @@
  *
  * Decoders return null for malformed bytes.
  */
+import { orNull } from '../../base/reason.ts';
 import { varint64Size } from '../../base/varint.ts';
 import type { Checkpoint, GrantOperation, GrantResult, RevokeOperation } from '../../state/lease/execute.ts';
 import { etcdserverpb } from './generated/messages.js';
@@ -31,7 +32,7 @@ const ID_BYTES = 8;
 const writer = new ProtoWriter();
 
 export function decodeLeaseGrant(bytes: Uint8Array): GrantOperation | null {
-	return decoded(() => {
+	return orNull(() => {
 		const { ID, TTL } = LeaseGrantRequest.decode(bytes);
 		return { kind: 'lease_grant', id: bigintFromLong(ID), ttl: TTL.toNumber() };
 	});
@@ -42,22 +43,22 @@ export function encodeLeaseGrant({ id, ttl }: Omit<GrantOperation, 'kind'>): Uin
 }
 
 export function decodeLeaseRevoke(bytes: Uint8Array): RevokeOperation | null {
-	return decoded(() => ({ kind: 'lease_revoke', id: bigintFromLong(LeaseRevokeRequest.decode(bytes).ID) }));
+	return orNull(() => ({ kind: 'lease_revoke', id: bigintFromLong(LeaseRevokeRequest.decode(bytes).ID) }));
 }
 
 export function decodeLeaseKeepAlive(bytes: Uint8Array): { readonly id: bigint } | null {
-	return decoded(() => ({ id: bigintFromLong(LeaseKeepAliveRequest.decode(bytes).ID) }));
+	return orNull(() => ({ id: bigintFromLong(LeaseKeepAliveRequest.decode(bytes).ID) }));
 }
 
 export function decodeLeaseTimeToLive(bytes: Uint8Array): { readonly id: bigint; readonly keys: boolean } | null {
-	return decoded(() => {
+	return orNull(() => {
 		const { ID, keys } = LeaseTimeToLiveRequest.decode(bytes);
 		return { id: bigintFromLong(ID), keys };
 	});
 }
 
 export function decodeLeaseCheckpoint(bytes: Uint8Array): readonly Checkpoint[] | null {
-	return decoded(() =>
+	return orNull(() =>
 		LeaseCheckpointRequest.decode(bytes).checkpoints.map(({ ID, remaining_TTL }) => ({
 			id: ID ? bigintFromLong(ID) : 0n,
 			remaining: remaining_TTL ? remaining_TTL.toNumber() : 0,
@@ -88,7 +89,7 @@ export function encodeLeaseExpire(ids: readonly bigint[]): Uint8Array {
 }
 
 export function encodeLeaseGrantResponse(header: ResponseHeader, { id, ttl }: GrantResult): Uint8Array {
-	return encodeTimed(header, id, ttl);
+	return encodeLeaseKeepAliveResponse(header, id, ttl);
 }
 
 export function encodeLeaseRevokeResponse(header: ResponseHeader): Uint8Array {
@@ -98,7 +99,10 @@ export function encodeLeaseRevokeResponse(header: ResponseHeader): Uint8Array {
 
 /** A `ttl` of 0 means that the lease does not exist. */
 export function encodeLeaseKeepAliveResponse(header: ResponseHeader, id: bigint, ttl: number): Uint8Array {
-	return encodeTimed(header, id, ttl);
+	writeHeader(writer, TAG_MESSAGE_1, header);
+	writer.int64(TAG_NUMBER_2, id);
+	writer.number(TAG_NUMBER_3, ttl);
+	return writer.take();
 }
 
 export interface TimeToLive {
@@ -127,19 +131,4 @@ export function encodeLeaseLeasesResponse(header: ResponseHeader, ids: readonly 
 		writer.int64(TAG_NUMBER_1, id);
 	}
 	return writer.take();
-}
-
-function encodeTimed(header: ResponseHeader, id: bigint, ttl: number): Uint8Array {
-	writeHeader(writer, TAG_MESSAGE_1, header);
-	writer.int64(TAG_NUMBER_2, id);
-	writer.number(TAG_NUMBER_3, ttl);
-	return writer.take();
-}
-
-function decoded<T>(decode: () => T): T | null {
-	try {
-		return decode();
-	} catch {
-		return null;
-	}
 }
