@@ -86,6 +86,7 @@ async function openFeatures(context: ApiContext) {
 	const diagnostics = await openDiagnostics(context);
 	const dashboard = await openWorkerDashboard(context, () => ({
 		...diagnostics.activity(),
+		migrationLag: migration.lag,
 		callers: callers.totals(),
 		backups: backups?.manager?.state ?? null,
 		overload: frontEnd?.overload() ?? null,

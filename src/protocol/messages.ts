@@ -474,7 +474,10 @@ export interface QueryResult<T extends Topic = Topic> {
 	readonly result: QueryResults[T];
 }
 
-export type RaftStatus = Pick<CoreStatus, 'term' | 'leader' | 'last' | 'commit' | 'applied'>;
+export interface RaftStatus extends Pick<CoreStatus, 'term' | 'leader' | 'last' | 'commit' | 'applied'> {
+	/** The timeouts in effect, which --tuning=auto changes. Null until Raft has started. */
+	readonly timeouts: { readonly heartbeatMs: number; readonly electionMs: number } | null;
+}
 
 export interface AppendStats {
 	/** Number of messages that carried entries. */

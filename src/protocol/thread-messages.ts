@@ -53,4 +53,6 @@ export interface Activity {
 	readonly overload: OverloadState | null;
 	/** The backup status. Null except on the leader's first API worker. */
 	readonly backups: BackupState | null;
+	/** In revisions. Null unless this worker follows etcd in a migration. */
+	readonly migrationLag: number | null;
 }

@@ -383,7 +383,7 @@ export class RaftActor implements Actor<'raft'> {
 	#status(): QueryResults['status'] {
 		const empty = { term: 0 as Term, leader: NO_MEMBER, last: 0 as Index, commit: 0 as Index, applied: 0 as Index };
 		const { term, leader, last, commit, applied } = this.#core?.status() ?? empty;
-		return { term, leader, last, commit, applied };
+		return { term, leader, last, commit, applied, timeouts: this.#core === null ? null : this.#tuning.timeouts(this.#core) };
 	}
 
 	/** Handles messages that arrive before the core has started. Client requests are rejected. Peer messages are dropped; Raft resends them. */

@@ -8,6 +8,7 @@ import { MILLISECONDS_PER_SECOND, ticksOf } from '../../base/duration.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { COMMAND_KIND, encodeCommand } from '../../protocol/command.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import type { RaftStatus } from '../../protocol/messages.ts';
 import type { RaftConfig } from '../../raft/config.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
@@ -67,6 +68,11 @@ export class RaftTuning {
 		const data = encodeCommand({ kind: COMMAND_KIND.tune, origin, term, identity: MEMBER_IDENTITY, body });
 		core.step({ kind: 'propose', onlyTerm: term, requestId, entryKind: ENTRY_KIND.command, data });
 		this.#logger.log('info', 'proposed a new election timeout', { 'election-ms': proposedTicks * this.#tickMilliseconds });
+	}
+
+	timeouts({ timing }: RaftCore): RaftStatus['timeouts'] {
+		const milliseconds = (ticks: number): number => Math.round(ticks * this.#tickMilliseconds);
+		return { heartbeatMs: milliseconds(timing.heartbeatTicks), electionMs: milliseconds(timing.electionTicks) };
 	}
 
 	metrics(core: RaftCore | null): readonly Metric[] {

@@ -13,5 +13,6 @@ export function mergeActivity(workers: readonly Activity[]): Activity {
 		prefixes: workers.flatMap(({ prefixes }) => prefixes),
 		overload: workers.flatMap(({ overload }) => overload ?? []).sort((a, b) => b.refuses - a.refuses)[0] ?? null,
 		backups: workers.find(({ backups }) => backups !== null)?.backups ?? null,
+		migrationLag: workers.find(({ migrationLag }) => migrationLag !== null)?.migrationLag ?? null,
 	};
 }

@@ -7,29 +7,20 @@ import type { ReadView } from '../../base/engine.ts';
 import { type MetricsScope, shownMetrics } from '../../base/shown-metrics.ts';
 import { QUORATE_VERSION } from '../../base/version.ts';
 import type { ApiWorker, MemberProgress } from '../../protocol/interfaces/api-worker.ts';
-import type { ElectionState, LinkState, MemberState, PlacementState, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
+import type { ElectionState, LinkState, MemberState, MigrationState, PlacementState, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
 import type { LatencyStats, PeerStats, RaftStatus } from '../../protocol/messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import type { Activity } from '../../protocol/thread-messages.ts';
 import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
-import { readMigration } from '../../state/migration/record.ts';
+import { blockersOf, type Migration, readMigration } from '../../state/migration/record.ts';
 import { isV2Exposed } from '../auth/v2-exposure.ts';
 import { busiestPrefixes } from '../diagnostics/busy-prefixes.ts';
 import { mergeActivity } from './activity.ts';
 import { BusyCallers } from './busy-callers.ts';
 import { CpuWait, SHORTAGE_MILLISECONDS } from './cpu-wait.ts';
-import { migrationStateOf } from './migration-state.ts';
 import { type Pace, sleep } from './pace.ts';
-
-export interface Timeouts {
-	readonly heartbeatMs: number;
-	readonly electionMs: number;
-}
-
-const ELECTION_METRIC = /^quorate_tuning_election_timeout_seconds (\S+)$/;
-const HEARTBEAT_METRIC = /^quorate_tuning_heartbeat_interval_seconds (\S+)$/;
 
 export interface SeenElection {
 	readonly term: number;
@@ -90,6 +81,12 @@ const LATE_MILLISECONDS = 300;
 const LATE_RTT_FACTOR_FAR = 1.5;
 const SLOW_MAX = 10;
 const ALARM_NAMES = { [ALARM.noSpace]: 'NOSPACE', [ALARM.corrupt]: 'CORRUPT' } as const;
+
+interface MigrationInputs {
+	readonly lag: number | null;
+	readonly isLeader: boolean;
+	readonly now: number;
+}
 
 export class OwnState {
 	readonly #options: OwnStateOptions;
@@ -164,7 +161,7 @@ export class OwnState {
 	}
 
 	#compose(view: ReadView, { figures, raft, progress, metrics, activity, placement }: ReportInputs): MemberState {
-		const { memberId, heartbeatMs, quotaBytes, v2AnonymousAccess } = this.#options;
+		const { memberId, heartbeatMs, electionMs, quotaBytes, v2AnonymousAccess } = this.#options;
 		const { worker, storeSizes } = this.#ports;
 		const { backups } = activity;
 		const members = list(view);
@@ -181,7 +178,7 @@ export class OwnState {
 			term: raft.term,
 			leader: idOf(raft.leader),
 			learner: worker.isLearner,
-			...effectiveTimeouts(metrics, this.#options),
+			...(raft.timeouts ?? { heartbeatMs, electionMs }),
 			lastIndex: raft.last,
 			commit: raft.commit,
 			applied: raft.applied,
@@ -204,7 +201,11 @@ export class OwnState {
 			callers: this.#callers.sample(activity.callers, performance.now()),
 			prefixes: busiestPrefixes(activity.prefixes),
 			...(backups === null ? {} : { backups }),
-			migration: migrationStateOf(readMigration(view), { metrics, isLeader: worker.leaderView.role === 'leader', now: Date.now() }),
+			migration: migrationStateOf(readMigration(view), {
+				lag: activity.migrationLag,
+				isLeader: worker.leaderView.role === 'leader',
+				now: Date.now(),
+			}),
 			placement,
 			metrics,
 		};
@@ -253,23 +254,19 @@ function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses
 	return { id, current, ...recent, hour, unanswered, isLate, isUp, lastError, losses };
 }
 
-/**
- * Reads this member's effective heartbeat interval and election timeout from its own metrics. With --tuning=auto they differ from the configured
- * values, and the raft actor exposes them only as metrics. Falls back to the configured values until Raft has started.
- */
-export function effectiveTimeouts(lines: readonly string[], { heartbeatMs, electionMs }: Timeouts): Timeouts {
-	return {
-		heartbeatMs: findMilliseconds(lines, HEARTBEAT_METRIC) ?? heartbeatMs,
-		electionMs: findMilliseconds(lines, ELECTION_METRIC) ?? electionMs,
-	};
-}
-
-function findMilliseconds(lines: readonly string[], pattern: RegExp): number | null {
-	for (const line of lines) {
-		const milliseconds = Math.round(1_000 * Number(pattern.exec(line)?.[1]));
-		if (milliseconds > 0) {
-			return milliseconds;
-		}
+/** Summarizes a migration from etcd. Returns null unless one exists and is not done. */
+export function migrationStateOf(migration: Migration | null, { lag, isLeader, now }: MigrationInputs): MigrationState | null {
+	if (migration === null || migration.phase === 'done') {
+		return null;
 	}
-	return null;
+	const { equalRevision, equalSince } = migration.report;
+	// Only a leader that is following etcd knows the lag.
+	const isMeasured = isLeader && migration.phase === 'following' && migration.problem === '';
+	return {
+		phase: migration.phase,
+		lag: isMeasured ? (lag ?? 0) : null,
+		equalRevision,
+		equalMs: equalSince === 0 ? null : Math.max(0, now - equalSince),
+		blockers: blockersOf(migration),
+	};
 }

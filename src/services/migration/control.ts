@@ -47,6 +47,10 @@ export class Migrations implements MigrationControl {
 		return this.#local.migration !== null;
 	}
 
+	get lag(): number | null {
+		return this.#service?.lag ?? null;
+	}
+
 	get isForwarding(): boolean {
 		return !isWritable(this.#local.migration);
 	}
@@ -101,7 +105,7 @@ export class Migrations implements MigrationControl {
 			return [];
 		}
 		const { equalRevision, equalSince } = migration.report;
-		const lag = this.#service?.lag ?? null;
+		const { lag } = this;
 		const phases = PHASES.map((phase) => ({ labels: { phase }, value: Number(phase === migration.phase) }));
 		const equalSeconds = equalSince === 0 ? 0 : Math.max(0, Date.now() - equalSince) / MILLISECONDS_PER_SECOND;
 		return [

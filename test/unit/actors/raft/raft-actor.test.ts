@@ -261,7 +261,11 @@ test("actors: raft: a status query returns the core's status to the requesting A
 	deepEqual(harness.iterate({ kind: 'query', requestId, by: 'api', topic: 'status', about: 0 }), [
 		{
 			to: 'api',
-			message: { kind: 'query_result', requestId, result: { term: 1, leader: NO_MEMBER, last: 1, commit: 1, applied: 1 } },
+			message: {
+				kind: 'query_result',
+				requestId,
+				result: { term: 1, leader: NO_MEMBER, last: 1, commit: 1, applied: 1, timeouts: { heartbeatMs: 1_000, electionMs: 4_000 } },
+			},
 			workerId: 1,
 		},
 	]);

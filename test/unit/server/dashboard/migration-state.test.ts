@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { migrationStateOf } from '../../../../src/server/dashboard/migration-state.ts';
+import { migrationStateOf } from '../../../../src/server/dashboard/member-state.ts';
 import { type Migration, NO_REPORT } from '../../../../src/state/migration/record.ts';
 
 const FOLLOWING: Migration = {
@@ -19,14 +19,14 @@ const FOLLOWING: Migration = {
 	isAborting: false,
 	report: { ...NO_REPORT, equalRevision: 7, equalSince: 1_000, obstacles: ['etcd has v2 keys'] },
 };
-const LEADER = { metrics: [], isLeader: true, now: 4_000 };
+const LEADER = { lag: null, isLeader: true, now: 4_000 };
 
 test('dashboard: migration: nothing is reported without a migration, or once it is done', () => {
 	assert.deepEqual([migrationStateOf(null, LEADER), migrationStateOf({ ...FOLLOWING, phase: 'done' }, LEADER)], [null, null]);
 });
 
 test('dashboard: migration: the report has the phase, the lag, the last equal comparison and the blockers', () => {
-	assert.deepEqual(migrationStateOf(FOLLOWING, { ...LEADER, metrics: ['quorate_leases 1', 'quorate_migration_lag_revisions 12'] }), {
+	assert.deepEqual(migrationStateOf(FOLLOWING, { ...LEADER, lag: 12 }), {
 		phase: 'following',
 		lag: 12,
 		equalRevision: 7,
@@ -35,7 +35,7 @@ test('dashboard: migration: the report has the phase, the lag, the last equal co
 	});
 });
 
-test('dashboard: migration: an absent lag metric means zero only on a leader that is following etcd', () => {
+test('dashboard: migration: an absent lag means zero only on a leader that is following etcd', () => {
 	const states = [
 		migrationStateOf(FOLLOWING, LEADER),
 		migrationStateOf(FOLLOWING, { ...LEADER, isLeader: false }),
