@@ -38,10 +38,6 @@ export function toTerm(value: number): Term {
 	return natural(value, 'term') as Term;
 }
 
-export function toRevision(value: number): Revision {
-	return natural(value, 'revision') as Revision;
-}
-
 export function toSlot(value: number): Slot {
 	return natural(value, 'slot') as Slot;
 }

@@ -17,26 +17,16 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 	return a.length - b.length;
 }
 
-/** Compares a[lo, hi) with b[bLo, bHi) without creating views. */
-export function compareWithin(a: Uint8Array, lo: number, hi: number, b: Uint8Array, bLo = 0, bHi = b.length): number {
-	const shared = Math.min(hi - lo, bHi - bLo);
+/** Compares a[lo, hi) with b without creating views. */
+export function compareWithin(a: Uint8Array, lo: number, hi: number, b: Uint8Array): number {
+	const shared = Math.min(hi - lo, b.length);
 	for (let i = 0; i < shared; i++) {
-		const difference = (a[lo + i] as number) - (b[bLo + i] as number);
+		const difference = (a[lo + i] as number) - (b[i] as number);
 		if (difference !== 0) {
 			return difference;
 		}
 	}
-	return hi - lo - (bHi - bLo);
-}
-
-/** Returns the length of the common prefix of `a` and b[0, bHi). */
-export function sharedBytes(a: Uint8Array, b: Uint8Array, bHi: number): number {
-	const most = Math.min(a.length, bHi);
-	let shared = 0;
-	while (shared < most && a[shared] === b[shared]) {
-		shared++;
-	}
-	return shared;
+	return hi - lo - b.length;
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

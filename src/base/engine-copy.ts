@@ -29,7 +29,7 @@ export class EngineCopy {
 	#tree: Tree = 0;
 	#next: Uint8Array = EMPTY_BYTES;
 	#stale: { readonly tree: Tree; readonly key: Uint8Array }[] = [];
-	/** The bytes written ahead of the cursor that the copy has not made up for. */
+	/** Bytes written to the source ahead of the cursor, minus the bytes copied since. While this is positive, a step runs longer. */
 	#debt = 0;
 
 	constructor({ source, target }: { readonly source: EngineReader; readonly target: Engine }, trees: number) {

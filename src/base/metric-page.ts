@@ -1,19 +1,17 @@
 /** Renders the metrics of one or more threads in the Prometheus text format. */
-import type { Metric } from './metric.ts';
-import { formatMetricHeader, formatSampleValue, sampleName } from './metric-line.ts';
+
+import { getOrInsert } from './get-or-insert.ts';
+import type { Labels, Metric } from './metric.ts';
 
 const ZERO = ' 0';
+
+const ESCAPED = /[\\\n"]/;
 
 /** `threads` holds the metrics of each thread. Metrics with the same name are merged by sum or maximum. */
 export function formatMetricsPage(threads: readonly (readonly Metric[])[]): string {
 	const byName = new Map<string, Metric[]>();
 	for (const metric of threads.flat()) {
-		const known = byName.get(metric.name);
-		if (known === undefined) {
-			byName.set(metric.name, [metric]);
-		} else {
-			known.push(metric);
-		}
+		getOrInsert(byName, metric.name, (): Metric[] => []).push(metric);
 	}
 	let page = '';
 	for (const metrics of byName.values()) {
@@ -52,4 +50,26 @@ function formatMerged(metrics: readonly Metric[]): string {
 		lines += `${line} ${formatSampleValue(value)}\n`;
 	}
 	return lines;
+}
+
+/** `name{a="1",b="2"}` */
+export function sampleName(name: string, labels: Labels): string {
+	let text = '';
+	for (const key in labels) {
+		text += `${text === '' ? '' : ','}${key}="${escapeLabel(labels[key] as string)}"`;
+	}
+	return text === '' ? name : `${name}{${text}}`;
+}
+
+function formatSampleValue(value: number): string {
+	return Number.isFinite(value) ? String(value) : Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
+}
+
+/** Returns the HELP and TYPE lines of a metric. */
+function formatMetricHeader(name: string, help: string, type: string): string {
+	return `# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n# TYPE ${name} ${type}\n`;
+}
+
+function escapeLabel(text: string): string {
+	return ESCAPED.test(text) ? text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"') : text;
 }

@@ -1,4 +1,6 @@
 /** The metrics that a thread reports when scraped, as plain objects in prom-client's format. Names are etcd's, or start with quorate_. */
+
+import { getOrInsert } from './get-or-insert.ts';
 import { Histogram } from './histogram.ts';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -73,16 +75,6 @@ export function refusedSnapshots(count: number): Metric {
 /** Caches the `le` labels, because formatting them is the most expensive part of reporting a histogram. */
 const FORMATTED_BOUNDS = new WeakMap<readonly number[], readonly string[]>();
 
-function formattedBounds(bounds: readonly number[]): readonly string[] {
-	const known = FORMATTED_BOUNDS.get(bounds);
-	if (known !== undefined) {
-		return known;
-	}
-	const formatted = bounds.map(goNumber);
-	FORMATTED_BOUNDS.set(bounds, formatted);
-	return formatted;
-}
-
 /** Formats a number as Go does, because dashboards select a bucket by its exact `le` label. */
 function goNumber(value: number): string {
 	const [digits, exponent = ''] = value.toExponential().split('e');
@@ -95,7 +87,7 @@ function samplesOf(values: number | readonly Sample[]): readonly Sample[] {
 
 function partsOf(name: string, labels: Labels, { bounds, counts, sum }: Histogram): readonly Sample[] {
 	const samples: Sample[] = [];
-	const formatted = formattedBounds(bounds);
+	const formatted = getOrInsert(FORMATTED_BOUNDS, bounds, () => bounds.map(goNumber));
 	const metricName = `${name}_bucket`;
 	let below = 0;
 	for (const [i, count] of counts.entries()) {

@@ -3,7 +3,7 @@ import { must } from './assert.ts';
 
 /** Compresses or decompresses whole frames with one dictionary. It keeps the parsed dictionary, so it should be used for many frames. */
 export interface FrameCoder {
-	/** Writes the result to output[at, ...) and returns its end offset. Returns null if the input is invalid, or unless a byte of `output` is left. */
+	/** Writes the result to output[at, ...) and returns its end offset. Returns null for invalid input, or if the result fills `output`. */
 	run(input: Uint8Array, output: Uint8Array, at: number): number | null;
 	/** Frees the native memory. */
 	close(): void;

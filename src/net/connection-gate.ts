@@ -3,7 +3,7 @@
  * peer listeners share another. A connection counts from the time it is accepted, including during the TLS handshake.
  */
 
-import { BlockList, type Socket, type SocketAddress } from 'node:net';
+import { BlockList, createServer, type Server, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
 import { AddressBuckets } from '../base/leaky-bucket.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
@@ -36,6 +36,8 @@ const SILENT_MAX = 4_096;
 const SILENT_ADMIT_EVERY = 16;
 /** The key in `counts` for the total number of connections. */
 const ALL = 'all';
+
+const KEEP_ALIVE_MILLISECONDS = 60_000;
 
 export class ConnectionGate {
 	readonly #options: GateOptions;
@@ -178,4 +180,19 @@ class DynamicBlockList extends BlockList {
 	override check(address: string | SocketAddress): boolean {
 		return this.#isRefused(typeof address === 'string' ? address : address.address);
 	}
+}
+
+/**
+ * A TCP server that passes each new connection to a ConnectionGate, which counts it or rejects it before any data is read.
+ * Allows half-open connections, as http.Server does: a client may send its request and close its side before the response.
+ */
+export function makeGatedServer(gate: ConnectionGate, accept: (socket: Socket) => void): Server {
+	const keepAlive = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MILLISECONDS };
+	const server = createServer({ allowHalfOpen: true, noDelay: true, ...keepAlive, blockList: gate.blockList }, (socket) => {
+		if (!socket.destroyed) {
+			accept(socket);
+		}
+	});
+	server.prependListener('connection', (socket: Socket) => gate.admit(socket));
+	return server;
 }

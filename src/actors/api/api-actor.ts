@@ -29,8 +29,7 @@ import type { Actor } from '../actor.ts';
 import { PendingQueries } from '../pending-queries.ts';
 import { Admission } from './admission.ts';
 import { NO_DISK, WorkerDisk } from './disk.ts';
-import { ElectionHistory, type ObservedElection } from './elections.ts';
-import { LeaderLogger } from './leader-logger.ts';
+import { ElectionHistory, LeaderLogger, type ObservedElection } from './elections.ts';
 import { type LeaseDone, LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
 import type { ApiActorOptions, ApiActorPorts } from './options.ts';
@@ -67,6 +66,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	readonly #leases: LeaseRequests;
 	readonly #pins: RevisionPins;
 	readonly #status: MemberStatus;
+	readonly #publication: Publication | null;
 	readonly #versions: VersionTracker;
 	readonly #elections = new ElectionHistory();
 	/** Set only on worker 0, so that each leader change is logged once. */
@@ -94,6 +94,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		});
 		this.#admission = new Admission(options);
 		const publication = options.publication === null ? null : new Publication(options.publication, options.readRepeatTicks, ports.logger);
+		this.#publication = publication;
 		this.#leaderLogger = publication === null ? null : new LeaderLogger(ports.logger);
 		this.#status = new MemberStatus({ leaderlessTicks: options.leaderlessTicks, publication, announceServing: ports.announceServing });
 		this.#proposals = new PendingProposals(this.#admission, {
@@ -494,7 +495,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const requestId = this.#admission.nextId(proposal.isEarlyAck);
 		const data = this.#encode(proposal, term, requestId);
 		if (kind === COMMAND_KIND.publish) {
-			this.#status.publicationSent(requestId);
+			this.#publication?.sent(requestId);
 		}
 		this.#ports.outbox.post('raft', { kind: 'propose', onlyTerm: null, requestId, entryKind: entryKindOf(kind), data });
 		return requestId;
@@ -512,7 +513,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		if (this.#store.settled(message)) {
 			this.#proposals.storeReplaced();
 			this.#versions.storeReplaced();
-			this.#status.publicationMayBeLost();
+			this.#publication?.repeat();
 		}
 		if (!this.isServing) {
 			message.requestIds.forEach((requestId, i) => {
@@ -570,7 +571,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	#retry(): void {
-		const body = this.#admission.isDraining ? null : this.#status.takePublication(this.#admission.now);
+		const body = this.#admission.isDraining ? null : (this.#publication?.take(this.#admission.now) ?? null);
 		if (body !== null) {
 			this.#admission.reserve(body.length);
 			const done = (code: number): void => this.#status.published(code, this.#admission.now);

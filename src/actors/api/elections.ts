@@ -1,9 +1,13 @@
 /**
  * Records the elections that this member has observed since it started, for the dashboard: the term, the winner, the time without a leader, and the
- * apparent cause.
+ * apparent cause. Also logs each new leader.
  */
 import { NO_MEMBER, type Slot, type Term } from '../../base/brand.ts';
+import type { EngineReader } from '../../base/engine.ts';
+import type { LeaderView } from '../../protocol/interfaces/api-worker.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { RoleChanged } from '../../protocol/messages.ts';
+import { list } from '../../state/members/table.ts';
 
 export interface ObservedElection {
 	readonly term: Term;
@@ -21,6 +25,28 @@ interface ElectionRecord extends Omit<ObservedElection, 'ticksAgo'> {
 }
 
 const ELECTIONS_MAX = 64;
+
+/** Logs each new leader with its member ID and name. The Raft core cannot log these, because it knows members only by a small number (slot). */
+export class LeaderLogger {
+	readonly #logger: Logger;
+	#logged: { readonly leader: Slot; readonly term: Term } = { leader: NO_MEMBER, term: 0 as Term };
+
+	constructor(logger: Logger) {
+		this.#logger = logger;
+	}
+
+	/** Called on every tick, because a member that has just started may not have the leader's name yet. */
+	check({ leader, term }: LeaderView, reader: EngineReader): void {
+		if (leader === NO_MEMBER || (leader === this.#logged.leader && term === this.#logged.term)) {
+			return;
+		}
+		const member = reader.read(list).find(({ slot, name }) => slot === leader && name !== '');
+		if (member !== undefined) {
+			this.#logged = { leader, term };
+			this.#logger.log('info', 'the cluster has a leader', { term, 'leader-id': member.id, 'leader-name': member.name });
+		}
+	}
+}
 
 export class ElectionHistory {
 	#records: ElectionRecord[] = [];

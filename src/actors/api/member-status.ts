@@ -53,26 +53,12 @@ export class MemberStatus {
 	roleChanged({ role, term, leader }: RoleChanged): void {
 		if (leader !== this.#view.leader || term !== this.#view.term) {
 			this.#ticksOfLeader = 0;
-			this.publicationMayBeLost();
+			this.#options.publication?.repeat();
 		}
 		this.#view = { role, term, leader };
 		if (this.hasLeader) {
 			this.#maybeServe();
 		}
-	}
-
-	/** Returns the publish command to propose now, or null. */
-	takePublication(now: number): Uint8Array | null {
-		return this.#options.publication?.take(now) ?? null;
-	}
-
-	publicationSent(requestId: RequestId): void {
-		this.#options.publication?.sent(requestId);
-	}
-
-	/** Retries the publish command. A leader change can drop the proposal, and a command that is applied as part of a snapshot gets no response. */
-	publicationMayBeLost(): void {
-		this.#options.publication?.repeat();
 	}
 
 	/** Called for each applied request. Accepts publish attempts that already timed out; otherwise a lagging member would never start serving. */
@@ -165,7 +151,7 @@ export class Publication {
 		return this.#attempts.has(requestId);
 	}
 
-	/** Allows a new attempt without waiting for the result of the attempt in flight. */
+	/** Allows a new attempt at once. A leader change can drop the proposal, and a command that is applied as part of a snapshot gets no response. */
 	repeat(): void {
 		this.#state = this.#state === 'proposed' ? 'due' : this.#state;
 	}

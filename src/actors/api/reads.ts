@@ -108,7 +108,7 @@ export class PendingReads {
 		}
 	}
 
-	/** A former leader may have granted an index that is never committed. Its reads also go to the new leader, and end with whichever is first. */
+	/** A former leader may have granted an index that is never committed. Such reads also query the new leader, and use the first result. */
 	leaderChanged(): void {
 		const granted = [...this.#atStore.values()].flatMap(({ reads, grantedAt }) => (grantedAt === null ? [] : reads));
 		this.#parked = [...new Set([...this.#parked, ...granted])];

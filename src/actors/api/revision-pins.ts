@@ -6,8 +6,8 @@ import { assert } from '../../base/assert.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
 
 export class RevisionPins {
-	/** Number of reads per revision. */
-	readonly #counts = new Map<number, number>();
+	/** One entry per read. */
+	readonly #pins = new Set<{ readonly revision: number }>();
 	readonly #report: (oldest: number) => void;
 	#reported = NO_PIN;
 
@@ -19,31 +19,18 @@ export class RevisionPins {
 	/** Pins the revision until the returned function is called. */
 	pin(revision: number): () => void {
 		assert(revision > NO_PIN, () => `cannot pin revision ${revision}`);
-		this.#counts.set(revision, (this.#counts.get(revision) ?? 0) + 1);
+		const pin = { revision };
+		this.#pins.add(pin);
 		this.#maybeReport();
-		let isPinned = true;
 		return () => {
-			if (isPinned) {
-				isPinned = false;
-				this.#release(revision);
-			}
+			this.#pins.delete(pin);
+			this.#maybeReport();
 		};
-	}
-
-	#release(revision: number): void {
-		const left = (this.#counts.get(revision) ?? 0) - 1;
-		assert(left >= 0, () => `negative pin count ${left} for revision ${revision}`);
-		if (left === 0) {
-			this.#counts.delete(revision);
-		} else {
-			this.#counts.set(revision, left);
-		}
-		this.#maybeReport();
 	}
 
 	/** A linear scan is fine: few long reads run at the same time. */
 	#maybeReport(): void {
-		const oldest = this.#counts.size === 0 ? NO_PIN : Math.min(...this.#counts.keys());
+		const oldest = this.#pins.size === 0 ? NO_PIN : Math.min(...Array.from(this.#pins, ({ revision }) => revision));
 		if (oldest !== this.#reported) {
 			this.#reported = oldest;
 			this.#report(oldest);

@@ -26,9 +26,8 @@ import type { V2WatchEvent, V2Watches, V2WatchListener, V2WatchOpened, V2WatchRe
 import type { V2Event } from '../../state/v2/event.ts';
 import { oldestEventIndex, readEvents } from '../../state/v2/event-history.ts';
 import { eventJson } from '../../state/v2/event-json.ts';
-import { readState } from '../../state/v2/nodes.ts';
+import { readState, walk } from '../../state/v2/nodes.ts';
 import { splitPath } from '../../state/v2/path.ts';
-import { walk } from '../../state/v2/walk.ts';
 import { WatchTree } from '../../state/v2/watching/watch-tree.ts';
 import { V2Watcher } from './v2-watcher.ts';
 
@@ -51,7 +50,8 @@ interface Delivery {
 export class WorkerV2Watches implements V2Watches {
 	readonly #ports: WorkerV2WatchPorts;
 	readonly #tree = new WatchTree<V2Watcher>();
-	readonly #events = new V2EventEncoder();
+	/** The most recently encoded events. The cache helps because long-polling clients tend to request the same event at the same time. */
+	readonly #cache = new BoundedMap<number, V2WatchEvent>(V2_WATCH_PRINTED_MAX);
 	readonly #open = new Set<V2Watcher>();
 	/** Lagging watchers that are not blocked, in round-robin order. */
 	readonly #lagging = new Set<V2Watcher>();
@@ -157,7 +157,20 @@ export class WorkerV2Watches implements V2Watches {
 			this.#matchedUpTo = index;
 		}
 		this.#lagging.delete(watcher);
-		watcher.node = this.#tree.add(watcher.path, watcher, () => this.#events.exists(view, watcher.path));
+		watcher.node = this.#tree.add(watcher.path, watcher, () => walk(view, splitPath(watcher.path), 0).ok);
+	}
+
+	#encode(event: V2Event): V2WatchEvent {
+		const cached = this.#cache.get(event.index);
+		if (cached !== undefined) {
+			return cached;
+		}
+		const { index, action } = event;
+		const encoded = { index, action, json: encoder.encode(eventJson(event, false)) };
+		if (encoded.json.length <= V2_WATCH_PRINTED_BYTES_MAX) {
+			this.#cache.set(index, encoded);
+		}
+		return encoded;
 	}
 
 	#leaveTree(watcher: V2Watcher): void {
@@ -184,7 +197,7 @@ export class WorkerV2Watches implements V2Watches {
 			this.#matchedUpTo = event.index;
 			const watchers = this.#tree.match(event);
 			if (watchers.length > 0) {
-				this.#deliveries.push({ event: this.#events.encode(event), watchers, delivered: 0 });
+				this.#deliveries.push({ event: this.#encode(event), watchers, delivered: 0 });
 			}
 		}
 		this.#mayHaveEvents = this.#matchedUpTo < index;
@@ -214,7 +227,7 @@ export class WorkerV2Watches implements V2Watches {
 				watcher.end();
 				continue;
 			}
-			watcher.catchUp(events, index, (event) => this.#events.encode(event));
+			watcher.catchUp(events, index, (event) => this.#encode(event));
 			if (watcher.isReady) {
 				this.#classify(watcher, view, index);
 			}
@@ -241,27 +254,5 @@ export class WorkerV2Watches implements V2Watches {
 		}
 		assert(left >= 0, 'the delivery budget was exceeded');
 		return left;
-	}
-}
-
-class V2EventEncoder {
-	/** The most recently encoded events. The cache helps because long-polling clients tend to request the same event at the same time. */
-	readonly #cache = new BoundedMap<number, V2WatchEvent>(V2_WATCH_PRINTED_MAX);
-
-	encode(event: V2Event): V2WatchEvent {
-		const cached = this.#cache.get(event.index);
-		if (cached !== undefined) {
-			return cached;
-		}
-		const { index, action } = event;
-		const encoded = { index, action, json: encoder.encode(eventJson(event, false)) };
-		if (encoded.json.length <= V2_WATCH_PRINTED_BYTES_MAX) {
-			this.#cache.set(index, encoded);
-		}
-		return encoded;
-	}
-
-	exists(view: ReadView, path: Uint8Array): boolean {
-		return walk(view, splitPath(path), 0).ok;
 	}
 }

@@ -28,8 +28,8 @@ export interface WorkerWatchPorts {
 }
 
 export class WorkerWatches implements Watches {
-	readonly #workerId: number;
-	readonly #ports: WorkerWatchPorts;
+	readonly workerId: number;
+	readonly ports: WorkerWatchPorts;
 	readonly #streams = new Map<WatchStreamId, OpenStream>();
 	/** Streams whose connection has accepted enough bytes (WATCH_ACK_BYTES) that an acknowledgment is due. */
 	#acksDue: OpenStream[] = [];
@@ -37,8 +37,8 @@ export class WorkerWatches implements Watches {
 	#creating = 0;
 
 	constructor(workerId: number, ports: WorkerWatchPorts) {
-		this.#workerId = workerId;
-		this.#ports = ports;
+		this.workerId = workerId;
+		this.ports = ports;
 	}
 
 	get size(): number {
@@ -46,7 +46,7 @@ export class WorkerWatches implements Watches {
 	}
 
 	open(listener: WatchListener): WatchStream | number {
-		if (this.#streams.size >= (this.#ports.streamsMax ?? WORKER_WATCH_STREAMS_MAX)) {
+		if (this.#streams.size >= (this.ports.streamsMax ?? WORKER_WATCH_STREAMS_MAX)) {
 			return CODES.too_many_requests.code;
 		}
 		this.#counter += 1;
@@ -71,9 +71,9 @@ export class WorkerWatches implements Watches {
 		const acksDue = this.#acksDue;
 		if (acksDue.length > 0) {
 			this.#acksDue = [];
-			this.#ports.post({
+			this.ports.post({
 				kind: 'watch_acked',
-				workerId: this.#workerId,
+				workerId: this.workerId,
 				streams: acksDue.map((stream) => stream.id),
 				bytes: acksDue.map((stream) => stream.takeBytesToAck()),
 			});
@@ -87,18 +87,6 @@ export class WorkerWatches implements Watches {
 	}
 
 	// ---- Callbacks from streams
-
-	post(message: Routes['api']['watch']): void {
-		this.#ports.post(message);
-	}
-
-	get workerId(): number {
-		return this.#workerId;
-	}
-
-	get revision(): number {
-		return this.#ports.revision();
-	}
 
 	/** Counts a create request. Returns false if too many are already waiting for the watch worker. */
 	creating(): boolean {
@@ -116,7 +104,7 @@ export class WorkerWatches implements Watches {
 
 	queueAck(stream: OpenStream): void {
 		this.#acksDue.push(stream);
-		this.#ports.wake();
+		this.ports.wake();
 	}
 
 	closed(stream: OpenStream): void {
@@ -154,20 +142,20 @@ class OpenStream implements WatchStream {
 		}
 		this.#creating += 1;
 		this.#isAnnounced = true;
-		const { workerId, revision } = this.#watches;
+		const { workerId, ports } = this.#watches;
 		const key = request.key.length === 0 ? FIRST_KEY : request.key;
-		this.#watches.post({ kind: 'watch_create', workerId, stream: this.id, stamp: revision, ...request, key });
+		this.#watches.ports.post({ kind: 'watch_create', workerId, stream: this.id, stamp: ports.revision(), ...request, key });
 	}
 
 	cancel(watchId: bigint): void {
 		if (this.#isOpen && this.#isAnnounced) {
-			this.#watches.post({ kind: 'watch_cancel', workerId: this.#watches.workerId, stream: this.id, watchId });
+			this.#watches.ports.post({ kind: 'watch_cancel', workerId: this.#watches.workerId, stream: this.id, watchId });
 		}
 	}
 
 	progress(): void {
 		if (this.#isOpen && this.#isAnnounced) {
-			this.#watches.post({ kind: 'watch_progress', workerId: this.#watches.workerId, stream: this.id });
+			this.#watches.ports.post({ kind: 'watch_progress', workerId: this.#watches.workerId, stream: this.id });
 		}
 	}
 
@@ -195,7 +183,7 @@ class OpenStream implements WatchStream {
 		this.#watches.closed(this);
 		this.#watches.created(this.#creating);
 		if (this.#isAnnounced) {
-			this.#watches.post({ kind: 'watch_close', workerId: this.#watches.workerId, stream: this.id });
+			this.#watches.ports.post({ kind: 'watch_close', workerId: this.#watches.workerId, stream: this.id });
 		}
 	}
 

@@ -2,7 +2,7 @@
  * The log actor writes each iteration's appends to the WAL with one write and one fsync. It then sends `persisted` to the raft actor and releases the
  * peer messages that waited for the fsync. It makes no Raft decisions. Log reads (fetches) run after the write, so they see earlier appends.
  *
- * On a shared thread the fsync may run in the background (fsync-choice.ts). Appends that arrive meanwhile are written together afterwards (group
+ * On a shared thread the fsync may run in the background (isFsyncInBackground). Appends that arrive meanwhile are written together afterwards (group
  * commit). Entries may be read and sent to followers before their fsync (Raft thesis 10.2.1), because the Raft core treats them as durable only after
  * `persisted`.
  */
@@ -15,7 +15,6 @@ import type { Inbox } from '../../protocol/routes.ts';
 import type { EntryId } from '../../raft/state.ts';
 import type { LogBatch, LogStore } from '../../storage/wal/log-store.ts';
 import type { Actor, Outbox } from '../actor.ts';
-import { type BackgroundFsync, isFsyncInBackground } from './fsync-choice.ts';
 
 export interface LogActorOptions {
 	/** Maximum number of compacted entries to delete in one idle iteration, so that the deletion does not hold up the next append. */
@@ -31,6 +30,15 @@ export interface LogActorPorts {
 	/** Defaults to a stopped clock. */
 	readonly clock?: Clock;
 }
+
+/** A write with at least this many entries or payload bytes is slow enough to justify handing its fsync to another thread. */
+export interface BackgroundFsync {
+	readonly entriesMin: number;
+	readonly bytesMin: number;
+}
+
+/** After an fsync has taken this long, the next one runs in the background. Meanwhile, the thread can apply what other members have committed. */
+const SLOW_FSYNC_SECONDS = 0.01;
 
 export class LogActor implements Actor<'log'> {
 	readonly #options: LogActorOptions;
@@ -191,4 +199,30 @@ function toBatch(append: Append): LogBatch {
 
 function toPoint(pair: readonly [Index, Term] | null): EntryId | null {
 	return pair === null ? null : { index: pair[0], term: pair[1] };
+}
+
+/**
+ * Decides whether the log actor fsyncs inline or on a background thread.
+ * `thresholds` is null if the log actor has its own thread, which can simply block. A shared thread uses a background fsync for large writes, on a
+ * slow disk, and on the leader, which must handle follower acknowledgments meanwhile. For other writes, the handoff would only add latency.
+ */
+export function isFsyncInBackground(appends: readonly Append[], thresholds: BackgroundFsync | null, lastFsyncSeconds = 0): boolean {
+	if (thresholds === null) {
+		return false;
+	}
+	if (lastFsyncSeconds >= SLOW_FSYNC_SECONDS) {
+		return true;
+	}
+	let entries = 0;
+	let bytes = 0;
+	for (const { payloads, isSent } of appends) {
+		for (const payload of payloads) {
+			entries += 1;
+			bytes += payload.length;
+			if (isSent || entries >= thresholds.entriesMin || bytes >= thresholds.bytesMin) {
+				return true;
+			}
+		}
+	}
+	return false;
 }

@@ -148,24 +148,13 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#queries.send({ topic, pendingMax: HASHES_MAX }, post, (hash: PeerHash | null) => done(hash ?? NO_HASH));
 	}
 
-	onStateRequest(done: (json: string) => void): void {
-		const post = (requestId: RequestId): void => this.#outbox.post('api', { kind: 'query', requestId, by: 'peer', topic: 'state', about: 0 }, 0);
-		this.#queries.send({ topic: 'state', pendingMax: QUERIES_MAX }, post, (json: string | null) => done(json ?? ''));
-	}
-
-	onBackupRequest(order: number, done: (json: string) => void): void {
-		const post = (requestId: RequestId): void =>
-			this.#outbox.post('api', { kind: 'query', requestId, by: 'peer', topic: 'backups', about: order }, 0);
-		this.#queries.send({ topic: 'backups', pendingMax: QUERIES_MAX }, post, (json: string | null) => done(json ?? ''));
+	onApiQuery(topic: 'state' | 'backups' | 'versions', about: number, done: (json: string) => void): void {
+		const post = (requestId: RequestId): void => this.#outbox.post('api', { kind: 'query', requestId, by: 'peer', topic, about }, 0);
+		this.#queries.send({ topic, pendingMax: QUERIES_MAX }, post, (json: string | null) => done(json ?? ''));
 	}
 
 	onDiskRequest(done: (disk: DiskState) => void): void {
 		done(this.#disk);
-	}
-
-	onVersionsRequest(done: (json: string) => void): void {
-		const post = (requestId: RequestId): void => this.#outbox.post('api', { kind: 'query', requestId, by: 'peer', topic: 'versions', about: 0 }, 0);
-		this.#queries.send({ topic: 'versions', pendingMax: QUERIES_MAX }, post, (json: string | null) => done(json ?? ''));
 	}
 
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void {

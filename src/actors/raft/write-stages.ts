@@ -6,6 +6,7 @@
  * the writes that they forward, but do not update the histograms.
  */
 import type { Slot } from '../../base/brand.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { histogram, type Metric } from '../../base/metric.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
@@ -14,6 +15,7 @@ import type { Clock } from '../../protocol/interfaces/clock.ts';
 const BATCHES_MAX = 4_096;
 const MASK = BATCHES_MAX - 1;
 const NOT_YET = -1;
+const newHistogram = (): Histogram => new Histogram(BUCKETS.from100usTo52s);
 
 export class WriteStages {
 	readonly #clock: Clock;
@@ -30,9 +32,9 @@ export class WriteStages {
 	/** For each follower, the sequence number of the next batch that it should acknowledge. */
 	readonly #next = new Map<Slot, number>();
 	readonly #acknowledged = new Map<Slot, Histogram>();
-	readonly #fsync = new Histogram(BUCKETS.from100usTo52s);
-	readonly #quorum = new Histogram(BUCKETS.from100usTo52s);
-	readonly #apply = new Histogram(BUCKETS.from100usTo52s);
+	readonly #fsync = newHistogram();
+	readonly #quorum = newHistogram();
+	readonly #apply = newHistogram();
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -68,7 +70,7 @@ export class WriteStages {
 		let next = Math.max(this.#next.get(by) ?? 0, this.#first);
 		const now = this.#clock();
 		for (; next < this.#end && (this.#last[next & MASK] as number) <= match; next++) {
-			this.#histogramOf(by).observe(now - (this.#appendedAt[next & MASK] as number));
+			getOrInsert(this.#acknowledged, by, newHistogram).observe(now - (this.#appendedAt[next & MASK] as number));
 		}
 		this.#next.set(by, next);
 	}
@@ -138,15 +140,5 @@ export class WriteStages {
 			}
 		}
 		return lo;
-	}
-
-	#histogramOf(slot: Slot): Histogram {
-		const known = this.#acknowledged.get(slot);
-		if (known !== undefined) {
-			return known;
-		}
-		const made = new Histogram(BUCKETS.from100usTo52s);
-		this.#acknowledged.set(slot, made);
-		return made;
 	}
 }

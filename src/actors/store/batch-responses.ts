@@ -13,16 +13,13 @@ interface Columns {
 
 export class BatchResponses {
 	readonly #columns: Columns[];
-	readonly #own: Columns = { requestIds: [], codes: [], responses: [] };
+	readonly #own = emptyColumns();
 	/** True if the batch must be committed to LMDB before the responses are sent, because an API worker will read the results from LMDB. */
 	needsCommit = false;
 
 	constructor(apiWorkers: number) {
 		assert(apiWorkers > 0, () => `invalid number of API workers: ${apiWorkers}`);
-		this.#columns = [];
-		while (this.#columns.length < apiWorkers) {
-			this.#columns.push(emptyColumns());
-		}
+		this.#columns = Array.from({ length: apiWorkers }, emptyColumns);
 	}
 
 	/** Drops the response if `requestId` names an unknown worker, which can happen only for a corrupt command. */

@@ -41,12 +41,12 @@ import {
 import type { HeaderIds, ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, type AlarmCheckedCommand, checkAlarms } from '../../state/alarms/check.ts';
-import { ALARM_ACTION, executeAlarm } from '../../state/alarms/execute.ts';
+import { ALARM_ACTION, executeAlarm } from '../../state/alarms/table.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
+import { normalizeEtcdAuth } from '../../state/auth/auth-tree.ts';
 import { type AuthContext, checkDeleteRange, checkPut, checkTxn } from '../../state/auth/check.ts';
 import { checkLeaseWrite } from '../../state/auth/check-lease.ts';
 import { checkKnown, checkMember, checkRoot } from '../../state/auth/check-user.ts';
-import { normalizeEtcdAuth } from '../../state/auth/etcd-state.ts';
 import { executeAuth } from '../../state/auth/execute.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { AuthOperation } from '../../state/auth/operations.ts';
@@ -59,7 +59,7 @@ import {
 	type LeaseContext,
 	type RevokeOperation,
 } from '../../state/lease/execute.ts';
-import { addMember, promoteMember, removeMember, updateMember } from '../../state/members/changes.ts';
+import { addMember, keepOnly, promoteMember, removeMember, updateMember } from '../../state/members/changes.ts';
 import {
 	decodeAddMember,
 	decodeBootstrap,
@@ -68,7 +68,6 @@ import {
 	decodeReplaceMember,
 	decodeUpdateMember,
 } from '../../state/members/commands.ts';
-import { keepOnly } from '../../state/members/forced.ts';
 import { replaceMember } from '../../state/members/replacement.ts';
 import { bootstrap, publish } from '../../state/members/table.ts';
 import { executeTune } from '../../state/members/tuning-record.ts';
@@ -83,9 +82,9 @@ import type { Refusal } from '../../state/mvcc/operations.ts';
 import type { StoreState } from '../../state/mvcc/store-state.ts';
 import { executeTenant, type PrefixCounts } from '../../state/tenants/tenant-tree.ts';
 import { executeV2Auth } from '../../state/v2/auth/execute.ts';
+import { consumeIndexes } from '../../state/v2/event-history.ts';
 import { executeV2 } from '../../state/v2/execute.ts';
 import { executeV2Sync } from '../../state/v2/expiry.ts';
-import { consumeIndexes } from '../../state/v2/internal-events.ts';
 
 export interface ExecutionContext {
 	readonly view: WriteView;
@@ -208,7 +207,7 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 	],
 };
 
-/** The commands that change no key, lease or user on their own authority. All others are rejected during a migration from etcd. */
+/** During a migration from etcd, only its steps may change keys, leases and users. Commands that could change them are rejected. */
 const ALLOWED_WHILE_MIGRATING: ReadonlySet<CommandKind> = new Set([
 	COMMAND_KIND.migration_start,
 	COMMAND_KIND.migration_step,

@@ -36,7 +36,7 @@ export class CompactionSweep {
 	readonly #ports: CompactionSweepPorts;
 	readonly #pins = new Map<number, Pin>();
 	#pending = false;
-	/** The number of records that the sweep must visit to keep pace with the first #written records that clients have written. */
+	/** The records that the sweep must still visit to keep up with client writes. #written is the write count when this was last updated. */
 	#owed = 0;
 	#written = 0;
 	/** True while a pin prevents further progress. */
@@ -47,10 +47,6 @@ export class CompactionSweep {
 	constructor(pinTicksMax: number, ports: CompactionSweepPorts) {
 		this.#pinTicksMax = pinTicksMax;
 		this.#ports = ports;
-	}
-
-	get isPending(): boolean {
-		return this.#pending;
 	}
 
 	/** Called after each batch. */

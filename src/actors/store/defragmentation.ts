@@ -31,7 +31,7 @@ export class StoreDefragmentation {
 	readonly #ports: DefragmentationPorts;
 	/** The requests that the running defragmentation will answer. Each API worker limits its own number. */
 	#requests: RequestId[] = [];
-	/** While the copy has not begun: the compaction whose sweep must end first, or the copy would include the compacted history. */
+	/** The copy waits until the sweep has reached this revision, so that it omits the compacted history. Null if no request is waiting. */
 	#awaitedCompaction: number | null = null;
 
 	constructor(ports: DefragmentationPorts) {

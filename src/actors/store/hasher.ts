@@ -49,7 +49,7 @@ export class StoreHasher {
 			done(refused(CODES.too_many_requests.code), 0);
 		} else {
 			this.#jobs.push({ revision, hash: new HashKv(revision), done: [done] });
-			this.#schedule();
+			this.schedule();
 		}
 	}
 
@@ -64,25 +64,21 @@ export class StoreHasher {
 		return { code: CODES.ok.code, applied: state.appliedIndex, revision: state.revision, compactRevision: stored.compactRevision, hash: stored.hash };
 	}
 
-	/** Resumes hashing after a snapshot was installed. */
-	tick(): void {
-		this.#schedule();
-	}
-
-	/** Restarts the jobs after the store was replaced. */
-	reopen(): void {
-		for (const job of this.#jobs) {
-			job.hash = new HashKv(job.revision);
-		}
-	}
-
-	#schedule(): void {
+	/** Also called on every tick, which resumes hashing after a snapshot was installed. */
+	schedule(): void {
 		if (this.#jobs.length > 0 && !this.#scheduled) {
 			this.#scheduled = true;
 			this.#ports.executor.run(() => {
 				this.#scheduled = false;
 				this.#run();
 			});
+		}
+	}
+
+	/** Restarts the jobs after the store was replaced. */
+	reopen(): void {
+		for (const job of this.#jobs) {
+			job.hash = new HashKv(job.revision);
 		}
 	}
 
@@ -114,7 +110,7 @@ export class StoreHasher {
 				done(...outcome);
 			}
 		}
-		this.#schedule();
+		this.schedule();
 	}
 }
 

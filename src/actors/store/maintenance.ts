@@ -80,8 +80,8 @@ export class StoreMaintenance {
 	}
 
 	tick(position: StorePosition): void {
-		this.#hasher.tick();
-		this.#prefixes.tick();
+		this.#hasher.schedule();
+		this.#prefixes.schedule();
 		this.#compactor.tick(position);
 		this.quota.tick();
 		this.corruption.tick(position);

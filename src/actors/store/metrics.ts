@@ -2,12 +2,15 @@
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { BUCKETS, exponentialBounds, Histogram } from '../../base/histogram.ts';
-import { counter, gauge, histogram, type Metric, OutcomeTimes, refusedSnapshots } from '../../base/metric.ts';
+import { counter, gauge, histogram, type Metric, OutcomeTimes, refusedSnapshots, type Sample } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { LeaseChange } from '../../state/lease/execute.ts';
 import { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
 import type { CompressionTotals } from '../../state/mvcc/store-state.ts';
+import { totalsOf } from '../../state/usage/folder-totals.ts';
+import { largestFolders } from '../../state/usage/largest-folders.ts';
+import type { SpaceMap } from '../../state/usage/space-map.ts';
 import { StoreSpace } from '../../state/usage/store-space.ts';
 import type { V2Counter, V2Stats } from '../../state/v2/stats.ts';
 import type { LastComparison, StorePosition } from './corruption-checker.ts';
@@ -27,6 +30,9 @@ export interface StoreStats extends StorePosition {
 	readonly leasesLive: number;
 	readonly comparison: (Omit<LastComparison, 'ticksAgo'> & { readonly secondsAgo: number }) | null;
 }
+
+const HELP_SUFFIX = 'Each key counts only toward its longest reported prefix, so the series add up to the total.';
+const DECODER = new TextDecoder();
 
 export class StoreMeter {
 	readonly space = new StoreSpace();
@@ -242,5 +248,27 @@ function compressionMetrics({ compressedRecords, savedBytes }: CompressionTotals
 	return [
 		gauge('quorate_store_compressed_values', 'Stored key versions that are compressed. The store has data format 1 if this is 0.', compressedRecords),
 		gauge('quorate_store_compression_saved_bytes', 'Bytes by which the stored values are smaller than the values that clients see.', savedBytes),
+	];
+}
+
+/** Metrics for the largest key prefixes. The number of prefixes is capped. No samples are exported until all keys have been counted. */
+export function prefixMetrics({ isComplete, folders }: SpaceMap, prefixesMax: number): readonly Metric[] {
+	if (prefixesMax === 0) {
+		return [];
+	}
+	const largest = isComplete ? largestFolders(totalsOf(folders.all), prefixesMax) : [];
+	/** Different prefixes can decode to the same label if they are not valid UTF-8. Merge them, because Prometheus rejects duplicate samples. */
+	const samples = (measure: 'keys' | 'bytes' | 'rate'): readonly Sample[] => {
+		const values = new Map<string, number>();
+		for (const share of largest) {
+			const prefix = DECODER.decode(share.prefix);
+			values.set(prefix, (values.get(prefix) ?? 0) + Math.max(0, share[measure]));
+		}
+		return [...values].map(([prefix, value]) => ({ labels: { prefix }, value }));
+	};
+	return [
+		gauge('quorate_prefix_keys', `Keys by prefix. ${HELP_SUFFIX}`, samples('keys')),
+		gauge('quorate_prefix_bytes', `Bytes of keys and values by prefix. ${HELP_SUFFIX}`, samples('bytes')),
+		gauge('quorate_prefix_changes_per_second', `Puts and deletes per second by prefix, over the last 30 seconds. ${HELP_SUFFIX}`, samples('rate')),
 	];
 }

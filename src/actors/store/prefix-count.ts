@@ -20,11 +20,7 @@ export class PrefixCount {
 		this.#ports = ports;
 	}
 
-	tick(): void {
-		this.#schedule();
-	}
-
-	#schedule(): void {
+	schedule(): void {
 		if (this.#ports.watched.hasWork && !this.#scheduled) {
 			this.#scheduled = true;
 			this.#ports.executor.run(() => {
@@ -46,6 +42,6 @@ export class PrefixCount {
 			} while (watched.hasWork && !slice.isSpent(PAGE_RECORDS));
 			watched.save(view, readStoreState(view).revision);
 		});
-		this.#schedule();
+		this.schedule();
 	}
 }

@@ -37,9 +37,8 @@ import { type DeferredResponse, StoreEntries } from './entries.ts';
 import { LeaderCommands, type LeaderProposer } from './leader-commands.ts';
 import { Lessor } from './lessor/lessor.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
-import { StoreMeter } from './metrics.ts';
+import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
-import { prefixMetrics } from './prefix-metrics.ts';
 import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
@@ -403,7 +402,7 @@ export class StoreActor implements Actor<'store'> {
 		}
 	}
 
-	/** The applied index and term for `settled` messages, which explain why a removed member reports no term. */
+	/** The applied index and term for `settled` messages. A removed member reports term 0; see Settled in protocol/messages.ts. */
 	get #reportedPoint(): AppliedPoint {
 		return this.#entries.slot === NO_MEMBER ? { index: this.#applied.index, term: 0 as Term } : this.#applied;
 	}

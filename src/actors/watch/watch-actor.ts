@@ -28,9 +28,8 @@ import { toWatchId, WATCH_FLAG, Watcher, type WatchId, type WatchStream } from '
 import type { Actor } from '../actor.ts';
 import { SharedResponse, WatchDelivery, type WatchOutbox } from './delivery.ts';
 import { type FeedParts, WatchFeed, type WatchHistory } from './feed.ts';
-import { WatchMeter } from './metrics.ts';
+import { RevisionTimes, WatchMeter } from './metrics.ts';
 import { WatchProgressTimer } from './progress.ts';
-import { RevisionTimes } from './revision-times.ts';
 import { StreamCleanup } from './stream-cleanup.ts';
 import { WatchStreams } from './streams.ts';
 import { type NotifyStore, Subscription, type WatchRequest } from './subscription.ts';

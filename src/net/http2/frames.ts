@@ -1,4 +1,5 @@
 /** Constants for HTTP/2 frames (RFC 9113, section 6), and the connection error class. */
+import { readUint32 } from '../../base/uint48.ts';
 
 export const FRAME_HEAD_BYTES = 9;
 /** The protocol's default maximum frame size. We never advertise a larger one. */
@@ -59,8 +60,4 @@ export class H2ConnectionError extends Error {
 
 export function readUint31(bytes: Uint8Array, at: number): number {
 	return readUint32(bytes, at) & 0x7fff_ffff;
-}
-
-export function readUint32(bytes: Uint8Array, at: number): number {
-	return (((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
 }

@@ -27,9 +27,5 @@ export function literalFields(fields: readonly LiteralField[]): Uint8Array {
 }
 
 function string(text: string): readonly Uint8Array[] {
-	const bytes = new Uint8Array(text.length);
-	for (let i = 0; i < text.length; i++) {
-		bytes[i] = text.charCodeAt(i);
-	}
-	return [integer(0, 7, bytes.length), bytes];
+	return [integer(0, 7, text.length), Buffer.from(text, 'latin1')];
 }

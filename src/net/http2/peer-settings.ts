@@ -1,6 +1,7 @@
 /** Parses and validates the SETTINGS of the remote HTTP/2 endpoint (RFC 9113, 6.5). */
 import { H2_SETTINGS_MAX } from '../../base/limits.ts';
-import { FRAME_BYTES_MAX, H2_ERROR, H2ConnectionError, readUint32, SETTING, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from './frames.ts';
+import { readUint32 } from '../../base/uint48.ts';
+import { FRAME_BYTES_MAX, H2_ERROR, H2ConnectionError, SETTING, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from './frames.ts';
 
 export interface PeerSettings {
 	/** The smallest SETTINGS_HEADER_TABLE_SIZE received so far. Our encoder must signal a decrease (RFC 7541, 4.2), and ignores any increase. */

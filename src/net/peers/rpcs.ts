@@ -79,7 +79,7 @@ export const STATE: PeerRpc<Empty, string> = {
 	path: '/raft/state',
 	subject: 'state',
 	keepsConnection: true,
-	handle: (events, _input, respond) => events.onStateRequest(respond),
+	handle: (events, _input, respond) => events.onApiQuery('state', 0, respond),
 	check: (text) => (text === '' ? null : text),
 };
 
@@ -94,7 +94,7 @@ export const BACKUPS: PeerRpc<number, string> = {
 		const { order } = parseObject(body) ?? {};
 		return isCount(order, 0) ? order : null;
 	},
-	handle: (events, order, respond) => events.onBackupRequest(order, respond),
+	handle: (events, order, respond) => events.onApiQuery('backups', order, respond),
 	check: (text) => (text === '' ? null : text),
 };
 
@@ -123,7 +123,7 @@ export const VERSIONS: PeerRpc<Empty, string> = {
 	path: '/raft/versions',
 	subject: 'versions',
 	keepsConnection: false,
-	handle: (events, _input, respond) => events.onVersionsRequest(respond),
+	handle: (events, _input, respond) => events.onApiQuery('versions', 0, respond),
 	check: (text) => (text.trim() === '' ? null : text),
 };
 

@@ -68,7 +68,6 @@ const GROWTH = 1.1;
 const BUCKETS = 164;
 
 interface Minute {
-	readonly number: number;
 	readonly counts: Uint16Array;
 	maximum: number;
 	late: number;
@@ -125,7 +124,7 @@ export class HourRtts {
 		if (known !== undefined) {
 			return known;
 		}
-		const fresh: Minute = { number, counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 };
+		const fresh: Minute = { counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 };
 		this.#minutes.set(number, fresh);
 		this.#dropThrough(number - MINUTES);
 		return fresh;

@@ -92,14 +92,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 }
 
 function channelOf(request: IncomingMessage): Channel | null {
-	switch (request.url) {
-		case STREAM_PATHS[CHANNEL.control]:
-			return CHANNEL.control;
-		case STREAM_PATHS[CHANNEL.bulk]:
-			return CHANNEL.bulk;
-		default:
-			return null;
-	}
+	return Object.values(CHANNEL).find((channel) => STREAM_PATHS[channel] === request.url) ?? null;
 }
 
 function refuseUpgrade(ports: PeerServerPorts, socket: Duplex, status: number, reason: string): void {

@@ -1,10 +1,11 @@
 /** Traffic metrics per peer, under etcd's metric names. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Metric, type Sample } from '../../base/metric.ts';
 
-class Traffic {
+export class Traffic {
 	sentBytes = 0;
 	sentFailures = 0;
 	receivedBytes = 0;
@@ -36,7 +37,7 @@ class Traffic {
 	}
 }
 
-export type { Traffic };
+const newTraffic = (): Traffic => new Traffic();
 
 type Count = { [Field in keyof Traffic]: Traffic[Field] extends number ? Field : never }[keyof Traffic];
 
@@ -51,13 +52,7 @@ export class PeerTraffic {
 	}
 
 	of(id: string): Traffic {
-		const known = this.#members.get(id);
-		if (known !== undefined) {
-			return known;
-		}
-		const traffic = new Traffic();
-		this.#members.set(id, traffic);
-		return traffic;
+		return getOrInsert(this.#members, id, newTraffic);
 	}
 
 	/** `active` holds the IDs of the members that are connected. */

@@ -30,7 +30,7 @@ export function cleanPem(bytes: Buffer): Buffer {
 	return blocks.length === 0 ? bytes : Buffer.from(blocks.map(({ text }) => text).join(''));
 }
 
-function blockOf(label: string, inner: string): PemBlock {
+export function blockOf(label: string, inner: string): PemBlock {
 	const lines = inner.split(/[\r\n]+/).map((line) => line.trim());
 	const headers = lines.filter((line) => HEADER.test(line));
 	const base64 = lines

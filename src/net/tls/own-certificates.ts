@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { validFor } from './authority.ts';
 
 export interface OwnCertificateOptions {
 	readonly dataDir: string;
@@ -15,8 +16,6 @@ export interface OwnCertificateOptions {
 
 const PRIVATE_FILE = 0o600;
 const PRIVATE_DIRECTORY = 0o700;
-const YEAR_MILLISECONDS = 365 * 24 * 3_600_000;
-const BACKDATE_MILLISECONDS = 5 * 60_000;
 
 /** Returns the paths of the certificate and its key. As in etcd, they are in fixtures/client or fixtures/peer. */
 export async function ensureOwnCertificate(options: OwnCertificateOptions): Promise<{ readonly certFile: string; readonly keyFile: string }> {
@@ -25,13 +24,11 @@ export async function ensureOwnCertificate(options: OwnCertificateOptions): Prom
 	try {
 		if (!isStillValid(files.certFile, files.keyFile)) {
 			const { makeSelfSigned } = await import('./x509-library.ts');
-			const now = Date.now();
 			const made = await makeSelfSigned({
 				commonName: 'quorate',
 				hosts: hostsOf(options.urls),
 				purposes: ['server', 'client'],
-				notBefore: new Date(now - BACKDATE_MILLISECONDS),
-				notAfter: new Date(now + options.years * YEAR_MILLISECONDS),
+				...validFor(options.years),
 			});
 			mkdirSync(directory, { recursive: true, mode: PRIVATE_DIRECTORY });
 			rmSync(files.keyFile, { force: true });

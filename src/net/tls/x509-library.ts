@@ -7,6 +7,7 @@ import { createPrivateKey, randomBytes, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 import { normalizeSerial } from './certificate-rules.ts';
+import { blockOf } from './lenient-pem.ts';
 
 /** A certificate and its key, as PEM. */
 export interface CertifiedKey {
@@ -33,7 +34,6 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 const SERIAL_BYTES = 16;
 const PURPOSES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
 const CRL_BLOCK = /-----BEGIN (?:X509 )?CRL-----([\s\S]*?)-----END (?:X509 )?CRL-----/g;
-const LINE_CHARACTERS = 64;
 
 /** Creates a self-signed root CA. */
 export async function makeAuthority(commonName: string, validity: Validity): Promise<CertifiedKey> {
@@ -118,9 +118,7 @@ export async function makeRevocationList(authority: CertifiedKey, serials: Itera
 		signingKey: await readKey(authority.key),
 	});
 	// OpenSSL and Go do not accept the PEM label that the library writes.
-	const base64 = Buffer.from(list.rawData).toString('base64');
-	const lines = base64.match(new RegExp(`.{1,${LINE_CHARACTERS}}`, 'g')) ?? [];
-	return `-----BEGIN X509 CRL-----\n${lines.join('\n')}\n-----END X509 CRL-----\n`;
+	return blockOf('X509 CRL', Buffer.from(list.rawData).toString('base64')).text;
 }
 
 /** Returns the normalized serial numbers in one or more CRLs, in PEM or DER. Throws if the input is not a CRL. */

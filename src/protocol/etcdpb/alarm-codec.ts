@@ -1,8 +1,7 @@
 /** Encodes and decodes etcdserverpb.AlarmRequest (the body of the alarm command), and encodes AlarmResponse. */
 
 import { hexToId, idToHex } from '../../base/bytes.ts';
-import { ALARM_ACTION, type AlarmOperation } from '../../state/alarms/execute.ts';
-import { ALARM_NAMES, type Alarm } from '../../state/alarms/table.ts';
+import { ALARM_ACTION, ALARM_NAMES, type Alarm, type AlarmOperation } from '../../state/alarms/table.ts';
 import { etcdserverpb } from './generated/messages.js';
 import { hexFromLong, longFromHex } from './long-id.ts';
 import { encodeHeader, type ResponseHeader } from './response-header.ts';

@@ -10,9 +10,10 @@
  *   HashKVResponse       header 1 · hash 2 · compact_revision 3 · hash_revision 4
  */
 import { assert, unreachable } from '../../base/assert.ts';
-import { varint64Size, varintSize, writeVarint64 } from '../../base/varint.ts';
+import { varint64Size, writeVarint64 } from '../../base/varint.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
 import type { DeleteRangeResult, KeyValueBytes, OperationResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/operations.ts';
+import { numberFieldSize } from '../../state/mvcc/stored-key-value.ts';
 import { fieldSize, ProtoWriter } from './proto-writer.ts';
 import { type ResponseHeader, revisionHeaderSize, writeHeader, writeRevisionHeader } from './response-header.ts';
 
@@ -215,8 +216,4 @@ function sizeOfAll(kvs: readonly KeyValueBytes[]): number {
 		size += fieldSize(kv.length);
 	}
 	return size;
-}
-
-function numberFieldSize(value: number): number {
-	return value === 0 ? 0 : 1 + varintSize(value);
 }

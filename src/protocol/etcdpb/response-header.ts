@@ -1,5 +1,6 @@
 /** Encodes etcdserverpb.ResponseHeader. The cluster ID and member ID never change, so they are encoded only once. */
-import { varint64Size, varintSize, writeVarint, writeVarint64 } from '../../base/varint.ts';
+import { varint64Size, writeVarint, writeVarint64 } from '../../base/varint.ts';
+import { numberFieldSize } from '../../state/mvcc/stored-key-value.ts';
 import type { ProtoWriter } from './proto-writer.ts';
 
 const TAG_CLUSTER_ID = 0x08;
@@ -28,7 +29,7 @@ export function makeHeaderIds(clusterId: bigint, memberId: bigint): HeaderIds {
 
 /** Writes the header as the field with this tag. */
 export function writeHeader(writer: ProtoWriter, tag: number, header: ResponseHeader): void {
-	writer.head(tag, header.ids.length + numberSize(header.revision) + numberSize(header.term));
+	writer.head(tag, header.ids.length + numberFieldSize(header.revision) + numberFieldSize(header.term));
 	writer.raw(header.ids);
 	writer.number(TAG_REVISION, header.revision);
 	writer.number(TAG_RAFT_TERM, header.term);
@@ -37,7 +38,7 @@ export function writeHeader(writer: ProtoWriter, tag: number, header: ResponseHe
 /** Encodes only the header, for responses that are encoded elsewhere. */
 export function encodeHeader(header: ResponseHeader): Uint8Array {
 	const { ids, revision, term } = header;
-	const bytes = new Uint8Array(ids.length + numberSize(revision) + numberSize(term));
+	const bytes = new Uint8Array(ids.length + numberFieldSize(revision) + numberFieldSize(term));
 	bytes.set(ids);
 	let end = ids.length;
 	if (revision !== 0) {
@@ -53,14 +54,10 @@ export function encodeHeader(header: ResponseHeader): Uint8Array {
 
 /** Within a txn response, a header holds only the revision. */
 export function writeRevisionHeader(writer: ProtoWriter, tag: number, revision: number): void {
-	writer.head(tag, numberSize(revision));
+	writer.head(tag, numberFieldSize(revision));
 	writer.number(TAG_REVISION, revision);
 }
 
 export function revisionHeaderSize(revision: number): number {
-	return numberSize(revision);
-}
-
-function numberSize(value: number): number {
-	return value === 0 ? 0 : 1 + varintSize(value);
+	return numberFieldSize(revision);
 }

@@ -44,13 +44,9 @@ export interface PeerEvents {
 	onLeaseRequest(request: LeaseRequest, done: (response: LeaseResponse) => void): void;
 	/** The leader requests the hash of this member's store, which can take minutes for a large store, or the stored hash of a compaction. */
 	onHashRequest(revision: number, done: (hash: PeerHash) => void, isCompaction?: boolean): void;
-	/** A peer requests this member's dashboard state. The result is JSON, or empty if it is unavailable. */
-	onStateRequest(done: (json: string) => void): void;
-	/** A peer queries the backup status or requests a backup. The result is JSON, or empty if backups are not configured. */
-	onBackupRequest(order: number, done: (json: string) => void): void;
+	/** Queries API worker 0. The result is JSON, or empty if it is unavailable. For backups, `about` is the number of the command. */
+	onApiQuery(topic: 'state' | 'backups' | 'versions', about: number, done: (json: string) => void): void;
 	onDiskRequest(done: (disk: DiskState) => void): void;
-	/** A peer requests this member's protocol version and its table of all members' versions. The result is JSON, or empty if unavailable. */
-	onVersionsRequest(done: (json: string) => void): void;
 	onRttHistoryRequest(done: (history: readonly RttHistory[]) => void): void;
 	/** Called after a peer has reported that this member was removed from the cluster. The call is delayed so that pending responses can be sent. */
 	removed(): void;

@@ -8,6 +8,7 @@
  */
 import type { Slot } from '../../base/brand.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { LeaderState } from '../role-state.ts';
 import { type TuningBounds, withinBounds } from './timing.ts';
 
@@ -207,12 +208,7 @@ export class Tuner {
 	}
 
 	#timesOf(voter: Slot): VoterTimes {
-		let times = this.#voters.get(voter);
-		if (times === undefined) {
-			times = new VoterTimes();
-			this.#voters.set(voter, times);
-		}
-		return times;
+		return getOrInsert(this.#voters, voter, () => new VoterTimes());
 	}
 }
 

@@ -1,4 +1,6 @@
 /** Extracts a request's keys, or a login's user name, for the audit log. This decodes the request again, so it is done only when auditing. */
+
+import { isUtf8 } from 'node:buffer';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decoded } from '../grpc/service-context.ts';
 import { type KeyRange, RPCS, type RpcPath } from '../rpc-table.ts';
@@ -32,28 +34,19 @@ export function claimedName(path: string, request: Uint8Array): { readonly claim
 	return { claimed: truncated(name) };
 }
 
-/** Formats a single key, for v2 requests. */
-export function auditedKey(key: Uint8Array): AuditKey {
-	return formatRange({ key });
-}
-
 /** Truncates other client-supplied text to the same limit as keys. */
 export function truncated(text: string): string {
 	return text.length > KEY_BYTES_MAX ? `${text.slice(0, KEY_BYTES_MAX)}…` : text;
 }
 
-function formatRange({ key, range_end }: KeyRange): AuditKey {
+export function formatRange({ key, range_end }: KeyRange): AuditKey {
 	const shownKey = Buffer.from(key ?? []);
 	const shownEnd = Buffer.from(range_end ?? []);
-	const encoding = isText(shownKey) && isText(shownEnd) ? 'utf8' : 'base64';
+	const encoding = isUtf8(shownKey) && isUtf8(shownEnd) ? 'utf8' : 'base64';
 	const format = (bytes: Buffer): string => `${bytes.subarray(0, KEY_BYTES_MAX).toString(encoding)}${bytes.length > KEY_BYTES_MAX ? '…' : ''}`;
 	return {
 		key: format(shownKey),
 		...(shownEnd.length === 0 ? {} : { rangeEnd: format(shownEnd) }),
 		...(encoding === 'base64' ? { encoding } : {}),
 	};
-}
-
-function isText(bytes: Buffer): boolean {
-	return Buffer.from(bytes.toString('utf8'), 'utf8').equals(bytes);
 }

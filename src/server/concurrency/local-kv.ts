@@ -3,6 +3,7 @@
  * those of any other client.
  */
 
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -11,13 +12,13 @@ import { encodeLeaseGrant } from '../../protocol/etcdpb/lease-codec.ts';
 import { checkDelete, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
 import { checkRange } from '../../state/auth/check.ts';
-import type { RangeOperation, RangeResult } from '../../state/mvcc/operations.ts';
+import { type RangeOperation, type RangeResult, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import type { Caller } from '../auth/gate.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
 import { type Done, ok, refusedWith } from './failure.ts';
 
-const { DeleteRangeRequest, DeleteRangeResponse, LeaseGrantResponse, TxnRequest, TxnResponse } = etcdserverpb;
+const { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } = etcdserverpb;
 
 /** etcd's default session TTL, used when the caller supplies no lease. */
 const SESSION_SECONDS = 60;
@@ -61,16 +62,7 @@ export class LocalKv {
 		}
 		const id = this.#context.randomId();
 		const body = encodeLeaseGrant({ id, ttl: SESSION_SECONDS });
-		this.#propose(
-			COMMAND_KIND.lease_grant,
-			body,
-			CODES.ok.code,
-			(response) => {
-				LeaseGrantResponse.decode(response);
-				return id;
-			},
-			done,
-		);
+		this.#propose(COMMAND_KIND.lease_grant, body, CODES.ok.code, () => id, done);
 	}
 
 	/** Reads the local store, which has every write acknowledged by this member but may lack writes acknowledged by other members. */
@@ -109,4 +101,23 @@ export class LocalKv {
 			this.#context.worker.propose(kind, body, forCall(this.#call, respond), identity);
 		}
 	}
+}
+
+export function rangeOf(key: Uint8Array, rangeEnd: Uint8Array = EMPTY_BYTES): RangeOperation {
+	return {
+		kind: 'range',
+		key,
+		rangeEnd,
+		limit: 0,
+		revision: 0,
+		sortOrder: SORT_ORDER.none,
+		sortTarget: SORT_TARGET.key,
+		serializable: false,
+		keysOnly: false,
+		countOnly: false,
+		minModRevision: 0,
+		maxModRevision: 0,
+		minCreateRevision: 0,
+		maxCreateRevision: 0,
+	};
 }

@@ -9,7 +9,7 @@ import type { Watches, WatchStream } from '../../protocol/interfaces/watches.ts'
 import { COMPARE_RESULT, COMPARE_TARGET, type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import { type Done, failed, ok, refusedWith } from './failure.ts';
-import type { LocalKv } from './local-kv.ts';
+import { type LocalKv, rangeOf } from './local-kv.ts';
 
 type Header = etcdserverpb.ResponseHeader.$Properties;
 type Compare = etcdserverpb.Compare.$Properties;
@@ -38,13 +38,13 @@ export interface QueueKey {
 
 export class WaitQueue {
 	readonly prefix: Uint8Array;
-	readonly #rangeEnd: Uint8Array;
+	readonly rangeEnd: Uint8Array;
 	readonly #keys: LocalKv;
 	readonly #watches: Watches;
 
 	constructor(name: Uint8Array, keys: LocalKv, watches: Watches) {
 		this.prefix = concatBytes([name, SLASH]);
-		this.#rangeEnd = concatBytes([name, AFTER_SLASH]);
+		this.rangeEnd = concatBytes([name, AFTER_SLASH]);
 		this.#keys = keys;
 		this.#watches = watches;
 	}
@@ -138,7 +138,7 @@ export class WaitQueue {
 
 	/** Spares a key that is first in the queue, because by now the client may have repeated its call on another member and got the lock with it. */
 	cleanUpLate(entry: QueueKey): void {
-		const all = { key: this.prefix, range_end: this.#rangeEnd, target: COMPARE_TARGET.create };
+		const all = { key: this.prefix, range_end: this.rangeEnd, target: COMPARE_TARGET.create };
 		const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
 		this.#keys.withCall({ isOver: false }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
 	}
@@ -155,16 +155,12 @@ export class WaitQueue {
 		});
 	}
 
-	get rangeEnd(): Uint8Array {
-		return this.#rangeEnd;
-	}
-
 	#oldest(): RangeOperation {
-		return { ...rangeOf(this.prefix, this.#rangeEnd), limit: 1, sortTarget: SORT_TARGET.create, sortOrder: SORT_ORDER.ascend };
+		return { ...rangeOf(this.prefix, this.rangeEnd), limit: 1, sortTarget: SORT_TARGET.create, sortOrder: SORT_ORDER.ascend };
 	}
 
 	#newestBefore(revision: number): RangeOperation {
-		const all = { ...rangeOf(this.prefix, this.#rangeEnd), keysOnly: true, maxCreateRevision: revision - 1 };
+		const all = { ...rangeOf(this.prefix, this.rangeEnd), keysOnly: true, maxCreateRevision: revision - 1 };
 		return { ...all, limit: 1, sortTarget: SORT_TARGET.create, sortOrder: SORT_ORDER.descend };
 	}
 }
@@ -175,25 +171,6 @@ function removalOf(entry: QueueKey): etcdserverpb.TxnRequest.$Properties {
 
 function createdAt({ key, revision }: QueueKey): Compare {
 	return { key, target: COMPARE_TARGET.create, result: COMPARE_RESULT.equal, create_revision: longFromNumber(revision) };
-}
-
-function rangeOf(key: Uint8Array, rangeEnd: Uint8Array): RangeOperation {
-	return {
-		kind: 'range',
-		key,
-		rangeEnd,
-		limit: 0,
-		revision: 0,
-		sortOrder: SORT_ORDER.none,
-		sortTarget: SORT_TARGET.key,
-		serializable: false,
-		keysOnly: false,
-		countOnly: false,
-		minModRevision: 0,
-		maxModRevision: 0,
-		minCreateRevision: 0,
-		maxCreateRevision: 0,
-	};
 }
 
 function toRequest({ key, rangeEnd, limit, sortOrder, sortTarget }: RangeOperation): etcdserverpb.RangeRequest.$Properties {

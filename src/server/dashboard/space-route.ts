@@ -10,7 +10,7 @@ import type { SpaceStats } from '../../protocol/messages.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import { ANONYMOUS } from '../../state/auth/identity.ts';
-import { listFolders } from '../../state/usage/folder-listing.ts';
+import { listFolders } from '../../state/usage/folder-totals.ts';
 import { allowOnly, type HttpRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
 import { rangeOfPrefix } from './key-queries.ts';
 

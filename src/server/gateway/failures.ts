@@ -1,4 +1,6 @@
 /** Maps gRPC errors to HTTP responses. Error bodies contain the fields of current grpc-gateway, plus those that etcd 3.3-3.5 clients read. */
+
+import { STATUS_CODES } from 'node:http';
 import { GRPC, splitAdvice } from '../../base/error-codes.ts';
 import { ADVICE_LOCALE, ADVICE_TYPE } from '../../protocol/etcdpb/status-details.ts';
 
@@ -24,18 +26,6 @@ const HTTP_STATUS: ReadonlyMap<number, number> = new Map([
 	[6, 409],
 	[10, 409],
 ]);
-const TEXTS: ReadonlyMap<number, string> = new Map([
-	[400, 'Bad Request'],
-	[401, 'Unauthorized'],
-	[403, 'Forbidden'],
-	[404, 'Not Found'],
-	[409, 'Conflict'],
-	[429, 'Too Many Requests'],
-	[499, 'Client Closed Request'],
-	[501, 'Not Implemented'],
-	[503, 'Service Unavailable'],
-	[504, 'Gateway Timeout'],
-]);
 
 export function httpStatusOf(status: number): number {
 	return HTTP_STATUS.get(status) ?? 500;
@@ -51,7 +41,7 @@ export function failureBody({ status, message }: Failure): string {
 export function failureLine({ status, message }: Failure): string {
 	const http = httpStatusOf(status);
 	const { text, details } = toJson(message);
-	const httpText = TEXTS.get(http) ?? 'Internal Server Error';
+	const httpText = http === 499 ? 'Client Closed Request' : STATUS_CODES[http];
 	return `{"error":{"code":${status},"message":${text},"grpc_code":${status},"http_code":${http},"http_status":"${httpText}"${details}}}`;
 }
 

@@ -97,7 +97,7 @@ class MessageReader {
 		this.#scanner.elements(() => {
 			const number = this.#enumValue(field, values);
 			if (number !== null) {
-				this.#enumNumber(number);
+				this.#varint(number);
 			}
 		});
 		this.#writer.close(start);
@@ -116,7 +116,7 @@ class MessageReader {
 				const number = this.#enumValue(field, field.values);
 				if (number !== null && (number !== 0 || field.isInOneof)) {
 					this.#writer.varint(field.tag);
-					this.#enumNumber(number);
+					this.#varint(number);
 				}
 				break;
 			}
@@ -130,13 +130,9 @@ class MessageReader {
 			case 'bytes':
 				this.#bytes(field);
 				break;
-			case 'string': {
-				const text = this.#string(field, 'a string');
-				if (text !== '' || field.isInOneof || field.repeated) {
-					this.#delimited(field, Buffer.from(text));
-				}
+			case 'string':
+				this.#delimited(field, Buffer.from(this.#string(field, 'a string')));
 				break;
-			}
 			case 'bool': {
 				const literal = this.#scanner.literal();
 				if (literal !== 'true' && literal !== 'false') {
@@ -164,10 +160,7 @@ class MessageReader {
 				this.#base64(field, this.#string(field, 'base64'));
 			});
 		} else {
-			const text = this.#string(field, 'a string');
-			if (text !== '' || field.isInOneof || field.repeated) {
-				this.#delimited(field, Buffer.from(text));
-			}
+			this.#delimited(field, Buffer.from(this.#string(field, 'a string')));
 		}
 	}
 
@@ -179,9 +172,7 @@ class MessageReader {
 		if (padding === undefined || digits % 4 === 1 || (padding > 0 && text.length % 4 !== 0)) {
 			throw new JsonError(`illegal base64 data in ${field.name}: ${quoted(text)}`);
 		}
-		if (digits > 0 || field.isInOneof || field.repeated) {
-			this.#delimited(field, Buffer.from(text, 'base64'));
-		}
+		this.#delimited(field, Buffer.from(text, 'base64'));
 	}
 
 	/** Accepts a JSON number or numeric string, in any notation that denotes an integer. */
@@ -199,11 +190,7 @@ class MessageReader {
 			return;
 		}
 		this.#writer.varint(field.tag);
-		if (typeof value === 'number' && value >= 0) {
-			this.#writer.varint(value);
-		} else {
-			this.#writer.varint64(BigInt(value));
-		}
+		this.#varint(value);
 	}
 
 	/** Returns null for an unknown name, which is ignored like an unknown field. */
@@ -221,13 +208,13 @@ class MessageReader {
 	}
 
 	#delimited(field: FieldShape, body: Uint8Array): void {
-		this.#writer.varint(field.tag);
-		this.#writer.varint(body.length);
-		this.#writer.raw(body);
+		if (body.length > 0 || field.isInOneof || field.repeated) {
+			this.#writer.message(field.tag, body);
+		}
 	}
 
-	#enumNumber(number: number): void {
-		if (number < 0) {
+	#varint(number: number | bigint): void {
+		if (typeof number === 'bigint' || number < 0) {
 			this.#writer.varint64(BigInt(number));
 		} else {
 			this.#writer.varint(number);

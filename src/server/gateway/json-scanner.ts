@@ -10,6 +10,8 @@ export class JsonError extends Error {}
 const SPACE = /[ \t\n\r]*/y;
 const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
 const LITERAL = /true|false|null/y;
+/** Matches the characters below the space. */
+const CONTROL = /[^ -\uffff]/;
 const QUOTE = '"';
 const NOT_FOUND = -1;
 
@@ -58,7 +60,7 @@ export class JsonScanner {
 		}
 		this.#at = end + 1;
 		const text = this.#text.slice(start, end);
-		if (hasControls(text)) {
+		if (CONTROL.test(text)) {
 			throw new JsonError('invalid control character in a string');
 		}
 		return text;
@@ -160,13 +162,4 @@ export class JsonScanner {
 			throw new JsonError('invalid escape in a string');
 		}
 	}
-}
-
-function hasControls(text: string): boolean {
-	for (let i = 0; i < text.length; i++) {
-		if (text.charCodeAt(i) < 0x20) {
-			return true;
-		}
-	}
-	return false;
 }

@@ -1,7 +1,7 @@
 /** Exports the per-method gRPC meters as Prometheus metrics, under the names that go-grpc-prometheus and etcd use. */
 import type { CallMeter } from '../../base/call-meter.ts';
 import { counter, histogram, type Labels, type Metric, type Sample } from '../../base/metric.ts';
-import { sampleName } from '../../base/metric-line.ts';
+import { sampleName } from '../../base/metric-page.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
 import { CODE_NAMES } from './code-names.ts';
 

@@ -14,7 +14,7 @@ import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts
 import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
-import { putCost, txnCost } from '../../state/alarms/cost.ts';
+import { putCost, txnCost } from '../../state/alarms/check.ts';
 import { checkTxn as checkRights } from '../../state/auth/check.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { isReadOnly, readTxn } from '../../state/mvcc/execute.ts';

@@ -14,7 +14,7 @@ import {
 	encodeLeaseTimeToLiveResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
-import { LEASE_COST_BYTES } from '../../state/alarms/cost.ts';
+import { LEASE_COST_BYTES } from '../../state/alarms/check.ts';
 import { checkLeaseList, checkTimeToLive } from '../../state/auth/check-lease.ts';
 import { proposerFor } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';

@@ -13,15 +13,13 @@ import { hexFromLong, longFromHex, longFromNumber } from '../../protocol/etcdpb/
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import type { RaftStatus } from '../../protocol/messages.ts';
-import { ALARM_ACTION } from '../../state/alarms/execute.ts';
-import { listAlarms } from '../../state/alarms/table.ts';
+import { ALARM_ACTION, listAlarms } from '../../state/alarms/table.ts';
 import { proposerFor } from '../../state/auth/check-user.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
 import { findCompactionHash, LastCompactionHash } from '../../state/mvcc/compaction-hash.ts';
-import { HashKv } from '../../state/mvcc/hash-kv.ts';
+import { HashKv, hashSmallTrees } from '../../state/mvcc/hash-kv.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
-import { hashSmallTrees } from '../../state/mvcc/hash-small-trees.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/gate.ts';
 import { downgrade, downgradeInfo } from './downgrade-call.ts';

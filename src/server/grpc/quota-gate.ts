@@ -50,7 +50,7 @@ export class QuotaGate {
 		return this.#factor === 1;
 	}
 
-	/** Returns true if a request that adds `cost` bytes (alarms/cost.ts) fits in the quota and on the disk. A cost of 0 always fits. */
+	/** Returns true if a request that adds `cost` bytes (alarms/check.ts) fits in the quota and on the disk. A cost of 0 always fits. */
 	admits(cost: number): boolean {
 		if (cost === 0) {
 			return true;

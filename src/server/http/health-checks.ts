@@ -2,7 +2,7 @@
 
 import { NO_MEMBER } from '../../base/brand.ts';
 import { CODES, codeRow } from '../../base/error-codes.ts';
-import { counter, gauge, type Metric } from '../../base/metric.ts';
+import { counter, gauge, type Labels, type Metric } from '../../base/metric.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import { ALARM, ALARM_NAMES, listAlarms } from '../../state/alarms/table.ts';
 import { list } from '../../state/members/table.ts';
@@ -40,6 +40,7 @@ export interface CheckResult {
 }
 
 interface Tally {
+	readonly labels: Labels;
 	success: number;
 	error: number;
 	last: 0 | 1;
@@ -107,25 +108,22 @@ export class HealthChecks {
 	}
 
 	metrics(): readonly Metric[] {
-		const rows = [...this.#tallies].map(([key, tally]) => {
-			const [type = '', name = ''] = key.split(' ');
-			return { labels: { type, name }, tally };
-		});
+		const rows = [...this.#tallies.values()];
 		return [
 			counter('etcd_server_health_success', 'Successful /health checks.', this.#healthy),
 			counter('etcd_server_health_failures', 'Failed /health checks.', this.#unhealthy),
 			gauge(
 				'etcd_server_healthcheck',
 				'Latest result of each /livez and /readyz check: 1 if it passed, otherwise 0.',
-				rows.map(({ labels, tally }) => ({ labels, value: tally.last })),
+				rows.map(({ labels, last }) => ({ labels, value: last })),
 				'max',
 			),
 			counter(
 				'etcd_server_healthchecks_total',
 				'Number of /livez and /readyz checks, by result.',
-				rows.flatMap(({ labels, tally }) => [
-					{ labels: { ...labels, status: 'success' }, value: tally.success },
-					{ labels: { ...labels, status: 'error' }, value: tally.error },
+				rows.flatMap(({ labels, success, error }) => [
+					{ labels: { ...labels, status: 'success' }, value: success },
+					{ labels: { ...labels, status: 'error' }, value: error },
 				]),
 			),
 		];
@@ -133,7 +131,7 @@ export class HealthChecks {
 
 	#count(probe: ProbeName, name: string, isSuccess: boolean): void {
 		const key = `${probe} ${name}`;
-		const tally = this.#tallies.get(key) ?? { success: 0, error: 0, last: 0 };
+		const tally = this.#tallies.get(key) ?? { labels: { type: probe, name }, success: 0, error: 0, last: 0 };
 		tally.success += isSuccess ? 1 : 0;
 		tally.error += isSuccess ? 0 : 1;
 		tally.last = isSuccess ? 1 : 0;

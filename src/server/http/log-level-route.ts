@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { parseObject } from '../../base/json.ts';
 import type { LogLevel } from '../../protocol/interfaces/logger.ts';
 import { readBody } from './body.ts';
-import { allowOnly, type HttpRoute, sendJson } from './router.ts';
+import { type HttpRoute, methodRoute, sendJson } from './router.ts';
 
 const BODY_BYTES_MAX = 4_096;
 /** The level names of etcd's old logger, and their abbreviations. A level that quorate lacks maps to the next more verbose one. */
@@ -16,14 +16,9 @@ const LEVELS: ReadonlyMap<string, LogLevel> = new Map([
 ]);
 
 export function logLevelRoute(setLevel: (level: LogLevel) => void): HttpRoute {
-	return {
-		path: '/config/local/log',
-		handle: (request, response) => {
-			if (allowOnly('PUT', request, response)) {
-				readBody(request, BODY_BYTES_MAX, (body) => respond(response, body?.toString('utf8') ?? null, setLevel));
-			}
-		},
-	};
+	return methodRoute('PUT', '/config/local/log', (request, response) => {
+		readBody(request, BODY_BYTES_MAX, (body) => respond(response, body?.toString('utf8') ?? null, setLevel));
+	});
 }
 
 function respond(response: ServerResponse, text: string | null, setLevel: (level: LogLevel) => void): void {

@@ -7,7 +7,7 @@ import { createReadStream, rmSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream';
 import type { Profile, ProfileRequest } from '../../protocol/thread-messages.ts';
-import { allowOnly, type HttpRoute, parametersOf, pathOf, sendText } from './router.ts';
+import { type HttpRoute, methodRoute, parametersOf, pathOf, sendText } from './router.ts';
 
 /** Resolves to null if the thread does not exist. */
 export type TakeProfile = (request: ProfileRequest) => Promise<Profile | null>;
@@ -25,23 +25,17 @@ Chrome's DevTools and VS Code open both formats. Go's other profiles are not ava
 `;
 
 export function pprofRoute(takeProfile: TakeProfile): HttpRoute {
-	return {
-		path: PATH,
-		handle: (request, response) => {
-			if (!allowOnly('GET', request, response)) {
-				return;
-			}
-			const url = request.url ?? PATH;
-			const name = pathOf(url).slice(PATH.length);
-			if (name === '') {
-				sendText(response, 200, INDEX);
-			} else if (name === 'profile' || name === 'heap') {
-				serveProfile(response, { name, parameters: parametersOf(url), takeProfile });
-			} else {
-				sendText(response, 404, `unknown profile ${JSON.stringify(name)}\n\n${INDEX}`);
-			}
-		},
-	};
+	return methodRoute('GET', PATH, (request, response) => {
+		const url = request.url ?? PATH;
+		const name = pathOf(url).slice(PATH.length);
+		if (name === '') {
+			sendText(response, 200, INDEX);
+		} else if (name === 'profile' || name === 'heap') {
+			serveProfile(response, { name, parameters: parametersOf(url), takeProfile });
+		} else {
+			sendText(response, 404, `unknown profile ${JSON.stringify(name)}\n\n${INDEX}`);
+		}
+	});
 }
 
 interface ProfileCall {

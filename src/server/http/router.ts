@@ -27,6 +27,11 @@ export function createHttpHandler(routes: readonly HttpRoute[]): (request: Incom
 	};
 }
 
+/** Returns a route that responds with 405 to all other methods. */
+export function methodRoute(methods: string | readonly string[], path: string, handle: HttpRoute['handle']): HttpRoute {
+	return { path, handle: (request, response, identity) => allowOnly(methods, request, response) && handle(request, response, identity) };
+}
+
 export function pathOf(url: string): string {
 	const end = url.indexOf('?');
 	return end === -1 ? url : url.slice(0, end);

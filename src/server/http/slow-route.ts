@@ -3,15 +3,10 @@
  * clients, so the route requires root while auth is enabled. The `lane` field is the ID of the API worker that responded.
  */
 import type { SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
-import { allowOnly, type HttpRoute, sendJson } from './router.ts';
+import { type HttpRoute, methodRoute, sendJson } from './router.ts';
 
 export function slowRoute(workerId: number, lists: () => Promise<SlowLists>): HttpRoute {
-	return {
-		path: '/debug/slow',
-		handle: (request, response) => {
-			if (allowOnly('GET', request, response)) {
-				void lists().then((slow) => sendJson(response, 200, JSON.stringify({ lane: workerId, ...slow })));
-			}
-		},
-	};
+	return methodRoute('GET', '/debug/slow', (_request, response) => {
+		void lists().then((slow) => sendJson(response, 200, JSON.stringify({ lane: workerId, ...slow })));
+	});
 }

@@ -3,7 +3,7 @@
  * are reported in the closest matching fields of Go's MemStats. Secrets are redacted from the command line (command-line.ts).
  */
 import type { RaftStatus } from '../../protocol/messages.ts';
-import { allowOnly, type HttpRoute, sendJson } from './router.ts';
+import { type HttpRoute, methodRoute, sendJson } from './router.ts';
 
 export interface ProcessFacts {
 	/** Already redacted. */
@@ -22,32 +22,26 @@ export interface VarsPorts {
 }
 
 export function varsRoute({ memberId, describe, queryStatus, isLeader }: VarsPorts): HttpRoute {
-	return {
-		path: '/debug/vars',
-		handle: (request, response) => {
-			if (!allowOnly('GET', request, response)) {
-				return;
-			}
-			const raftStatus = new Promise<RaftStatus | null>((resolve) => queryStatus(resolve));
-			void Promise.all([describe(), raftStatus]).then(([{ commandLine, descriptorLimit, memory }, status]) => {
-				const { rss, heapTotal, heapUsed } = memory;
-				const page = {
-					cmdline: commandLine,
-					...(descriptorLimit === null ? {} : { file_descriptor_limit: descriptorLimit }),
-					memstats: { Alloc: heapUsed, Sys: rss, HeapAlloc: heapUsed, HeapSys: heapTotal, HeapInuse: heapUsed, HeapIdle: heapTotal - heapUsed },
-					'raft.status':
-						status === null
-							? null
-							: {
-									id: memberId,
-									term: status.term,
-									commit: status.commit,
-									raftState: isLeader() ? 'StateLeader' : 'StateFollower',
-									applied: status.applied,
-								},
-				};
-				sendJson(response, 200, JSON.stringify(page));
-			});
-		},
-	};
+	return methodRoute('GET', '/debug/vars', (_request, response) => {
+		const raftStatus = new Promise<RaftStatus | null>((resolve) => queryStatus(resolve));
+		void Promise.all([describe(), raftStatus]).then(([{ commandLine, descriptorLimit, memory }, status]) => {
+			const { rss, heapTotal, heapUsed } = memory;
+			const page = {
+				cmdline: commandLine,
+				...(descriptorLimit === null ? {} : { file_descriptor_limit: descriptorLimit }),
+				memstats: { Alloc: heapUsed, Sys: rss, HeapAlloc: heapUsed, HeapSys: heapTotal, HeapInuse: heapUsed, HeapIdle: heapTotal - heapUsed },
+				'raft.status':
+					status === null
+						? null
+						: {
+								id: memberId,
+								term: status.term,
+								commit: status.commit,
+								raftState: isLeader() ? 'StateLeader' : 'StateFollower',
+								applied: status.applied,
+							},
+			};
+			sendJson(response, 200, JSON.stringify(page));
+		});
+	});
 }

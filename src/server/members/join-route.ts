@@ -5,23 +5,19 @@
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { must } from '../../base/assert.ts';
 import { type Admission, INVITATIONS, type Invitation, JOIN_PATH, type JoinSecurity, WITH_SECURITY } from '../../base/invitations.ts';
 import { parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
-import { decodeRange } from '../../protocol/etcdpb/kv-codec.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
-import type { RangeOperation } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
-import { LocalKv } from '../concurrency/local-kv.ts';
+import { LocalKv, rangeOf } from '../concurrency/local-kv.ts';
 import { rangeOfPrefix } from '../dashboard/key-queries.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
 import { readBody } from '../http/body.ts';
 import { addressOf } from '../http/connection-caller.ts';
-import { allowOnly, type HttpRoute, pathOf, sendJson, sendText } from '../http/router.ts';
+import { type HttpRoute, methodRoute, pathOf, sendJson, sendText } from '../http/router.ts';
 
 /** The format of both the ID in the path and the secret in the body. */
 const HASH = /^[0-9a-f]{64}$/;
@@ -38,34 +34,28 @@ export interface JoinPorts {
 
 export function joinRoute(context: ServiceContext, ports: JoinPorts): HttpRoute {
 	const keys = new LocalKv(context, { identify: () => MEMBER_IDENTITY, audit: () => {} });
-	return {
-		path: JOIN_PATH,
-		handle: (request, response) => {
-			if (!allowOnly(['GET', 'POST'], request, response)) {
-				return;
-			}
-			const id = pathOf(request.url ?? '').slice(JOIN_PATH.length);
-			if (!HASH.test(id)) {
-				request.resume();
-				sendText(response, 404, NOT_FOUND);
-			} else if (request.method === 'GET') {
-				sendAuthority(keys, id, response);
-			} else {
-				admit(keys, { id, ...ports }, request, response);
-			}
-		},
-	};
+	return methodRoute(['GET', 'POST'], JOIN_PATH, (request, response) => {
+		const id = pathOf(request.url ?? '').slice(JOIN_PATH.length);
+		if (!HASH.test(id)) {
+			request.resume();
+			sendText(response, 404, NOT_FOUND);
+		} else if (request.method === 'GET') {
+			sendAuthority(keys, id, response);
+		} else {
+			admit(keys, { id, ...ports }, request, response);
+		}
+	});
 }
 
 /** True if the local store has an unused invitation. */
 export function hasInvitations({ worker }: Pick<ServiceContext, 'worker'>): boolean {
 	const { key, rangeEnd } = rangeOfPrefix(new TextEncoder().encode(INVITATIONS));
-	const found = worker.reader.read((view) => readRange(view, rangeOf({ key, range_end: rangeEnd, count_only: true })));
+	const found = worker.reader.read((view) => readRange(view, { ...rangeOf(key, rangeEnd), countOnly: true }));
 	return found.kind === 'range' && found.count > 0;
 }
 
 function sendAuthority(keys: LocalKv, id: string, response: ServerResponse): void {
-	keys.linearizable(rangeOf({ key: keyOf(id) }), (outcome) => {
+	keys.linearizable(rangeOf(keyOf(id)), (outcome) => {
 		if (outcome.ok) {
 			const [found] = outcome.value.kvs;
 			respond(response, found === undefined ? null : decodeKeyValue(found).value, ({ authority }) => ({ authority }));
@@ -136,8 +126,4 @@ function readInvitation(value: Uint8Array): Invitation | null {
 
 function keyOf(id: string): Uint8Array {
 	return Buffer.from(INVITATIONS + id);
-}
-
-function rangeOf(request: etcdserverpb.RangeRequest.$Properties): RangeOperation {
-	return must(decodeRange(etcdserverpb.RangeRequest.encode(request).finish()), 'the decoded form of a range request that was just encoded');
 }

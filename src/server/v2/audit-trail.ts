@@ -6,7 +6,7 @@ import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:ht
 import { CODES } from '../../base/error-codes.ts';
 import { V2_ERRORS } from '../../state/v2/errors.ts';
 import type { Audit } from '../auth/audit.ts';
-import { type AuditKey, auditedKey, truncated } from '../auth/audit-keys.ts';
+import { type AuditKey, formatRange, truncated } from '../auth/audit-keys.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { type HttpRoute, pathOf } from '../http/router.ts';
@@ -100,7 +100,7 @@ function keysOf(url: string): readonly AuditKey[] {
 	if (location.kind !== 'path' || !KEYS.test(location.path)) {
 		return [];
 	}
-	return [auditedKey(Buffer.from(location.path.replace(KEYS, '') || '/', 'latin1'))];
+	return [formatRange({ key: Buffer.from(location.path.replace(KEYS, '') || '/', 'latin1') })];
 }
 
 /** Returns the error text for the audit log. Omits the cause, which may contain values, except for the fixed causes of errorCode 300. */

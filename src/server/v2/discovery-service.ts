@@ -8,13 +8,12 @@ import { CODES, codeRow } from '../../base/error-codes.ts';
 import { DISCOVERY_SIZE_MAX, DISCOVERY_TOKENS_MAX } from '../../base/limits.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import { childrenOf } from '../../state/v2/nodes.ts';
+import { childrenOf, walk } from '../../state/v2/nodes.ts';
 import { splitPath } from '../../state/v2/path.ts';
 import { NODE_KIND } from '../../state/v2/record.ts';
-import { encodeV2Request, V2_OPERATION, type V2Request } from '../../state/v2/request-codec.ts';
+import { encodeV2Request, V2_DEFAULTS, V2_OPERATION, type V2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response } from '../../state/v2/response-codec.ts';
-import { walk } from '../../state/v2/walk.ts';
-import { allowOnly, type HttpRoute, parametersOf, sendText } from '../http/router.ts';
+import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import type { V2Authorizer } from './auth/authorizer.ts';
 import { readCluster, readClusterId } from './cluster-view.ts';
 import type { V2Writer } from './quota-share.ts';
@@ -37,14 +36,11 @@ const LOOPBACK = /^https?:\/\/(localhost|127\.[\d.]+|\[::1\])(:\d+)?$/;
 const encoder = new TextEncoder();
 
 export function discoveryServiceRoute(ports: DiscoveryServicePorts): HttpRoute {
-	return { path: '/new', handle: (request, response) => handleNew(request, response, ports) };
+	return methodRoute('GET', '/new', (request, response) => handleNew(request, response, ports));
 }
 
 function handleNew(request: IncomingMessage, response: ServerResponse, ports: DiscoveryServicePorts): void {
 	const { worker, authorizer, newToken } = ports;
-	if (!allowOnly('GET', request, response)) {
-		return;
-	}
 	const size = parametersOf(request.url ?? '/').get('size') ?? SIZE_DEFAULT;
 	if (!/^[1-9]\d{0,5}$/.test(size) || Number(size) > DISCOVERY_SIZE_MAX) {
 		sendText(response, 400, `size must be a number from 1 to ${DISCOVERY_SIZE_MAX}\n`);
@@ -81,8 +77,9 @@ interface NewToken {
 
 function makeToken({ request, response, worker, writer, path, size, user }: NewToken): void {
 	const now = Date.now();
-	const token = { path, isDirectory: true, value: '', now, expiration: now + TOKEN_MILLISECONDS, user };
-	const config = { path: `${path}/_config/size`, isDirectory: false, value: size, now, expiration: 0, user };
+	const common = { ...V2_DEFAULTS, operation: V2_OPERATION.create, now, user };
+	const token = { ...common, path: encoder.encode(path), directory: true, expiration: now + TOKEN_MILLISECONDS };
+	const config = { ...common, path: encoder.encode(`${path}/_config/size`), value: encoder.encode(size), expiration: 0 };
 	create(writer, token, (problem) => {
 		if (problem !== null) {
 			sendText(response, 503, `${problem}\n`);
@@ -99,18 +96,9 @@ function makeToken({ request, response, worker, writer, path, size, user }: NewT
 	});
 }
 
-interface NewNode {
-	readonly path: string;
-	readonly isDirectory: boolean;
-	readonly value: string;
-	readonly now: number;
-	readonly expiration: number;
-	readonly user: Uint8Array;
-}
-
 /** Calls `done` with null or an error message. */
-function create(writer: V2Writer, node: NewNode, done: (problem: string | null) => void): void {
-	writer.propose(COMMAND_KIND.v2, encodeV2Request(requestOf(node)), (code, result) => {
+function create(writer: V2Writer, request: V2Request, done: (problem: string | null) => void): void {
+	writer.propose(COMMAND_KIND.v2, encodeV2Request(request), (code, result) => {
 		if (code !== CODES.ok.code) {
 			done(codeRow(code)?.text ?? `etcdserver: error ${code}`);
 		} else {
@@ -118,23 +106,6 @@ function create(writer: V2Writer, node: NewNode, done: (problem: string | null) 
 			done(status === 201 ? null : `failed to create the token: ${new TextDecoder().decode(body).trim()}`);
 		}
 	});
-}
-
-function requestOf({ path, isDirectory, value, now, expiration, user }: NewNode): V2Request {
-	return {
-		operation: V2_OPERATION.create,
-		path: encoder.encode(path),
-		directory: isDirectory,
-		recursive: false,
-		value: encoder.encode(value),
-		prevValue: new Uint8Array(0),
-		prevIndex: 0n,
-		quiet: false,
-		refresh: false,
-		now,
-		expiration,
-		user,
-	};
 }
 
 /** Stops counting at DISCOVERY_TOKENS_MAX. */

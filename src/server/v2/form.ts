@@ -2,7 +2,10 @@
  * Parses request parameters like Go's ParseForm: the URL-encoded body of a POST or PUT first, then the query string. Values are byte strings (JS
  * strings of characters 0 to 255). Multipart forms are not supported.
  */
-import { unescapeUrl } from './url-escape.ts';
+
+import type { IncomingMessage } from 'node:http';
+import { readByteString } from '../http/body.ts';
+import { unescapeUrl } from './location.ts';
 
 export interface Form {
 	/** The first parse error, or null. A parse error fails the request with errorCode 210. */
@@ -58,5 +61,16 @@ class FormBuilder implements Form {
 		} else if (!this.values.has(name.text)) {
 			this.values.set(name.text, value.text);
 		}
+	}
+}
+
+/** Reads and parses a request's parameters. A body of more than `bytesMax` bytes is a parse error. */
+export function readForm(request: IncomingMessage, query: string, bytesMax: number, done: (form: Form) => void): void {
+	const { method = '', headers } = request;
+	const parse = (body: string): Form => parseForm({ method, contentType: headers['content-type'], body, query });
+	if (method === 'POST' || method === 'PUT') {
+		readByteString(request, bytesMax, (body) => done(body === null ? { error: 'http: POST too large', values: new Map() } : parse(body)));
+	} else {
+		done(parse(''));
 	}
 }

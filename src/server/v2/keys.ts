@@ -12,17 +12,15 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { ResponseLoad } from '../../protocol/interfaces/response-load.ts';
 import { type KeyAccess, mayAccess } from '../../state/v2/auth/permissions.ts';
 import type { V2Failure } from '../../state/v2/event.ts';
-import { V2Listing } from '../../state/v2/listing.ts';
-import { openLargeV2, openV2, tooLarge, type V2Read } from '../../state/v2/read.ts';
+import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
 import { encodeV2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../state/v2/response-codec.ts';
 import type { LongReads } from '../fairness/long-reads.ts';
-import { readByteString } from '../http/body.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { allowOnly } from '../http/router.ts';
 import type { V2Authorizer, WriteRouting } from './auth/authorizer.ts';
 import { readClusterId } from './cluster-view.ts';
-import { parseForm } from './form.ts';
+import { type Form, readForm } from './form.ts';
 import { LargeListing, LISTING_CHARACTERS_AT_ONCE } from './large-listing.ts';
 import { type Parameters, parseParameters, toMutation } from './parameters.ts';
 import { beginListing, forResponse, type ReplyTarget, refuseKeys, sendKeyError, sendRaftError, sendTreeResult } from './reply.ts';
@@ -80,24 +78,13 @@ export function handleKeys(parts: Omit<Exchange, 'clusterId'>): void {
 		sendRaftError(exchange, CODES.storage_stalled.code);
 		return;
 	}
-	if (request.method !== 'PUT' && request.method !== 'POST') {
-		serve(exchange, '');
-		return;
-	}
-	readByteString(request, Math.max(FORM_BYTES_MAX, options.maxRequestBytes * ENCODED_BYTES_PER_BYTE + PARAMETER_BYTES_MAX), (body) => {
-		if (body === null) {
-			sendKeyError(exchange, { error: 'invalid_form', cause: 'http: POST too large' });
-		} else {
-			serve(exchange, body);
-		}
-	});
+	const bytesMax = Math.max(FORM_BYTES_MAX, options.maxRequestBytes * ENCODED_BYTES_PER_BYTE + PARAMETER_BYTES_MAX);
+	readForm(request, parts.query, bytesMax, (form) => serve(exchange, form));
 }
 
-function serve(exchange: Exchange, body: string): void {
+function serve(exchange: Exchange, form: Form): void {
 	const { request } = exchange;
-	const method = request.method ?? '';
-	const form = parseForm({ method, contentType: request.headers['content-type'], body, query: exchange.query });
-	const parsed = parseParameters(method, form);
+	const parsed = parseParameters(request.method ?? '', form);
 	if (!parsed.ok) {
 		sendKeyError(exchange, parsed);
 		return;

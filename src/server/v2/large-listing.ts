@@ -5,8 +5,7 @@
  */
 import { releaseBytes } from '../../base/large-bytes.ts';
 import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
-import type { V2Listing } from '../../state/v2/listing.ts';
-import { LISTING_BYTES_MAX } from '../../state/v2/read.ts';
+import { LISTING_BYTES_MAX, type V2Listing } from '../../state/v2/read.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 
 /** The HTTP side of a listing. */

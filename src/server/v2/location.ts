@@ -2,13 +2,17 @@
  * Parses a request target like Go's net/http: the path is decoded to bytes and cleaned, and the query stays raw. A path that is not canonical is
  * redirected with 301. Strings in this file have one character per byte (latin1).
  */
-import { unescapeUrl } from './url-escape.ts';
 
 export type Location =
 	| { readonly kind: 'path'; readonly path: string; readonly query: string }
 	| { readonly kind: 'redirect'; readonly to: string }
 	/** The path has a malformed escape. Go rejects this before any handler runs. */
 	| { readonly kind: 'malformed' };
+
+/** Percent-decodes like Go's net/url, producing byte strings (JS strings of characters 0 to 255). */
+type Unescaped = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly cause: string };
+
+const ESCAPE = /%([0-9a-fA-F]{2})?/g;
 
 /** `target` is the request target as node:http provides it, with one character per byte. */
 export function locate(target: string): Location {
@@ -28,7 +32,7 @@ export function locate(target: string): Location {
 	return { kind: 'path', path: clean, query };
 }
 
-/** Go's cleanPath: resolves empty, "." and ".." components, and keeps a trailing slash. */
+/** Go's cleanPath: resolves empty, "." and ".." components, and keeps a trailing slash. Node's path.normalize can take quadratic time. */
 function cleanPath(path: string): string {
 	const names: string[] = [];
 	for (const name of path.split('/')) {
@@ -49,4 +53,20 @@ const NEEDS_ESCAPE = /[^A-Za-z0-9\-_.~$&+,/:;=@]/g;
 
 function escapePath(path: string): string {
 	return path.replace(NEEDS_ESCAPE, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
+}
+
+/**
+ */
+export function unescapeUrl(text: string, options: { readonly plusIsSpace: boolean }): Unescaped {
+	let bad: string | null = null;
+	const spaced = options.plusIsSpace ? text.replaceAll('+', ' ') : text;
+	const decoded = spaced.replace(ESCAPE, (whole, digits: string | undefined, at: number) => {
+		if (digits === undefined) {
+			bad ??= text.slice(at, at + 3);
+			return whole;
+		}
+		return String.fromCharCode(Number.parseInt(digits, 16));
+	});
+	// JSON approximates Go's %q for these strings of at most three bytes.
+	return bad === null ? { ok: true, text: decoded } : { ok: false, cause: `invalid URL escape ${JSON.stringify(bad)}` };
 }

@@ -7,7 +7,7 @@ import type { Identity } from '../../state/auth/identity.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import { readByteString } from '../http/body.ts';
-import { allowOnly, type HttpRoute, sendText } from '../http/router.ts';
+import { allowOnly, type HttpRoute, methodRoute, sendText } from '../http/router.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import type { V2Authorizer } from './auth/authorizer.ts';
 import { readCluster } from './cluster-view.ts';
@@ -54,21 +54,15 @@ export function handleMachines(request: IncomingMessage, response: ServerRespons
 
 /** Responds with the leader's peer URL as text. */
 export function v2LeaderRoute(worker: ApiWorker): HttpRoute {
-	return {
-		path: '/v2/leader',
-		handle: (request, response) => {
-			if (!allowOnly(READ_METHODS, request, response)) {
-				return;
-			}
-			const { clusterId, members } = worker.reader.read(readCluster);
-			const url = members.find(({ slot }) => slot === worker.leaderView.leader)?.peerUrls[0];
-			if (url === undefined) {
-				sendKeyError({ response, clusterId }, { error: 'leader_election', cause: '' });
-			} else {
-				send(response, 200, { 'Content-Type': TEXT_TYPE }, url);
-			}
-		},
-	};
+	return methodRoute(READ_METHODS, '/v2/leader', (_request, response) => {
+		const { clusterId, members } = worker.reader.read(readCluster);
+		const url = members.find(({ slot }) => slot === worker.leaderView.leader)?.peerUrls[0];
+		if (url === undefined) {
+			sendKeyError({ response, clusterId }, { error: 'leader_election', cause: '' });
+		} else {
+			send(response, 200, { 'Content-Type': TEXT_TYPE }, url);
+		}
+	});
 }
 
 /** Anyone may list members. Only root may change them. */

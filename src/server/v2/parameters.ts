@@ -1,6 +1,6 @@
 /** Parses the parameters of /v2/keys. They are checked in the same order as in etcd, so that both report the same error if several are invalid. */
 import type { V2ErrorName } from '../../state/v2/errors.ts';
-import { V2_OPERATION, type V2Operation, type V2Request } from '../../state/v2/request-codec.ts';
+import { operationOf, type V2Request } from '../../state/v2/request-codec.ts';
 import type { Form } from './form.ts';
 
 export interface Parameters {
@@ -119,7 +119,7 @@ const NANOSECONDS_PER_MILLISECOND = 1_000_000n;
 /** `path` is a byte string (JS characters 0 to 255). `now` is Unix time in milliseconds. */
 export function toMutation(method: string, path: string, parameters: Parameters, now: number): V2Request {
 	return {
-		operation: operationOf(method, parameters),
+		operation: operationOf(method, { compares: parameters.prevIndex !== 0n || parameters.prevValue !== '', prevExist: parameters.prevExist }),
 		path: Buffer.from(path, 'latin1'),
 		directory: parameters.dir,
 		recursive: parameters.recursive,
@@ -141,21 +141,4 @@ function expirationOf(ttl: bigint | null, now: number): number {
 	}
 	const nanoseconds = BigInt.asIntN(64, BigInt(now) * NANOSECONDS_PER_MILLISECOND + BigInt.asIntN(64, ttl * NANOSECONDS_PER_SECOND));
 	return Math.max(1, Number(nanoseconds / NANOSECONDS_PER_MILLISECOND));
-}
-
-function operationOf(method: string, parameters: Parameters): V2Operation {
-	const compares = parameters.prevIndex !== 0n || parameters.prevValue !== '';
-	if (method === 'DELETE') {
-		return compares ? V2_OPERATION.compare_and_delete : V2_OPERATION.delete;
-	}
-	if (method === 'POST') {
-		return V2_OPERATION.create_in_order;
-	}
-	if (parameters.prevExist === false) {
-		return V2_OPERATION.create;
-	}
-	if (compares) {
-		return V2_OPERATION.compare_and_swap;
-	}
-	return parameters.prevExist === true ? V2_OPERATION.update : V2_OPERATION.set;
 }

@@ -12,10 +12,10 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import { list } from '../../state/members/table.ts';
 import { decodeV2AuthCommand } from '../../state/v2/auth/changes.ts';
+import { walk } from '../../state/v2/nodes.ts';
 import { splitPath } from '../../state/v2/path.ts';
 import { NODE_KIND } from '../../state/v2/record.ts';
 import { decodeV2Request, V2_OPERATION, type V2Request } from '../../state/v2/request-codec.ts';
-import { walk } from '../../state/v2/walk.ts';
 
 export type V2Writer = Pick<ApiWorker, 'reader' | 'propose'>;
 

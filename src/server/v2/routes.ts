@@ -100,11 +100,8 @@ export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readon
 	const redirects = new Redirects(worker, options.requestMilliseconds, workers.times('v2 redirects', 1));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => redirects.handle(request, response, handle) });
 	const routes = [stats, v2LeaderRoute(worker), current(keys), discovery, current(modulesRoute(worker, authorizer, options.writeRouting))];
-	return auditedRoutes(audit, gatedRoutes(worker, authorizer, routes));
-}
-
-function gatedRoutes(worker: ApiWorker, authorizer: V2Authorizer, routes: readonly HttpRoute[]): readonly HttpRoute[] {
-	return routes.map(({ path, handle }) => ({ path, handle: gatedHandle(worker, authorizer, handle) }));
+	const gated = routes.map(({ path, handle }) => ({ path, handle: gatedHandle(worker, authorizer, handle) }));
+	return auditedRoutes(audit, gated);
 }
 
 function gatedHandle(worker: ApiWorker, authorizer: V2Authorizer, handle: HttpRoute['handle']): HttpRoute['handle'] {

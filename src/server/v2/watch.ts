@@ -25,12 +25,8 @@ const NEWLINE = 0x0a;
 /** Shared by all watches on this thread. */
 const longPolls = new LongPollResponder();
 
-/** Writes events in one of the body formats. */
-interface Body {
-	/** Returns false to signal backpressure. */
-	write(event: V2WatchEvent): boolean;
-	end(): void;
-}
+/** Writes an event in one of the body formats. Returns false to signal backpressure. */
+type Body = (event: V2WatchEvent) => boolean;
 
 export function watchKeys(exchange: WatchExchange): void {
 	const { request, parameters } = exchange;
@@ -59,9 +55,9 @@ function open(exchange: WatchExchange, start: Start, makeBody: (response: Server
 	const opened = worker.v2Watches.open(
 		{ path, recursive: parameters.recursive, stream: parameters.stream, ...start },
 		{
-			event: (event) => body?.write(event) ?? true,
+			event: (event) => body?.(event) ?? true,
 			// The headers have already been sent, so an error cannot be reported. etcd clients retry if the response ends without an event.
-			ended: () => body?.end(),
+			ended: () => void response.end(),
 		},
 	);
 	if (opened.kind !== 'open') {
@@ -91,27 +87,21 @@ function sendHead({ response, worker, clusterId }: WatchExchange, watch: V2Watch
 /** Writes server-sent events, each with its index as the ID. */
 function eventBody(response: ServerResponse): Body {
 	startHeartbeat(response);
-	return {
-		write: ({ index, action, json }) => {
-			// The JSON contains no newline except a trailing one.
-			const end = json.at(-1) === NEWLINE ? json.length - 1 : json.length;
-			const data = Buffer.from(json.buffer, json.byteOffset, end).toString('utf8');
-			return response.write(`id: ${index}\nevent: ${action}\ndata: ${data}\n\n`);
-		},
-		end: () => void response.end(),
+	return ({ index, action, json }) => {
+		// The JSON contains no newline except a trailing one.
+		const end = json.at(-1) === NEWLINE ? json.length - 1 : json.length;
+		const data = Buffer.from(json.buffer, json.byteOffset, end).toString('utf8');
+		return response.write(`id: ${index}\nevent: ${action}\ndata: ${data}\n\n`);
 	};
 }
 
 function jsonBody(response: ServerResponse, isStream: boolean): Body {
-	return {
-		write: (event) => {
-			if (isStream) {
-				return response.write(event.json);
-			}
-			longPolls.respond(response, event);
-			return true;
-		},
-		end: () => void response.end(),
+	return (event) => {
+		if (isStream) {
+			return response.write(event.json);
+		}
+		longPolls.respond(response, event);
+		return true;
 	};
 }
 

@@ -5,8 +5,7 @@
  */
 
 import { CODES } from '../../base/error-codes.ts';
-import type { TxnOperation } from '../mvcc/operations.ts';
-import { txnCost } from './cost.ts';
+import type { Operation, PutOperation, TxnOperation } from '../mvcc/operations.ts';
 import { ALARM, type Alarm } from './table.ts';
 
 export interface ActiveAlarms {
@@ -15,6 +14,9 @@ export interface ActiveAlarms {
 }
 
 export const NO_ALARMS: ActiveAlarms = { noSpace: false, corrupt: false };
+
+const PUT_OVERHEAD_BYTES = 256;
+export const LEASE_COST_BYTES = 64;
 
 export function activeAlarms(alarms: readonly Alarm[]): ActiveAlarms {
 	return { noSpace: alarms.some(({ kind }) => kind === ALARM.noSpace), corrupt: alarms.some(({ kind }) => kind === ALARM.corrupt) };
@@ -41,4 +43,22 @@ function addsData(command: AlarmCheckedCommand): boolean {
 		default:
 			return false;
 	}
+}
+
+/** etcd's estimate of the bytes that a request adds to the store. It is used to enforce the quota and to detect whether a txn contains a put. */
+export function putCost({ key, value }: Pick<PutOperation, 'key' | 'value'>): number {
+	return PUT_OVERHEAD_BYTES + key.length + value.length;
+}
+
+/** Returns the cost of the more expensive branch, which is 0 if neither branch contains a put. */
+export function txnCost(operation: TxnOperation): number {
+	return Math.max(branchCost(operation.success), branchCost(operation.failure));
+}
+
+function branchCost(operations: readonly Operation[]): number {
+	let cost = 0;
+	for (const each of operations) {
+		cost += each.kind === 'put' ? putCost(each) : each.kind === 'txn' ? txnCost(each) : 0;
+	}
+	return cost;
 }

@@ -2,6 +2,7 @@
  * Detects corrupt members by comparing the keyspace hashes that all members report for one revision. Hashes are comparable only if the compaction
  * revisions match. As in etcd's compaction hash check, the majority is taken to be correct; without a majority the result is inconclusive.
  */
+import type { ReadPoint } from '../mvcc/range.ts';
 
 export interface HashResponse {
 	/** The member's applied index when it responded. */
@@ -29,14 +30,11 @@ export interface HashVerdict {
 	readonly equal: number;
 }
 
-/** The local store's current revisions. They must be read after the store has reached the highest applied index that any member reported. */
-export interface LocalRevisions {
-	readonly revision: number;
-	readonly compactRevision: number;
-}
-
-/** `members` is the cluster size, including members that did not respond. */
-export function compareHashes(own: MemberHash, local: LocalRevisions, others: readonly MemberHash[], members: number): HashVerdict {
+/**
+ * `local` must be read after the local store has reached the highest applied index that any member reported. `members` is the cluster size,
+ * including members that did not respond.
+ */
+export function compareHashes(own: MemberHash, local: ReadPoint, others: readonly MemberHash[], members: number): HashVerdict {
 	const comparable = [own, ...others.filter(({ response }) => response.compactRevision === own.response.compactRevision)];
 	const byHash = new Map<number, string[]>();
 	for (const { id, response } of comparable) {

@@ -68,3 +68,10 @@ const encoder = new TextEncoder();
 export function isStorableName(name: string): boolean {
 	return name.length <= AUTH_NAME_BYTES_MAX && encoder.encode(name).length <= AUTH_NAME_BYTES_MAX;
 }
+
+export interface AuthData {
+	readonly enabled: boolean;
+	readonly revision: number;
+	readonly users: readonly User[];
+	readonly roles: readonly Role[];
+}

@@ -43,8 +43,10 @@ export function putToken(view: WriteView, { user, index, hash }: TokenRecord & {
 	if (known !== null) {
 		removeToken(view, hash, known);
 	}
-	if (countTokens(view) >= tokensMax) {
-		removeOldest(view);
+	const count = countTokens(view);
+	if (count >= tokensMax) {
+		drop(view, Uint8Array.of(BY_INDEX), BY_INDEX, 1);
+		assert(countTokens(view) < count, 'no token is stored, although the token count is positive');
 	}
 	putContent(view, TREE.auth, hashKey(hash), concatBytes([uint48Bytes(index), encoder.encode(user)]));
 	putContent(view, TREE.auth, indexKey(index), hash);
@@ -65,17 +67,11 @@ export function countTokens(view: ReadView): number {
 	return bytes === null ? 0 : readUint48(bytes, CRC_BYTES);
 }
 
-/** Removes every token whose row in the by-age or by-user index starts with `prefix`. */
-function drop(view: WriteView, prefix: Uint8Array, kind: number): void {
-	for (const hash of hashesOf(view, prefix, kind)) {
+/** Removes the first `limit` tokens whose rows in the by-age or by-user index start with `prefix`. */
+function drop(view: WriteView, prefix: Uint8Array, kind: number, limit = Number.POSITIVE_INFINITY): void {
+	for (const hash of hashesOf(view, prefix, kind, limit)) {
 		removeToken(view, hash, must(readToken(view, hash), 'the token that an index row refers to'));
 	}
-}
-
-function removeOldest(view: WriteView): void {
-	const [hash] = hashesOf(view, new Uint8Array([BY_INDEX]), BY_INDEX, 1);
-	const oldest = must(hash, 'the oldest token, although the token count is positive');
-	removeToken(view, oldest, must(readToken(view, oldest), 'the token that an index row refers to'));
 }
 
 function removeToken(view: WriteView, hash: Uint8Array, { user, index }: TokenRecord): void {
@@ -85,7 +81,7 @@ function removeToken(view: WriteView, hash: Uint8Array, { user, index }: TokenRe
 	writeCount(view, countTokens(view) - 1);
 }
 
-function hashesOf(view: ReadView, prefix: Uint8Array, kind: number, limit = Number.POSITIVE_INFINITY): Uint8Array[] {
+function hashesOf(view: ReadView, prefix: Uint8Array, kind: number, limit: number): Uint8Array[] {
 	const hashes: Uint8Array[] = [];
 	view.scan(TREE.auth, prefix, new Uint8Array([kind + 1]), (key, bytes) => {
 		if (!prefix.every((byte, i) => key[i] === byte)) {

@@ -135,7 +135,7 @@ function checkNewMember(view: WriteView, { id, peerUrls }: Omit<NewMember, 'lear
 	return cluster.nextSlot > SLOT_MAX ? CODES.unhealthy.code : CODES.ok.code;
 }
 
-function findForChange(view: WriteView, id: unknown): MemberRecord | number {
+export function findForChange(view: WriteView, id: unknown): MemberRecord | number {
 	const refusal = checkChangeAllowed(view);
 	return refusal === CODES.ok.code ? findMember(view, id) : refusal;
 }
@@ -152,4 +152,26 @@ function touch(view: WriteView, index: Index): void {
 	const cluster = readCluster(view);
 	assert(cluster !== null, 'members exist without a cluster record');
 	putCluster(view, { ...cluster, membershipIndex: index });
+}
+
+/**
+ * Applies --force-new-cluster after a permanent loss of quorum: removes all other members and makes the survivor a voter, even during a joint
+ * configuration. The survivor appends this command to its log while offline (storage/data-dir/forced-cluster.ts), so that members that join later
+ * compute the same members table. The command is deterministic and never throws on bad input.
+ * Returns 0 on success, or an error code if the command is rejected.
+ */
+export function keepOnly(view: WriteView, { id }: MemberIdBody, index: Index): number {
+	const kept = findMember(view, id);
+	const cluster = readCluster(view);
+	if (typeof kept === 'number' || cluster === null) {
+		return typeof kept === 'number' ? kept : CODES.member_not_found.code;
+	}
+	for (const member of readMembers(view)) {
+		if (member.slot !== kept.slot) {
+			moveToRemoved(view, member);
+		}
+	}
+	putMember(view, { ...kept, learner: false });
+	putCluster(view, { ...cluster, membershipIndex: index, joint: null });
+	return CODES.ok.code;
 }

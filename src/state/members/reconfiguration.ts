@@ -2,7 +2,7 @@
  * The strict reconfiguration checks, which reject a membership change that would leave no live quorum (etcd-io/etcd#21667). They run only before the
  * command is proposed. The conditions required for safety are checked at apply time. Each check returns 0 or an error code.
  */
-import { NO_MEMBER, type Slot } from '../../base/brand.ts';
+import { NO_MEMBER } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { MemberRecord } from './record.ts';
@@ -51,7 +51,7 @@ export function mayRemove({ members, progress }: ClusterView, id: string): numbe
 /** Checks whether a learner has caught up enough to be promoted. This applies even if the strict checks are off. */
 export function isReady({ members, progress }: ClusterView, id: string): number {
 	const slot = members.find((member) => member.id === id)?.slot ?? NO_MEMBER;
-	const match = matchOf(progress, slot);
+	const match = progress.find((each) => each.slot === slot)?.match ?? null;
 	// The leader's own progress is the first row.
 	const leading = progress[0]?.match ?? 0;
 	return match !== null && match < leading * READY_SHARE ? CODES.learner_not_ready.code : CODES.ok.code;
@@ -98,10 +98,6 @@ function isStarted(member: MemberRecord): boolean {
 
 export function activeOf(voters: readonly MemberRecord[], progress: readonly MemberProgress[]): readonly MemberRecord[] {
 	return voters.filter((voter) => progress.some(({ slot, isActive }) => slot === voter.slot && isActive));
-}
-
-function matchOf(progress: readonly MemberProgress[], slot: Slot): number | null {
-	return progress.find((each) => each.slot === slot)?.match ?? null;
 }
 
 function majority(size: number): number {

@@ -7,18 +7,14 @@ import { assert } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { admit, checkChangeAllowed, findLearner, findMember } from './changes.ts';
+import { admit, findForChange, findLearner } from './changes.ts';
 import type { ReplaceMemberBody } from './commands.ts';
 import { moveToRemoved, putCluster, putMember, readCluster, readMembers } from './storage.ts';
 
 /** Returns 0 on success. Otherwise returns an error code and changes nothing. */
 export function replaceMember(view: WriteView, body: ReplaceMemberBody, index: Index): number {
 	const former = readMembers(view);
-	const refusal = checkChangeAllowed(view);
-	if (refusal !== CODES.ok.code) {
-		return refusal;
-	}
-	const leaving = findMember(view, body.replaces);
+	const leaving = findForChange(view, body.replaces);
 	if (typeof leaving === 'number') {
 		return leaving;
 	}

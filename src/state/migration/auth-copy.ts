@@ -13,16 +13,9 @@ import {
 	removeUser,
 	writeAuthState,
 } from '../auth/auth-tree.ts';
-import type { Role, User } from '../auth/operations.ts';
+import type { AuthData } from '../auth/operations.ts';
 import { dropAllTokens, dropTokensOf } from '../auth/token-tree.ts';
 import type { AuthCopy } from './steps.ts';
-
-interface AuthData {
-	readonly enabled: boolean;
-	readonly revision: number;
-	readonly users: readonly User[];
-	readonly roles: readonly Role[];
-}
 
 export function toAuthCopy({ enabled, revision, users, roles }: AuthData): AuthCopy {
 	return {

@@ -5,9 +5,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { crc32c } from '../../base/crc32c.ts';
 import { type ReadView, skim } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { TREE } from '../../base/store-trees.ts';
+import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { BUCKET_HASH, type HashKvOutcome, hashEmptyRecord, hashRecord } from './hash-record.ts';
 import { isTombstoneAt, keyOf, readMainAt, readRevisionKey, readSubAt, revisionKey, verifyRecord } from './history.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
@@ -21,6 +22,9 @@ const RESTARTS_MAX = 100;
 const LARGE_BYTES = 4_096;
 
 type Phase = 'begin' | 'keeping' | 'hashing';
+
+const SMALL_TREES = [TREE.auth, TREE.alarms, TREE.members] as const;
+const encoder = new TextEncoder();
 
 export class HashKv {
 	readonly #requestedRevision: number;
@@ -153,4 +157,20 @@ export class HashKv {
 		const visible = newest === null ? null : findVisible(view, newest, this.#hasLiveKey ? this.#hashRevision : this.#compactRevision);
 		return visible !== null && visible.main === main && visible.sub === sub;
 	}
+}
+
+/**
+ * Hashes the auth, alarm and member data for Maintenance.Hash. These trees are identical on all members and small enough to read in one step.
+ * `seed` is the hash of the preceding data.
+ */
+export function hashSmallTrees(view: ReadView, seed: number): number {
+	let hash = seed;
+	for (const tree of SMALL_TREES) {
+		hash = crc32c(encoder.encode(STORE_TREE_NAMES[tree]), hash);
+		view.scan(tree, new Uint8Array(0), null, (key, value) => {
+			hash = crc32c(value, crc32c(key, hash));
+			return true;
+		});
+	}
+	return hash;
 }

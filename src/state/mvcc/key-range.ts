@@ -25,14 +25,11 @@ export function isEmptyRange(range: KeyRange): boolean {
 
 /** Returns the smallest key above all keys with this prefix, or null if there is none. */
 export function endOfPrefix(prefix: Uint8Array): Uint8Array | null {
-	let length = prefix.length;
-	while (length > 0 && prefix[length - 1] === BYTE_MAX) {
-		length -= 1;
-	}
-	if (length === 0) {
+	const last = prefix.findLastIndex((byte) => byte !== BYTE_MAX);
+	if (last === -1) {
 		return null;
 	}
-	const end = copyBytes(prefix.subarray(0, length));
-	end[length - 1] = (end[length - 1] as number) + 1;
+	const end = copyBytes(prefix.subarray(0, last + 1));
+	end[last] = (end[last] as number) + 1;
 	return end;
 }

@@ -96,13 +96,13 @@ export interface KeyLocation {
 	readonly hi: number;
 }
 
-/** Finds the key of the key-value at bytes[from, to) without decoding other fields. The key is never empty, so it is always the first field. */
-export function locateKey(bytes: Uint8Array, from = 0, to = bytes.length): KeyLocation {
+/** Finds the key of the key-value at offset `from` without decoding other fields. The key is never empty, so it is always the first field. */
+export function locateKey(bytes: Uint8Array, from = 0): KeyLocation {
 	assert(bytes[from] === TAG_KEY, () => `stored key-value starts with tag ${bytes[from]} instead of the key`);
 	const reader = new VarintReader(bytes, from + 1);
 	const length = reader.next();
 	const lo = reader.at;
-	assert(lo + length <= to, () => `key ending at offset ${lo + length - from} overruns a stored key-value of ${to - from} bytes`);
+	assert(lo + length <= bytes.length, () => `key ending at offset ${lo + length - from} overruns a stored key-value of ${bytes.length - from} bytes`);
 	return { bytes, lo, hi: lo + length };
 }
 
@@ -119,7 +119,7 @@ function bytesFieldSize(field: Uint8Array): number {
 	return field.length === 0 ? 0 : 1 + varintSize(field.length) + field.length;
 }
 
-function numberFieldSize(value: number): number {
+export function numberFieldSize(value: number): number {
 	return value === 0 ? 0 : 1 + varintSize(value);
 }
 

@@ -1,4 +1,6 @@
 /** Computes the usage of each folder (key prefix; see folders.ts), including all of its subfolders. */
+
+import { beginsWith } from '../../base/bytes.ts';
 import type { Folder } from './folders.ts';
 
 export interface FolderTotal {
@@ -33,4 +35,35 @@ export function totalsOf(folders: readonly Folder[]): readonly FolderTotal[] {
 		}
 	}
 	return totals;
+}
+
+/**
+ * Lists the tracked folders (key prefixes; see folders.ts) under a given prefix, with their usage.
+ * Returns at most `limit` rows: the prefix itself, then the largest folders under it, each after its parent. Returns null if the usage is unknown.
+ * That happens if the prefix is not a tracked folder and the enclosing folder has keys of its own, which may or may not match the prefix.
+ */
+export function listFolders(totals: readonly FolderTotal[], prefix: Uint8Array, limit: number): readonly FolderTotal[] | null {
+	const enclosing = totals.findLastIndex((each) => beginsWith(prefix, each.prefix));
+	const first = totals[enclosing];
+	if (first === undefined) {
+		return null;
+	}
+	const isFolder = first.prefix.length === prefix.length;
+	const below = totals.filter((each) => each.parent === enclosing);
+	if (!isFolder && below.reduce((keys, each) => keys - each.keys, first.keys) > 0) {
+		return null;
+	}
+	const parts = below.filter((each) => beginsWith(each.prefix, prefix));
+	const sumOf = (figure: 'keys' | 'bytes' | 'rate'): number => parts.reduce((sum, each) => sum + each[figure], 0);
+	const top = isFolder ? first : { prefix, parent: -1, keys: sumOf('keys'), bytes: sumOf('bytes'), rate: sumOf('rate'), isJoined: false };
+	const positions = new Map([[enclosing, 0]]);
+	const inside = totals
+		.map((total, at) => ({ total, at }))
+		.filter(({ total, at }) => at !== enclosing && total.keys > 0 && beginsWith(total.prefix, prefix))
+		.sort((a, b) => b.total.bytes - a.total.bytes || a.at - b.at)
+		.slice(0, limit - 1);
+	for (const [i, { at }] of inside.entries()) {
+		positions.set(at, i + 1);
+	}
+	return [{ ...top, parent: -1 }, ...inside.map(({ total }) => ({ ...total, parent: positions.get(total.parent) ?? 0 }))];
 }

@@ -42,24 +42,17 @@ export class PrefixTable<T extends Prefixed> {
 	add(item: T): void {
 		assert(this.find(item.prefix, item.prefix.length, item.hash) === null, () => `duplicate prefix of ${item.prefix.length} bytes`);
 		if (2 * (this.#size + 1) > this.#slots.length) {
-			this.#fill(
-				this.#slots.filter((each) => each !== null),
-				2 * this.#slots.length,
-			);
+			this.replace(this.#slots.filter((each) => each !== null));
 		}
 		this.#insert(item);
 	}
 
-	/** Replaces the table's contents. */
+	/** Replaces the table's contents, and leaves space for one more item. */
 	replace(items: readonly T[]): void {
 		let slots = SLOTS_MIN;
 		while (slots < 2 * (items.length + 1)) {
 			slots *= 2;
 		}
-		this.#fill(items, slots);
-	}
-
-	#fill(items: readonly T[], slots: number): void {
 		this.#slots = new Array<T | null>(slots).fill(null);
 		this.#size = 0;
 		for (const item of items) {

@@ -11,7 +11,7 @@ import { checkRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, uint48Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
 import type { NodeInfo, V2Action, V2Event } from './event.ts';
-import { INDEX_AT_START } from './nodes.ts';
+import { INDEX_AT_START, readState, writeState } from './nodes.ts';
 
 /** Same as in etcd. */
 export const EVENTS_KEPT = 1_000;
@@ -129,4 +129,19 @@ function readNode(bytes: Uint8Array, at: number, info: { path: Uint8Array; direc
 		createdIndex: readUint48(bytes, at + 6),
 		expiration: readUint48(bytes, at + 12),
 	};
+}
+
+/** Advances the v2 index for internal writes (users, roles and etcd's membership records). Each index gets a placeholder event. */
+export function consumeIndexes(view: WriteView, count: number): void {
+	const state = readState(view);
+	for (let index = state.index + 1; index <= state.index + count; index++) {
+		addEvent(view, internalEvent(index));
+	}
+	writeState(view, { ...state, index: state.index + count });
+}
+
+/** Returns a placeholder event, because watchers rely on a history without gaps. It is marked as a TTL refresh so that no watcher receives it. */
+export function internalEvent(index: number): V2Event {
+	const node = { path: new Uint8Array(0), directory: true, value: null, modifiedIndex: index, createdIndex: index, expiration: 0 };
+	return { ok: true, action: 'set', index, node, prevNode: null, now: 0, refresh: true };
 }

@@ -1,12 +1,11 @@
 /** Executes a v2 command in the store and returns the encoded response. A malformed body never causes an exception. */
 import type { WriteView } from '../../base/engine.ts';
 import { GUEST, mayAccess } from './auth/permissions.ts';
-import { readState } from './nodes.ts';
+import { readState, refuse } from './nodes.ts';
 import { decodeV2Request } from './request-codec.ts';
 import { encodeEvent, encodeFailure, type V2Context } from './response-codec.ts';
 import { countMutation } from './stats.ts';
 import { mutate } from './tree.ts';
-import { refuse } from './walk.ts';
 
 const INSUFFICIENT = new TextEncoder().encode('Insufficient credentials');
 const UNKNOWN_REQUEST = new TextEncoder().encode('etcdserver: unknown method');

@@ -12,10 +12,9 @@ import { readUint48, uint48Bytes } from '../../base/uint48.ts';
 import { firstDeadline } from './deadlines.ts';
 import { nodeInfoOf } from './event.ts';
 import { addEvent } from './event-history.ts';
-import { readState, removeChild, writeState } from './nodes.ts';
+import { readState, removeChild, walk, writeState } from './nodes.ts';
 import { splitPath } from './path.ts';
 import { countExpiries } from './stats.ts';
-import { walk } from './walk.ts';
 
 const VERSION = 1;
 const BYTES = 7;

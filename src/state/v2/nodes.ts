@@ -8,8 +8,10 @@ import type { ReadView, WriteView } from '../../base/engine.ts';
 import { putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { dropDeadline } from './deadlines.ts';
+import type { V2ErrorName } from './errors.ts';
+import type { V2Failure } from './event.ts';
 import { CHUNK_BYTES, childKey, childrenRange, chunkOf, FIRST_FREE_CONTAINER, ROOT_CONTAINER, STATE_KEY, segmentKey } from './layout.ts';
-import type { Name } from './path.ts';
+import { joinPath, type Name } from './path.ts';
 import { decodeNode, decodeState, encodeNode, encodeState, NODE_KIND, type NodeRecord, type TreeState } from './record.ts';
 
 /** The v2 index of a new single-member etcd 3.4 cluster. At startup, etcd has already written its membership, attributes and cluster version. */
@@ -33,6 +35,13 @@ export const ROOT: NodeRecord = {
 export interface Child {
 	readonly name: Name;
 	readonly node: NodeRecord;
+}
+
+/** A node and its parent directory. The root is its own parent. */
+export interface Found {
+	readonly ok: true;
+	readonly node: NodeRecord;
+	readonly parent: NodeRecord;
 }
 
 export function readState(view: ReadView): TreeState {
@@ -184,4 +193,29 @@ function* childrenIn(view: ReadView, container: number, prefix: Uint8Array): Gen
 		after = page.rows.at(-1)?.key ?? null;
 		isLast = page.isLast;
 	}
+}
+
+/**
+ * Resolves a v2 path to a node.
+ * Fails with error 100 if a path component is missing, or with error 104 if an ancestor is a file. The error's cause is the offending path.
+ */
+export function walk(view: ReadView, names: readonly Name[], index: number): Found | V2Failure {
+	let parent = ROOT;
+	let node = ROOT;
+	for (let i = 0; i < names.length; i++) {
+		if (node.kind !== NODE_KIND.directory) {
+			return refuse('not_a_directory', joinPath(names, i), index);
+		}
+		const child = findChild(view, node, names[i] as Name);
+		if (child === null) {
+			return refuse('key_not_found', joinPath(names, i + 1), index);
+		}
+		parent = node;
+		node = child;
+	}
+	return { ok: true, node, parent };
+}
+
+export function refuse(error: V2ErrorName, cause: Uint8Array, index: number): V2Failure {
+	return { ok: false, error, cause, index };
 }

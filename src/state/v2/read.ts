@@ -1,13 +1,11 @@
 /** Reads the v2 tree for GET and HEAD requests on an API worker. Children are always sorted by name, even if `sorted` is not requested. */
 import type { ReadView } from '../../base/engine.ts';
 import { type NodeInfo, nodeInfoOf, type V2Failure } from './event.ts';
-import { nodeTail } from './event-json.ts';
+import { nodeHead, nodeTail } from './event-json.ts';
 import { goJsonEscape } from './go-json.ts';
-import { type ListingPart, V2Listing } from './listing.ts';
-import { type Child, childrenOf, readState } from './nodes.ts';
+import { type Child, childrenOf, readState, refuse, walk } from './nodes.ts';
 import { isHidden, joinPath, splitPath } from './path.ts';
 import { NODE_KIND, type NodeRecord } from './record.ts';
-import { refuse, walk } from './walk.ts';
 
 /** Larger listings are rejected, because a listing is held in memory and sent as one response. */
 export const LISTING_BYTES_MAX = 2 ** 28;
@@ -22,6 +20,58 @@ export interface V2Read {
 	readonly recursive: boolean;
 	/** The time from which TTLs are computed, in Unix milliseconds. */
 	readonly now: number;
+}
+
+/** The opening JSON of a node, plus its closing JSON if `hasTail` is true. If `node` is null, the part only closes a directory. */
+interface ListingPart {
+	/** Text to emit before the node. */
+	readonly before: string;
+	readonly escapedPath: string;
+	readonly node: NodeInfo | null;
+	readonly hasTail: boolean;
+}
+
+const encoder = new TextEncoder();
+
+/**
+ * Formats a v2 file or directory listing as JSON incrementally, one node at a time. The nodes are either read in advance, or read lazily from a store
+ * view that stays open until the listing is complete. server/v2/large-listing.ts sends large ones in short steps.
+ */
+export class V2Listing {
+	/** The X-Etcd-Index header. */
+	readonly index: number;
+	readonly #parts: Iterator<ListingPart, void, void>;
+	/** The time from which TTLs are computed. */
+	readonly #now: number;
+	#isStarted = false;
+	#isDone = false;
+
+	constructor(index: number, parts: Iterator<ListingPart, void, void>, now: number) {
+		this.index = index;
+		this.#parts = parts;
+		this.#now = now;
+	}
+
+	/** Returns the next chunk of the body, which exceeds `charactersMax` by at most one node. Returns null at the end. */
+	print(charactersMax: number): Uint8Array | null {
+		if (this.#isDone) {
+			return null;
+		}
+		const texts = this.#isStarted ? [] : ['{"action":"get","node":'];
+		this.#isStarted = true;
+		for (let characters = 0; characters < charactersMax && !this.#isDone; ) {
+			const part = this.#parts.next();
+			const text = part.done === true ? '}\n' : this.#textOf(part.value);
+			this.#isDone = part.done === true;
+			characters += text.length;
+			texts.push(text);
+		}
+		return encoder.encode(texts.join(''));
+	}
+
+	#textOf({ before, escapedPath, node, hasTail }: ListingPart): string {
+		return node === null ? before : before + nodeHead(escapedPath, node, this.#now) + (hasTail ? nodeTail(node) : '');
+	}
 }
 
 /** Reads the whole listing into memory. Stops and returns 'larger' as soon as its estimated size exceeds `bytesMax`. */

@@ -49,6 +49,16 @@ export interface V2Request {
 	readonly filesOnly?: boolean;
 }
 
+export const V2_DEFAULTS = {
+	directory: false,
+	recursive: false,
+	value: EMPTY_BYTES,
+	prevValue: EMPTY_BYTES,
+	prevIndex: 0n,
+	quiet: false,
+	refresh: false,
+};
+
 const VERSION = 2;
 const HEADER_BYTES = 31;
 const VERSION_WITHOUT_NOW = 1;
@@ -128,4 +138,24 @@ export function decodeV2Request(bytes: Uint8Array): V2Request | null {
 function readUser(bytes: Uint8Array, view: DataView, at: number): Uint8Array {
 	const length = at + USER_LENGTH_BYTES <= bytes.length ? view.getUint16(at) : 0;
 	return bytes.subarray(at + USER_LENGTH_BYTES, at + USER_LENGTH_BYTES + length);
+}
+
+/** Selects the operation as etcd does. `compares` is true if the request has a prevIndex or a prevValue. */
+export function operationOf(
+	method: string,
+	{ compares, prevExist }: { readonly compares: boolean; readonly prevExist: boolean | null },
+): V2Operation {
+	if (method === 'DELETE') {
+		return compares ? V2_OPERATION.compare_and_delete : V2_OPERATION.delete;
+	}
+	if (method === 'POST') {
+		return V2_OPERATION.create_in_order;
+	}
+	if (prevExist === false) {
+		return V2_OPERATION.create;
+	}
+	if (compares) {
+		return V2_OPERATION.compare_and_swap;
+	}
+	return prevExist === true ? V2_OPERATION.update : V2_OPERATION.set;
 }

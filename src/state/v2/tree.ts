@@ -9,17 +9,16 @@ import { addDeadline, dropDeadline, freeDeadlineIndex } from './deadlines.ts';
 import type { V2ErrorName } from './errors.ts';
 import { type NodeInfo, nodeInfoOf, type V2Action, type V2Failure, type V2Result } from './event.ts';
 import { addEvent } from './event-history.ts';
-import { findChild, hasChildren, putChild, ROOT, readState, removeChild, writeState } from './nodes.ts';
+import { type Found, findChild, hasChildren, putChild, ROOT, readState, refuse, removeChild, walk, writeState } from './nodes.ts';
 import { joinPath, type Name, splitPath } from './path.ts';
 import { NODE_KIND, type NodeRecord } from './record.ts';
 import { V2_OPERATION, type V2Request } from './request-codec.ts';
-import { type Found, refuse, walk } from './walk.ts';
 
 /** In-order keys are named by their index, zero-padded so that they sort numerically (20 digits since etcd 2.2). */
 const IN_ORDER_DIGITS = 20;
 
 /** As in etcd, a new node with a deadline before the year 2000 is permanent. Such deadlines come from bad clocks or overflowed TTLs. */
-const EXPIRATION_MIN = 946_684_800_000;
+export const EXPIRATION_MIN = 946_684_800_000;
 
 const PERMANENT = { expiration: 0, expirationIndex: 0 };
 
@@ -28,6 +27,10 @@ const encoder = new TextEncoder();
 /** Applies one mutation. The v2 index is incremented if and only if it succeeds. */
 export function mutate(view: WriteView, request: V2Request): V2Result {
 	const mutation = new Mutation(view, request);
+	// An in-order key may be created in the root. As in etcd, a conditional delete of the root fails because it is not a file.
+	if (mutation.isRoot && request.operation !== V2_OPERATION.create_in_order && request.operation !== V2_OPERATION.compare_and_delete) {
+		return refuse('root_read_only', encoder.encode('/'), readState(view).index);
+	}
 	switch (request.operation) {
 		case V2_OPERATION.set:
 			return mutation.set();
@@ -49,6 +52,7 @@ export function mutate(view: WriteView, request: V2Request): V2Result {
 }
 
 class Mutation {
+	readonly isRoot: boolean;
 	readonly #view: WriteView;
 	readonly #request: V2Request;
 	readonly #names: readonly Name[];
@@ -62,6 +66,7 @@ class Mutation {
 		this.#view = view;
 		this.#request = request;
 		this.#names = splitPath(request.path);
+		this.isRoot = this.#names.length === 0;
 		this.#index = state.index;
 		this.#next = state.index + 1;
 		this.#nextContainer = state.nextContainer;
@@ -71,9 +76,6 @@ class Mutation {
 		const found = this.#find(this.#names);
 		if (!found.ok && found.error !== 'key_not_found') {
 			return found;
-		}
-		if (this.#names.length === 0) {
-			return this.#refuseRoot();
 		}
 		if (!found.ok) {
 			return this.#request.refresh ? found : this.#add('set', this.#names);
@@ -88,20 +90,7 @@ class Mutation {
 		return this.#done('set', nodeInfoOf(joinPath(this.#names), node), this.#infoOf(found.node));
 	}
 
-	create(): V2Result {
-		if (this.#names.length === 0) {
-			return this.#refuseRoot();
-		}
-		const found = this.#find(this.#names);
-		if (found.ok) {
-			return this.#refuse('already_exists', joinPath(this.#names));
-		}
-		return found.error === 'key_not_found' ? this.#add('create', this.#names) : found;
-	}
-
-	createInOrder(): V2Result {
-		const name = encoder.encode(String(this.#next).padStart(IN_ORDER_DIGITS, '0'));
-		const names = [...this.#names, name];
+	create(names = this.#names): V2Result {
 		const found = this.#find(names);
 		if (found.ok) {
 			return this.#refuse('already_exists', joinPath(names));
@@ -109,10 +98,11 @@ class Mutation {
 		return found.error === 'key_not_found' ? this.#add('create', names) : found;
 	}
 
+	createInOrder(): V2Result {
+		return this.create([...this.#names, encoder.encode(String(this.#next).padStart(IN_ORDER_DIGITS, '0'))]);
+	}
+
 	update(): V2Result {
-		if (this.#names.length === 0) {
-			return this.#refuseRoot();
-		}
 		const found = this.#find(this.#names);
 		if (!found.ok) {
 			return found;
@@ -132,17 +122,11 @@ class Mutation {
 	}
 
 	compareAndSwap(): V2Result {
-		if (this.#names.length === 0) {
-			return this.#refuseRoot();
-		}
 		const found = this.#findEqual();
 		return found.ok ? this.#rewrite('compareAndSwap', found) : found;
 	}
 
 	delete(): V2Result {
-		if (this.#names.length === 0) {
-			return this.#refuseRoot();
-		}
 		const found = this.#find(this.#names);
 		if (!found.ok) {
 			return found;
@@ -272,9 +256,5 @@ class Mutation {
 
 	#refuse(error: V2ErrorName, cause: Uint8Array): V2Failure {
 		return refuse(error, cause, this.#index);
-	}
-
-	#refuseRoot(): V2Failure {
-		return this.#refuse('root_read_only', encoder.encode('/'));
 	}
 }

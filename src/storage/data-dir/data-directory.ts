@@ -14,7 +14,7 @@ import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { createDirectory, isTemporary, replaceFile } from '../fs/durable-files.ts';
 import { LOCAL_WAL, WAL_RECORD } from '../wal/files/location.ts';
-import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, restoreInBarrier } from './etcd-barrier.ts';
+import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles, restoreInBarrier } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
 import { type DirectoryLock, hasLockFile, isLockEntry, lockDirectory } from './lock.ts';
@@ -32,31 +32,6 @@ export interface DataDirectoryOptions {
 	readonly takesOver: boolean;
 	/** The value of --wal-dir. */
 	readonly walDir?: string;
-}
-
-export interface DataDirectory {
-	/** An absolute path. */
-	readonly path: string;
-	/** Null on first boot, until writeIdentity is called. */
-	readonly identity: MemberIdentity | null;
-	/** True on first boot: the directory had no identity and no data. */
-	readonly isNew: boolean;
-	/** True if the directory holds etcd's data, and quorate's data is absent or incomplete. */
-	readonly needsTakeover: boolean;
-	/** True if the directory was taken over from etcd and etcd's data is still present. */
-	readonly isFromEtcd: boolean;
-	/** Unrelated entries found on first boot, such as certificates, shell dotfiles or a file server's snapshot folder. They are left alone. */
-	readonly otherFiles: readonly string[];
-	/** Warnings about safeguards that could not be set up, such as private permissions. The member runs anyway. */
-	readonly warnings: readonly string[];
-	/** Must be called on first boot before the log or store is created, because data without an identity cannot be opened. Durable on return. */
-	writeIdentity(identity: MemberIdentity): void;
-	/** Changes the member name in the existing identity. Durable on return. */
-	rename(name: string): void;
-	/** Moves the WAL to where --wal-dir asks, and locks it. Must be called once there is an identity, while the log is closed. */
-	placeWal(logger: Logger): Promise<void>;
-	/** Releases the locks. Must be called after the log and the store are closed. */
-	close(): Promise<void>;
 }
 
 const PRIVATE_MODE = 0o700;
@@ -81,7 +56,6 @@ const DATA_FOLDERS: ReadonlyMap<string, string | null> = new Map([
 	['store', null],
 	['log', 'data.mdb'],
 ]);
-const SEARCH_DEPTH_MAX = 4;
 
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
 	const path = resolve(options.path);
@@ -101,7 +75,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		if (inspected.identity === null) {
 			clearLeftOver(path);
 		}
-		return new OpenDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, makePrivate(path, flag));
+		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, makePrivate(path, flag));
 	} catch (error) {
 		await lock.release();
 		throw asUnusable(error, flag);
@@ -131,12 +105,18 @@ export interface DirectoryInspection {
 	readonly otherFiles: readonly string[];
 }
 
-class OpenDirectory implements DataDirectory {
+export class DataDirectory {
+	/** An absolute path. */
 	readonly path: string;
+	/** True on first boot: the directory had no identity and no data. */
 	readonly isNew: boolean;
+	/** True if the directory holds etcd's data, and quorate's data is absent or incomplete. */
 	readonly needsTakeover: boolean;
+	/** True if the directory was taken over from etcd and etcd's data is still present. */
 	readonly isFromEtcd: boolean;
+	/** Unrelated entries found on first boot, such as certificates, shell dotfiles or a file server's snapshot folder. They are left alone. */
 	readonly otherFiles: readonly string[];
+	/** Warnings about safeguards that could not be set up, such as private permissions. The member runs anyway. */
 	readonly warnings: string[];
 	#identity: MemberIdentity | null;
 	readonly #lock: DirectoryLock;
@@ -160,15 +140,18 @@ class OpenDirectory implements DataDirectory {
 		this.#ensureEtcdBarrier();
 	}
 
+	/** Null on first boot, until writeIdentity is called. */
 	get identity(): MemberIdentity | null {
 		return this.#identity;
 	}
 
+	/** Must be called on first boot before the log or store is created, because data without an identity cannot be opened. Durable on return. */
 	writeIdentity(identity: MemberIdentity): void {
 		assert(this.#identity === null, () => `${this.path} already has an identity`);
 		this.#store(identity);
 	}
 
+	/** Changes the member name in the existing identity. Durable on return. */
 	rename(name: string): void {
 		this.#store({ ...must(this.#identity, 'the identity of the member to rename'), name });
 	}
@@ -183,6 +166,7 @@ class OpenDirectory implements DataDirectory {
 		this.#ensureEtcdBarrier();
 	}
 
+	/** Moves the WAL to where --wal-dir asks, and locks it. Must be called once there is an identity, while the log is closed. */
 	async placeWal(logger: Logger): Promise<void> {
 		if (usesWalDir(this.path, this.#walDir)) {
 			const { WalPlacement } = await import('./wal-move.ts');
@@ -192,6 +176,7 @@ class OpenDirectory implements DataDirectory {
 		}
 	}
 
+	/** Releases the locks. Must be called after the log and the store are closed. */
 	async close(): Promise<void> {
 		await this.#wal?.close();
 		if (this.isFromEtcd || this.needsTakeover) {
@@ -257,7 +242,7 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Dir
 	const isOwn = (name: string): boolean => OWN_FILES.has(name) || (name === ETCD_FOLDER && hasEtcdBarrier(path));
 	const holdsWalDir = (name: string): boolean => `${resolve(options.walDir || path)}${sep}`.startsWith(`${join(path, name)}${sep}`);
 	const foreign = names.filter((name) => !isLeftOver(name) && !isLockEntry(name) && !isOwn(name));
-	const withData = foreign.filter((name) => DATA_FOLDERS.has(name) && holdsData(join(path, name), DATA_FOLDERS.get(name) ?? null, SEARCH_DEPTH_MAX));
+	const withData = foreign.filter((name) => DATA_FOLDERS.has(name) && holdsData(join(path, name), DATA_FOLDERS.get(name) ?? null));
 	const needsTakeover = withData.includes(ETCD_FOLDER);
 	// An interrupted takeover leaves partial quorate data, which is rebuilt.
 	const isOpen = options.takesOver && needsTakeover && (withData.length === 1 || readTakeoverRecord(path)?.isDone === false);
@@ -292,15 +277,11 @@ function clearLeftOver(path: string): void {
 }
 
 /** True if the folder contains the file `wanted`, or any file if that is null. Empty folders, as left by packages or templates, do not count. */
-function holdsData(path: string, wanted: string | null, levels: number): boolean {
+function holdsData(path: string, wanted: string | null): boolean {
 	if (!statSync(path).isDirectory()) {
 		return true;
 	}
-	const entries = readdirSync(path, { withFileTypes: true });
-	if (wanted !== null) {
-		return entries.some(({ name }) => name === wanted);
-	}
-	return levels === 0 || entries.some((entry) => !entry.isDirectory() || holdsData(join(path, entry.name), null, levels - 1));
+	return wanted === null ? holdsFiles(path) : readdirSync(path).includes(wanted);
 }
 
 /**

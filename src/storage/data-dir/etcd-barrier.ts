@@ -27,7 +27,7 @@ export function hasEtcdBarrier(directory: string): boolean {
 export function hasEtcdData(directory: string): boolean {
 	const folder = join(directory, ETCD_FOLDER);
 	// Follow symlinks, because the folder may be on another disk.
-	return statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true && holdsFiles(folder, LEVELS_MAX);
+	return statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true && holdsFiles(folder);
 }
 
 /** Returns null on success, or the reason for the failure (such as a full disk). A failure should not stop the member. Durable on return. */
@@ -73,7 +73,7 @@ export function restoreInBarrier(directory: string): string | null {
 	return hasEtcdBarrier(directory) ? (RESTORED.exec(readFileSync(join(directory, ETCD_FOLDER), 'utf8'))?.[1] ?? null) : null;
 }
 
-function holdsFiles(folder: string, levels: number): boolean {
+export function holdsFiles(folder: string, levels = LEVELS_MAX): boolean {
 	const entries = readdirSync(folder, { withFileTypes: true });
 	return levels === 0 || entries.some((entry) => !entry.isDirectory() || holdsFiles(join(folder, entry.name), levels - 1));
 }

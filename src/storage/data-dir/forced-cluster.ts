@@ -1,5 +1,5 @@
 /**
- * Implements --force-new-cluster. Before the member starts, this module appends an entry that makes it the only member (members/forced.ts), and marks
+ * Implements --force-new-cluster. Before the member starts, this module appends an entry that makes it the only member (keepOnly in members/changes.ts), and marks
  * the whole log as committed. etcd discards entries that are not known to be committed. quorate keeps them, because the lost members may have
  * committed them.
  */

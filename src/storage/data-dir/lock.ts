@@ -3,11 +3,12 @@
  * the file system. The kernel releases it on exit, so it is never stale. Node has no fcntl API, so Node's built-in SQLite takes the lock, by opening
  * a transaction on an empty file. A socket lock (socket-lock.ts) is also held, because older releases do not check the file lock.
  */
-import { closeSync, existsSync, fchownSync, openSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, fchownSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FatalError } from '../../base/exit-codes.ts';
 import { orNull } from '../../base/reason.ts';
+import { withFile } from '../fs/durable-files.ts';
 import { type LockHolder, type LockKind, lockBySocket, parseHolder } from './socket-lock.ts';
 
 export interface DirectoryLock {
@@ -130,16 +131,13 @@ function writeHolder(directory: string, self: LockHolder): void {
 
 /** Creates the file and, if running as root, chowns it to the directory's owner, so that the owner can still lock and read it later. */
 function makeFile(directory: string, file: string, text: string): void {
-	const descriptor = openSync(file, 'wx', 0o600);
-	try {
+	withFile(file, 'wx', (descriptor) => {
 		writeFileSync(descriptor, text);
 		const { uid, gid } = statSync(directory);
 		if (uid !== 0 && process.getuid?.() === 0) {
 			fchownSync(descriptor, uid, gid);
 		}
-	} finally {
-		closeSync(descriptor);
-	}
+	});
 }
 
 function readHolder(directory: string): LockHolder | null {

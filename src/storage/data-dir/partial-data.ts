@@ -1,7 +1,7 @@
 /** Removes a partly built store and log from a data directory that has no identity yet, so that they can be rebuilt. */
 import { readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { isMissing } from '../fs/durable-files.ts';
+import { unlessMissing } from '../fs/durable-files.ts';
 
 /** Safe to remove entirely: a data directory that has files in these folders but no identity is rejected before anything is built. */
 const OWN_FOLDERS = ['store', 'journal'];
@@ -19,18 +19,8 @@ export function removePartialData(directory: string): void {
 		for (const file of files) {
 			rmSync(join(directory, name, file), { force: true });
 		}
-		removeIfEmpty(join(directory, name));
-	}
-}
-
-function removeIfEmpty(folder: string): void {
-	try {
-		if (readdirSync(folder).length === 0) {
-			rmdirSync(folder);
-		}
-	} catch (error) {
-		if (!isMissing(error)) {
-			throw error;
+		if (unlessMissing(() => readdirSync(join(directory, name)))?.length === 0) {
+			rmdirSync(join(directory, name));
 		}
 	}
 }

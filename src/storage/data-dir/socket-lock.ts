@@ -9,6 +9,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { parseObject } from '../../base/json.ts';
+import { unlessMissing } from '../fs/durable-files.ts';
 
 /** Identifies the process that holds a data directory. It is sent to other processes as one line of JSON. */
 export interface LockHolder {
@@ -142,13 +143,8 @@ function probe(address: string): Promise<ProbeResult> {
  */
 async function moveAside(address: string, attempt: number): Promise<void> {
 	const aside = `${address}.${process.pid}-${attempt}`;
-	try {
-		renameSync(address, aside);
-	} catch (error) {
-		if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
-			return;
-		}
-		throw error;
+	if (unlessMissing(() => renameSync(address, aside)) === null) {
+		return;
 	}
 	if ((await probe(aside)).isAlive) {
 		// link fails if a third process has bound the address, whereas rename would replace its socket.

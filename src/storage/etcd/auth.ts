@@ -6,15 +6,14 @@
 import { byBytes } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { UINT48_MAX } from '../../base/uint48.ts';
-import { putRole, putUser, readAuthState, readRoles, readUsers } from '../../state/auth/auth-tree.ts';
-import { writeEtcdAuthState } from '../../state/auth/etcd-state.ts';
-import { isStorableName, type Role, type User } from '../../state/auth/operations.ts';
+import { putRole, putUser, readAuthState, readRoles, readUsers, writeEtcdAuthState } from '../../state/auth/auth-tree.ts';
+import { type AuthData, isStorableName, type Role, type User } from '../../state/auth/operations.ts';
 import { decodeEtcdRole, decodeEtcdUser, ETCD_AUTH_ENABLED, ETCD_AUTH_REVISION, encodeEtcdRole, encodeEtcdUser } from './bbolt/etcd-auth-schema.ts';
 import { encodeUint64 } from './bbolt/etcd-schema.ts';
 import type { BboltFileReader, Entry } from './bbolt/file-reader.ts';
 import { damagedPage } from './bbolt/format.ts';
 
-type Pair = readonly [key: Uint8Array, value: Uint8Array];
+export type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
 const encoder = new TextEncoder();
 
@@ -40,24 +39,17 @@ export function roleRecords(view: ReadView): readonly Pair[] {
 	return readRoles(view).map(({ name, permissions }) => [encoder.encode(name), encodeEtcdRole({ name, permissions })]);
 }
 
-export interface ImportedAuth {
-	readonly enabled: boolean;
-	readonly revision: number;
-	readonly users: readonly User[];
-	readonly roles: readonly Role[];
-}
-
 /** Reads and validates the whole auth state. Returns null if auth was never configured. */
-export function readEtcdAuth(reader: BboltFileReader): ImportedAuth | null {
-	const users = entriesOf(reader, 'authUsers').map(toUser);
-	const roles = entriesOf(reader, 'authRoles').map(toRole);
-	const flags = new Map(entriesOf(reader, 'auth').map((entry) => [Buffer.from(entry.key).toString(), entry]));
+export function readEtcdAuth(reader: BboltFileReader): AuthData | null {
+	const users = Array.from(reader.entries('authUsers'), toUser);
+	const roles = Array.from(reader.entries('authRoles'), toRole);
+	const flags = new Map(Array.from(reader.entries('auth'), (entry) => [Buffer.from(entry.key).toString(), entry]));
 	const enabled = flags.get(ETCD_AUTH_ENABLED)?.value[0] === 1;
 	const revision = toRevision(flags.get(ETCD_AUTH_REVISION) ?? null);
 	return users.length === 0 && roles.length === 0 && !enabled && revision === 1 ? null : { enabled, revision, users, roles };
 }
 
-export function importAuth(view: WriteView, { enabled, revision, users, roles }: ImportedAuth): void {
+export function importAuth(view: WriteView, { enabled, revision, users, roles }: AuthData): void {
 	for (const user of users) {
 		putUser(view, user);
 	}
@@ -65,10 +57,6 @@ export function importAuth(view: WriteView, { enabled, revision, users, roles }:
 		putRole(view, role);
 	}
 	writeEtcdAuthState(view, { enabled, revision });
-}
-
-function entriesOf(reader: BboltFileReader, bucket: string): Entry[] {
-	return reader.bucketNames.includes(bucket) ? [...reader.entries(bucket)] : [];
 }
 
 function toUser({ key, value, page }: Entry): User {

@@ -17,7 +17,7 @@ import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { readStoreState, type StoreState } from '../../state/mvcc/store-state.ts';
 import { findVisible } from '../../state/mvcc/visible.ts';
-import { authRecords, roleRecords, userRecords } from './auth.ts';
+import { authRecords, type Pair, roleRecords, userRecords } from './auth.ts';
 import { ETCD_BUCKETS, ETCD_META, encodeAlarm, encodeConfState, encodeLease, encodeRevision, encodeUint64, revisionOf } from './bbolt/etcd-schema.ts';
 import { BboltFileWriter } from './bbolt/file-writer.ts';
 import { decodeMeta, PAGE_BYTES, PAGE_HEADER_BYTES } from './bbolt/format.ts';
@@ -89,37 +89,26 @@ interface Source {
 	readonly isWanted: () => boolean;
 }
 
+/** The buckets whose records are collected and sorted in memory. */
+const SMALL_BUCKETS: Readonly<Record<string, (source: Source) => readonly Pair[]>> = {
+	alarm: ({ view }) => alarmRecords(view),
+	auth: ({ view }) => authRecords(view),
+	authRoles: ({ view }) => roleRecords(view),
+	authUsers: ({ view }) => userRecords(view),
+	meta: metaRecords,
+};
+
 /** Returns the meta pages, or null if the export was canceled. */
 function writeBuckets(source: Source, writer: BboltFileWriter): Uint8Array | null {
 	const { view, isWanted } = source;
 	for (const bucket of ETCD_BUCKETS) {
 		writer.beginBucket(bucket);
-		switch (bucket) {
-			case 'key':
-				if (!putHistory(source, writer)) {
-					return null;
-				}
-				break;
-			case 'lease':
-				putLeases(view, writer);
-				break;
-			case 'auth':
-				putAll(writer, authRecords(view));
-				break;
-			case 'authRoles':
-				putAll(writer, roleRecords(view));
-				break;
-			case 'authUsers':
-				putAll(writer, userRecords(view));
-				break;
-			case 'alarm':
-				putAll(writer, alarmRecords(view));
-				break;
-			case 'meta':
-				putAll(writer, metaRecords(source));
-				break;
-			default:
-				break;
+		if (bucket === 'lease') {
+			putLeases(view, writer);
+		} else if (bucket !== 'key') {
+			putAll(writer, SMALL_BUCKETS[bucket]?.(source) ?? []);
+		} else if (!putHistory(source, writer)) {
+			return null;
 		}
 	}
 	putTenants(view, writer);
@@ -134,8 +123,6 @@ function checkPeriodically(isWanted: () => boolean): () => boolean {
 		return untilCheck > 0 || isWanted();
 	};
 }
-
-type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
 function putAll(writer: BboltFileWriter, pairs: readonly Pair[]): void {
 	for (const [key, value] of [...pairs].sort(([a], [b]) => Buffer.compare(a, b))) {
@@ -176,7 +163,7 @@ function metaRecords({ view, state, isV2Disabled }: Source): readonly Pair[] {
 
 /** Writes the history. Skips compacted records, including those that the store has not deleted yet. Returns false if canceled. */
 function putHistory({ view, state, eachHistory, isWanted }: Source, writer: BboltFileWriter): boolean {
-	let untilCheck = CANCEL_CHECK_RECORDS;
+	const isStillWanted = checkPeriodically(isWanted);
 	let shouldContinue = true;
 	const { compactRevision } = state;
 	const isSwept = state.sweptRevision === compactRevision;
@@ -193,10 +180,7 @@ function putHistory({ view, state, eachHistory, isWanted }: Source, writer: Bbol
 				writer.put(revision, bytes, verifyRecord(main, sub, bytes, lo, hi), hi);
 			}
 		}
-		if (--untilCheck === 0) {
-			untilCheck = CANCEL_CHECK_RECORDS;
-			shouldContinue = isWanted();
-		}
+		shouldContinue = isStillWanted();
 		return shouldContinue;
 	});
 	return shouldContinue;
@@ -268,11 +252,8 @@ class FileSink {
 		this.#filled = 0;
 	}
 
-	/** Loops because writeSync may write only part of the bytes when the disk is nearly full. */
 	#writeOut(bytes: Uint8Array): void {
-		for (let written = 0; written < bytes.length; ) {
-			written += fs.writeSync(this.#descriptor, bytes, written, bytes.length - written, this.#written + written);
-		}
+		fs.writeFileSync(this.#descriptor, bytes);
 		this.#hash.update(bytes);
 		this.#written += bytes.length;
 		this.#wrote(this.#written, this.#size);

@@ -9,6 +9,7 @@ import { crc32c } from '../../base/crc32c.ts';
 import type { Engine, WriteView } from '../../base/engine.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
+import type { AuthData } from '../../state/auth/operations.ts';
 import type { BootstrapBody } from '../../state/members/commands.ts';
 import { bootstrap } from '../../state/members/table.ts';
 import { beginCompaction } from '../../state/mvcc/compaction.ts';
@@ -20,7 +21,7 @@ import { type StoreState, writeStoreState } from '../../state/mvcc/store-state.t
 import { writeV2Default } from '../data-dir/v2-default.ts';
 import { openDaemonStore } from '../store/daemon-store.ts';
 import type { StoreDirectory } from '../store/directory.ts';
-import { type ImportedAuth, importAuth, readEtcdAuth } from './auth.ts';
+import { importAuth, readEtcdAuth } from './auth.ts';
 import { ETCD_META, LAST_MINOR_WITH_V2, minorOf } from './bbolt/etcd-schema.ts';
 import type { BboltFileReader, Entry } from './bbolt/file-reader.ts';
 import { damagedFile } from './bbolt/format.ts';
@@ -40,7 +41,7 @@ export interface SnapshotStatus {
 	readonly records: number;
 	readonly leases: number;
 	/** Users and roles, or null if none were ever created. */
-	readonly auth: ImportedAuth | null;
+	readonly auth: AuthData | null;
 }
 
 /** Called periodically with the number of records processed and the total, which is 0 while unknown. */
@@ -128,7 +129,7 @@ export interface ImportOptions {
 	readonly dataDirectory: string;
 	readonly founding: BootstrapBody;
 	/** The file's auth state, or null if it has none or auth is not imported. */
-	readonly auth: ImportedAuth | null;
+	readonly auth: AuthData | null;
 	/** Increases the revision by this amount and compacts all earlier history. 0 disables the bump. */
 	readonly bumpRevision?: number;
 	/** Whether to import v2 users and roles. Defaults to true. */
@@ -172,7 +173,7 @@ export function* importSnapshot(
  * Returns the default for --enable-v2. A quorate snapshot, which has no cluster version, stores the default. For an etcd snapshot, v2 is enabled only
  * if etcd was 3.5 or older and auth is off. With auth on, enabling v2 could add an unauthenticated API to a cluster that never served it.
  */
-function mayServeV2(reader: BboltFileReader, auth: ImportedAuth | null): boolean {
+function mayServeV2(reader: BboltFileReader, auth: AuthData | null): boolean {
 	const version = readClusterVersion(reader);
 	return version === null ? find(reader, 'meta', ETCD_META.v2Disabled) === null : minorOf(version) <= LAST_MINOR_WITH_V2 && auth?.enabled !== true;
 }

@@ -1,7 +1,7 @@
 /** Decodes and validates the records of an untrusted etcd database. Each function returns a value or throws an error that names the page. */
-import { EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
+import { equalBytes } from '../../base/bytes.ts';
 import { UINT48_MAX } from '../../base/uint48.ts';
-import { readProtoFields } from '../../protocol/etcdpb/proto-reader.ts';
+import { bytesOf, numberOf, readProtoFields, unsignedOf } from '../../protocol/etcdpb/proto-reader.ts';
 import type { LeaseRecord } from '../../state/mvcc/lease-tree.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { encodeKeyValue, type KeyValue } from '../../state/mvcc/stored-key-value.ts';
@@ -83,30 +83,11 @@ function toKeyValue(bytes: Uint8Array): KeyValue | null {
 	if (fields === null) {
 		return null;
 	}
-	const numbers = [0, 0, 0, 0, 0];
-	const kv: { key: Uint8Array; value: Uint8Array; lease: bigint } = { key: EMPTY_BYTES, value: EMPTY_BYTES, lease: 0n };
-	for (const field of fields) {
-		switch (field.number) {
-			case FIELD.key:
-				kv.key = field.bytes ?? EMPTY_BYTES;
-				break;
-			case FIELD.value:
-				kv.value = field.bytes ?? EMPTY_BYTES;
-				break;
-			case FIELD.lease:
-				kv.lease = BigInt.asIntN(64, field.value);
-				break;
-			case FIELD.createRevision:
-			case FIELD.modRevision:
-			case FIELD.version:
-				numbers[field.number] = Number(field.value);
-				break;
-			default:
-				return null;
-		}
-	}
-	const [createRevision = 0, modRevision = 0, version = 0] = numbers.slice(FIELD.createRevision);
-	const whole: KeyValue = { ...kv, createRevision, modRevision, version };
+	const createRevision = numberOf(fields, FIELD.createRevision);
+	const modRevision = numberOf(fields, FIELD.modRevision);
+	const version = numberOf(fields, FIELD.version);
+	const lease = BigInt.asIntN(64, unsignedOf(fields, FIELD.lease));
+	const whole: KeyValue = { key: bytesOf(fields, FIELD.key), value: bytesOf(fields, FIELD.value), lease, createRevision, modRevision, version };
 	const areNumbers = [createRevision, modRevision, version].every((number) => number <= UINT48_MAX);
 	return areNumbers && equalBytes(encodeKeyValue(whole), bytes) ? whole : null;
 }

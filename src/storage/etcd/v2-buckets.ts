@@ -2,7 +2,7 @@
  * Stores the v2 keyspace in a snapshot file. etcd's snapshots have no v2 data, so the v2 records are copied unchanged into quorate-specific buckets,
  * which etcd's tools ignore. Empty buckets are omitted.
  */
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { beginsWith, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { isIntact } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
@@ -63,5 +63,5 @@ export function checkV2(bucket: string, { key, value, page }: Entry): void {
 }
 
 export function isV2Access(key: Uint8Array): boolean {
-	return key.length >= ACCESS.length && Buffer.compare(key.subarray(0, ACCESS.length), ACCESS) === 0;
+	return beginsWith(key, ACCESS);
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { FatalError } from '../../base/exit-codes.ts';
-import { isMissing, replaceFile } from './durable-files.ts';
+import { replaceFile, unlessMissing } from './durable-files.ts';
 
 export interface ChecksummedFile<T extends object> {
 	readonly name: string;
@@ -18,14 +18,9 @@ export interface ChecksummedFile<T extends object> {
 /** Returns null if the file does not exist. */
 export function readChecksummedFile<T extends object>(directory: string, { name, field, description, inOrder }: ChecksummedFile<T>): T | null {
 	const path = join(directory, name);
-	let text: string;
-	try {
-		text = readFileSync(path, 'utf8');
-	} catch (error) {
-		if (isMissing(error)) {
-			return null;
-		}
-		throw error;
+	const text = unlessMissing(() => readFileSync(path, 'utf8'));
+	if (text === null) {
+		return null;
 	}
 	const content = parse(text, { field, inOrder });
 	if (content === null) {

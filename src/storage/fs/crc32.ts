@@ -4,7 +4,9 @@ import { crc32 as crcOfZlib } from 'node:zlib';
 import { crc32c as crc32cOfPackage, crc32 as crc32OfPackage } from '@node-rs/crc32';
 import { type Crc32, crc32 as crcInPlace, NATIVE_CRC_BYTES_MIN, useNativeCrc32 } from '../../base/crc32.ts';
 import { crc32cInJs, useNativeCrc32c } from '../../base/crc32c.ts';
+import { orNull } from '../../base/reason.ts';
 
+// The package has no binary for some platforms, and is absent if optional dependencies were omitted. Its first use then throws.
 let nativeCrc32: Crc32 | null = null;
 let nativeCrc32c: Crc32 | null = null;
 
@@ -19,20 +21,11 @@ export function crc32(bytes: Uint8Array, seed = 0): number {
 	if (bytes.length < NATIVE_CRC_BYTES_MIN) {
 		return crcInPlace(bytes, seed);
 	}
-	nativeCrc32 ??= loadOr(() => crc32OfPackage, crcOfZlib);
+	nativeCrc32 ??= orNull(() => crc32OfPackage) ?? crcOfZlib;
 	return nativeCrc32(bytes, seed);
 }
 
 export function crc32c(bytes: Uint8Array, seed: number): number {
-	nativeCrc32c ??= loadOr(() => crc32cOfPackage, crc32cInJs);
+	nativeCrc32c ??= orNull(() => crc32cOfPackage) ?? crc32cInJs;
 	return nativeCrc32c(bytes, seed);
-}
-
-/** The package has no binary for some platforms, and is absent if optional dependencies were omitted. */
-function loadOr(load: () => Crc32, fallback: Crc32): Crc32 {
-	try {
-		return load();
-	} catch {
-		return fallback;
-	}
 }

@@ -11,7 +11,7 @@ import { isDiskFull } from './full-disk.ts';
 
 let temporaryFiles = 0;
 
-function errnoOf(error: unknown): string | null {
+export function errnoOf(error: unknown): string | null {
 	return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
 }
 
@@ -42,13 +42,30 @@ export function fsyncDirectory(directory: string): void {
 	fsyncFile(directory);
 }
 
-export function fsyncFile(file: string): void {
-	const descriptor = fs.openSync(file, 'r');
+/** Runs `work` on the open file, and then closes it. A file that `flags` creates is private. */
+export function withFile<T>(file: string, flags: string, work: (descriptor: number) => T): T {
+	const descriptor = fs.openSync(file, flags, 0o600);
 	try {
-		fsyncNow(descriptor);
+		return work(descriptor);
 	} finally {
 		fs.closeSync(descriptor);
 	}
+}
+
+/** Returns null if the file or directory that `work` accesses does not exist. */
+export function unlessMissing<T>(work: () => T): T | null {
+	try {
+		return work();
+	} catch (error) {
+		if (isMissing(error)) {
+			return null;
+		}
+		throw error;
+	}
+}
+
+export function fsyncFile(file: string): void {
+	withFile(file, 'r', fsyncNow);
 }
 
 export async function fsyncDirectoryAsync(directory: string): Promise<void> {
@@ -101,13 +118,10 @@ export function isTemporary(name: string): boolean {
 /** Atomically replaces a small file: a crash leaves either the old or the new contents. Durable on return. */
 export function replaceFile(file: string, bytes: Uint8Array): void {
 	const temporary = temporaryName(file);
-	const descriptor = fs.openSync(temporary, 'wx', 0o600);
-	try {
+	withFile(temporary, 'wx', (descriptor) => {
 		fs.writeFileSync(descriptor, bytes);
 		fsyncNow(descriptor);
-	} finally {
-		fs.closeSync(descriptor);
-	}
+	});
 	fs.renameSync(temporary, file);
 	fsyncDirectory(path.dirname(file));
 }

@@ -24,7 +24,7 @@ const SCAN_NEEDED = 'sweep-owed';
 export function beginRun(directory: string): PreviousRun {
 	return withMarks(directory, () => {
 		const partialChecks = fs.statSync(path.join(directory, SCAN_NEEDED), { throwIfNoEntry: false })?.size ?? 0;
-		const previous = { endedClean: has(directory, CLEAN_STOP), partialChecks };
+		const previous = { endedClean: hasCleanStop(directory), partialChecks };
 		if (previous.endedClean) {
 			fs.rmSync(path.join(directory, CLEAN_STOP));
 			fsyncDirectory(directory);
@@ -35,11 +35,14 @@ export function beginRun(directory: string): PreviousRun {
 
 /** Must be called only after the log and the store have been fsynced and closed. */
 export function markCleanStop(directory: string): void {
-	mark(directory, CLEAN_STOP);
+	withMarks(directory, () => {
+		fs.closeSync(fs.openSync(path.join(directory, CLEAN_STOP), 'w', 0o600));
+		fsyncDirectory(directory);
+	});
 }
 
 export function hasCleanStop(directory: string): boolean {
-	return has(directory, CLEAN_STOP);
+	return fs.existsSync(path.join(directory, CLEAN_STOP));
 }
 
 /** Counts in the file's length, which needs no disk block, so that a member with a full disk can still start. */
@@ -54,17 +57,6 @@ export function markScanNeeded(directory: string): void {
 
 export function clearScanNeeded(directory: string): void {
 	withMarks(directory, () => fs.rmSync(path.join(directory, SCAN_NEEDED), { force: true }));
-}
-
-function has(directory: string, name: string): boolean {
-	return fs.existsSync(path.join(directory, name));
-}
-
-function mark(directory: string, name: string): void {
-	withMarks(directory, () => {
-		fs.closeSync(fs.openSync(path.join(directory, name), 'w', 0o600));
-		fsyncDirectory(directory);
-	});
 }
 
 function withMarks<T>(directory: string, work: () => T): T {

@@ -30,7 +30,6 @@ const ALL: Range = { lo: EMPTY_BYTES, hi: null, isBack: false };
 const READ_ATTEMPTS_MAX = 1_000;
 
 export class LmdbFileView implements ReadView {
-	readonly transactionId: number;
 	readonly #file: PageFile;
 	readonly #trees: readonly TreeRecord[];
 	/** Page buffers that no walk is using. A visitor can start a nested walk. */
@@ -38,7 +37,6 @@ export class LmdbFileView implements ReadView {
 
 	/** `path` is used in error messages. `names` lists the trees, indexed by tree number. `meta` selects the commit (by default, the latest). */
 	constructor(descriptor: number, path: string, names: readonly string[], meta: MetaPage = readStableMetaPage(descriptor, path)) {
-		this.transactionId = meta.transactionId;
 		this.#file = new ReadAheadFile(descriptor, meta.transactionId, () => {});
 		const found = new Map<string, TreeRecord>();
 		this.#walk(treeRecordsOf(meta).main, ALL, (page, i) => {

@@ -10,7 +10,7 @@ import { assert, must } from '../../base/assert.ts';
 import { toIndex, toTerm } from '../../base/brand.ts';
 import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
-import { isMissing } from '../fs/durable-files.ts';
+import { unlessMissing } from '../fs/durable-files.ts';
 import { type MetaPage, parseMetaPage } from '../lmdb/meta-page.ts';
 import { PAGE_BYTES } from '../lmdb/views.ts';
 import type { TreeCount } from '../lmdb/walk.ts';
@@ -56,14 +56,9 @@ function encodeTrees(copy: Buffer, trees: readonly TreeCount[]): void {
 
 /** Returns null if the file does not exist. Throws store_damaged if neither copy is intact. */
 export function readCheckpoint(file: string): Checkpoint | null {
-	let bytes: Buffer;
-	try {
-		bytes = fs.readFileSync(file);
-	} catch (error) {
-		if (isMissing(error)) {
-			return null;
-		}
-		throw error;
+	const bytes = unlessMissing(() => fs.readFileSync(file));
+	if (bytes === null) {
+		return null;
 	}
 	for (let at = 0; at < COPIES * COPY_BYTES; at += COPY_BYTES) {
 		const copy = bytes.subarray(at, at + COPY_BYTES);

@@ -6,11 +6,11 @@ import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import {
 	fsyncDirectory,
 	fsyncDirectoryAsync,
-	isMissing,
 	isTemporary,
 	removeNowFreeLater,
 	renameOver,
 	replaceFile,
+	unlessMissing,
 	writeTemporaryAsync,
 } from '../fs/durable-files.ts';
 import { removeLockTable } from '../lmdb/lock-table.ts';
@@ -34,14 +34,9 @@ export class StoreCurrent {
 
 	/** Returns the current generation, or null if there is none yet. */
 	read(): number | null {
-		let text: string;
-		try {
-			text = fs.readFileSync(this.file, 'utf8').trim();
-		} catch (error) {
-			if (isMissing(error)) {
-				return null;
-			}
-			throw error;
+		const text = unlessMissing(() => fs.readFileSync(this.file, 'utf8').trim());
+		if (text === null) {
+			return null;
 		}
 		if (!GENERATION.test(text)) {
 			throw new FatalError('store_damaged', `store: ${this.file} does not name a generation: ${JSON.stringify(text.slice(0, 40))}; ${REBUILD}`);
@@ -80,7 +75,11 @@ export class StoreCurrent {
 		void removeNowFreeLater(this.pathOf(generation));
 	}
 
-	removeTemporaryFiles(): void {
+	/** Removes all other generations, and temporary files. */
+	removeAllBut(kept: number): void {
+		for (const generation of this.list().filter((each) => each !== kept)) {
+			this.remove(generation);
+		}
 		for (const name of fs.readdirSync(this.directory).filter(isTemporary)) {
 			fs.rmSync(path.join(this.directory, name));
 		}

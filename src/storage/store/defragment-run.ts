@@ -75,7 +75,7 @@ export class DefragmentRun {
 		return this.#phase === 'interrupted' ? null : this.#former.number;
 	}
 
-	/** The former generation for as long as a restart would open it instead of the copy that is in use. Otherwise null. */
+	/** The generation that a restart would open, while the member already works on the copy. Null in all other phases. */
 	get recoveryStore(): StoreGeneration | null {
 		return this.#phase === 'switched' ? this.#former.store : null;
 	}
@@ -121,7 +121,7 @@ export class DefragmentRun {
 		}
 	}
 
-	/** Called after each durable checkpoint. Returns false, without calling `done`, unless that checkpoint makes the copy the store to recover from. */
+	/** Called after each durable checkpoint. If CURRENT does not name the copy in use yet, updates it and calls `done`. Otherwise returns false. */
 	adoptInBackground(done: () => void): boolean {
 		if (this.#phase !== 'switched') {
 			return false;

@@ -12,6 +12,7 @@ import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
+import { withFile } from '../fs/durable-files.ts';
 import { freeBytesAt } from '../fs/full-disk.ts';
 import { checkStore } from './check.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
@@ -36,7 +37,7 @@ export function defragmentStore(dataDirectory: string, store: ReadOnlyStore, pro
 	}
 	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
 	const old = must(current.read(), 'the generation of an open store');
-	removeOthers(current, old);
+	current.removeAllBut(old);
 	requireSpace(current.directory, store.usedBytes);
 	const directory = current.pathOf(old + 1);
 	let bytes: number;
@@ -48,15 +49,8 @@ export function defragmentStore(dataDirectory: string, store: ReadOnlyStore, pro
 		throw error;
 	}
 	current.write(old + 1);
-	removeOthers(current, old + 1);
+	current.removeAllBut(old + 1);
 	return bytes;
-}
-
-function removeOthers(current: StoreCurrent, kept: number): void {
-	for (const generation of current.list().filter((each) => each !== kept)) {
-		current.remove(generation);
-	}
-	current.removeTemporaryFiles();
 }
 
 function requireSpace(directory: string, usedBytes: number): void {
@@ -110,15 +104,12 @@ function copyBatch(source: ReadView, engine: Engine, tree: number, from: Uint8Ar
 function verify(directory: string, original: ReadOnlyStore): number {
 	const checkpoint = must(readCheckpoint(path.join(directory, 'checkpoint')), 'the checkpoint of the copy');
 	const file = path.join(directory, 'data.mdb');
-	const descriptor = fs.openSync(file, 'r');
-	try {
+	return withFile(file, 'r', (descriptor) => {
 		const { trees } = checkStore({ descriptor, path: file, checkpoint, wholeBytesMax: Number.POSITIVE_INFINITY, visit: checkStoreRecord });
 		for (const { name, entries } of original.checkpoint.trees ?? []) {
 			const copied = trees.find((tree) => tree.name === name)?.entries;
 			assert(copied === entries, () => `the copy of tree ${name} has ${copied} records, expected ${entries}`);
 		}
 		return fs.fstatSync(descriptor).size;
-	} finally {
-		fs.closeSync(descriptor);
-	}
+	});
 }

@@ -158,7 +158,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	}
 
 	isCheckpointDue(): boolean {
-		// A finished copy waits for a moment without a running checkpoint.
+		// Start no checkpoint while a finished copy is waiting, because the store cannot switch to the copy during a checkpoint.
 		const isSwitchDue = this.#defragment?.isReady === true && this.#spooling === null;
 		return !isSwitchDue && this.#current.isCheckpointDue();
 	}
@@ -419,10 +419,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	}
 
 	#removeStaleFiles(): void {
-		for (const generation of this.#currentFile.list().filter((each) => each !== this.#generation)) {
-			this.#currentFile.remove(generation);
-		}
-		this.#currentFile.removeTemporaryFiles();
+		this.#currentFile.removeAllBut(this.#generation);
 		for (const name of fs.readdirSync(this.#spoolPath).filter((each) => each.endsWith(SPOOL_SUFFIX))) {
 			void removeNowFreeLater(path.join(this.#spoolPath, name));
 		}

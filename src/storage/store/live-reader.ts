@@ -1,4 +1,4 @@
-/** Opens a running member's store from a background thread or another process, which a defragmentation does not wait for. */
+/** Opens a running member's store from a background thread or another process. A defragmentation does not wait for such readers. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';

@@ -7,12 +7,12 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { LOG_MAP_BYTES, STORE_MAP_BYTES, STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
+import { withFile } from '../fs/durable-files.ts';
 import { type LmdbReader, openLmdbReader } from '../lmdb/engine.ts';
 import { writeBothMetaPages } from '../lmdb/meta-page.ts';
 import { checkLogFile } from '../wal/files/log-check.ts';
 import { checkStore } from './check.ts';
-import { readCheckpoint } from './checkpoint-file.ts';
-import { StoreCurrent } from './current.ts';
+import { findCheckpoint } from './read-only-store.ts';
 
 const DATA_FILE = 'data.mdb';
 /** A larger data file is not copied, and is therefore not read through LMDB. */
@@ -29,27 +29,21 @@ export function probeLog(dataDirectory: string): void {
 
 /** Corruption throws store_damaged or crashes LMDB. With `isWhole`, all pages are checked even in a large store. `copyTo` must not exist. */
 export function probeStore(dataDirectory: string, options: { readonly isWhole: boolean; readonly copyTo: string }): void {
-	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
-	const generation = fs.existsSync(current.directory) ? current.read() : null;
-	const directory = current.pathOf(generation ?? 1);
-	const checkpoint = readCheckpoint(path.join(directory, 'checkpoint'));
-	const file = path.join(directory, DATA_FILE);
-	if (generation === null || checkpoint === null || !fs.existsSync(file)) {
+	const found = findCheckpoint(dataDirectory);
+	if (found === null || !fs.existsSync(path.join(found.directory, DATA_FILE))) {
 		// There is nothing to check. If the store should exist, the member reports the error when it opens the store.
 		return;
 	}
-	const descriptor = fs.openSync(file, 'r');
+	const { checkpoint } = found;
+	const file = path.join(found.directory, DATA_FILE);
 	const wholeBytesMax = options.isWhole ? Number.POSITIVE_INFINITY : STORE_WHOLE_CHECK_BYTES_MAX;
-	const { trees } = checkStore({ descriptor, path: file, checkpoint, wholeBytesMax, visit: checkStoreRecord });
-	fs.closeSync(descriptor);
+	const { trees } = withFile(file, 'r', (descriptor) => checkStore({ descriptor, path: file, checkpoint, wholeBytesMax, visit: checkStoreRecord }));
 	if (fs.statSync(file).size > COPY_BYTES_MAX) {
 		return;
 	}
 	fs.mkdirSync(options.copyTo, { mode: 0o700 });
 	fs.copyFileSync(file, path.join(options.copyTo, DATA_FILE), fs.constants.COPYFILE_FICLONE);
-	const copy = fs.openSync(path.join(options.copyTo, DATA_FILE), 'r+');
-	writeBothMetaPages(copy, checkpoint.meta);
-	fs.closeSync(copy);
+	withFile(path.join(options.copyTo, DATA_FILE), 'r+', (copy) => writeBothMetaPages(copy, checkpoint.meta));
 	const held = trees.map(({ name }) => name);
 	readAll(openLmdbReader({ path: options.copyTo, trees: held, mapBytes: STORE_MAP_BYTES }), held);
 }

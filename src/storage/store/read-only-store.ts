@@ -34,12 +34,12 @@ interface Found {
 
 /** Returns the checkpoint's applied index and term, or null if there is no checkpoint. */
 export function checkpointOf(dataDirectory: string): AppliedPoint | null {
-	return find(dataDirectory)?.checkpoint.point ?? null;
+	return findCheckpoint(dataDirectory)?.checkpoint.point ?? null;
 }
 
 /** Reads the whole file once, regardless of its size. Throws FatalError store_damaged. */
 export function openReadOnlyStore(dataDirectory: string): ReadOnlyStore {
-	const found = find(dataDirectory);
+	const found = findCheckpoint(dataDirectory);
 	const file = path.join(found?.directory ?? path.join(dataDirectory, 'store'), DATA_FILE);
 	if (found === null || !fs.existsSync(file)) {
 		throw new FatalError('store_damaged', `store: ${file} or its checkpoint is missing`);
@@ -57,7 +57,7 @@ export function openReadOnlyStore(dataDirectory: string): ReadOnlyStore {
 	}
 }
 
-function find(dataDirectory: string): Found | null {
+export function findCheckpoint(dataDirectory: string): Found | null {
 	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
 	const generation = fs.existsSync(current.directory) ? current.read() : null;
 	if (generation === null) {

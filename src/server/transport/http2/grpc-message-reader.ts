@@ -6,7 +6,7 @@ import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { GRPC } from '../../../base/error-codes.ts';
 import { largeBytes, releaseBytes } from '../../../base/large-bytes.ts';
 import { reasonOf } from '../../../base/reason.ts';
-import { readUint32 } from '../../../net/http2/frames.ts';
+import { readUint32 } from '../../../base/uint48.ts';
 import { decompressGzip } from './grpc-gzip.ts';
 
 const PREFIX_BYTES = 5;

@@ -3,28 +3,14 @@
  * are ignored, null means absent, and text after the first value is ignored.
  */
 import type { KeyPatterns, Names } from '../../../state/v2/auth/auth-data.ts';
-
-export interface UserBody {
-	readonly user: string;
-	readonly password: string;
-	readonly roles: Names;
-	readonly grant: Names;
-	readonly revoke: Names;
-}
-
-export interface RoleBody {
-	readonly role: string;
-	readonly permissions: KeyPatterns;
-	readonly grant: KeyPatterns | null;
-	readonly revoke: KeyPatterns | null;
-}
+import type { PutRole, PutUser } from '../../../state/v2/auth/changes.ts';
 
 const NO_PATTERNS: KeyPatterns = { read: null, write: null };
 /** Thrown and caught only in this file. */
 class BadBody {}
 
 /** `body` has one character per byte (latin1). Returns null if the body is invalid. */
-export function parseUserBody(body: string): UserBody | null {
+export function parseUserBody(body: string): (Omit<PutUser, 'kind' | 'hash'> & { readonly password: string }) | null {
 	return reading(body, (fields) => ({
 		user: text(fields.get('user')),
 		password: text(fields.get('password')),
@@ -34,7 +20,7 @@ export function parseUserBody(body: string): UserBody | null {
 	}));
 }
 
-export function parseRoleBody(body: string): RoleBody | null {
+export function parseRoleBody(body: string): Omit<PutRole, 'kind'> | null {
 	return reading(body, (fields) => ({
 		role: text(fields.get('role')),
 		permissions: patterns(fields.get('permissions')) ?? NO_PATTERNS,

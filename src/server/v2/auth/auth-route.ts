@@ -10,7 +10,7 @@ import { COMMAND_KIND } from '../../../protocol/command.ts';
 import type { ApiWorker } from '../../../protocol/interfaces/api-worker.ts';
 import { isEmptyPatterns } from '../../../state/v2/auth/auth-data.ts';
 import { encodeV2AuthCommand, type V2AuthChange } from '../../../state/v2/auth/changes.ts';
-import { type AuthQueryResponse, getAuthEnabled, getRole, getUser, listRoles, listUsers } from '../../../state/v2/auth/queries.ts';
+import { type AuthResponse, getAuthEnabled, getRole, getUser, listRoles, listUsers } from '../../../state/v2/auth/queries.ts';
 import { decodeV2Response } from '../../../state/v2/response-codec.ts';
 import { isTooLongToHash } from '../../auth/credentials.ts';
 import { readByteString } from '../../http/body.ts';
@@ -38,6 +38,10 @@ interface AdmittedRequest extends AuthRequest, ReplyTarget {
 
 const LIST_METHODS = ['GET'];
 const METHODS = ['GET', 'PUT', 'DELETE'];
+const NAMED = {
+	users: { get: getUser, put: putUser, deletion: 'delete_user' },
+	roles: { get: getRole, put: putRole, deletion: 'delete_role' },
+} as const;
 const BAD_JSON = 'Invalid JSON in request body.';
 
 export function handleAuth(exchange: AuthRequest): void {
@@ -57,7 +61,7 @@ export function handleAuth(exchange: AuthRequest): void {
 		send(response, 400, { 'Content-Type': 'application/json' }, '{"message":"Invalid path"}');
 	} else {
 		const [name = ''] = names;
-		admitted(exchange, METHODS, true, (each) => (kind === 'users' ? handleUser(each, name) : handleRole(each, name)));
+		admitted(exchange, METHODS, true, (each) => handleNamed(each, NAMED[kind], name));
 	}
 }
 
@@ -90,17 +94,17 @@ function handleEnable(exchange: AdmittedRequest): void {
 	}
 }
 
-function handleUser(exchange: AdmittedRequest, name: string): void {
+function handleNamed(exchange: AdmittedRequest, { get, put, deletion }: (typeof NAMED)['users' | 'roles'], name: string): void {
 	const { request, worker } = exchange;
 	if (request.method === 'GET') {
 		sendQueryResult(
 			exchange,
-			worker.reader.read((view) => getUser(view, Buffer.from(name, 'latin1'))),
+			worker.reader.read((view) => get(view, Buffer.from(name, 'latin1'))),
 		);
 	} else if (request.method === 'DELETE') {
-		propose(exchange, { kind: 'delete_user', name });
+		propose(exchange, { kind: deletion, name });
 	} else {
-		readByteString(request, V2_AUTH_BODY_BYTES_MAX, (body) => putUser(exchange, name, body));
+		readByteString(request, V2_AUTH_BODY_BYTES_MAX, (body) => put(exchange, name, body));
 	}
 }
 
@@ -127,20 +131,6 @@ function putUser(exchange: AdmittedRequest, name: string, json: string | null): 
 				refuseMessage(exchange, { ok: false, busy: true });
 			}
 		});
-	}
-}
-
-function handleRole(exchange: AdmittedRequest, name: string): void {
-	const { request, worker } = exchange;
-	if (request.method === 'GET') {
-		sendQueryResult(
-			exchange,
-			worker.reader.read((view) => getRole(view, Buffer.from(name, 'latin1'))),
-		);
-	} else if (request.method === 'DELETE') {
-		propose(exchange, { kind: 'delete_role', name });
-	} else {
-		readByteString(request, V2_AUTH_BODY_BYTES_MAX, (body) => putRole(exchange, name, body));
 	}
 }
 
@@ -181,7 +171,7 @@ function propose(exchange: AdmittedRequest, change: V2AuthChange): void {
 	exchange.authorizer.writer(worker).propose(COMMAND_KIND.v2_auth, body, forResponse(response, done));
 }
 
-function sendQueryResult({ response, clusterId }: AdmittedRequest, { status, json }: AuthQueryResponse): void {
+function sendQueryResult({ response, clusterId }: AdmittedRequest, { status, json }: AuthResponse): void {
 	send(response, status, headersOf(clusterId), json);
 }
 

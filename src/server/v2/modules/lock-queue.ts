@@ -4,18 +4,17 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { concatBytes, EMPTY_BYTES, equalBytes } from '../../../base/bytes.ts';
+import { concatBytes, equalBytes } from '../../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { forCall, type ProposalDone } from '../../../protocol/interfaces/proposal-done.ts';
 import type { V2Failure } from '../../../state/v2/event.ts';
-import { childrenOf, readState } from '../../../state/v2/nodes.ts';
+import { childrenOf, readState, walk } from '../../../state/v2/nodes.ts';
 import { splitPath } from '../../../state/v2/path.ts';
 import { NODE_KIND } from '../../../state/v2/record.ts';
-import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../state/v2/request-codec.ts';
+import { encodeV2Request, V2_DEFAULTS, V2_OPERATION, type V2Request } from '../../../state/v2/request-codec.ts';
 import { decodeV2Response, type V2Response } from '../../../state/v2/response-codec.ts';
-import { walk } from '../../../state/v2/walk.ts';
 import type { V2Writer } from '../quota-share.ts';
 
 const ROOT = '/_etcd/mod/lock';
@@ -98,9 +97,8 @@ export class LockQueue {
 	}
 
 	#propose(request: Pick<V2Request, 'operation' | 'path' | 'now' | 'expiration'> & Partial<V2Request>, done: ChangeCallback): void {
-		const defaults = { directory: false, recursive: false, value: EMPTY_BYTES, prevValue: EMPTY_BYTES, prevIndex: 0n, quiet: false, refresh: false };
 		const decode: ProposalDone = (code, response) => done(code, code === 0 ? decodeV2Response(response) : null);
-		this.#writer.propose(COMMAND_KIND.v2, encodeV2Request({ ...defaults, ...request, user: this.#user }), forCall(done.clientCall, decode));
+		this.#writer.propose(COMMAND_KIND.v2, encodeV2Request({ ...V2_DEFAULTS, ...request, user: this.#user }), forCall(done.clientCall, decode));
 	}
 }
 

@@ -4,16 +4,14 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ApiWorker } from '../../../protocol/interfaces/api-worker.ts';
-import { readByteString } from '../../http/body.ts';
 import { allowOnly, type HttpRoute, sendNotFound } from '../../http/router.ts';
 import type { V2Authorizer, WriteRouting } from '../auth/authorizer.ts';
 import { readClusterId } from '../cluster-view.ts';
-import { parseForm } from '../form.ts';
+import { readForm } from '../form.ts';
 import { locate } from '../location.ts';
 import { refuseKeys, sendKeyError } from '../reply.ts';
-import { acquire, campaign, getHolder, leaderName, release, renew, resign } from './lock-calls.ts';
+import { acquire, campaign, getHolder, leaderName, type ModuleCall, release, renew, resign } from './lock-calls.ts';
 import { directoryOf } from './lock-queue.ts';
-import type { ModuleCall } from './module-call.ts';
 
 type Verb = (call: ModuleCall) => void;
 
@@ -65,8 +63,7 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 		return;
 	}
 	const clusterId = worker.reader.read(readClusterId);
-	const serve = (body: string): void => {
-		const form = parseForm({ method, contentType: request.headers['content-type'], body, query: location.query });
+	readForm(request, location.query, BODY_BYTES_MAX, (form) => {
 		if (form.error !== null) {
 			sendKeyError({ response, clusterId }, { error: 'invalid_form', cause: form.error });
 			return;
@@ -88,16 +85,5 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 				refuseKeys({ response, clusterId }, admission);
 			}
 		});
-	};
-	if (method === 'POST' || method === 'PUT') {
-		readByteString(request, BODY_BYTES_MAX, (body) => {
-			if (body === null) {
-				sendKeyError({ response, clusterId }, { error: 'invalid_form', cause: 'http: POST too large' });
-			} else {
-				serve(body);
-			}
-		});
-	} else {
-		serve('');
-	}
+	});
 }

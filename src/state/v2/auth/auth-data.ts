@@ -2,6 +2,8 @@
  * Users and roles of the v2 API, and their JSON form, which matches etcd's. The JSON is sent to clients, and is also compared to detect whether an
  * update changed anything. As in etcd, a null list differs from an empty one in that comparison.
  */
+
+import { concatBytes } from '../../../base/bytes.ts';
 import { goJsonString } from '../go-json.ts';
 
 export const ROOT_NAME = 'root';
@@ -39,6 +41,18 @@ export const GUEST_ROLE: V2Role = { ...ROOT_ROLE, role: GUEST_NAME };
 
 const encoder = new TextEncoder();
 
+/** An error response of the v2 auth API, with etcd's status code and message. */
+export class V2AuthError {
+	readonly status: number;
+	readonly message: Uint8Array;
+
+	/** `name` is passed separately from the surrounding text, because its bytes need not be valid UTF-8. */
+	constructor(status: number, before: string, name: Uint8Array | string = '', after = '') {
+		this.status = status;
+		this.message = concatBytes([encoder.encode(`auth: ${before}`), typeof name === 'string' ? encoder.encode(name) : name, encoder.encode(after)]);
+	}
+}
+
 export function isEmptyPatterns(patterns: KeyPatterns | null): boolean {
 	return patterns === null || ((patterns.read ?? []).length === 0 && (patterns.write ?? []).length === 0);
 }
@@ -75,4 +89,8 @@ function printPatterns({ read, write }: KeyPatterns): string {
 
 function printNames(names: Names): string {
 	return names === null ? 'null' : `[${names.map(printString).join(',')}]`;
+}
+
+export function printMessage(message: Uint8Array): string {
+	return `{"message":${goJsonString(message)}}`;
 }

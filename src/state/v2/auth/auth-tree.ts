@@ -15,7 +15,7 @@ import { encodeJson } from '../../../base/json.ts';
 import { V2_AUTH_NAME_BYTES_MAX } from '../../../base/limits.ts';
 import { CRC_BYTES, getRecord, putContent } from '../../../base/store-record.ts';
 import { TREE } from '../../../base/store-trees.ts';
-import { consumeIndexes } from '../internal-events.ts';
+import { consumeIndexes } from '../event-history.ts';
 import { internalKey } from '../layout.ts';
 import { type V2Role, type V2User, withRootRole } from './auth-data.ts';
 

@@ -3,22 +3,30 @@
  * the write, so concurrent changes cannot race. Their order and messages match etcd's. A malformed body never causes an exception.
  */
 import { unreachable } from '../../../base/assert.ts';
+import { byBytes } from '../../../base/bytes.ts';
 import type { WriteView } from '../../../base/engine.ts';
 import { V2_AUTH_NAME_BYTES_MAX } from '../../../base/limits.ts';
 import { readState } from '../nodes.ts';
 import { encodeResponse, type V2Context } from '../response-codec.ts';
-import { GUEST_NAME, GUEST_ROLE, isEmptyPatterns, printRole, printUser, ROOT_NAME, type V2User, withRootRole } from './auth-data.ts';
-import { printMessage, V2AuthError } from './auth-error.ts';
+import {
+	GUEST_NAME,
+	GUEST_ROLE,
+	isEmptyPatterns,
+	type KeyPatterns,
+	type Names,
+	printMessage,
+	printRole,
+	printUser,
+	ROOT_NAME,
+	V2AuthError,
+	type V2Role,
+	type V2User,
+	withRootRole,
+} from './auth-data.ts';
 import { isV2AuthEnabled, prepare, readRole, readUser, remove, writeEnabled, writeRole, writeUser } from './auth-tree.ts';
 import { decodeV2AuthCommand, type PutRole, type PutUser, type V2AuthChange } from './changes.ts';
-import { mergeRole, mergeUser } from './merging.ts';
 import { mayAdminister } from './permissions.ts';
-
-interface AuthResponse {
-	readonly status: number;
-	/** JSON with a trailing newline, or empty. */
-	readonly json: string;
-}
+import type { AuthResponse } from './queries.ts';
 
 const EMPTY_OK: AuthResponse = { status: 200, json: '' };
 const UNAUTHORIZED: AuthResponse = { status: 401, json: '{"message":"Insufficient credentials"}' };
@@ -185,4 +193,60 @@ function isNamed(name: Uint8Array, text: string): boolean {
 /** Converts a byte string to bytes. */
 function bytesOf(text: string): Uint8Array {
 	return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}
+
+/**
+ * Applies grants and revocations to a v2 user, with etcd's quirks.
+ * The resulting role list is sorted, deduplicated and never null. It can therefore differ from the old list even if no role changed.
+ */
+function mergeUser(old: V2User, { user, hash, grant, revoke }: PutUser): V2User | V2AuthError {
+	const roles = new Set(old.roles ?? []);
+	for (const role of grant ?? []) {
+		if (roles.has(role)) {
+			return new V2AuthError(409, `Granting duplicate role `, role, ` for user ${user}`);
+		}
+		roles.add(role);
+	}
+	for (const role of revoke ?? []) {
+		if (!roles.delete(role)) {
+			return new V2AuthError(409, `Revoking ungranted role `, role, ` for user ${user}`);
+		}
+	}
+	return { user: old.user, hash: hash === '' ? old.hash : hash, roles: [...roles].sort(byBytes) };
+}
+
+/** Revoking a permission that was never granted is a no-op. */
+function mergeRole(old: V2Role, { grant, revoke }: PutRole): V2Role | V2AuthError {
+	const granted = grant === null ? old.permissions : grantPatterns(old.permissions, grant);
+	if (granted instanceof V2AuthError) {
+		return granted;
+	}
+	const permissions =
+		revoke === null ? granted : { read: revokePatterns(granted.read, revoke.read), write: revokePatterns(granted.write, revoke.write) };
+	return { role: old.role, permissions, grant: null, revoke: null };
+}
+
+function grantPatterns(have: KeyPatterns, more: KeyPatterns): KeyPatterns | V2AuthError {
+	const read = grantList(have.read, more.read, 'read');
+	if (read instanceof V2AuthError) {
+		return read;
+	}
+	const write = grantList(have.write, more.write, 'write');
+	return write instanceof V2AuthError ? write : { read, write };
+}
+
+function grantList(have: Names, more: Names, what: string): readonly string[] | V2AuthError {
+	const patterns = new Set(have ?? []);
+	for (const pattern of more ?? []) {
+		if (patterns.has(pattern)) {
+			return new V2AuthError(409, `Granting duplicate ${what} permission `, pattern);
+		}
+		patterns.add(pattern);
+	}
+	return [...patterns].sort(byBytes);
+}
+
+function revokePatterns(have: Names, less: Names): readonly string[] {
+	const revoked = new Set(less);
+	return [...new Set(have)].filter((pattern) => !revoked.has(pattern)).sort(byBytes);
 }

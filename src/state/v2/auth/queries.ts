@@ -2,25 +2,24 @@
 
 import { byBytes } from '../../../base/bytes.ts';
 import type { ReadView } from '../../../base/engine.ts';
-import { printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, type V2Role } from './auth-data.ts';
-import { printMessage, V2AuthError } from './auth-error.ts';
+import { printMessage, printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, V2AuthError, type V2Role } from './auth-data.ts';
 import { isV2AuthEnabled, listNames, readRole, readUser } from './auth-tree.ts';
 
-export interface AuthQueryResponse {
+export interface AuthResponse {
 	readonly status: number;
-	/** Ends with a newline, except in error responses. */
+	/** Ends with a newline, except in empty responses and errors. */
 	readonly json: string;
 }
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function getAuthEnabled(view: ReadView): AuthQueryResponse {
+export function getAuthEnabled(view: ReadView): AuthResponse {
 	return { status: 200, json: `{"enabled":${isV2AuthEnabled(view)}}\n` };
 }
 
 /** Lists all users with their roles. Roles that do not exist are omitted. */
-export function listUsers(view: ReadView): AuthQueryResponse {
+export function listUsers(view: ReadView): AuthResponse {
 	const users = listNames(view, 'users').map((name) => {
 		const roles = (readUser(view, name)?.roles ?? []).map((role) => findRole(view, role));
 		return printUserWithRoles(
@@ -32,14 +31,14 @@ export function listUsers(view: ReadView): AuthQueryResponse {
 }
 
 /** Lists all roles by name, including the built-in root role. */
-export function listRoles(view: ReadView): AuthQueryResponse {
+export function listRoles(view: ReadView): AuthResponse {
 	const names = [...listNames(view, 'roles').map((name) => decoder.decode(name)), ROOT_NAME];
 	const printed = [...names].sort(byBytes).map((name) => printRole(findRole(view, name) ?? ROOT_ROLE));
 	return { status: 200, json: `{"roles":[${printed.join(',')}]}\n` };
 }
 
 /** As in etcd, the request fails if any of the user's roles does not exist. */
-export function getUser(view: ReadView, name: Uint8Array): AuthQueryResponse {
+export function getUser(view: ReadView, name: Uint8Array): AuthResponse {
 	const user = readUser(view, name);
 	if (user === null) {
 		return refused(new V2AuthError(404, 'User ', name, ' does not exist.'));
@@ -55,7 +54,7 @@ export function getUser(view: ReadView, name: Uint8Array): AuthQueryResponse {
 	return { status: 200, json: `${printUserWithRoles(user.user, roles)}\n` };
 }
 
-export function getRole(view: ReadView, name: Uint8Array): AuthQueryResponse {
+export function getRole(view: ReadView, name: Uint8Array): AuthResponse {
 	const role = decoder.decode(name) === ROOT_NAME ? ROOT_ROLE : readRole(view, name);
 	return role === null ? refused(new V2AuthError(404, 'Role ', name, ' does not exist.')) : { status: 200, json: `${printRole(role)}\n` };
 }
@@ -64,6 +63,6 @@ function findRole(view: ReadView, name: string): V2Role | null {
 	return name === ROOT_NAME ? ROOT_ROLE : readRole(view, encoder.encode(name));
 }
 
-function refused({ status, message }: V2AuthError): AuthQueryResponse {
+function refused({ status, message }: V2AuthError): AuthResponse {
 	return { status, json: printMessage(message) };
 }

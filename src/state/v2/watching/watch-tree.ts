@@ -6,6 +6,8 @@
  * watched path has an `exists` flag. The flag is read from the store when the path's first watcher is added, and later events update it.
  */
 import { assert } from '../../../base/assert.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { keyText } from '../../../base/key-text.ts';
 import type { V2Event } from '../event.ts';
 import { isHidden, type Name, splitPath } from '../path.ts';
 
@@ -42,13 +44,9 @@ export class WatchTree<W extends TreeWatcher> {
 	add(path: Uint8Array, watcher: W, exists: () => boolean): WatchNode<W> {
 		let node = this.#root;
 		for (const name of splitPath(path)) {
-			const text = nameText(name);
-			let child = node.children.get(text);
-			if (child === undefined) {
-				child = nodeUnder(node, text);
-				node.children.set(text, child);
-			}
-			node = child;
+			const text = keyText(name);
+			const parent = node;
+			node = getOrInsert(parent.children, text, () => nodeUnder(parent, text));
 		}
 		if (node.watchers.size === 0) {
 			node.exists = exists();
@@ -68,13 +66,7 @@ export class WatchTree<W extends TreeWatcher> {
 	}
 
 	all(): W[] {
-		const found: W[] = [];
-		for (const node of subtreeOf(this.#root)) {
-			for (const watcher of node.watchers) {
-				found.push(watcher);
-			}
-		}
-		return found;
+		return [...subtreeOf(this.#root)].flatMap((node) => [...node.watchers]);
 	}
 
 	/** Returns the watchers that match the event, without duplicates, and updates the `exists` flags. Does not remove any watchers. */
@@ -107,7 +99,7 @@ export class WatchTree<W extends TreeWatcher> {
 			if (lastHidden < depth) {
 				collectRecursive(node, event, found);
 			}
-			const child = node.children.get(nameText(names[depth] as Name));
+			const child = node.children.get(keyText(names[depth] as Name));
 			if (child === undefined) {
 				return null;
 			}
@@ -151,15 +143,4 @@ function* subtreeOf<W>(top: WatchNode<W>): Generator<WatchNode<W>, void, void> {
 			open.push(child);
 		}
 	}
-}
-
-/** Longer names are converted in chunks, to stay far below the limit on call arguments. */
-const CHUNK_BYTES = 1_024;
-
-function nameText(name: Name): string {
-	let text = '';
-	for (let at = 0; at < name.length; at += CHUNK_BYTES) {
-		text += String.fromCharCode(...name.subarray(at, at + CHUNK_BYTES));
-	}
-	return text;
 }

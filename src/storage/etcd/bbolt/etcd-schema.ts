@@ -15,7 +15,6 @@ import { viewOf } from './format.ts';
 
 /** In byte order, as in a bbolt file. */
 export const ETCD_BUCKETS = ['alarm', 'auth', 'authRoles', 'authUsers', 'cluster', 'key', 'lease', 'members', 'members_removed', 'meta'] as const;
-export type EtcdBucket = (typeof ETCD_BUCKETS)[number];
 /** The version reported in a Snapshot response. It is not stored in the file. etcd added this response field in 3.6. */
 export const ETCD_FILE_VERSION = '3.6.0';
 

@@ -48,8 +48,7 @@ interface LocatedElement extends LeafElement {
 	readonly page: number;
 }
 
-const PAGE_BYTES_MIN = 512;
-const PAGE_BYTES_MAX = 65_536;
+const PAGE_SIZES = [512, 1_024, 2_048, 4_096, 8_192, 16_384, 32_768, 65_536];
 /** Largest accepted page, including its overflow pages. */
 const NODE_BYTES_MAX = 256 * 2 ** 20;
 /** No valid tree that fits on a disk is deeper than this, even with only two children per branch. */
@@ -71,10 +70,6 @@ export class BboltFileReader {
 			}
 			this.#buckets.set(decoder.decode(found.key), { ...found, value: copyBytes(found.value) });
 		}
-	}
-
-	get pages(): number {
-		return this.#meta.pages;
 	}
 
 	/** Size of all pages, used or free. The file may be longer. */
@@ -199,14 +194,14 @@ function isBelow(key: Uint8Array, hi: Uint8Array | null): boolean {
 /** Returns the valid meta page with the higher transaction ID, as bbolt does. */
 function readMeta(source: PageSource): Meta {
 	const first = metaAt(source, 0);
-	const seconds = first !== null ? [first.pageBytes] : powersOfTwo(PAGE_BYTES_MIN, PAGE_BYTES_MAX);
+	const seconds = first !== null ? [first.pageBytes] : PAGE_SIZES;
 	const second = seconds.map((pageBytes) => metaAt(source, pageBytes)).find((meta, i) => meta !== null && meta.pageBytes === seconds[i]) ?? null;
 	const meta = second !== null && (first === null || second.transactionId > first.transactionId) ? second : first;
 	if (meta === null) {
 		throw damagedFile('pages 0 and 1: no valid bbolt meta page with a correct checksum');
 	}
 	const { pageBytes, pages } = meta;
-	if (!powersOfTwo(PAGE_BYTES_MIN, PAGE_BYTES_MAX).includes(pageBytes)) {
+	if (!PAGE_SIZES.includes(pageBytes)) {
 		throw damagedPage(meta.transactionId % META_PAGES, `invalid page size of ${pageBytes} bytes`);
 	}
 	if (pages * pageBytes > source.size) {
@@ -219,14 +214,6 @@ function readMeta(source: PageSource): Meta {
 function metaAt(source: PageSource, pageAt: number): Meta | null {
 	const at = pageAt + PAGE_HEADER_BYTES;
 	return at + META_BYTES > source.size ? null : decodeMeta(source.read(at, META_BYTES));
-}
-
-function powersOfTwo(from: number, upTo: number): number[] {
-	const powers: number[] = [];
-	for (let power = from; power <= upTo; power *= 2) {
-		powers.push(power);
-	}
-	return powers;
 }
 
 /** A branch or leaf page. Counts, offsets and lengths are validated before use. */

@@ -4,7 +4,7 @@
  * caller that streams the file can compute them in advance, in a sizing pass that writes nothing.
  */
 import { assert } from '../../../base/assert.ts';
-import { concatBytes, copyBytes } from '../../../base/bytes.ts';
+import { compareWithin, concatBytes, copyBytes } from '../../../base/bytes.ts';
 import {
 	BUCKET_BYTES,
 	ELEMENT_BYTES,
@@ -196,12 +196,7 @@ class TreeBuilder {
 	}
 
 	#assertAscending(key: Uint8Array): void {
-		const [last, from, count] = [this.#lastIn, this.#lastAt, this.#lastBytes];
-		let at = 0;
-		while (at < count && key[at] === last[from + at]) {
-			at++;
-		}
-		assert(at < key.length && (at === count || (key[at] as number) > (last[from + at] as number)), 'bucket keys are not in ascending order');
+		assert(compareWithin(this.#lastIn, this.#lastAt, this.#lastAt + this.#lastBytes, key) < 0, 'bucket keys are not in ascending order');
 	}
 
 	#copy(key: Uint8Array, bytes: Uint8Array, lo: number, hi: number): void {

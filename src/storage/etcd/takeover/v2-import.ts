@@ -2,15 +2,13 @@
 import type { WriteView } from '../../../base/engine.ts';
 import { addDeadline, freeDeadlineIndex } from '../../../state/v2/deadlines.ts';
 import type { NodeInfo, V2Action } from '../../../state/v2/event.ts';
-import { addEvent } from '../../../state/v2/event-history.ts';
-import { internalEvent } from '../../../state/v2/internal-events.ts';
+import { addEvent, internalEvent } from '../../../state/v2/event-history.ts';
 import { FIRST_FREE_CONTAINER } from '../../../state/v2/layout.ts';
 import { putChild, ROOT, writeState } from '../../../state/v2/nodes.ts';
 import { NODE_KIND, type NodeRecord } from '../../../state/v2/record.ts';
+import { EXPIRATION_MIN } from '../../../state/v2/tree.ts';
 import { childOf, type V2EventNode, type V2Node, type V2Store, type V2StoredEvent } from './v2-store.ts';
 
-/** 2000-01-01 in Unix milliseconds. An earlier expiration time means that the node has no TTL. */
-const EXPIRATION_MIN = 946_684_800_000;
 const USERS_KEYS = '/1/';
 const encoder = new TextEncoder();
 

@@ -7,6 +7,7 @@
 import { crc32c } from '../../../base/crc32c.ts';
 import { parseObject } from '../../../base/json.ts';
 import { readProtoFields } from '../../../protocol/etcdpb/proto-reader.ts';
+import type { MemberRecord } from '../../../state/members/record.ts';
 import { damagedWal } from '../wal/wal-records.ts';
 
 export interface V2Node {
@@ -42,14 +43,7 @@ export interface V2Store {
 	readonly WatcherHub?: { readonly EventHistory?: { readonly Queue?: { readonly Events?: readonly (V2StoredEvent | null)[] } } };
 }
 
-export interface StoredMember {
-	/** In hex. */
-	readonly id: string;
-	readonly name: string;
-	readonly peerUrls: readonly string[];
-	readonly clientUrls: readonly string[];
-	readonly learner: boolean;
-}
+export type StoredMember = Omit<MemberRecord, 'slot'>;
 
 const decoder = new TextDecoder();
 

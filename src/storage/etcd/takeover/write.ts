@@ -7,15 +7,16 @@ import { FatalError } from '../../../base/exit-codes.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { readProtoFields } from '../../../protocol/etcdpb/proto-reader.ts';
 import { ALARM, isAlarmKind, raiseAlarm } from '../../../state/alarms/table.ts';
+import type { AuthData } from '../../../state/auth/operations.ts';
 import { addMember, promoteMember, removeMember, updateMember } from '../../../state/members/changes.ts';
 import { decodeAddMember, decodeMemberId, decodePublish, decodeUpdateMember } from '../../../state/members/commands.ts';
 import { isRemoved, moveToRemoved, putCluster, putMember } from '../../../state/members/storage.ts';
 import { list, publish } from '../../../state/members/table.ts';
+import { consumeIndexes } from '../../../state/v2/event-history.ts';
 import { executeV2Sync, hasMoreExpired } from '../../../state/v2/expiry.ts';
-import { consumeIndexes } from '../../../state/v2/internal-events.ts';
 import { decodeV2Request } from '../../../state/v2/request-codec.ts';
 import { mutate } from '../../../state/v2/tree.ts';
-import { type ImportedAuth, importAuth } from '../auth.ts';
+import { importAuth } from '../auth.ts';
 import { damagedPage } from '../bbolt/format.ts';
 import { importStore, type Progress } from '../import.ts';
 import { beginLog } from '../new-log.ts';
@@ -28,7 +29,7 @@ import { importV2 } from './v2-import.ts';
 interface Takeover {
 	readonly source: EtcdSource;
 	readonly plan: TakeoverPlan;
-	readonly auth: ImportedAuth | null;
+	readonly auth: AuthData | null;
 	readonly compressesValues: boolean;
 }
 
@@ -45,7 +46,9 @@ export function* writeTakeover(dataDirectory: string, { source, plan, auth, comp
 			importV2(view, source.store);
 		}
 		for (const entry of plan.applied) {
-			replayApplied(view, entry);
+			if (replayApplied(view, entry)) {
+				consumeIndexes(view, entry.translated.v2Indexes);
+			}
 		}
 		importAlarms(view, source);
 		if (auth !== null) {
@@ -74,41 +77,31 @@ function putMembers(view: WriteView, clusterId: string, { members, removed, inde
 	}
 }
 
-/** Replays an applied entry's membership and v2 changes. A change that etcd rejected is rejected here too. */
-function replayApplied(view: WriteView, { index, translated }: AppliedEntry): void {
-	const { kind, body, v2Indexes } = translated;
-	let isDone = true;
+/** Replays an applied entry's membership and v2 changes. Returns false if the change is rejected, as it was by etcd. */
+function replayApplied(view: WriteView, { index, translated }: AppliedEntry): boolean {
+	const { kind, body } = translated;
 	switch (kind) {
 		case COMMAND_KIND.add_member:
-			isDone = addMember(view, decodeAddMember(body), index) === CODES.ok.code;
-			break;
+			return addMember(view, decodeAddMember(body), index) === CODES.ok.code;
 		case COMMAND_KIND.remove_member:
-			isDone = removeMember(view, decodeMemberId(body), index) === CODES.ok.code;
-			break;
+			return removeMember(view, decodeMemberId(body), index) === CODES.ok.code;
 		case COMMAND_KIND.update_member:
-			isDone = updateMember(view, decodeUpdateMember(body), index) === CODES.ok.code;
-			break;
+			return updateMember(view, decodeUpdateMember(body), index) === CODES.ok.code;
 		case COMMAND_KIND.promote_member:
-			isDone = promoteMember(view, decodeMemberId(body), index) === CODES.ok.code;
-			break;
+			return promoteMember(view, decodeMemberId(body), index) === CODES.ok.code;
 		case COMMAND_KIND.publish:
-			isDone = publish(view, decodePublish(body));
-			break;
+			return publish(view, decodePublish(body));
 		case COMMAND_KIND.v2: {
 			const request = decodeV2Request(body);
-			isDone = request !== null && mutate(view, request).ok;
-			break;
+			return request !== null && mutate(view, request).ok;
 		}
 		case COMMAND_KIND.v2_sync:
 			while (hasMoreExpired(executeV2Sync(view, body) ?? EMPTY_BYTES)) {
 				// Repeat, because one call expires a limited number of keys, whereas etcd's SYNC expired all of them.
 			}
-			break;
+			return true;
 		default:
-			break;
-	}
-	if (isDone) {
-		consumeIndexes(view, v2Indexes);
+			return true;
 	}
 }
 

@@ -2,13 +2,14 @@
 
 import { EMPTY_BYTES, idToHex } from '../../../base/bytes.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
+import { isStringArray, parseObject } from '../../../base/json.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../protocol/command.ts';
 import { decodeLeaseGrant, encodeLeaseGrant } from '../../../protocol/etcdpb/lease-codec.ts';
 import { bytesOf, numberOf, type ProtoField, readProtoFields, unsignedOf } from '../../../protocol/etcdpb/proto-reader.ts';
 import type { Identity } from '../../../state/auth/identity.ts';
 import { ANONYMOUS } from '../../../state/auth/identity.ts';
-import { encodePublish } from '../../../state/members/commands.ts';
-import { translateMemberChange } from './member-change.ts';
+import { encodeAddMember, encodeMemberId, encodePublish, encodeUpdateMember } from '../../../state/members/commands.ts';
+import { slotOf } from './slots.ts';
 import { type EtcdVersionTraits, NO_OP, type TranslatedEntry, unknownEntry } from './translated-entry.ts';
 import { translateV2 } from './v2-request.ts';
 import { ETCD_ENTRY, type EtcdEntry } from './wal.ts';
@@ -52,6 +53,10 @@ const PASSWORD = { plain: 2, hashed: 4 } as const;
 const TAG = { id: 0x08, v2: 0x12, continued: 0x80 } as const;
 const V2_FIELD = { method: 2, path: 3, value: 4 } as const;
 const V2_WRITES: ReadonlySet<string> = new Set(['PUT', 'POST', 'DELETE']);
+
+const CHANGE = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
+/** How far etcd advances the v2 index for each membership change. A removal writes two v2 keys. */
+const V2_INDEXES = { change: 1, removal: 2 } as const;
 const decoder = new TextDecoder();
 
 /** Throws data_dir_unusable for an unsupported entry. */
@@ -180,4 +185,33 @@ export function isV2Write({ type, data }: EtcdEntry): boolean {
 	const fields = (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? [];
 	const text = (number: number): string => decoder.decode(bytesOf(fields, number));
 	return V2_WRITES.has(text(V2_FIELD.method)) && text(V2_FIELD.path).startsWith('/1/');
+}
+
+/**
+ * Translates etcd's membership changes into commands. raftpb.ConfChange has type = 2, node_id = 3 and context = 4, which is JSON. IDs are read from
+ * the protobuf message, because JavaScript would round the numbers in the JSON.
+ */
+function translateMemberChange(entry: EtcdEntry, learnersMax: number): TranslatedEntry {
+	const fields = readProtoFields(entry.data) ?? [];
+	const type = numberOf(fields, 2);
+	const id = idToHex(unsignedOf(fields, 3));
+	if (type === CHANGE.remove) {
+		return { ...NO_OP, kind: COMMAND_KIND.remove_member, body: encodeMemberId({ id }), v2Indexes: V2_INDEXES.removal };
+	}
+	const context = parseObject(decoder.decode(bytesOf(fields, 4)));
+	// A promotion has no URLs, and Go encodes that as null.
+	const urls = context?.['peerURLs'] ?? [];
+	if (context === null || !isStringArray(urls) || (type !== CHANGE.add && type !== CHANGE.update && type !== CHANGE.addLearner)) {
+		throw unknownEntry(entry, `unknown or malformed membership change of type ${type}`);
+	}
+	const peerUrls = urls.toSorted();
+	if (type === CHANGE.update) {
+		return { ...NO_OP, kind: COMMAND_KIND.update_member, body: encodeUpdateMember({ id, peerUrls }), v2Indexes: V2_INDEXES.change };
+	}
+	if (context['isPromote'] === true) {
+		return { ...NO_OP, kind: COMMAND_KIND.promote_member, body: encodeMemberId({ id }), v2Indexes: V2_INDEXES.change };
+	}
+	const learner = type === CHANGE.addLearner || context['isLearner'] === true;
+	const body = encodeAddMember({ id, peerUrls, learner, learnersMax, slot: slotOf(id) });
+	return { ...NO_OP, kind: COMMAND_KIND.add_member, body, v2Indexes: V2_INDEXES.change };
 }

@@ -9,7 +9,7 @@ import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { bytesOf, type ProtoField, unsignedOf } from '../../../protocol/etcdpb/proto-reader.ts';
 import { encodePublish } from '../../../state/members/commands.ts';
 import { encodeV2Sync } from '../../../state/v2/expiry.ts';
-import { encodeV2Request, V2_OPERATION, type V2Operation } from '../../../state/v2/request-codec.ts';
+import { encodeV2Request, operationOf, V2_OPERATION } from '../../../state/v2/request-codec.ts';
 import { type EtcdVersionTraits, NO_OP, type TranslatedEntry, unknownEntry } from './translated-entry.ts';
 
 const FIELD = {
@@ -59,7 +59,9 @@ export function translateV2(entry: { readonly index: number }, fields: readonly 
 function toMutation(method: string, fields: readonly ProtoField[], { updateDirectories }: EtcdVersionTraits): Uint8Array {
 	const expires = unsignedOf(fields, FIELD.expiration) !== 0n;
 	const expiration = expires ? Math.max(1, millisecondsOf(fields, FIELD.expiration)) : 0;
-	const operation = operationOf(method, fields);
+	const compares = unsignedOf(fields, FIELD.prevIndex) !== 0n || bytesOf(fields, FIELD.prevValue).length > 0;
+	const prevExist = fields.some(({ number }) => number === FIELD.prevExist) ? unsignedOf(fields, FIELD.prevExist) !== 0n : null;
+	const operation = operationOf(method, { compares, prevExist });
 	return encodeV2Request({
 		operation,
 		path: bytesOf(fields, FIELD.path).subarray('/1'.length),
@@ -80,25 +82,6 @@ function toMutation(method: string, fields: readonly ProtoField[], { updateDirec
 
 function millisecondsOf(fields: readonly ProtoField[], number: number): number {
 	return Math.max(0, Number(BigInt.asIntN(64, unsignedOf(fields, number)) / NANOSECONDS_PER_MILLISECOND));
-}
-
-function operationOf(method: string, fields: readonly ProtoField[]): V2Operation {
-	const compares = unsignedOf(fields, FIELD.prevIndex) !== 0n || bytesOf(fields, FIELD.prevValue).length > 0;
-	// Undefined if the field is absent.
-	const prevExist = fields.findLast(({ number }) => number === FIELD.prevExist)?.value;
-	if (method === 'DELETE') {
-		return compares ? V2_OPERATION.compare_and_delete : V2_OPERATION.delete;
-	}
-	if (method === 'POST') {
-		return V2_OPERATION.create_in_order;
-	}
-	if (prevExist === 0n) {
-		return V2_OPERATION.create;
-	}
-	if (compares) {
-		return V2_OPERATION.compare_and_swap;
-	}
-	return prevExist !== undefined ? V2_OPERATION.update : V2_OPERATION.set;
 }
 
 /** Translates a write under /0. Up to etcd 3.4, such writes publish a member's name and client URLs, or set the cluster version. */

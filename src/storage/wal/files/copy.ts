@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
-import { fsyncDirectory } from '../../fs/durable-files.ts';
+import { fsyncDirectory, withFile } from '../../fs/durable-files.ts';
 import { fsyncNow } from '../../fs/fsync.ts';
 import { segmentsIn } from './location.ts';
 
@@ -15,13 +15,10 @@ export interface WalCopy {
 export function copySegments({ from, to }: WalCopy): void {
 	for (const name of segmentsIn(from)) {
 		// A reflink or a sparse copy would leave blocks unallocated, and each later WAL fsync would have to update the file's metadata.
-		const descriptor = fs.openSync(path.join(to, name), 'wx', 0o600);
-		try {
+		withFile(path.join(to, name), 'wx', (descriptor) => {
 			fs.writeFileSync(descriptor, fs.readFileSync(path.join(from, name)));
 			fsyncNow(descriptor);
-		} finally {
-			fs.closeSync(descriptor);
-		}
+		});
 	}
 	fsyncDirectory(to);
 	if (!hasSameSegments({ from, to })) {

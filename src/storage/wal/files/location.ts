@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type ChecksummedFile, readChecksummedFile } from '../../fs/checksummed-file.ts';
-import { isMissing } from '../../fs/durable-files.ts';
+import { errnoOf, isMissing } from '../../fs/durable-files.ts';
 import { segmentOf } from './files.ts';
 
 export interface WalFolder {
@@ -140,7 +140,7 @@ export function namesIn(directory: string): readonly string[] {
 	try {
 		return fs.readdirSync(directory).sort();
 	} catch (error) {
-		if (isMissing(error) || (error instanceof Error && 'code' in error && error.code === 'ENOTDIR')) {
+		if (isMissing(error) || errnoOf(error) === 'ENOTDIR') {
 			return [];
 		}
 		throw error;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LeaderLogger } from '../../../../src/actors/api/leader-logger.ts';
+import { LeaderLogger } from '../../../../src/actors/api/elections.ts';
 import type { Slot, Term } from '../../../../src/base/brand.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { putMember } from '../../../../src/state/members/storage.ts';

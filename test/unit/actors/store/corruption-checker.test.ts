@@ -60,7 +60,7 @@ class Subject {
 	run(ticks: number): void {
 		for (let i = 0; i < ticks; i++) {
 			this.checker.tick(this.position);
-			this.#hasher.tick();
+			this.#hasher.schedule();
 			for (let step = this.#steps.shift(); step !== undefined; step = this.#steps.shift()) {
 				step();
 			}
@@ -73,7 +73,7 @@ class Subject {
 		this.#hasher.request(this.queries.at(-1)?.about ?? 0, (result) => {
 			hash = result.hash;
 		});
-		this.#hasher.tick();
+		this.#hasher.schedule();
 		for (let step = this.#steps.shift(); step !== undefined; step = this.#steps.shift()) {
 			step();
 		}

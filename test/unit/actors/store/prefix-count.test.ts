@@ -20,8 +20,8 @@ test('store: tenants: a large prefix is counted completely in time slices, even 
 		mayRead: () => true,
 	});
 	store.write((view) => watched.watch(view, prefix));
-	count.tick();
-	count.tick();
+	count.schedule();
+	count.schedule();
 	let slices = 0;
 	for (let work = scheduled.shift(); work !== undefined; work = scheduled.shift()) {
 		work();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { prefixMetrics } from '../../../../src/actors/store/prefix-metrics.ts';
+import { prefixMetrics } from '../../../../src/actors/store/metrics.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { SpaceMap } from '../../../../src/state/usage/space-map.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';

@@ -44,7 +44,7 @@ class Subject {
 
 	workOn(ticks: number): void {
 		for (let i = 0; i < ticks; i++) {
-			this.hasher.tick();
+			this.hasher.schedule();
 			this.work();
 		}
 	}

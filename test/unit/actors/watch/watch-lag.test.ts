@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RevisionTimes } from '../../../../src/actors/watch/revision-times.ts';
+import { RevisionTimes } from '../../../../src/actors/watch/metrics.ts';
 import { put, WatchHarness } from './watch-harness.ts';
 
 /** One watcher of `k`, and one put of `valueBytes` per second. */

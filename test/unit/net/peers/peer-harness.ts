@@ -125,9 +125,7 @@ export class TestCluster {
 			rttMeasured: (other) => member.measured.add(other),
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
 			onDiskRequest: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
-			onVersionsRequest: (done: (json: string) => void) => done('{"version":7,"stored":null}'),
-			onBackupRequest: (_order: number, done: (json: string) => void) => done('{}'),
-			onStateRequest: (done: (json: string) => void) => done('{}'),
+			onApiQuery: (topic, _about, done) => done(topic === 'versions' ? '{"version":7,"stored":null}' : '{}'),
 			onRttHistoryRequest: (done) => done(network.links.rttHistory()),
 			onTransferRequest: (from) => member.transfers.add(from),
 			onHashRequest: (revision, done, isCompaction) =>

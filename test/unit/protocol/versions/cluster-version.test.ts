@@ -10,7 +10,7 @@ import { addMember, removeMember } from '../../../../src/state/members/changes.t
 import { encodePublish } from '../../../../src/state/members/commands.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
 import { encodeDowngrade, encodeVersionTable } from '../../../../src/state/members/version-commands.ts';
-import { hashSmallTrees } from '../../../../src/state/mvcc/hash-small-trees.ts';
+import { hashSmallTrees } from '../../../../src/state/mvcc/hash-kv.ts';
 import { encodeTenant } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/state/tenants/tenant-tree.ts';
 import { FOUNDING, VersionStore } from './fixture.ts';

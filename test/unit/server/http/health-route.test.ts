@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { NO_MEMBER } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
-import { ALARM_ACTION, executeAlarm } from '../../../../src/state/alarms/execute.ts';
-import { ALARM, type AlarmKind } from '../../../../src/state/alarms/table.ts';
+import { ALARM, ALARM_ACTION, type AlarmKind, executeAlarm } from '../../../../src/state/alarms/table.ts';
 import { FrontEndHarness } from '../grpc/front-end-harness.ts';
 
 let harness: FrontEndHarness;

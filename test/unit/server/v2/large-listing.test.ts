@@ -8,7 +8,7 @@ import {
 	type ListingResponse,
 	type OpenListing,
 } from '../../../../src/server/v2/large-listing.ts';
-import { V2Listing } from '../../../../src/state/v2/listing.ts';
+import { V2Listing } from '../../../../src/state/v2/read.ts';
 
 const NODES = 3;
 /** One per node, plus the end. */

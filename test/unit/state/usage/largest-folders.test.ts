@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { listFolders } from '../../../../src/state/usage/folder-listing.ts';
-import { totalsOf } from '../../../../src/state/usage/folder-totals.ts';
+import { listFolders, totalsOf } from '../../../../src/state/usage/folder-totals.ts';
 import { Folders } from '../../../../src/state/usage/folders.ts';
 import { largestFolders } from '../../../../src/state/usage/largest-folders.ts';
 

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { STATS_KEY } from '../../../../src/state/v2/layout.ts';
+import { refuse } from '../../../../src/state/v2/nodes.ts';
 import { V2_OPERATION, type V2Operation } from '../../../../src/state/v2/request-codec.ts';
 import { countExpiries, countMutation, readV2Stats } from '../../../../src/state/v2/stats.ts';
-import { refuse } from '../../../../src/state/v2/walk.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 
 const NODE = { path: new Uint8Array(0), directory: true, value: null, modifiedIndex: 4, createdIndex: 4, expiration: 0 };
