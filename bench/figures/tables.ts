@@ -1,11 +1,11 @@
 /** Renders the suite's results as Markdown: the tables of docs/reference/performance.md and the headline figures of the README. */
 import { isDeepStrictEqual } from 'node:util';
-import { spread } from '../load/report.ts';
+import { ratiosOf, type Series, samplesOf, spread, valuesOf } from '../harness/results.ts';
+import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
 import type { Sample } from '../overview/report.ts';
 import { judge } from '../suite/bounds.ts';
 import { CASES, type Case, type Step } from '../suite/cases.ts';
-import { errorCount, RESULTS, type Results, ratiosOf, type Series, samplesOf, valuesOf } from '../suite/results.ts';
-import { FIGURES, type Figure, showNumber } from '../suite/sample.ts';
+import { errorCount, RESULTS, type Results } from '../suite/results.ts';
 
 const PLACEMENTS = ['own', 'single'] as const;
 const COMPARED = ['etcd', ...PLACEMENTS] as const;
@@ -14,7 +14,7 @@ const HEADLINES = [
 	{ label: 'Linearizable get at a follower, 20 ms', rtt: 20, at: 'follower', title: 'linearizable get' },
 	{ label: 'Put at the leader, 20 ms', rtt: 20, at: 'leader', title: 'put' },
 	{ label: 'Put at the leader, 2 ms', rtt: 2, at: 'leader', title: 'put' },
-	{ label: 'Pause after the leader is killed', rtt: 2, at: 'follower', title: 'pause at a failover' },
+	{ label: 'Pause after the leader is killed', rtt: 2, at: 'follower', title: 'failover pause' },
 ] as const;
 const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'mix@full': 'the Kubernetes mix at full load',

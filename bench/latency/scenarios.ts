@@ -1,67 +1,82 @@
-/** The scenarios of the leader-latency benchmark: the cluster size, the member that clients call, and any degraded link or member. Pure. */
-import { type Link, NO_DELAY } from '../load/link-delay.ts';
+/** The scenarios and options of the constant-rate benchmark. A scenario is a cluster size with an optional variant, such as `3` or `3-slow`. */
+import type { Link } from '../harness/link-delay.ts';
+import { KEY_MODES, KEY_SPACE } from '../harness/loads.ts';
+import {
+	AGAINST,
+	atLeast,
+	integer,
+	keysOf,
+	list,
+	number,
+	oneOf,
+	option,
+	QUORATE_FLAGS,
+	RANDOM_SEED,
+	SET_UP,
+	text,
+	timing,
+	toggle,
+	type Values,
+} from '../harness/options.ts';
 
-export interface Scenario {
+interface Variant {
+	/** By default, the clients connect to the leader. */
+	readonly isAtFollower?: boolean;
+	/** The link between any two members. */
+	readonly link?: Link;
+	/** The links of one follower. */
+	readonly slowLink?: Link;
+	readonly isOneDown?: boolean;
+}
+
+export interface Scenario extends Variant {
 	readonly name: string;
-	readonly about: string;
 	readonly members: number;
-	/** The member that the clients connect to. */
-	readonly entry: 'leader' | 'follower';
-	/** The link between any two members, or null for plain loopback connections. */
-	readonly links: Link | null;
-	/** The link of the one slow follower, if the scenario has one. */
-	readonly slowLink: Link | null;
-	readonly isOneDown: boolean;
 }
 
-/** RTTs in milliseconds: within a data center, within a region, across a continent, and between continents. */
-export const RTTS_MS = [1, 10, 50, 150] as const;
-/** The maximum jitter in each direction, as a fraction of the RTT. */
-const JITTER_SHARE = 0.1;
-const LOSS = 0.001;
-const SLOW_RTT_MS = 80;
+const linkOf = (roundTrip: number): Link => ({ roundTrip, jitter: roundTrip / 10, loss: 0.001 });
 
-export function scenariosOf(members: number): readonly Scenario[] {
-	const base: Scenario = { name: `${members}`, about: '', members, entry: 'leader', links: null, slowLink: null, isOneDown: false };
-	if (members === 1) {
-		return [{ ...base, about: 'one member' }];
-	}
-	const about = `${members} members, clients call the leader`;
-	return [
-		{ ...base, about },
-		{ ...base, name: `${members}-follower`, about: `${members} members, clients call a follower`, entry: 'follower' },
-		{ ...base, name: `${members}-slow`, about: `${about}; one follower has an RTT of ${SLOW_RTT_MS} ms`, slowLink: linkOf(SLOW_RTT_MS) },
-		{ ...base, name: `${members}-down`, about: `${about}; one follower is down`, isOneDown: true },
-		...RTTS_MS.map((roundTrip) => ({
-			...base,
-			name: `${members}-${roundTrip}ms`,
-			about: `${about}; every link has an RTT of ${roundTrip} ms, with jitter and loss`,
-			links: linkOf(roundTrip),
-		})),
-	];
-}
+const VARIANTS: Readonly<Record<string, Variant>> = {
+	'': {},
+	'-follower': { isAtFollower: true },
+	'-slow': { slowLink: linkOf(80) },
+	'-down': { isOneDown: true },
+	// Within a data center, within a region, across a continent, and between continents.
+	...Object.fromEntries([1, 10, 50, 150].map((rtt) => [`-${rtt}ms`, { link: linkOf(rtt) }])),
+};
 
-/** Looks up scenarios by name among those of the given cluster sizes. Throws an Error with a message for the user if a name is unknown. */
-export function scenariosNamed(names: readonly string[], sizes: readonly number[]): readonly Scenario[] {
-	const all = sizes.flatMap(scenariosOf);
-	return names.map((name) => {
-		const found = all.find((scenario) => scenario.name === name);
-		if (found === undefined) {
-			throw new Error(`--scenarios must be one of ${all.map((scenario) => scenario.name).join(', ')}, got ${name}`);
-		}
-		return found;
-	});
-}
+export const SCENARIOS: readonly Scenario[] = [
+	{ name: '1', members: 1 },
+	...[3, 5].flatMap((members) => Object.entries(VARIANTS).map(([suffix, variant]) => ({ name: `${members}${suffix}`, members, ...variant }))),
+];
 
-export function needsProxies({ links, slowLink }: Scenario): boolean {
-	return links !== null || slowLink !== null;
-}
+/** A quorum must remain after the leader is killed. */
+const FAULT_TOLERANT = SCENARIOS.filter(({ members, isOneDown }) => members > 1 && isOneDown !== true);
+export const QUICK = '--runs=1 --seconds=1 --warmup=0.3 --drain=1 --kills=2 --rates=500-4000 --knees=25';
 
-/** Returns the link between two members. `slow` is the name of the slow follower, if any. */
-export function linkBetween({ links, slowLink }: Scenario, pair: readonly [string, string], slow: string | null): Link {
-	return slowLink !== null && slow !== null && pair.includes(slow) ? slowLink : (links ?? NO_DELAY);
-}
+export const OPTIONS = {
+	against: AGAINST,
+	members: list('1,3', oneOf([1, 3, 5]), 'cluster sizes: 1, 3 or 5'),
+	scenarios: list(null, oneOf(SCENARIOS.map(({ name }) => name)), `N${keysOf(VARIANTS).join(', N')} (all of those sizes)`),
+	modes: list('put,get,mixed', oneOf(keysOf(KEY_MODES)), `${keysOf(KEY_MODES).join(', ')}; only the first with a degraded link or member`),
+	rates: option('FIRST-MOST', '250-64000', parseRates, 'requests per second, doubled until MOST or until all systems saturate'),
+	...timing({ runs: 5, seconds: 2, warmup: 0.5 }),
+	drain: number(3, 0, 'seconds to wait for outstanding responses after a run'),
+	knees: list('10,25,50', atLeast(0.1), 'p99 limits in milliseconds for which to find the highest rate, or none'),
+	failOver: list(null, oneOf(FAULT_TOLERANT.map(({ name }) => name)), 'scenarios in which the leader is killed, or none (3,3-1ms)'),
+	kills: integer(50, 1, 'kills in each of those'),
+	connections: integer(16, 1, 'connections of the load generator'),
+	outstanding: integer(4_096, 1, 'maximum requests in flight'),
+	...KEY_SPACE,
+	seed: RANDOM_SEED,
+	flags: QUORATE_FLAGS,
+	out: text('NAME', null, 'bench/results/NAME.json and .html'),
+	quick: toggle(`a smoke test: ${QUICK}`),
+	...SET_UP,
+};
+export type Options = Values<typeof OPTIONS>;
 
-function linkOf(roundTrip: number): Link {
-	return { roundTrip, jitter: roundTrip * JITTER_SHARE, loss: LOSS };
+function parseRates(range: string, flag: string): Readonly<Record<'first' | 'most', number>> {
+	const [first = 1, most = first] = range.split('-').map((rate) => atLeast(1)(rate, flag));
+	return { first, most };
 }

@@ -1,11 +1,10 @@
 /** `npm run bench -- leader-latency --cases`: runs the leadership cases, prints their figures and verdicts, and writes them to a JSON file. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+
 import { loadavg } from 'node:os';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { parseArgs } from 'node:util';
-import { Progress } from '../latency/progress.ts';
-import { setUp } from '../load/set-up.ts';
-import { buildDriver } from '../suite/driver.ts';
+import { integer, parseOptions, QUORATE_FLAGS, RANDOM_SEED, SET_UP, someOf, text, toggle, type Values } from '../harness/options.ts';
+import { Progress } from '../harness/progress.ts';
+import { resultPath, setUp } from '../harness/report.ts';
 import { DISK_CASES } from './disks.ts';
 import { compared, type Report, rounded } from './evaluate.ts';
 import { FAILOVER_CASES } from './failover.ts';
@@ -13,16 +12,6 @@ import { FLAKY_CASE } from './flaky-links.ts';
 import { PLACEMENT_CASES } from './placement.ts';
 import { REPLICA_CASE } from './replica.ts';
 import { type Case, type Context, type Evaluate, SYSTEMS } from './trial.ts';
-
-interface Options extends Pick<Context, 'kills' | 'seed' | 'dataRoot' | 'flags'> {
-	readonly cases: readonly string[];
-	readonly systems: readonly Context['system'][];
-	/** Null for the default of each case. */
-	readonly seconds: number | null;
-	readonly isTogether: boolean;
-	readonly isBuilt: boolean;
-	readonly out: string | null;
-}
 
 interface Result extends Report {
 	readonly case: string;
@@ -32,45 +21,38 @@ interface Result extends Report {
 const STALL_SAMPLE_MS = 50;
 const CASES: readonly Case[] = [...FAILOVER_CASES, FLAKY_CASE, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
 
-const HELP = `npm run bench -- leader-latency --cases LIST [options]
-  --cases LIST      all, or some of these:
-${CASES.map(({ name, about, seconds }) => `      ${name.padEnd(14)}${about}${seconds === undefined ? '' : ` (${seconds} s)`}`).join('\n')}
-  --systems LIST    quorate's placements and etcd (${SYSTEMS.join(',')}); etcd runs only in the cases that apply to it
-  --together        run the systems of each case at the same time
-  --kills N         faults in kill, pause and cut (50); frozen-disk uses at most 3, and replica at most 5
-  --duration S      replaces the seconds shown above; in sites it is the time at each site, and in frozen-disk that of each freeze
-  --flags='FLAGS'   additional flags for quorate, separated by spaces
-  --seed N          (random, printed)
-  --data-root DIR   parent of the data directories (.prove/bench)
-  --out NAME        bench/results/NAME.json (leadership, the time and the process ID)
-  --no-build        use the existing dist/, as concurrent invocations must`;
+const USAGE = `leader-latency --cases LIST [options]     etcd runs only in the cases that apply to it
+${CASES.map(({ name, about, seconds }) => `      ${name.padEnd(19)}${about}${seconds === undefined ? '' : ` (${seconds} s)`}`).join('\n')}`;
+
+const OPTIONS = {
+	cases: someOf(CASES.map(({ name }) => name)),
+	systems: someOf(SYSTEMS),
+	together: toggle('run the systems of each case at the same time'),
+	kills: integer(50, 1, 'faults in kill, pause and cut; frozen-disk uses at most 3, and replica at most 5'),
+	duration: integer(null, 5, 'replaces the seconds shown above; in sites it is the time at each site, and in frozen-disk that of each freeze'),
+	flags: QUORATE_FLAGS,
+	seed: RANDOM_SEED,
+	out: text('NAME', null, 'bench/results/NAME.json'),
+	...SET_UP,
+};
 
 export async function benchCases(args: readonly string[]): Promise<void> {
-	const options = parseOptions(args);
-	if (options === 'help') {
-		console.log(HELP);
-		return;
-	}
-	const machine = setUp(options);
-	buildDriver();
-	console.log(`config ${JSON.stringify(options)}`);
-	const path = `bench/results/${options.out ?? `leadership-${machine.date.replace(/[:.]/g, '-')}-${process.pid}`}.json`;
-	mkdirSync('bench/results', { recursive: true });
+	const options = parseOptions(USAGE, OPTIONS, args);
+	const report = setUp('leadership', options, options.out && resultPath(options.out));
 	const results: Result[] = [];
 	for (const each of CASES.filter(({ name }) => options.cases.includes(name))) {
 		const own = await runCase(each, options);
 		results.push(...own);
 		console.log([`${each.name}: ${each.about}`, ...own.flatMap(describe)].join('\n'));
-		// JSON has no Infinity or NaN, so such figures become null.
-		writeFileSync(path, `${JSON.stringify({ kind: 'leadership', machine, options, results }, null, '\t')}\n`);
+		report.save({ results });
 	}
 	const outcomes = results.flatMap(({ verdicts }) => verdicts.map(({ isMet }) => isMet));
 	const count = (outcome: boolean | null): number => outcomes.filter((each) => each === outcome).length;
-	console.log(`${count(true)} passed, ${count(false)} failed, ${count(null)} not judged; written to ${path}`);
+	console.log(`${count(true)} passed, ${count(false)} failed, ${count(null)} not judged; written to ${report.path}`);
 	process.exitCode = count(false) > 0 || outcomes.length === 0 ? 1 : 0;
 }
 
-async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, options: Options): Promise<readonly Result[]> {
+async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, options: Values<typeof OPTIONS>): Promise<readonly Result[]> {
 	const systems = options.systems.filter((system) => hasEtcd || system !== 'etcd');
 	const progress = new Progress(process.stderr);
 	const shares = systems.map(() => 0);
@@ -80,10 +62,10 @@ async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, op
 			// Stalls count from the first progress, which follows the start of the members.
 			stalls.enable();
 			shares[i] = share;
-			const done = options.isTogether ? Math.min(...shares) : (i + share) / systems.length;
-			progress.show(done, `${name} ${options.isTogether ? systems.join(', ') : system}`);
+			const done = options.together ? Math.min(...shares) : (i + share) / systems.length;
+			progress.show(done, `${name} ${options.together ? systems.join(', ') : system}`);
 		};
-		const evaluate = await measure({ ...options, system, seconds: options.seconds ?? seconds ?? 0, showProgress }).catch(aborted);
+		const evaluate = await measure({ ...options, system, seconds: options.duration ?? seconds ?? 0, showProgress }).catch(aborted);
 		shares[i] = 1;
 		stalls.disable();
 		const noise = [loadavg()[0] ?? 0, Math.max(0, stalls.max / 1e6 - STALL_SAMPLE_MS)];
@@ -95,7 +77,7 @@ async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, op
 	const pending: Promise<Evaluate>[] = [];
 	for (const [i, system] of systems.entries()) {
 		pending.push(run(system, i));
-		if (!options.isTogether) {
+		if (!options.together) {
 			await pending.at(-1);
 		}
 	}
@@ -130,46 +112,4 @@ function describe({ system, figures, verdicts }: Result): readonly string[] {
 		...Object.entries(figures).map(([name, figure]) => `          ${name}: ${textOf(figure)}`),
 		...verdicts.map(({ text, isMet }) => `    ${isMet === null ? '?   ' : isMet ? 'pass' : 'FAIL'}  ${text}`),
 	];
-}
-
-/** Throws an Error with a message for the user if an option is invalid. */
-function parseOptions(args: readonly string[]): Options | 'help' {
-	const text = { type: 'string' } as const;
-	const flag = { type: 'boolean' } as const;
-	const texts = { cases: text, systems: text, kills: text, duration: text, flags: text, seed: text, 'data-root': text, out: text };
-	const { values } = parseArgs({ args: [...args], options: { ...texts, together: flag, 'no-build': flag, help: flag } });
-	if (values.help === true) {
-		return 'help';
-	}
-	return {
-		cases: chosen(
-			'cases',
-			values.cases,
-			CASES.map(({ name }) => name),
-		),
-		systems: chosen('systems', values.systems, SYSTEMS),
-		kills: wholeNumber('kills', values.kills, 1) ?? 50,
-		seconds: wholeNumber('duration', values.duration, 5),
-		seed: wholeNumber('seed', values.seed, 0) ?? Math.floor(Math.random() * 2 ** 31),
-		flags: values.flags?.split(' ').filter((each) => each !== '') ?? [],
-		dataRoot: values['data-root'] ?? '.prove/bench',
-		isTogether: values.together === true,
-		isBuilt: values['no-build'] === true,
-		out: values.out ?? null,
-	};
-}
-
-function chosen<Name extends string>(option: string, list: string | undefined, known: readonly Name[]): readonly Name[] {
-	const names: readonly string[] = list === undefined || list === 'all' ? known : list.split(',');
-	if (!names.every((name) => known.some((each) => each === name))) {
-		throw new Error(`--${option} must be all, or some of ${known.join(', ')}, got ${list}`);
-	}
-	return known.filter((name) => names.includes(name));
-}
-
-function wholeNumber(option: string, value: string | undefined, min: number): number | null {
-	if (value !== undefined && !(/^\d+$/.test(value) && Number(value) >= min)) {
-		throw new Error(`--${option} must be a whole number of at least ${min}, got ${value}`);
-	}
-	return value === undefined ? null : Number(value);
 }

@@ -1,13 +1,15 @@
 /** The cases in which the leader is repeatedly killed, paused or cut off, while the clients use the followers. */
+
 import { median } from '../../test/support/median.ts';
-import type { BenchMember, Layout } from '../latency/cluster.ts';
-import { NO_DELAY } from '../load/link-delay.ts';
+import type { Layout } from '../harness/cluster.ts';
+import { NO_DELAY } from '../harness/link-delay.ts';
+import type { Member } from '../harness/member.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, now, TIMEOUT_SECONDS, type Trial, withTrial } from './trial.ts';
 
 interface Fault {
-	begin(trial: Trial, leader: BenchMember): Promise<void> | void;
-	end(trial: Trial, leader: BenchMember): Promise<void>;
+	begin(trial: Trial, leader: Member): Promise<void> | void;
+	end(trial: Trial, leader: Member): Promise<void>;
 }
 
 export interface Failover extends Span {
@@ -22,16 +24,16 @@ const ETCD_DRAIN_SECONDS = 0.3;
 const CUT = { ...NO_DELAY, isCut: true };
 
 export const KILL: Fault = {
-	begin: async (_, { server }) => void (await server.kill()),
+	begin: (_, leader) => leader.stop('SIGKILL'),
 	end: ({ cluster }, leader) => cluster.restart(leader),
 };
 
 /** A paused or cut-off leader returns only after the requests in flight have ended. Otherwise its return could rescue them. */
 const PAUSE: Fault = {
-	begin: (_, { server }) => server.pause(),
-	end: async (trial, { server }) => {
+	begin: (_, leader) => leader.pause(),
+	end: async (trial, leader) => {
 		await trial.drain();
-		server.resume();
+		leader.resume();
 	},
 };
 
@@ -78,7 +80,7 @@ function measure(context: Context, fault: Fault, layout: Layout): Promise<Evalua
 	});
 }
 
-export function mixedLoad(members: readonly BenchMember[]): readonly Load[] {
+export function mixedLoad(members: readonly Member[]): readonly Load[] {
 	return [
 		{ kind: 'put', members, rate: 100 },
 		{ kind: 'get', members, rate: 30 },
@@ -86,7 +88,7 @@ export function mixedLoad(members: readonly BenchMember[]): readonly Load[] {
 	];
 }
 
-export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: readonly BenchMember[]) => readonly Load[]): Promise<Failover> {
+export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: readonly Member[]) => readonly Load[]): Promise<Failover> {
 	const leader = await loadFollowers(trial, loadOf);
 	const { raftTerm } = await leader.client.status();
 	const lo = now();
@@ -99,12 +101,12 @@ export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: r
 }
 
 /** Moves the load to the followers, and returns the leader once it has no requests left that a fault would break. */
-export async function loadFollowers(trial: Trial, loadOf: (followers: readonly BenchMember[]) => readonly Load[]): Promise<BenchMember> {
+export async function loadFollowers(trial: Trial, loadOf: (followers: readonly Member[]) => readonly Load[]): Promise<Member> {
 	const { cluster } = trial;
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const leader = await cluster.leader();
 		await trial.send(...loadOf(cluster.members.filter((member) => member !== leader)));
-		await Promise.all([trial.drain(cluster.system === 'etcd' ? ETCD_DRAIN_SECONDS : TIMEOUT_SECONDS), hold(STEADY_SECONDS)]);
+		await Promise.all([trial.drain(leader.options.system === 'etcd' ? ETCD_DRAIN_SECONDS : TIMEOUT_SECONDS), hold(STEADY_SECONDS)]);
 		if ((await cluster.leader()) === leader) {
 			return leader;
 		}

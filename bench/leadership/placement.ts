@@ -1,8 +1,10 @@
 /** The cases for automatic leadership transfers: latency-based placement across three sites, and a preferred member that keeps restarting. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
-import type { BenchMember, Layout } from '../latency/cluster.ts';
-import { NO_DELAY } from '../load/link-delay.ts';
+import type { Layout } from '../harness/cluster.ts';
+import { NO_DELAY } from '../harness/link-delay.ts';
+import type { Member } from '../harness/member.ts';
 import { atLeast, atMost, audit, merged, pauses, type Report, type Span, writeP50 } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, now, type Trial, withTrial } from './trial.ts';
 
@@ -25,7 +27,7 @@ export const PLACEMENT_CASES: readonly Case[] = [
 	{ name: 'priority', about: 'the member with the highest priority restarts every 20 s', hasEtcd: false, seconds: 300, measure: measureRestarts },
 ];
 
-function sitesLayout(placement: 'auto' | 'off'): Layout & { readonly members: number } {
+function sitesLayout(placement: 'auto' | 'off'): Layout {
 	return {
 		members: SITE_OF_MEMBER.length,
 		member: () => ({ flags: [`--leader-placement=${placement}`, '--manual-leader-hold=1s'] }),
@@ -52,7 +54,7 @@ async function leaderSite({ cluster }: Trial): Promise<string> {
 
 async function moveLeaderTo(trial: Trial, site: Site): Promise<void> {
 	if ((await leaderSite(trial)) !== site) {
-		const { memberId } = await trial.member(SITE_OF_MEMBER.indexOf(site)).client.status();
+		const { memberId } = await trial.cluster.member(SITE_OF_MEMBER.indexOf(site)).client.status();
 		await trial.post('maintenance/transfer-leadership', { targetID: `${BigInt(`0x${memberId}`)}` });
 		await eventually(async () => (await leaderSite(trial)) === site, { what: `a leader at site ${site}` });
 	}
@@ -137,7 +139,7 @@ function measureEvenLoad(context: Context): Promise<Evaluate> {
 
 function measureRestarts(context: Context): Promise<Evaluate> {
 	return withTrial(context, { members: 3, member: (i) => ({ flags: i === 0 ? ['--leader-priority', '100'] : [] }) }, async (trial) => {
-		const preferred = trial.member(0);
+		const preferred = trial.cluster.member(0);
 		await trial.send({ kind: 'put', members: trial.cluster.members.slice(1), rate: 20 });
 		await eventually(async () => (await trial.cluster.leader()) === preferred, {
 			what: 'the preferred member to lead',
@@ -150,9 +152,9 @@ function measureRestarts(context: Context): Promise<Evaluate> {
 		const lo = now();
 		for (let round = 0; round < rounds; round++) {
 			context.showProgress(round / rounds);
-			await (round % 2 === 0 ? preferred.server.kill() : preferred.server.stop());
-			await preferred.server.start();
-			pids.add(preferred.server.pid);
+			await (round % 2 === 0 ? preferred.stop('SIGKILL') : preferred.stop());
+			await preferred.start();
+			pids.add(preferred.pids[0] ?? 0);
 			await collectTermsLed(preferred, lo + (round + 1) * RESTART_EVERY_SECONDS * 1_000, terms);
 		}
 		const span = { lo, hi: now() };
@@ -165,7 +167,7 @@ function measureRestarts(context: Context): Promise<Evaluate> {
 }
 
 /** Polls the member instead of reading the logs, so that the count does not depend on what the members report about their transfers. */
-async function collectTermsLed({ client }: BenchMember, until: number, terms: Set<number>): Promise<void> {
+async function collectTermsLed({ client }: Member, until: number, terms: Set<number>): Promise<void> {
 	while (now() < until) {
 		await pause(POLL_MS);
 		const { leader, memberId, raftTerm } = await eventually(() => client.status(), { what: 'the status of the preferred member' });

@@ -1,6 +1,6 @@
 /** The case of a distant read replica: its effect on the voters' writes, and its watches and reads during failovers. */
-import type { Layout } from '../latency/cluster.ts';
-import { NO_DELAY } from '../load/link-delay.ts';
+import type { Layout } from '../harness/cluster.ts';
+import { NO_DELAY } from '../harness/link-delay.ts';
 import { atLeast, atMost, audit, countOf, merged, writeP50, wrongWatchers } from './evaluate.ts';
 import { describeFailovers, type Failover, failOver, KILL } from './failover.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, type Trial, withTrial } from './trial.ts';
@@ -22,9 +22,9 @@ export const REPLICA_CASE: Case = { name: 'replica', about: `a read replica ${RT
 
 function measure(context: Context): Promise<Evaluate> {
 	return withTrial(context, { ...LAYOUT, members: VOTERS + 1, hasJoiner: true }, async (trial) => {
-		const replica = trial.member(VOTERS);
-		await trial.post('cluster/member/add', { peerURLs: [replica.peerUrl], isLearner: true });
-		await replica.server.start();
+		const replica = trial.cluster.member(VOTERS);
+		await trial.post('cluster/member/add', { peerURLs: [replica.options.peerUrl], isLearner: true });
+		await replica.start();
 		await trial.watch(replica, WATCHERS);
 		const reads: Load = { kind: 'get', members: [replica], rate: 30 };
 		// The cluster without a replica runs at the same time, so that the noise of the machine affects both alike.

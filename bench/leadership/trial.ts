@@ -1,8 +1,11 @@
 /** A trial is one cluster under the recorded load of the stock Go client. This file also defines what a leadership case consists of. */
+import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
-import { BenchCluster, type BenchMember, type Layout } from '../latency/cluster.ts';
-import { Driver, type Route } from '../suite/driver.ts';
+import type { Cluster, Layout } from '../harness/cluster.ts';
+import type { Driver, Route } from '../harness/driver.ts';
+import type { Member } from '../harness/member.ts';
+import { type Session, withSession } from '../harness/session.ts';
 import type { Comparison, Recording, Report, Span } from './evaluate.ts';
 
 export const SYSTEMS = ['own', 'single', 'etcd'] as const;
@@ -14,7 +17,7 @@ export interface Context {
 	readonly seed: number;
 	readonly dataRoot: string;
 	/** Additional flags for quorate. */
-	readonly flags: readonly string[];
+	readonly flags: string;
 	/** `share` is the completed fraction of the case. */
 	readonly showProgress: (share: number) => void;
 }
@@ -34,7 +37,7 @@ export interface Case {
 
 export interface Load {
 	readonly kind: Route['kind'];
-	readonly members: readonly BenchMember[];
+	readonly members: readonly Member[];
 	readonly rate: number;
 }
 
@@ -42,35 +45,20 @@ const CLIENTS = 20;
 /** Longer than the request timeout of both servers, so that a failure is the server's. */
 export const TIMEOUT_SECONDS = 20;
 
-export async function withTrial<T>(context: Context, layout: Layout & { readonly members: number }, work: (trial: Trial) => Promise<T>): Promise<T> {
-	const { system, dataRoot, seed } = context;
-	const scenario = { name: system, about: '', members: layout.members, entry: 'leader', links: null, slowLink: null, isOneDown: false } as const;
-	const flags = system === 'etcd' ? [] : ['--placement', system, ...context.flags];
-	const cluster = await BenchCluster.start({ system: system === 'etcd' ? 'etcd' : 'quorate', scenario, dataRoot, seed, flags, layout });
-	const driver = new Driver(seed, null);
-	try {
-		return await work(new Trial(cluster, driver));
-	} finally {
-		driver.close();
-		await cluster.stop();
-	}
+export function withTrial<T>(context: Context, layout: Layout, work: (trial: Trial) => Promise<T>): Promise<T> {
+	const { dataRoot, seed } = context;
+	const system = context.system === 'etcd' ? 'etcd' : `${context.system} ${context.flags}`;
+	// The recorded load opens its own connections.
+	return withSession({ ...layout, system, dataRoot, seed, connections: 0 }, (session) => work(new Trial(session)));
 }
 
 export class Trial {
-	readonly cluster: BenchCluster;
+	readonly cluster: Cluster;
 	readonly #driver: Driver;
 
-	constructor(cluster: BenchCluster, driver: Driver) {
+	constructor({ cluster, driver }: Session) {
 		this.cluster = cluster;
 		this.#driver = driver;
-	}
-
-	member(index: number): BenchMember {
-		const member = this.cluster.members[index];
-		if (member === undefined) {
-			throw new Error(`the cluster has no member ${index}`);
-		}
-		return member;
 	}
 
 	/** Replaces the load. The requests in flight continue. */
@@ -84,7 +72,7 @@ export class Trial {
 		await this.#driver.run({ mode: 'drain', seconds });
 	}
 
-	async watch({ endpoint }: BenchMember, watchers: number): Promise<void> {
+	async watch({ endpoint }: Member, watchers: number): Promise<void> {
 		await this.#driver.run({ mode: 'watch', endpoints: [endpoint], watchers });
 	}
 
@@ -102,24 +90,16 @@ export class Trial {
 
 	/** Sends a request to the leader's JSON gateway. Retries, because a cluster may refuse such requests right after its start. */
 	async post(path: string, body: object): Promise<void> {
-		const attempt = async (): Promise<true> => {
-			const { endpoint } = await this.cluster.leader();
-			const response = await fetch(`http://${endpoint}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
-			const text = await response.text();
-			if (!response.ok) {
-				throw new Error(text);
-			}
-			return true;
-		};
-		await eventually(attempt, { what: path, everyMs: 500 });
+		await eventually(async () => (await this.cluster.leader()).call<object>(path, body), { what: path, everyMs: 500 });
 	}
 
 	/** Returns the leadership transfers that the members have logged, as "FROM to TO: REASON". */
 	transfers(): readonly string[] {
-		return this.cluster.members.flatMap(({ server }) =>
-			server.lines
+		return this.cluster.members.flatMap(({ name, log }) =>
+			readFileSync(log, 'utf8')
+				.split('\n')
 				.filter((line) => line.includes('"msg":"transferring leadership"'))
-				.map((line) => `${server.name} to ${/"to":"?([^",}]*)/.exec(line)?.[1]}: ${/"reason":"([^"]*)/.exec(line)?.[1]}`),
+				.map((line) => `${name} to ${/"to":"?([^",}]*)/.exec(line)?.[1]}: ${/"reason":"([^"]*)/.exec(line)?.[1]}`),
 		);
 	}
 }

@@ -2,12 +2,11 @@
  * `npm run bench -- leader-latency` without arguments: the latency of lone requests at the leader and at a follower, for several RTTs between the
  * members, and the pause at a failover. All systems run at the same time and are measured in turns.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { isBuilt } from '../../test/support/built.ts';
 import { isEtcdBuilt } from '../../test/support/etcd-from-go.ts';
-import { Progress } from '../latency/progress.ts';
-import { setUp } from '../load/set-up.ts';
-import { OVERVIEW_HELP, type OverviewOptions, parseOverviewOptions } from './options.ts';
+import { Progress } from '../harness/progress.ts';
+import { setUp } from '../harness/report.ts';
+import { type OverviewOptions, parseOverviewOptions } from './options.ts';
 import { describeOverview, drawOverview, type Sample } from './report.ts';
 import { Subject } from './subject.ts';
 
@@ -18,23 +17,17 @@ interface Step {
 
 export async function benchOverview(args: readonly string[]): Promise<void> {
 	const options = parseOverviewOptions(args);
-	if (options === 'help') {
-		console.log(OVERVIEW_HELP);
-		return;
-	}
 	const systems = options.systems ?? [...(isEtcdBuilt() ? ['etcd'] : []), 'own', 'single'];
-	const machine = setUp({ ...options, isBuilt: options.isBuilt || isBuilt() });
+	const resolved = { ...options, systems, noBuild: options.noBuild || isBuilt() };
+	const report = setUp('overview', resolved);
 	const samples = await measure(systems, options);
-	const path = `bench/results/overview-${machine.date.replace(/[:.]/g, '-')}-${machine.commit}`;
-	mkdirSync('bench/results', { recursive: true });
-	writeFileSync(`${path}.json`, `${JSON.stringify({ kind: 'overview', machine, options, samples }, null, '\t')}\n`);
-	writeFileSync(`${path}.svg`, drawOverview(samples, systems));
+	report.save({ samples });
 	console.log(`\n${describeOverview(samples, systems)}\n`);
 	console.log(`${options.members} members on this machine. --placement own gives each actor a thread, and single uses one thread in total.`);
 	if (options.systems === null && !systems.includes('etcd')) {
 		console.log('To build etcd and compare with it, run: npm run bench -- leader-latency --overview --systems etcd,own,single');
 	}
-	console.log(`written to ${path}.svg and ${path}.json`);
+	report.finish({ svg: drawOverview(samples, systems) });
 }
 
 async function measure(systems: readonly string[], options: OverviewOptions): Promise<readonly Sample[]> {
@@ -54,7 +47,7 @@ async function measure(systems: readonly string[], options: OverviewOptions): Pr
 		progress.print('');
 		return samples;
 	} finally {
-		await Promise.all(subjects.map((subject) => subject.stop()));
+		await Promise.all(subjects.map((subject) => subject.session.close()));
 	}
 }
 

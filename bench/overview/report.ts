@@ -1,7 +1,9 @@
 /** Formats the results of the overview as a table and as a bar chart. Pure. */
+
 import { median } from '../../test/support/median.ts';
+import { grouped } from '../harness/results.ts';
+import { aligned, showNumber } from '../harness/sample.ts';
 import { escapeText } from '../latency/svg-plot.ts';
-import { aligned, showNumber } from '../suite/sample.ts';
 
 /** One figure from one run. */
 export interface Sample {
@@ -42,7 +44,7 @@ export function drawOverview(samples: readonly Sample[], systems: readonly strin
 		return `<rect x="${x}" y="8" width="12" height="12" fill="${COLORS[i % COLORS.length]}"/><text x="${x + 17}" y="18">${escapeText(nameOf(system))}</text>`;
 	});
 	let y = 24;
-	for (const [heading, rows] of groupBy(rowsOf(samples, systems), headingOf)) {
+	for (const [heading, rows] of grouped(rowsOf(samples, systems), headingOf)) {
 		const longest = Math.max(...rows.flatMap(({ values }) => values.map(median)).filter(Number.isFinite));
 		y += CHART.heading;
 		parts.push(`<text x="10" y="${y - 10}" font-weight="bold">${heading}</text>`);
@@ -62,17 +64,13 @@ export function drawOverview(samples: readonly Sample[], systems: readonly strin
 	return `<svg xmlns="http://www.w3.org/2000/svg" ${size} font-family="sans-serif" font-size="12"><title>Median latency in milliseconds</title>\n<rect ${size} fill="white"/>\n${parts.join('\n')}\n</svg>\n`;
 }
 
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
-	return new Map([...new Set(items.map(keyOf))].map((key) => [key, items.filter((item) => keyOf(item) === key)]));
-}
-
 function nameOf(system: string): string {
 	return system === 'etcd' ? system : `quorate (${system})`;
 }
 
 function rowsOf(samples: readonly Sample[], systems: readonly string[]): readonly Row[] {
-	const groups = groupBy(samples, ({ rtt, at, title }) => `${rtt} ${at} ${title}`);
-	const rows = [...groups.values()].flatMap((group): Row[] => {
+	const groups = grouped(samples, ({ rtt, at, title }) => `${rtt} ${at} ${title}`);
+	const rows = groups.flatMap(([, group]): Row[] => {
 		const values = systems.map((name) => group.filter(({ system }) => system === name).map(({ milliseconds }) => milliseconds));
 		return group.slice(0, 1).map(({ rtt, at, title }) => ({ rtt, at, title, values }));
 	});

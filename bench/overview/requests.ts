@@ -1,6 +1,6 @@
 /** The requests that the overview measures, and the figures that it reports for each. */
-import type { Command, DriverResult } from '../suite/driver.ts';
-import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../suite/loads.ts';
+import type { Command, DriverResult } from '../harness/driver.ts';
+import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../harness/loads.ts';
 
 export interface Request {
 	readonly command: Command;

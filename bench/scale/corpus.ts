@@ -1,4 +1,5 @@
 /** Makes the corpus: Kubernetes objects as a real kube-apiserver stores them. The load generator uses them as templates. */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -7,9 +8,9 @@ import { dirname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { installKubernetes } from '../../test/setup.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { startEtcd, terminate } from '../load/systems.ts';
+import { Cluster } from '../harness/cluster.ts';
+import { certificates } from '../harness/session.ts';
 import { startKubeApiserver } from '../suite/kube-apiserver.ts';
-import { certificates } from '../suite/session.ts';
 import { makePod } from './pods.ts';
 import { PLACEHOLDER, Vocabulary } from './vocabulary.ts';
 
@@ -41,11 +42,11 @@ export async function ensureCorpus(kubeApiserver: string | null): Promise<string
 		'disable-admission-plugins': 'ServiceAccount,NamespaceLifecycle,PodSecurity',
 		'encryption-provider-config': encryption,
 	};
-	const store = await startEtcd({ members: 1, dataRoot });
+	const store = await Cluster.start({ system: 'etcd', dataRoot });
 	try {
-		const { child, url } = await startKubeApiserver(program, { endpoints: store.endpoints, dataRoot, flags });
+		const { server, url } = await startKubeApiserver(program, { endpoints: store.endpoints, dataRoot, flags });
 		const agent = new Agent({ ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key), keepAlive: true });
-		await createObjects(sender(url, agent)).finally(() => terminate(child, 'SIGKILL'));
+		await createObjects(sender(url, agent)).finally(() => server.stop('SIGKILL'));
 		const body = JSON.stringify({ key: btoa('/registry/'), range_end: btoa('/registry0') });
 		const response = await fetch(`http://${store.endpoints[0]}/v3/kv/range`, { method: 'POST', body });
 		writeFileSync(`${CORPUS}.new`, await response.text());

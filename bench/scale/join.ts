@@ -1,11 +1,13 @@
 /** The cases `join` and `hash`. They share a learner, because the initial corruption check needs a peer. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { spread } from '../load/report.ts';
-import { freePorts } from '../load/systems.ts';
-import { Driver } from '../suite/driver.ts';
-import { Member } from './member.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
+import { Driver } from '../harness/driver.ts';
+import { spread } from '../harness/results.ts';
+import { secondsOf } from '../harness/session.ts';
+import { LargeMember } from './member.ts';
 import type { Run } from './run.ts';
 import type { Store } from './store.ts';
 
@@ -26,9 +28,7 @@ export async function measureHash(run: Run): Promise<void> {
 			const { member } = await run.store(system);
 			// A new revision prevents a cached response.
 			await member.put();
-			const began = performance.now();
-			await member.call('maintenance/hashkv');
-			run.record(`${system} HashKV, s`, (performance.now() - began) / 1_000);
+			run.record(`${system} HashKV, s`, await secondsOf(() => member.call('maintenance/hashkv')));
 		}
 	}
 	for (const system of run.quorates) {
@@ -52,10 +52,10 @@ export async function measureJoin(run: Run): Promise<void> {
 
 async function withLearner(run: Run, store: Store): Promise<void> {
 	const { member } = store;
-	const { system, directory } = member.options;
+	const { system } = store.options;
 	const [clientPort = 0, peerPort = 0, proxyPort = 0] = await freePorts(3);
-	const urls = { peerUrl: `http://127.0.0.1:${proxyPort}`, joins: `${member.name}=${member.options.peerUrl}` };
-	const learner = new Member({ system, name: 'learner', directory: `${directory}-learner`, clientPort, peerPort, ...urls, cgroup: null });
+	const addresses = { clientPort, peerPort, peerUrl: `http://127.0.0.1:${proxyPort}` };
+	const learner = new LargeMember({ ...member.options, name: 'learner', directory: `${member.options.directory}-learner`, ...addresses });
 	const removeLearner = async (): Promise<void> => {
 		await learner.stop();
 		// Its log is kept, for the diagnosis of a slow join.
@@ -77,13 +77,13 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 		const { bytes, isCut } = await proxy.run<ProxyStatus>({ mode: 'proxy-status' });
 		run.record(`${system} bytes through the proxy, GB`, bytes / 1e9);
 		run.record(`${system} transfer cut at, GB`, isCut ? snapshotBytes / 2e9 : Number.NaN);
-		run.judge(`${system} cuts of the transfer`, Number(isCut), { atLeast: 1 });
-		run.judge(`${system} elections during join`, Number((await member.status()).raftTerm) - Number(before.raftTerm), { atMost: 0 });
+		run.report.judge(`${system} cuts of the transfer`, Number(isCut), { atLeast: 1 });
+		run.report.judge(`${system} elections during join`, Number((await member.status()).raftTerm) - Number(before.raftTerm), { atMost: 0 });
 		if (run.options.cases.includes('hash')) {
 			await learner.until('caught up', () => hasCaughtUp(learner, member));
 			store.disconnect();
 			await member.stop();
-			run.record(`${system} ready with InitialCorruptCheck, s`, await member.start(['--feature-gates=InitialCorruptCheck=true']));
+			run.record(`${system} ready with InitialCorruptCheck, s`, await member.timeStart(['--feature-gates=InitialCorruptCheck=true']));
 		}
 	} finally {
 		proxy.close();
@@ -107,14 +107,14 @@ async function measureBaseline(run: Run, store: Store): Promise<void> {
 	run.record(`${name}, ms`, spread(latencies).median);
 }
 
-async function addLearner(member: Member, learner: Member): Promise<void> {
+async function addLearner(member: LargeMember, learner: LargeMember): Promise<void> {
 	await member.call('cluster/member/add', { peerURLs: [learner.options.peerUrl], isLearner: true });
 	await learner.launch();
 	await learner.until('caught up', () => hasCaughtUp(learner, member), POLL_MS);
 }
 
 /** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
-export async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
+export async function hasCaughtUp(learner: LargeMember, leader: LargeMember): Promise<boolean> {
 	await learner.status();
 	const target = Number((await leader.status()).raftAppliedIndex);
 	await sleep(100);
@@ -122,7 +122,7 @@ export async function hasCaughtUp(learner: Member, leader: Member): Promise<bool
 }
 
 /** Removes all other members, and updates the peer URL, which differs in each invocation. */
-export async function resetMembership(member: Member): Promise<void> {
+export async function resetMembership(member: LargeMember): Promise<void> {
 	const own = (await member.status()).header.member_id;
 	const { members } = await member.call<{ readonly members: readonly { readonly ID: string }[] }>('cluster/member/list');
 	for (const { ID } of members.filter((each) => each.ID !== own)) {

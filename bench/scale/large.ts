@@ -36,13 +36,13 @@ async function measureLimited(run: Run, store: Store): Promise<void> {
 		run.record(`${name} anonymous memory at ${10 * (at + 1)}% of the fill, MB`, megabytes);
 	}
 	const growth = Math.max(...memory.slice(5)) / Math.max(...memory.slice(0, 5));
-	run.judge(`${name} anonymous memory, second half of the fill / first half`, growth, { atMost: 1.1 });
+	run.report.judge(`${name} anonymous memory, second half of the fill / first half`, growth, { atMost: 1.1 });
 	const full = await store.mix(null, seconds);
 	run.recordSample(`${name} highest rate, requests/s`, full, 'throughput');
 	const during = await store.mixDuringCompaction((full.figures.throughput ?? 0) / 2, 0.1);
 	run.recordSample(`${name} at half of its rate, write p99 during compaction, ms`, during.sample, 'writeP99');
 	run.record(`${name} compaction, s`, during.seconds);
-	run.judge(`${name} failed requests`, errorsOf(full) + errorsOf(during.sample), { atMost: 0 });
+	run.report.judge(`${name} failed requests`, errorsOf(full) + errorsOf(during.sample), { atMost: 0 });
 	await measureRestarts(run, store, `${name} ready after SIGKILL, s`);
 	run.compare({ of: `${name} ready after SIGKILL, s`, to: ETCD_READY }, { atMost: 0.1 });
 }

@@ -1,8 +1,9 @@
 /** The case `leases`: the highest rate of node lease updates that a new cluster serves within a latency limit. */
-import { spread } from '../load/report.ts';
-import type { Command } from '../suite/driver.ts';
-import { describeSample, type Sample } from '../suite/sample.ts';
-import { CONNECTIONS, openSession, type Session } from '../suite/session.ts';
+
+import type { Command } from '../harness/driver.ts';
+import { spread } from '../harness/results.ts';
+import { describeSample, type Sample } from '../harness/sample.ts';
+import { CONNECTIONS, openSession, type Session } from '../harness/session.ts';
 import { SYSTEMS } from './member.ts';
 import { RateSearch } from './rate-search.ts';
 import { errorsOf, type Run } from './run.ts';

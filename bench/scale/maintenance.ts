@@ -1,8 +1,10 @@
 /** The case `maintenance`: whether a compaction's cost depends on the live data, and whether frequent compactions hold up other maintenance. */
+
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { usageOf } from '../load/processes.ts';
-import type { Member } from './member.ts';
+import { usageOf } from '../harness/processes.ts';
+import { secondsOf } from '../harness/session.ts';
+import type { LargeMember } from './member.ts';
 import type { Run } from './run.ts';
 import { Store } from './store.ts';
 
@@ -64,14 +66,8 @@ async function measureInterference(run: Run, store: Store): Promise<void> {
 	}
 }
 
-async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-	const began = performance.now();
-	await work();
-	return (performance.now() - began) / 1_000;
-}
-
 /** The first compaction follows the start of the job closely, so that even a short job overlaps with one. */
-async function besideCompactions(member: Member, job: Promise<number>): Promise<number> {
+async function besideCompactions(member: LargeMember, job: Promise<number>): Promise<number> {
 	for (let wait = COMPACTION_INTERVAL_MS / 10; ; wait = COMPACTION_INTERVAL_MS) {
 		const seconds = await Promise.race([job, sleep(wait, null)]);
 		if (seconds !== null) {

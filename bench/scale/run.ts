@@ -1,8 +1,9 @@
 /** The state that the cases of one invocation share: the options, the open stores, and the results so far. */
-import { writeFileSync } from 'node:fs';
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { spread } from '../load/report.ts';
-import { type Sample, showNumber } from '../suite/sample.ts';
+import type { Limit, Report } from '../harness/report.ts';
+import { spread } from '../harness/results.ts';
+import { type Sample, showNumber } from '../harness/sample.ts';
 import type { SystemName } from './member.ts';
 import { Store } from './store.ts';
 
@@ -14,21 +15,10 @@ export interface RunOptions {
 	readonly seconds: number;
 	readonly minutes: number;
 	readonly runs: number;
-	readonly pauseSeconds: number;
+	/** In seconds. */
+	readonly pause: number;
 	readonly dataRoot: string;
 	readonly corpus: string;
-	/** The path of the result file. */
-	readonly out: string;
-	readonly machine: object;
-}
-
-export type Limit = { readonly atMost: number } | { readonly atLeast: number };
-
-interface Verdict {
-	readonly name: string;
-	readonly value: number;
-	readonly limit: Limit;
-	readonly isMet: boolean;
 }
 
 export class Run {
@@ -36,17 +26,19 @@ export class Run {
 	/** The systems of all cases but `space`, with etcd first. */
 	readonly compared: readonly SystemName[];
 	readonly quorates: readonly SystemName[];
-	readonly verdicts: Verdict[] = [];
+	readonly report: Report;
 	readonly failures: string[] = [];
 	/** One value per run. */
 	readonly #figures: Record<string, number[]> = {};
 	readonly #samples: (Sample & { readonly name: string })[] = [];
 	readonly #stores = new Map<SystemName, Store>();
 
-	constructor(options: RunOptions) {
+	constructor(options: RunOptions, report: Report) {
+		this.report = report;
 		this.options = options;
 		this.compared = options.systems.filter((system) => system !== 'off');
 		this.quorates = this.compared.filter((system) => system !== 'etcd');
+		report.save({ failures: this.failures, figures: this.#figures, samples: this.#samples });
 	}
 
 	/** Opens the system's filled store, unless it is already open. */
@@ -73,8 +65,8 @@ export class Run {
 
 	/** Gives a virtual machine time to return freed memory to its host. */
 	async pause(): Promise<void> {
-		console.log(`pausing for ${this.options.pauseSeconds} s`);
-		await sleep(this.options.pauseSeconds * 1_000);
+		console.log(`pausing for ${this.options.pause} s`);
+		await sleep(this.options.pause * 1_000);
 	}
 
 	/** Yields the store of each compared system, after releasing the previous one. */
@@ -95,7 +87,7 @@ export class Run {
 	record(name: string, value: number): void {
 		this.#figures[name] = [...(this.#figures[name] ?? []), value];
 		console.log(`FIGURE ${name}: ${showNumber(value)}`);
-		this.save();
+		this.report.save();
 	}
 
 	valuesOf(name: string): readonly number[] {
@@ -107,7 +99,7 @@ export class Run {
 		this.#samples.push({ name, ...sample });
 		this.record(name, sample.figures[figure] ?? Number.NaN);
 		if (errorsOf(sample) > 0) {
-			this.judge(`${name}: failed requests`, errorsOf(sample), { atMost: 0 });
+			this.report.judge(`${name}: failed requests`, errorsOf(sample), { atMost: 0 });
 		}
 	}
 
@@ -115,21 +107,8 @@ export class Run {
 	compare({ of, to }: { readonly of: string; readonly to: string }, limit: Limit): void {
 		const [above, below] = [this.#figures[of], this.#figures[to]];
 		if (above !== undefined && below !== undefined) {
-			this.judge(`${of} / ${to}`, spread(above.map((value, run) => value / (below[run] ?? Number.NaN))).median, limit);
+			this.report.judge(`${of} / ${to}`, spread(above.map((value, run) => value / (below[run] ?? Number.NaN))).median, limit);
 		}
-	}
-
-	judge(name: string, value: number, limit: Limit): void {
-		const isMet = 'atMost' in limit ? value <= limit.atMost : value >= limit.atLeast;
-		this.verdicts.push({ name, value, limit, isMet });
-		const bound = 'atMost' in limit ? `at most ${limit.atMost}` : `at least ${limit.atLeast}`;
-		console.log(`${isMet ? 'MET' : 'MISSED'} ${name}: ${value.toFixed(3)}, ${bound}`);
-		this.save();
-	}
-
-	save(): void {
-		const { options, verdicts, failures } = this;
-		writeFileSync(options.out, `${JSON.stringify({ options, verdicts, failures, figures: this.#figures, samples: this.#samples }, null, '\t')}\n`);
 	}
 }
 

@@ -1,7 +1,7 @@
 /** The case `space`: the disk space that compression saves, and the throughput that it costs. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { FULL_LOAD_CLIENTS } from '../suite/loads.ts';
+import { FULL_LOAD_CLIENTS } from '../harness/loads.ts';
 import type { Run } from './run.ts';
 import { Store, WARMUP_SECONDS } from './store.ts';
 

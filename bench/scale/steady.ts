@@ -1,6 +1,6 @@
 /** The case `steady`: the mix at half of the highest rate for a long time, with compactions as kube-apiserver requests them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { usageOf } from '../load/processes.ts';
+import { usageOf } from '../harness/processes.ts';
 import type { Run } from './run.ts';
 import type { Store } from './store.ts';
 
@@ -22,11 +22,13 @@ export async function measureSteady(run: Run): Promise<void> {
 		run.recordSample(`${system} steady write p99, ms`, sample, 'writeP99');
 	}
 	for (const system of run.quorates) {
-		run.judge(`${system} longest compaction, s`, Math.max(...run.valuesOf(`${system} compaction, s`)), { atMost: INTERVAL_SECONDS / 2 });
+		run.report.judge(`${system} longest compaction, s`, Math.max(...run.valuesOf(`${system} compaction, s`)), { atMost: INTERVAL_SECONDS / 2 });
 		for (const name of [`${system} in use, GB`, `${system} anonymous memory, MiB`]) {
 			const values = run.valuesOf(name).slice(SETTLING_INTERVALS);
 			const half = Math.floor(values.length / 2);
-			run.judge(`${name}: second half / first half`, Math.max(...values.slice(half)) / Math.max(...values.slice(0, half)), { atMost: TREND_MAX });
+			run.report.judge(`${name}: second half / first half`, Math.max(...values.slice(half)) / Math.max(...values.slice(0, half)), {
+				atMost: TREND_MAX,
+			});
 		}
 		run.compare({ of: `${system} steady write p99, ms`, to: 'etcd steady write p99, ms' }, { atMost: 0.5 });
 	}

@@ -1,15 +1,17 @@
 /** A member that is filled with copies of the corpus, with its load generator. Later invocations reuse the data directory. */
+
 import { execFileSync } from 'node:child_process';
-import { EventEmitter, once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { usageOf } from '../load/processes.ts';
-import { freePorts } from '../load/systems.ts';
-import { type Command, Driver } from '../suite/driver.ts';
-import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../suite/loads.ts';
-import { describeSample, type Sample, showNumber } from '../suite/sample.ts';
-import { CONNECTIONS, Session } from '../suite/session.ts';
-import { type DiskSpace, Member, type SystemName, WAIT_SECONDS_MAX } from './member.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
+import { Cluster } from '../harness/cluster.ts';
+import type { Command } from '../harness/driver.ts';
+import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../harness/loads.ts';
+import { WAIT_SECONDS_MAX } from '../harness/member.ts';
+import { usageOf, withDescendants } from '../harness/processes.ts';
+import { describeSample, type Sample, showNumber } from '../harness/sample.ts';
+import { type Overlap, Session } from '../harness/session.ts';
+import { type DiskSpace, LargeMember, SYSTEMS, type SystemName } from './member.ts';
 
 export interface StoreOptions {
 	readonly system: SystemName;
@@ -29,30 +31,27 @@ interface Filled {
 	readonly history: { readonly lo: number; readonly hi: number; readonly compacted: number };
 }
 
-export interface Overlap {
-	readonly sample: Sample;
-	readonly seconds: number;
-}
-
 export const WARMUP_SECONDS = 2;
 /** Two minutes. */
 export const SETTLE_POLLS_MAX = 1_200;
 /** More than the load generator's limit of requests in flight, because each object has at most one. */
 const LEASES_MIN = 5_000;
+const QUOTA_BYTES = 100e9;
 
 export class Store {
 	readonly options: StoreOptions;
-	readonly member: Member;
+	readonly member: LargeMember;
 	#session: Session | null = null;
 
 	static async create(options: StoreOptions): Promise<Store> {
 		const [clientPort = 0, peerPort = 0] = await freePorts(2);
 		const directory = resolve(options.dataRoot, `scale-${options.system}-${options.gigabytes}${options.cgroup === null ? '' : '-limited'}`);
-		const peerUrl = `http://127.0.0.1:${peerPort}`;
-		return new Store(options, new Member({ ...options, name: 'filled', directory, clientPort, peerPort, peerUrl, joins: null }));
+		const own = { name: 'filled', host: '127.0.0.1', clientPort, peerPort, peerUrl: `http://127.0.0.1:${peerPort}` };
+		const settings = { system: SYSTEMS[options.system], cgroup: options.cgroup, quotaBytes: QUOTA_BYTES };
+		return new Store(options, new LargeMember({ ...own, ...settings, directory, founders: [own] }));
 	}
 
-	private constructor(options: StoreOptions, member: Member) {
+	private constructor(options: StoreOptions, member: LargeMember) {
 		this.options = options;
 		this.member = member;
 	}
@@ -75,7 +74,7 @@ export class Store {
 		if (isFilled && options.cgroup !== null) {
 			this.evictFromCache();
 		}
-		await member.start();
+		await member.timeStart();
 		await (isFilled ? this.#refill() : this.#fill());
 		console.log(`${options.system}: ${member.options.directory} takes ${showNumber(member.diskSpace().directory / 1e9)} GB`);
 	}
@@ -104,26 +103,15 @@ export class Store {
 		return this.measure(...mixLoad(rate, seconds));
 	}
 
-	async measure(label: string, command: Command, onBegin: () => void = () => {}): Promise<Sample> {
-		const session = await this.#connected();
-		const sample = await session.observe(label, command, onBegin);
-		console.log(`${label} on ${this.options.system}\n${describeSample(sample)}`);
-		await session.settle(SETTLE_POLLS_MAX);
-		return sample;
+	async measure(label: string, command: Command): Promise<Sample> {
+		return this.#printAndSettle(await (await this.#connected()).observe(label, command));
 	}
 
 	/** Measures the mix for as long as `work` takes. */
 	async mixDuring(what: string, rate: number, work: () => Promise<unknown>): Promise<Overlap> {
-		const { driver } = await this.#connected();
 		const [label, command] = mixLoad(rate, WAIT_SECONDS_MAX);
-		const marks = new EventEmitter();
-		const timed = once(marks, 'begin').then(async () => {
-			const began = performance.now();
-			await work().finally(() => driver.stopLoad());
-			return (performance.now() - began) / 1_000;
-		});
-		const [sample, seconds] = await Promise.all([this.measure(`${label} during ${what}`, command, () => marks.emit('begin')), timed]);
-		return { sample, seconds };
+		const { sample, seconds } = await (await this.#connected()).observeDuring(`${label} during ${what}`, command, work);
+		return { sample: await this.#printAndSettle(sample), seconds };
 	}
 
 	/** Measures the mix during a physical compaction of the next `share` of the history. */
@@ -152,9 +140,12 @@ export class Store {
 		const [, command] = mixLoad(null, WAIT_SECONDS_MAX);
 		await new Promise((due, fail) => driver.run(command, () => setTimeout(due, seconds * 1_000)).catch(fail));
 		const began = performance.now();
-		this.member.kill();
+		for (const pid of withDescendants(this.member.pids)) {
+			process.kill(pid, 'SIGKILL');
+		}
 		this.disconnect();
-		await this.member.restart();
+		await this.member.stop();
+		await this.member.timeStart();
 		return (performance.now() - began) / 1_000;
 	}
 
@@ -169,11 +160,16 @@ export class Store {
 		execFileSync('sync', ['--file-system', this.member.options.directory]);
 	}
 
+	async #printAndSettle(sample: Sample): Promise<Sample> {
+		console.log(`${sample.load} on ${this.options.system}\n${describeSample(sample)}`);
+		await (await this.#connected()).settle(SETTLE_POLLS_MAX);
+		return sample;
+	}
+
 	async #connected(): Promise<Session> {
 		if (this.#session === null) {
-			const options = { ...this.options, members: 1, hasTls: false, connections: CONNECTIONS, seed: 1 };
-			this.#session = new Session(options, this.member, new Driver(options.seed, null));
-			await this.#session.connect(this.member.endpoints);
+			this.#session = new Session(this.options, new Cluster([this.member]));
+			await this.#session.connect();
 			await this.#session.driver.run({ mode: 'corpus', path: this.options.corpus });
 			await this.#session.driver.run({ mode: 'recover' });
 		}

@@ -1,10 +1,11 @@
 /** The case `voter`: the time that a new voter takes to catch up from a snapshot, on CPUs that other processes keep busy. */
+
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { trackChild } from '../../test/support/cleanup.ts';
-import { freePorts } from '../load/systems.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { hasCaughtUp, resetMembership } from './join.ts';
-import { Member } from './member.ts';
+import { LargeMember } from './member.ts';
 import type { Run } from './run.ts';
 
 const BUSY_PROCESSES = 8;
@@ -24,14 +25,14 @@ export async function measureVoter(run: Run): Promise<void> {
 	}
 }
 
-async function timeVoter(member: Member): Promise<number> {
+async function timeVoter(member: LargeMember): Promise<number> {
 	const [clientPort = 0, peerPort = 0] = await freePorts(2);
 	const directory = `${member.options.directory}-voter`;
-	const urls = { peerUrl: `http://127.0.0.1:${peerPort}`, joins: `${member.name}=${member.options.peerUrl}` };
-	const voter = new Member({ ...member.options, name: 'voter', directory, clientPort, peerPort, ...urls });
+	const peerUrl = `http://127.0.0.1:${peerPort}`;
+	const voter = new LargeMember({ ...member.options, name: 'voter', directory, clientPort, peerPort, peerUrl });
 	rmSync(directory, { recursive: true, force: true });
 	await resetMembership(member);
-	await member.call('cluster/member/add', { peerURLs: [urls.peerUrl] });
+	await member.call('cluster/member/add', { peerURLs: [peerUrl] });
 	const busy = Array.from({ length: BUSY_PROCESSES }, () => spawn('sh', ['-c', 'while :; do :; done'], { stdio: 'ignore' }));
 	for (const child of busy) {
 		trackChild(child);

@@ -57,7 +57,7 @@ func (d *driver) fill(count, valueBytes int, pair func(int, *rand.Rand) (string,
 	group.Wait()
 }
 
-// runKeys sends puts or conditional puts to random keys, linearizable gets that visit all keys in a scattered order, or
+// runKeys sends puts or conditional puts to random keys, gets that visit all keys in a scattered order, or
 // renewals of one lease. A renewal counts as a read.
 func (d *driver) runKeys(c command) result {
 	var visited atomic.Int64
@@ -69,13 +69,17 @@ func (d *driver) runKeys(c command) result {
 		check(err)
 		lease = granted.ID
 	}
+	var getOptions []clientv3.OpOption
+	if c.Mode == "get-serializable" {
+		c.Mode, getOptions = "get", append(getOptions, clientv3.WithSerializable())
+	}
 	send := func(ctx context.Context, client *clientv3.Client, random *rand.Rand) outcome {
 		if c.Mode == "renew" {
 			_, err := client.KeepAliveOnce(ctx, lease)
 			return outcome{err: err}
 		}
 		if c.Mode == "get" || (c.Mode == "put-or-get" && random.IntN(2) == 0) {
-			response, err := client.Get(ctx, c.key(int(visited.Add(1)*stride%int64(c.Keys))))
+			response, err := client.Get(ctx, c.key(int(visited.Add(1)*stride%int64(c.Keys))), getOptions...)
 			if err == nil && len(response.Kvs) != 1 {
 				err = errors.New("a key is missing")
 			}

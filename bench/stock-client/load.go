@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// An open loop blocks at this many requests in flight. Latency is still measured from the scheduled time.
+// By default, an open loop blocks at this many requests in flight. Latency is still measured from the scheduled time.
 const inFlightMax = 4000
 
 // outcome is the result of one request. Its revision is that of the event that the request caused, or 0 for none.
@@ -42,10 +42,14 @@ type load struct {
 	newest  atomic.Int64
 	mutex   sync.Mutex
 	samples []sample
+	// The parent context of the requests.
+	requests context.Context
+	// Called between the requests of a closed loop, and not timed.
+	afterEach func()
 }
 
 func newLoad(c command) *load {
-	l := &load{command: c, begin: time.Now().Add(seconds(c.Warmup))}
+	l := &load{command: c, begin: time.Now().Add(seconds(c.Warmup)), requests: context.Background(), afterEach: func() {}}
 	l.ctx, l.cancel = context.WithDeadline(context.Background(), l.begin.Add(seconds(c.Seconds)))
 	return l
 }
@@ -53,6 +57,12 @@ func newLoad(c command) *load {
 // run returns when every request has its response or has timed out.
 func (d *driver) run(l *load, send request) {
 	var group sync.WaitGroup
+	if l.Drain != nil {
+		// A deadline would be sent to the server, which could then shed the last requests.
+		ctx, cancel := context.WithCancel(l.requests)
+		time.AfterFunc(seconds(l.Warmup+l.Seconds+*l.Drain), cancel)
+		l.requests = ctx
+	}
 	if l.Rate > 0 {
 		group.Go(func() { d.openLoop(l, send, &group) })
 	} else {
@@ -61,6 +71,7 @@ func (d *driver) run(l *load, send request) {
 				random := rand.New(rand.NewPCG(d.seed, uint64(i)))
 				for l.ctx.Err() == nil {
 					l.measure(send, d.clients[i%len(d.clients)], random, time.Now())
+					l.afterEach()
 				}
 			})
 		}
@@ -86,7 +97,7 @@ func (d *driver) openLoop(l *load, send request, group *sync.WaitGroup) {
 	timer := os.NewFile(uintptr(descriptor), "timer")
 	defer timer.Close()
 	arrivals := rand.New(rand.NewPCG(d.seed, 0))
-	slots := make(chan struct{}, inFlightMax)
+	slots := make(chan struct{}, l.Outstanding)
 	next := time.Now()
 	for i := uint64(1); l.ctx.Err() == nil; i++ {
 		next = next.Add(seconds(arrivals.ExpFloat64() / l.Rate))
@@ -105,7 +116,7 @@ func (d *driver) openLoop(l *load, send request, group *sync.WaitGroup) {
 }
 
 func (l *load) measure(send request, client *clientv3.Client, random *rand.Rand, due time.Time) {
-	ctx, cancel := context.WithTimeout(context.Background(), seconds(l.Timeout))
+	ctx, cancel := context.WithTimeout(l.requests, seconds(l.Timeout))
 	defer cancel()
 	s := sample{due: due, sent: time.Now()}
 	s.outcome = send(ctx, client, random)

@@ -1,6 +1,6 @@
 // A load generator that uses etcd's stock Go client. It reads one JSON command per line from stdin and responds to each
 // with a JSON line, so that it keeps its connections and its objects' revisions between loads. It prints "begin" and
-// "end" around the measured interval, and the line "stop" on stdin ends a load early. bench/suite/driver.ts drives it.
+// "end" around the measured interval, and the line "stop" on stdin ends a load early. bench/harness/driver.ts drives it.
 package main
 
 import (
@@ -19,17 +19,17 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
 type command struct {
-	// connect, compact, fill-mix, mix, pod-updates, fill, put, get, txn, renew or put-or-get;
-	// or route, drain, watch or history (record.go);
-	// or corpus or sample (corpus.go); or fill-corpus, fill-leases, recover, lease-updates or secret-puts (scale.go);
-	// or proxy or proxy-status (proxy.go).
+	// One of the cases of execute.
 	Mode string `json:"mode"`
 	// For connect: the connections are spread over these, beginning with the leader.
 	Endpoints   []string `json:"endpoints"`
 	Connections int      `json:"connections"`
+	// For connect, if access control is enabled. The password is the same as the name.
+	User string `json:"user"`
 	// Requests per second in an open loop. If it is 0, Clients clients send in a closed loop.
 	Rate    float64 `json:"rate"`
 	Clients int     `json:"clients"`
@@ -37,11 +37,21 @@ type command struct {
 	Warmup  float64 `json:"warmup"`
 	Seconds float64 `json:"seconds"`
 	Timeout float64 `json:"timeout"`
+	// For an open loop: the limit of requests in flight, and the seconds after its end at which they are canceled.
+	Outstanding int      `json:"outstanding"`
+	Drain       *float64 `json:"drain"`
+	// Whether the result lists every request.
+	HasTimeline bool `json:"hasTimeline"`
 	// For fill, put and get.
 	Prefix     string `json:"prefix"`
 	Keys       int    `json:"keys"`
 	ValueBytes int    `json:"valueBytes"`
 	Watchers   int    `json:"watchers"`
+	// For fleet: the watchers on each stream, and the number of additional slow watchers.
+	PerStream int `json:"perStream"`
+	Slow      int `json:"slow"`
+	// For fleet-puts: whether each put waits until all watchers have received the previous event.
+	AwaitsEvents bool `json:"awaitsEvents"`
 	// For the mix: objects in a page of a list, or 0 for no lists.
 	PageSize int64 `json:"pageSize"`
 	// For the mix: true for no compactions.
@@ -64,6 +74,7 @@ type driver struct {
 	stop     chan struct{}
 	recorder *recorder
 	proxy    *proxy
+	fleet    *fleet
 }
 
 // Without this ballast, the live heap is so small that the garbage collector would run constantly, on cores that the
@@ -98,7 +109,7 @@ func (d *driver) readCommands(commands chan<- command) {
 			d.stop <- struct{}{}
 			continue
 		}
-		c := command{Timeout: 20}
+		c := command{Timeout: 20, Outstanding: inFlightMax}
 		check(json.Unmarshal(lines.Bytes(), &c))
 		select {
 		case <-d.stop: // Discard a stop that arrived after its load had ended.
@@ -114,15 +125,23 @@ func (d *driver) execute(c command) any {
 	d.seed++
 	switch c.Mode {
 	case "connect":
-		return result{Leader: d.connect(c.Endpoints, c.Connections)}
+		return result{Leader: d.connect(c)}
 	case "compact":
 		check(d.compact(currentRevision(d.clients[0]), c, clientv3.WithCompactPhysical()))
 	case "fill":
 		d.fillKeys(c)
 	case "fill-mix":
 		d.fillMix()
-	case "put", "get", "txn", "renew", "put-or-get":
+	case "put", "get", "get-serializable", "txn", "renew", "put-or-get":
 		return d.runKeys(c)
+	case "put-each", "grant-each", "renew-each", "revoke-each":
+		d.runEach(c)
+	case "list":
+		return d.runLists(c)
+	case "fleet":
+		d.fleet = d.openFleet(c)
+	case "fleet-puts":
+		return d.runFleet(c)
 	case "mix", "pod-updates":
 		return d.runMix(c)
 	case "corpus":
@@ -157,17 +176,16 @@ func (d *driver) execute(c command) any {
 	return result{}
 }
 
-// connect returns the leader's endpoint, if it is among endpoints. A connection to the leader is placed first, because
+// connect returns the leader's endpoint, if it is among c.Endpoints. A connection to the leader is placed first, because
 // a single client uses the first connection and must not reach the leader in one run and a follower in the next.
-func (d *driver) connect(endpoints []string, count int) (leader string) {
+func (d *driver) connect(c command) (leader string) {
 	for _, client := range d.clients {
 		client.Close()
 	}
 	d.clients = nil
-	for i := range count {
-		endpoint := endpoints[i%len(endpoints)]
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: d.tls, Logger: zap.NewNop()})
-		check(err)
+	for i := range c.Connections {
+		endpoint := c.Endpoints[i%len(c.Endpoints)]
+		client := d.dial(endpoint, c)
 		currentRevision(client)
 		status, err := client.Status(context.Background(), endpoint)
 		check(err)
@@ -178,6 +196,14 @@ func (d *driver) connect(endpoints []string, count int) (leader string) {
 		d.clients = slices.Insert(d.clients, at, client)
 	}
 	return leader
+}
+
+func (d *driver) dial(endpoint string, c command, options ...grpc.DialOption) *clientv3.Client {
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints: []string{endpoint}, TLS: d.tls, Username: c.User, Password: c.User, DialOptions: options, Logger: zap.NewNop(),
+	})
+	check(err)
+	return client
 }
 
 func check(err error) {

@@ -13,7 +13,7 @@ type latency struct {
 	Max   float64 `json:"max"`
 }
 
-// result is read by bench/suite/driver.ts.
+// result is read by bench/harness/driver.ts.
 type result struct {
 	Leader  string  `json:"leader"`
 	Seconds float64 `json:"seconds"`
@@ -24,6 +24,8 @@ type result struct {
 	// Measured from the scheduled time, over all requests scheduled in the measured interval, including failed ones.
 	Write latency `json:"write"`
 	Get   latency `json:"get"`
+	// For put-or-get: the writes and gets together.
+	Both latency `json:"both"`
 	// Measured from the scheduled time of a write until a watcher receives its event.
 	Event latency `json:"event"`
 	// How far the sends of an open loop lagged behind their schedule.
@@ -33,6 +35,8 @@ type result struct {
 	LongestGap float64        `json:"longestGap"`
 	Errors     map[string]int `json:"errors"`
 	CPUSeconds float64        `json:"cpuSeconds"`
+	// The requests that were scheduled in the measured interval: see TimedRequest in driver.ts.
+	Timeline [][3]any `json:"timeline,omitempty"`
 }
 
 func (l *load) summarize() result {
@@ -49,6 +53,9 @@ func (l *load) summarize() result {
 		if !l.isMeasured(s.due) {
 			continue
 		}
+		if l.HasTimeline {
+			r.Timeline = append(r.Timeline, [3]any{s.due.UnixMicro(), s.done.Sub(s.due).Microseconds(), s.err == nil})
+		}
 		late = append(late, s.sent.Sub(s.due))
 		if s.isWrite {
 			writes = append(writes, s.done.Sub(s.due))
@@ -57,6 +64,9 @@ func (l *load) summarize() result {
 		}
 	}
 	r.Write, r.Get, r.Late = percentiles(writes), percentiles(gets), percentiles(late)
+	if l.Mode == "put-or-get" {
+		r.Both = percentiles(append(writes, gets...))
+	}
 	r.LongestGap = milliseconds(max(gap, l.end.Sub(previous)))
 	return r
 }

@@ -1,8 +1,8 @@
 /** Defines the bounds that the suite's figures should meet, and checks the results against them. */
-import { spread } from '../load/report.ts';
+import { ratiosOf, type Series, samplesOf, spread, valuesOf } from '../harness/results.ts';
+import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
 import type { SystemName } from './cases.ts';
-import { errorCount, type Results, ratiosOf, type Series, samplesOf, valuesOf } from './results.ts';
-import { FIGURES, type Figure, showNumber } from './sample.ts';
+import { errorCount, type Results } from './results.ts';
 
 export interface Bound {
 	readonly of: Series;

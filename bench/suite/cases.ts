@@ -1,5 +1,5 @@
 /** The cases of the suite. A case defines a cluster per system, and the sequence of loads that it gets in each run. */
-import { CONNECTIONS, MANY_CONNECTIONS } from './session.ts';
+import { CONNECTIONS, MANY_CONNECTIONS } from '../harness/session.ts';
 
 /** `baseline` is an older checkout with `--placement single`. */
 export const SYSTEMS = ['etcd', 'own', 'single', 'baseline'] as const;

@@ -1,10 +1,9 @@
 /** Starts a real kube-apiserver, and times its start on a store that holds the objects of the mix. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+
 import { join } from 'node:path';
-import { trackChild } from '../../test/support/cleanup.ts';
-import { freePorts, terminate, untilReady } from '../load/systems.ts';
-import { certificates, type Session } from './session.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
+import { Server, toArguments } from '../harness/server.ts';
+import { certificates, type Session } from '../harness/session.ts';
 
 export interface KubeApiserverOptions {
 	readonly endpoints: readonly string[];
@@ -15,15 +14,15 @@ export interface KubeApiserverOptions {
 }
 
 export interface KubeApiserver {
-	readonly child: ChildProcess;
+	readonly server: Server;
 	readonly url: string;
 	readonly readySeconds: number;
 }
 
 /** Returns the seconds until /readyz returns 200. With kubeadm's authorizers, that includes listing all pods. */
-export async function timeKubeApiserver(program: string, { servers, options }: Session): Promise<number> {
-	const { child, readySeconds } = await startKubeApiserver(program, { endpoints: servers.endpoints, dataRoot: options.dataRoot, flags: {} });
-	await terminate(child, 'SIGKILL');
+export async function timeKubeApiserver(program: string, { endpoints, options }: Session): Promise<number> {
+	const { server, readySeconds } = await startKubeApiserver(program, { endpoints, dataRoot: options.dataRoot, flags: {} });
+	await server.stop('SIGKILL');
 	return readySeconds;
 }
 
@@ -45,18 +44,14 @@ export async function startKubeApiserver(program: string, options: KubeApiserver
 		'authorization-mode': 'Node,RBAC',
 		...options.flags,
 	};
-	const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-	const log = join(options.dataRoot, 'kube-apiserver.log');
-	const output = openSync(log, 'w');
+	const server = new Server(join(options.dataRoot, 'kube-apiserver.log'));
 	const began = performance.now();
-	const child = spawn(program, args, { stdio: ['ignore', output, output] });
-	closeSync(output);
-	trackChild(child);
+	server.spawn([program, ...toArguments(flags)]);
 	try {
-		await untilReady(child, { url: `https://127.0.0.1:${port}/readyz`, tls, log });
-		return { child, url: `https://127.0.0.1:${port}`, readySeconds: (performance.now() - began) / 1_000 };
+		await server.untilHealthy(`https://127.0.0.1:${port}/readyz`, tls);
+		return { server, url: `https://127.0.0.1:${port}`, readySeconds: (performance.now() - began) / 1_000 };
 	} catch (error) {
-		await terminate(child, 'SIGKILL');
+		await server.stop('SIGKILL');
 		throw error;
 	}
 }

@@ -1,9 +1,10 @@
 /** Runs one case of the suite. In each run, it executes all steps on one system after another. */
+import { samplesOf } from '../harness/results.ts';
+import type { Sample } from '../harness/sample.ts';
+import { openSession, type Session } from '../harness/session.ts';
 import type { Case, Step, SystemName } from './cases.ts';
 import { timeKubeApiserver } from './kube-apiserver.ts';
-import { type Recorded, samplesOf } from './results.ts';
-import type { Sample } from './sample.ts';
-import { openSession, type Session } from './session.ts';
+import type { Recorded } from './results.ts';
 
 export interface RunOptions {
 	readonly runs: number;
@@ -36,7 +37,7 @@ export async function runCase(each: Case, options: RunOptions, onSystemRun: (sys
 		let session = sessions.get(system);
 		if (session === undefined) {
 			const program = { etcd: 'etcd', own: `own ${each.ownFlags}`, single: 'single', baseline: `single@${options.baseline}` }[system];
-			session = await openSession({ ...options, ...each, system: program, seed: options.seed + 1_000 * run });
+			session = await openSession({ ...options, ...each, name: system, system: program, seed: options.seed + 1_000 * run });
 			sessions.set(system, session);
 			for (const [load, seconds] of Object.entries(each.warmUp ?? {})) {
 				await session.measure(load, { warmup: 0, seconds: seconds * scale });
@@ -81,7 +82,7 @@ function thirdOfEtcd(samples: readonly Recorded[], { name }: Case, run: number):
 
 async function runStep(session: Session, step: Step, kubeApiserver: string | null): Promise<Sample> {
 	const { load, warmup, seconds } = step;
-	const { servers, driver } = session;
+	const { cluster, driver } = session;
 	await session.fill(load);
 	if (step.before === 'restart') {
 		await session.restart();
@@ -89,9 +90,13 @@ async function runStep(session: Session, step: Step, kubeApiserver: string | nul
 		await driver.run({ mode: 'compact', timeout: 60 });
 	}
 	if (step.during === 'kill-leader') {
-		const leader = await session.connect(servers.endpoints);
-		await session.connect(servers.endpoints.filter((endpoint) => endpoint !== leader));
-		return session.measure(load, { warmup, seconds, timeout: FAIL_OVER_TIMEOUT_SECONDS }, () => servers.kill(leader));
+		const leader = await session.connect();
+		await session.connect(cluster.endpoints.filter((endpoint) => endpoint !== leader));
+		return session.measure(
+			load,
+			{ warmup, seconds, timeout: FAIL_OVER_TIMEOUT_SECONDS },
+			() => void cluster.member(cluster.endpoints.indexOf(leader)).stop('SIGKILL'),
+		);
 	}
 	if (step.during === 'start-kube-apiserver' && kubeApiserver !== null) {
 		const [sample, ready] = await Promise.all([

@@ -1,72 +1,47 @@
 /** `npm run bench -- suite`: measures every figure of docs/reference/performance.md, in alternating runs of etcd and both placements. */
+
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { resolve } from 'node:path';
 import { ETCD_VERSION } from '../../test/support/etcd-from-go.ts';
-import { Progress } from '../latency/progress.ts';
-import { numberAtLeast } from '../load/options.ts';
-import { setUp } from '../load/set-up.ts';
-import { LAUNCHER } from '../load/systems.ts';
+import { LAUNCHER } from '../harness/member.ts';
+import { integer, number, parseOptions, SEED, SET_UP, someOf, text, toggle } from '../harness/options.ts';
+import { setUp } from '../harness/report.ts';
+import { aligned, describeSample } from '../harness/sample.ts';
 import { cellsOf, judge } from './bounds.ts';
 import { CASES, type Case } from './cases.ts';
-import { RESULTS, type Recorded, type Results, serialize } from './results.ts';
+import { RESULTS, type Recorded, type Results } from './results.ts';
 import { runCase, systemsOf } from './run-case.ts';
-import { aligned, describeSample } from './sample.ts';
-
-const HELP = `npm run bench -- suite [options]
-  --cases LIST           any of ${CASES.map(({ name }) => name).join(', ')} (all)
-  --runs N               alternating runs (5)
-  --baseline DIR         a built older checkout: single must be no more than 10 % worse than it
-  --kube-apiserver FILE  the binary whose startup is timed; without it, that step is skipped
-  --scale X              multiplies all durations (1); use less than 1 only for a smoke test
-  --out FILE             (${RESULTS} for all cases at scale 1, otherwise a timestamped file)
-  --verbose              print every sample
-  --seed N               (1)
-  --data-root DIR        parent of the data directories, which selects the disk to measure (.prove/bench)
-  --no-build             use the existing dist/`;
 
 /** Caps a step's weight in the progress bar, because a step that waits for an event ends long before its time limit. */
 const STEP_SECONDS_MAX = 10;
 
 const OPTIONS = {
-	cases: { type: 'string' },
-	runs: { type: 'string', default: '5' },
-	baseline: { type: 'string' },
-	'kube-apiserver': { type: 'string' },
-	scale: { type: 'string', default: '1' },
-	out: { type: 'string' },
-	verbose: { type: 'boolean', default: false },
-	seed: { type: 'string', default: '1' },
-	'data-root': { type: 'string', default: '.prove/bench' },
-	'no-build': { type: 'boolean', default: false },
-	help: { type: 'boolean', default: false },
-} as const;
+	cases: someOf(CASES.map(({ name }) => name)),
+	runs: integer(5, 1, 'alternating runs'),
+	baseline: text('DIR', null, 'a built older checkout: single must be no more than 10 % worse than it'),
+	kubeApiserver: text('FILE', null, 'the binary whose startup is timed; without it, that step is skipped'),
+	scale: number(1, 0.01, 'multiplies all durations; use less than 1 only for a smoke test'),
+	out: text('FILE', null, `(${RESULTS} for all cases at scale 1, otherwise a timestamped file)`),
+	verbose: toggle('print every sample'),
+	seed: SEED,
+	...SET_UP,
+};
 
 export async function benchSuite(args: readonly string[]): Promise<void> {
-	const { values } = parseArgs({ args: [...args], options: OPTIONS });
-	if (values.help) {
-		console.log(HELP);
-		return;
-	}
-	const cases = selectCases(values.cases);
-	const runs = numberAtLeast('--runs', values.runs, 1);
-	const { baseline = null, 'kube-apiserver': kubeApiserver = null, 'data-root': dataRoot } = values;
-	const seed = numberAtLeast('--seed', values.seed, 0);
-	const options = { runs, seed, scale: numberAtLeast('--scale', values.scale, 0.01), dataRoot, baseline, kubeApiserver };
+	const options = parseOptions('suite [options]', OPTIONS, args);
+	const { runs, seed, baseline, kubeApiserver } = options;
+	const cases = CASES.filter(({ name }) => options.cases.includes(name));
 	const versions = {
 		etcd: ETCD_VERSION,
 		baseline: baseline && versionOf(process.execPath, [resolve(baseline, LAUNCHER), '--version'], /quorate\D*(\d\S*)/i),
 		kubeApiserver: kubeApiserver && versionOf(kubeApiserver, ['--version'], /v(\d\S*)/),
 	};
-	const machine = setUp({ isBuilt: values['no-build'], dataRoot });
 	const isWhole = cases.length === CASES.length && options.scale === 1;
-	const path = values.out ?? (isWhole ? RESULTS : `bench/results/suite-${machine.date.replace(/[:.]/g, '-')}.json`);
-	mkdirSync(dirname(path), { recursive: true });
+	const report = setUp('suite', options, options.out ?? (isWhole ? RESULTS : null));
+	const { progress, path } = report;
 	const samples: Recorded[] = [];
 	const failures: string[] = [];
-	const results: Results = { machine, seed, scale: options.scale, versions, failures, samples };
-	const progress = new Progress(process.stdout);
+	const results: Results = { machine: report.head.machine, seed, scale: options.scale, versions, failures, samples };
 	const secondsOf = ({ steps }: Case): number => steps.reduce((sum, { seconds }) => sum + Math.min(seconds, STEP_SECONDS_MAX), 0);
 	const total = cases.reduce((sum, each) => sum + runs * systemsOf(each, options).length * secondsOf(each), 0);
 	let done = 0;
@@ -74,14 +49,14 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 		await runCase(each, options, (systemRun) => {
 			const what = `${each.name} on ${systemRun.system}, run ${systemRun.run}`;
 			samples.push(...systemRun.samples);
-			for (const sample of values.verbose ? systemRun.samples : []) {
+			for (const sample of options.verbose ? systemRun.samples : []) {
 				progress.print(`${sample.step} on ${systemRun.system}: ${sample.load}\n${describeSample(sample)}`);
 			}
 			if (systemRun.failure !== null) {
 				failures.push(`${what}: ${systemRun.failure}`);
 				progress.print(`FAILED ${failures.at(-1)}`);
 			}
-			writeFileSync(path, serialize(results));
+			report.save(results);
 			done += secondsOf(each);
 			progress.show(done / total, what);
 		});
@@ -93,16 +68,6 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 	if (failures.length > 0) {
 		throw new Error(failures.join('\n'));
 	}
-}
-
-function selectCases(list: string | undefined): readonly Case[] {
-	const known = CASES.map(({ name }) => name);
-	const names = list?.split(',') ?? known;
-	const unknown = names.find((name) => !known.includes(name));
-	if (unknown !== undefined) {
-		throw new Error(`--cases must be one of ${known.join(', ')}, got ${unknown}`);
-	}
-	return CASES.filter(({ name }) => names.includes(name));
 }
 
 /** As a side effect, this detects a wrong path before the first run. */

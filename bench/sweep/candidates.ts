@@ -1,6 +1,6 @@
 /** Defines the settings that `npm run bench -- sweep` tries and one load per bottleneck, and ranks the settings by their results. Pure. */
-import { spread } from '../load/report.ts';
-import { FIGURES, type Figure, type Sample, showNumber } from '../suite/sample.ts';
+import { spread } from '../harness/results.ts';
+import { FIGURES, type Figure, type Sample, showNumber } from '../harness/sample.ts';
 
 export interface Candidate {
 	/** A value of --placement. */

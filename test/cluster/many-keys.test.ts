@@ -1,5 +1,5 @@
 /**
- * A smaller version of bench/million-keys.ts for regular runs: many keys with several versions on one member. The data must survive a kill and a
+ * A smaller version of bench/cases/million-keys.ts for regular runs: many keys with several versions on one member. The data must survive a kill and a
  * compaction, ranges over all keys must be complete, and other requests must still be served. KEYS is the number of keys.
  */
 import assert from 'node:assert/strict';

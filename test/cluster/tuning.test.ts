@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { seededRandom } from '../../bench/load/link-delay.ts';
-import { LinkProxy } from '../../bench/load/link-proxy.ts';
+import { seededRandom } from '../../bench/harness/link-delay.ts';
+import { LinkProxy } from '../../bench/harness/link-proxy.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { Cluster, withCluster } from '../support/cluster.ts';
 import { nextState } from '../support/dashboard-events.ts';

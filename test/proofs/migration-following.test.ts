@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { after, test } from 'node:test';
-import { usageOf } from '../../bench/load/processes.ts';
-import { buildDriver } from '../../bench/suite/driver.ts';
+import { buildDriver } from '../../bench/harness/driver.ts';
+import { usageOf } from '../../bench/harness/processes.ts';
 import { trackChild } from '../support/cleanup.ts';
 import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';

@@ -1,7 +1,7 @@
 /** Measures the pause of writes at the cutover for each size in MEGABYTES, with the stock Go client, TLS and auth. The results are printed as figures. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDriver } from '../../bench/suite/driver.ts';
+import { buildDriver } from '../../bench/harness/driver.ts';
 import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';
 import { openClient } from '../support/migration-driver.ts';

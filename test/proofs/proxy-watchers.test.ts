@@ -3,9 +3,8 @@
  * the memory per watcher, compared with etcd's proxy in front of the same member.
  */
 import assert from 'node:assert/strict';
-import { buildClient } from '../../bench/load/client.ts';
-import { usageOf } from '../../bench/load/processes.ts';
-import { WatchClient, type WatchResult } from '../../bench/load/watch-client.ts';
+import { buildDriver, Driver, type Latency } from '../../bench/harness/driver.ts';
+import { usageOf } from '../../bench/harness/processes.ts';
 import { buildEtcd } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';
 import { fullTest } from '../support/full-form.ts';
@@ -23,7 +22,7 @@ interface Measured {
 	readonly watcherBytes: number;
 	readonly wholeBytes: number;
 	/** Latencies in a closed loop: each put starts once all watchers have received the previous one. */
-	readonly single: WatchResult;
+	readonly single: Latency;
 }
 
 function residentBytes({ pid }: ProxyProcess): number {
@@ -48,35 +47,24 @@ async function measureWithRetries(start: () => Promise<ProxyProcess>): Promise<M
 
 async function measure(proxy: ProxyProcess): Promise<Measured> {
 	const before = residentBytes(proxy);
-	const client = new WatchClient({
-		endpoints: [proxy.address],
-		watchers: WATCHERS,
-		sharedKeys: KEYS,
-		perStream: 100,
-		connections: 100,
-		ownKeys: false,
-		slow: 0,
-		closedLoop: true,
-		writers: 1,
-		valueBytes: 256,
-		warmupSeconds: 2,
-		seconds: 10,
-		seed: 1,
-	});
+	const driver = new Driver(1, null);
+	const endpoints = [proxy.address];
+	const puts = { mode: 'fleet-puts', clients: 1, awaitsEvents: true, valueBytes: 256 } as const;
 	try {
-		await client.ready();
+		await driver.run({ mode: 'fleet', endpoints, prefix: 'bench/00', keys: KEYS, watchers: WATCHERS, perStream: 100, connections: 100 });
 		await delay(SETTLE_MS);
 		const resident = residentBytes(proxy);
-		await client.go();
-		const single = await client.go();
+		await driver.run({ mode: 'connect', endpoints, connections: 1 });
+		await driver.run({ ...puts, seconds: 2 });
+		const { event: single } = await driver.run({ ...puts, seconds: 10 });
 		return { watcherBytes: (resident - before) / WATCHERS, wholeBytes: resident / WATCHERS, single };
 	} finally {
-		await client.end();
+		driver.close();
 	}
 }
 
 fullTest("proxy: watchers: an event reaches all its watchers within a second, with less memory than etcd's proxy", async () => {
-	buildClient();
+	buildDriver();
 	const member = await startMember();
 	const etcd = await buildEtcd();
 	const endpoints = [member.clientUrl];
@@ -89,7 +77,7 @@ fullTest("proxy: watchers: an event reaches all its watchers within a second, wi
 			const measured = await measureWithRetries(start);
 			results.set(name, measured);
 			const { p50, p99, max } = measured.single;
-			const times = [p50, p99, max].map((microseconds) => `${(microseconds / 1_000).toFixed(1)} ms`).join(' / ');
+			const times = [p50, p99, max].map((milliseconds) => `${milliseconds.toFixed(1)} ms`).join(' / ');
 			const memory = `${Math.round(measured.watcherBytes)} bytes per watcher, ${Math.round(measured.wholeBytes)} with the process`;
 			console.log(`figure: ${name}: ${memory}; an event to its watchers (p50 / p99 / max): ${times}`);
 		}
@@ -99,6 +87,6 @@ fullTest("proxy: watchers: an event reaches all its watchers within a second, wi
 	}
 	const [own, other] = [results.get('quorate'), results.get('etcd')];
 	assert.ok(own !== undefined && other !== undefined);
-	assert.ok(own.single.max < 1_000_000, `an event took ${own.single.max} us`);
+	assert.ok(own.single.max < 1_000, `an event took ${own.single.max} ms`);
 	assert.ok(own.watcherBytes <= other.watcherBytes && own.wholeBytes <= other.wholeBytes, "etcd's proxy uses less memory");
 });

@@ -1,5 +1,5 @@
 /** The stock Go client of the benchmark, for the measurements of a migration. */
-import { Driver } from '../../bench/suite/driver.ts';
+import { Driver } from '../../bench/harness/driver.ts';
 import { type MigrationPair, ROOT } from './migration-pair.ts';
 
 /** The client is identified as root by its certificate. */

@@ -1,7 +1,7 @@
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import { compare, seriesOf, verdictOf } from '../../../bench/latency/compare.ts';
-import { failOver, rateRun, results } from './latency-fixture.ts';
+import { compare, compareFiles, verdictOf } from '../../../bench/harness/compare.ts';
+import { failOver, rateRun } from './latency-fixture.ts';
 
 const BEFORE = [10, 11, 12, 11, 10];
 
@@ -22,36 +22,34 @@ test('bench: compare: fewer than five runs with a value give no verdict', () => 
 });
 
 /** Builds runs of both systems on a machine that is `slowness` times slower. */
-function file(slowness: number, ours: number): ReturnType<typeof results> {
+function file(slowness: number, ours: number) {
 	const runs = BEFORE.flatMap((p99, run) => [
-		rateRun({ run, p99: p99 * slowness * ours }),
-		rateRun({ run, p99: p99 * slowness, system: 'etcd' }),
-		rateRun({ run: -1, rate: 333 }),
+		rateRun({ run, figures: { p50: 2, p99: p99 * slowness * ours, cpu: 200 } }),
+		rateRun({ run, figures: { p50: 2, p99: p99 * slowness, cpu: 200 }, system: 'etcd' }),
 	]);
-	return results({ runs, failOvers: BEFORE.map((firstWriteMs, kill) => failOver({ kill, firstWriteMs })) });
+	return [...runs, ...BEFORE.map(failOver)];
 }
 
-function verdictsOf(before: unknown, after: unknown): readonly string[] {
-	return compare(seriesOf(before) ?? [], seriesOf(after) ?? []).map(({ row, figure, of, verdict }) => `${row}, ${figure}, ${of}: ${verdict}`);
+function verdictsOf(before, after): readonly string[] {
+	return compare({ samples: before }, { samples: after }).map(({ step, figure, system, verdict }) => `${step}, ${figure}, ${system}: ${verdict}`);
 }
 
 test('bench: compare: ratios to etcd are compared, so a slower machine makes no difference', () => {
 	deepEqual(verdictsOf(file(1, 1), file(3, 1)), [
-		'3 put 1000/s, p50, quorate / etcd: noise',
-		'3 put 1000/s, p99, quorate / etcd: noise',
-		'3 put 1000/s, server CPU, quorate / etcd: noise',
-		'fail-over 3, first write, quorate: noise',
+		'3 put: 1000/s, p50, quorate / etcd: noise',
+		'3 put: 1000/s, p99, quorate / etcd: noise',
+		'3 put: 1000/s, cpu, quorate / etcd: noise',
+		'fail-over 3, firstWrite, quorate: noise',
 	]);
-	equal(verdictsOf(file(1, 1), file(3, 0.5))[1], '3 put 1000/s, p99, quorate / etcd: better');
+	equal(verdictsOf(file(1, 1), file(3, 0.5))[1], '3 put: 1000/s, p99, quorate / etcd: better');
 });
 
-test('bench: compare: closed-loop result files are recognized, and other files are not', () => {
-	const measurements = BEFORE.map((p50) => ({ row: 'put@1', system: 'quorate', opsPerSecond: 1_000 / p50, p50, p99: p50 }));
-	const slower = measurements.map((run) => ({ ...run, opsPerSecond: run.opsPerSecond / 2 }));
-	deepEqual(verdictsOf({ measurements }, { measurements: slower }), [
-		'put@1, ops/s, quorate: worse',
-		'put@1, p50, quorate: noise',
-		'put@1, p99, quorate: noise',
-	]);
-	equal(seriesOf({ rows: [] }), null);
+test('bench: compare: a lower throughput is worse', () => {
+	const runs = (work: number) =>
+		BEFORE.map((p50, run) => ({ step: 'put@1', system: 'quorate', run, figures: { throughput: work / p50, p50, p99: p50 } }));
+	deepEqual(verdictsOf(runs(1_000), runs(500)), ['put@1, throughput, quorate: worse', 'put@1, p50, quorate: noise', 'put@1, p99, quorate: noise']);
+});
+
+test('bench: compare: a file in another format is rejected', () => {
+	throws(() => compareFiles(['package.json', 'package.json']), /package\.json has no runs/);
 });

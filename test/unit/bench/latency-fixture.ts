@@ -1,53 +1,34 @@
 /** Synthetic results of the leader-latency benchmark, for tests of the code that reads them. */
-import { distributionOf, type FailOver, type LatencyResults, type RateRun } from '../../../bench/latency/results.ts';
+import type { TimedRequest } from '../../../bench/harness/driver.ts';
+import { distributionOf, type LatencyRun } from '../../../bench/latency/results.ts';
 
-export function rateRun(fields: Partial<RateRun>): RateRun {
-	return {
-		scenario: '3',
-		mode: 'put',
-		system: 'quorate',
-		rate: 1_000,
-		run: 0,
-		intended: 1_000,
-		ops: 1_000,
-		opsPerSecond: 1_000,
-		errors: 0,
-		errorTexts: {},
-		...distributionOf([2_000, 900, 9_000, 100]),
-		lateP99: 100,
-		serverCpu: 200,
-		clientCpu: 20,
-		anonymousMiB: 100,
-		actors: {},
-		hasLeaderChanged: false,
-		...fields,
-	};
+export const HEAD = {
+	kind: 'leader-latency',
+	machine: {
+		cpu: 'a <processor>',
+		cores: 2,
+		memoryGiB: 4,
+		kernel: '6',
+		node: 'v24',
+		commit: 'abc',
+		isDirty: false,
+		loadBefore: 0,
+		date: '2026-01-01',
+		filesystem: 'ext4',
+	},
+	options: {},
+};
+
+/** Returns successful requests. `counts` maps a latency in microseconds to their number. */
+export function requestsOf(counts: Readonly<Record<number, number>>): TimedRequest[] {
+	return Object.entries(counts).flatMap(([latency, length]) => Array.from({ length }, (): TimedRequest => [0, Number(latency), true]));
 }
 
-export function failOver(fields: Partial<FailOver>): FailOver {
-	return { scenario: '3', system: 'quorate', kill: 0, firstWriteMs: 1_200, errors: 0, slices: [{ at: 0, answered: 5, failed: 0 }], ...fields };
+export function rateRun(fields: Partial<LatencyRun>, counts: Readonly<Record<number, number>> = { 2000: 900, 9000: 100 }): LatencyRun {
+	const { figures, histogram } = distributionOf(requestsOf(counts));
+	return { step: '3 put: 1000/s', system: 'quorate', run: 1, figures: { ...figures, throughput: 1_000 }, histogram, ...fields };
 }
 
-export function results(fields: Partial<LatencyResults>): LatencyResults {
-	return {
-		kind: 'leader-latency',
-		machine: {
-			cpu: 'a <processor>',
-			cores: 2,
-			memoryGiB: 4,
-			kernel: '6',
-			node: 'v24',
-			commit: 'abc',
-			isDirty: false,
-			loadBefore: 0,
-			date: '2026-01-01',
-			filesystem: 'ext4',
-		},
-		options: {},
-		heldMs: {},
-		runs: [],
-		knees: [],
-		failOvers: [],
-		...fields,
-	};
+export function failOver(firstWrite: number, run: number): LatencyRun {
+	return { step: 'fail-over 3', system: 'quorate', run, figures: { firstWrite }, slices: [{ at: 0, answered: 5, failed: 0 }] };
 }

@@ -1,46 +1,42 @@
 import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
+import { barOf, Progress } from '../../../bench/harness/progress.ts';
+import { notesOf, tableOf } from '../../../bench/harness/results.ts';
 import { htmlReport } from '../../../bench/latency/html-report.ts';
-import { barOf, Progress } from '../../../bench/latency/progress.ts';
-import { distributionOf } from '../../../bench/latency/results.ts';
 import { drawPlot, evenTicks, logarithmicTicks } from '../../../bench/latency/svg-plot.ts';
-import { describeAll } from '../../../bench/latency/table.ts';
-import { failOver, rateRun, results } from './latency-fixture.ts';
+import { failOver, HEAD, rateRun } from './latency-fixture.ts';
 
-const RESULTS = results({
-	runs: [
-		rateRun({}),
-		rateRun({ system: 'etcd', ...distributionOf([1_000, 1_000]) }),
-		rateRun({ rate: 2_000, ...distributionOf(null), errors: 7, errorTexts: { '<script>alert(1)</script>': 7 } }),
-	],
-	knees: [{ scenario: '3', mode: 'put', system: 'quorate', limitMs: 25, run: 0, rate: 1_500 }],
-	failOvers: [failOver({}), failOver({ kill: 1, firstWriteMs: null })],
-});
+const SAMPLES = [
+	rateRun({}),
+	rateRun({ system: 'etcd' }, { 1000: 1_000 }),
+	rateRun({ step: '3 put: 2000/s', errors: { '<script>alert(1)</script>': 7 } }, {}),
+	{ step: '3 put: p99 under 25 ms', system: 'quorate', run: 1, figures: { knee: 1_500 } },
+	...[1_200, Number.POSITIVE_INFINITY].map(failOver),
+];
 
 test('bench: report: the page has every plot, and no scripts or external resources', () => {
-	const page = htmlReport(RESULTS);
+	const page = htmlReport(HEAD, SAMPLES);
 	doesNotMatch(page, /<script|<link|<img|https?:|url\(/);
 	equal(page.match(/<svg /g)?.length, 4);
 	match(page, /a &lt;processor&gt;/);
 });
 
 test('bench: report: missing measurements produce no NaN or infinite coordinates', () => {
-	doesNotMatch(htmlReport(RESULTS), /points="[^"]*(NaN|Infinity)/);
-	doesNotMatch(htmlReport(results({ failOvers: [failOver({ firstWriteMs: null, slices: [] })] })), /points="[^"]*(NaN|Infinity)/);
+	doesNotMatch(htmlReport(HEAD, SAMPLES), /points="[^"]*(NaN|Infinity)/);
+	doesNotMatch(htmlReport(HEAD, [{ ...failOver(Number.POSITIVE_INFINITY, 1), slices: [] }]), /points="[^"]*(NaN|Infinity)/);
 });
 
 test('bench: report: runs with very different latencies are merged into one line', () => {
-	const runs = [rateRun({}), rateRun({ run: 1, ...distributionOf([3_000_000, 500]) })];
-	match(htmlReport(results({ runs })), /points="[^"]+"/);
+	const runs = [rateRun({}), rateRun({ run: 2 }, { 3000000: 500 })];
+	match(htmlReport(HEAD, runs), /points="[^"]+"/);
 });
 
 test('bench: report: the table lists rates, errors, ratios, knees and kills without a write', () => {
-	const text = describeAll(RESULTS);
-	match(text, /1000\/s {2}quorate .*p99 9\.0/);
-	match(text, /ratio .*p50 2\.00/);
-	match(text, /2000\/s {2}quorate .*ERRORS 7/);
-	match(text, /p99 under 25 ms {2}quorate {2}up to 1500/);
-	match(text, /2 kills: first write after 1200 .*NO WRITE IN TIME after 1/);
+	const text = (step: string) => [...tableOf({ samples: SAMPLES }, step), ...notesOf({ samples: SAMPLES }, step)].join('\n');
+	match(text('3 put: 1000/s'), /quorate,etcd,quorate \/ etcd.*p50 ms,2\.00,1\.00,2\.00.*p99 ms,9\.0/s);
+	match(text('3 put: 2000/s'), /quorate, run 1: ERRORS 7/);
+	match(text('3 put: p99 under 25 ms'), /knee \/s,1500/);
+	match(text('fail-over 3'), /first write after ms,1200 .* Infinity/);
 });
 
 test('bench: report: a logarithmic axis spaces equal factors equally', () => {

@@ -20,6 +20,6 @@ test('bench: overview: the bars are proportional to the medians', () => {
 
 test('bench: overview: invalid options are refused with their value and the rule', () => {
 	assert.throws(() => parseOverviewOptions(['--systems', 'etcd,onw']), /--systems must list .* got onw/);
-	assert.throws(() => parseOverviewOptions(['--requests', 'delete']), /--requests must list .* got delete/);
+	assert.throws(() => parseOverviewOptions(['--requests', 'delete']), /--requests must be one of .* got delete/);
 	assert.throws(() => parseOverviewOptions(['--slow-disk', '5']), /--slow-disk 5 needs --systems without etcd/);
 });

@@ -1,6 +1,6 @@
 /** Builds results of the benchmark suite from a few samples. */
 import type { Recorded, Results } from '../../../bench/suite/results.ts';
-import { results } from './latency-fixture.ts';
+import { HEAD } from './latency-fixture.ts';
 
 /** Returns one sample per value, with runs numbered from 1. */
 export function runsOf(
@@ -25,5 +25,5 @@ export function runsOf(
 
 export function suiteResults(samples: readonly Recorded[], more: Partial<Results> = {}): Results {
 	const versions = { etcd: '3.7.4', baseline: null, kubeApiserver: null };
-	return { machine: results({}).machine, seed: 1, scale: 1, versions, failures: [], samples, ...more };
+	return { machine: HEAD.machine, seed: 1, scale: 1, versions, failures: [], samples, ...more };
 }

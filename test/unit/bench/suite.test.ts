@@ -1,11 +1,11 @@
 import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseLoad } from '../../../bench/harness/loads.ts';
+import { serialize } from '../../../bench/harness/results.ts';
+import { listSeconds } from '../../../bench/harness/sample.ts';
+import { perRequest } from '../../../bench/harness/threads.ts';
 import { BOUNDS, cellsOf, judge } from '../../../bench/suite/bounds.ts';
 import { CASES } from '../../../bench/suite/cases.ts';
-import { parseLoad } from '../../../bench/suite/loads.ts';
-import { serialize } from '../../../bench/suite/results.ts';
-import { listSeconds } from '../../../bench/suite/sample.ts';
-import { perRequest } from '../../../bench/suite/threads.ts';
 import { runsOf, suiteResults } from './suite-fixture.ts';
 
 const ETCD = runsOf('one/put-100', 'etcd', 'throughput', [100, 200, 100]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeSaturation, parseBusy, saturation } from '../../../bench/load/actor-figures.ts';
+import { describeSaturation, parseBusy, saturation } from '../../../bench/latency/actor-figures.ts';
 import { candidatesFor, configOf, judge, nameOf, rankingOf, type SweepRun } from '../../../bench/sweep/candidates.ts';
 import { makePlacement } from '../../../src/config/placement.ts';
 

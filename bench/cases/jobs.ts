@@ -1,0 +1,122 @@
+/** `npm run bench -- jobs`: times bulk operations against the latest etcd, each from its first request to its last response. */
+import { fillManyKeys, manyKey } from '../../test/support/many-keys.ts';
+import { LARGE_QUOTA, manyKeysOption } from '../harness/loads.ts';
+import { integer, keysOf, parseOptions, SET_UP, someOf, text } from '../harness/options.ts';
+import { usageOf } from '../harness/processes.ts';
+import { type Report, resultPath, setUp } from '../harness/report.ts';
+import type { Measured } from '../harness/results.ts';
+import { type Session, secondsOf, withSessions } from '../harness/session.ts';
+import { Caller } from './caller.ts';
+
+/** A member that holds the keys of the jobs. */
+interface Filled {
+	readonly name: string;
+	readonly session: Session;
+	readonly caller: Caller;
+	readonly keys: number;
+	/** The revision at which every key had been written once. A tenth of the keys were overwritten later. */
+	readonly revision: number;
+}
+
+interface Job {
+	/** Upper bound on quorate's time, as a fraction of etcd's. */
+	readonly atMost: number;
+	/** Called before and after each run, and not timed. */
+	readonly prepare?: (filled: Filled) => Promise<unknown>;
+	readonly cleanUp?: (filled: Filled) => Promise<unknown>;
+	readonly work: (filled: Filled) => Promise<unknown>;
+}
+
+const VALUE_BYTES = 100;
+const TXN_KEYS = 20_000;
+const FIRST_PAGES = { pages: 20, limit: 500 };
+const LEASES = { keys: 5_000, clients: 50 };
+
+const grant = ({ session }: Filled) => session.driver.run({ mode: 'grant-each', ...LEASES });
+const renew = ({ session }: Filled) => session.driver.run({ mode: 'renew-each', ...LEASES });
+const revoke = ({ session }: Filled) => session.driver.run({ mode: 'revoke-each', ...LEASES });
+
+/** Ordered so that no job removes data that a later job needs. */
+const JOBS = {
+	count: { atMost: 0.5, work: ({ caller }) => caller.range({ count_only: true }) },
+	'count-old': { atMost: 0.5, work: ({ caller, revision }) => caller.range({ count_only: true, revision }) },
+	pages: { atMost: 0.5, work: (filled) => paginate(filled, FIRST_PAGES) },
+	'pages-old': { atMost: 0.5, work: (filled) => paginate(filled, { ...FIRST_PAGES, revision: filled.revision }) },
+	list: { atMost: 0.8, work: ({ caller }) => caller.range({}) },
+	'list-by-pages': { atMost: 0.8, work: (filled) => paginate(filled, { pages: filled.keys / 1_000, limit: 1_000 }) },
+	'range-stream': { atMost: 0.8, work: ({ caller }) => caller.rangeStream() },
+	snapshot: { atMost: 0.8, work: ({ caller }) => caller.snapshot() },
+	history: { atMost: 0.8, work: ({ caller, keys }) => caller.history(keys) },
+	txns: { atMost: 0.8, work: ({ session, keys }) => fill(session, Math.min(keys, TXN_KEYS)) },
+	'lease-grant': { atMost: 0.8, work: grant, cleanUp: revoke },
+	'lease-renew': { atMost: 0.8, prepare: grant, work: renew, cleanUp: revoke },
+	'lease-revoke': { atMost: 0.8, prepare: grant, work: revoke },
+	delete: { atMost: 0.8, prepare: ({ session, keys }) => fill(session, keys), work: ({ caller }) => caller.deleteAll() },
+} satisfies Readonly<Record<string, Job>>;
+
+const OPTIONS = {
+	jobs: someOf(keysOf(JOBS)),
+	keys: manyKeysOption(100_000),
+	runs: integer(9, 1, 'alternating runs, after one warm-up run'),
+	placement: text('NAME', 'auto', "quorate's placement"),
+	...SET_UP,
+};
+
+export async function benchJobs(args: readonly string[]): Promise<void> {
+	const options = parseOptions('jobs [options]', OPTIONS, args);
+	const report = setUp('jobs', options, resultPath('jobs'));
+	const etcd = { ...options, ...LARGE_QUOTA, system: 'etcd', connections: 1 };
+	await withSessions([{ ...etcd, system: options.placement, name: 'quorate' }, etcd], async (sessions) => {
+		const systems: Filled[] = [];
+		for (const session of sessions) {
+			systems.push(await populate(session, options.keys));
+		}
+		for (const step of options.jobs) {
+			await measureJob(report, { step, systems, runs: options.runs, warmUps: 1 });
+			report.judgeMedian({ step, figure: 'time', to: 'etcd' }, { atMost: JOBS[step].atMost });
+		}
+	});
+	report.finish();
+}
+
+export async function populate(session: Session, keys: number): Promise<Filled> {
+	await fill(session, keys);
+	const { revision } = await session.member.client.range(manyKey(0));
+	await fill(session, 100 * Math.ceil(keys / 1_000));
+	return { name: session.name, session, caller: new Caller(session.member.url), keys, revision };
+}
+
+export async function measureJob(
+	report: Report,
+	plan: { readonly step: keyof typeof JOBS; readonly systems: readonly Filled[]; readonly runs: number; readonly warmUps: number },
+): Promise<void> {
+	const job: Job = JOBS[plan.step];
+	const measure = async (filled: Filled, run: number): Promise<Measured> => {
+		const { client, pids } = filled.session.member;
+		// Advance the revision, so that no server can reuse a cached response to the same request.
+		await client.put(manyKey(0), String(run));
+		await job.prepare?.(filled);
+		const before = usageOf(pids).cpuSeconds;
+		const time = 1_000 * (await secondsOf(() => job.work(filled)));
+		const cpuTime = 1_000 * (usageOf(pids).cpuSeconds - before);
+		await job.cleanUp?.(filled);
+		return { figures: { time, cpuTime } };
+	};
+	for (let run = 0; run < plan.warmUps; run++) {
+		for (const filled of plan.systems) {
+			await measure(filled, run);
+		}
+	}
+	await report.alternate(plan, measure);
+}
+
+function fill({ member }: Session, keys: number): Promise<void> {
+	return fillManyKeys(member.url, { keys, versions: 1, valueBytes: VALUE_BYTES });
+}
+
+/** Reads consecutive pages, like a client that paginates a list. */
+async function paginate({ caller, keys }: Filled, { pages, ...fields }: typeof FIRST_PAGES & { readonly revision?: number }): Promise<void> {
+	for (let page = 0; page < pages; page++) {
+		await caller.range({ ...fields, key: Buffer.from(manyKey((page * fields.limit) % keys)) });
+	}
+}

@@ -1,0 +1,65 @@
+/** `npm run bench -- load`: runs the given loads of the stock client on the given systems. It does not build the product or write a result file. */
+
+import { LOAD_KINDS, parseLoad } from '../harness/loads.ts';
+import { DATA_ROOT, integer, type Option, parseOptions, SEED, TLS, timing, toggle } from '../harness/options.ts';
+import { spread } from '../harness/results.ts';
+import { describeSample, FIGURES, type Figure, type Sample } from '../harness/sample.ts';
+import { CONNECTIONS, withSession } from '../harness/session.ts';
+
+const USAGE = `load LOAD... [options]     uses the existing dist/; the loads run in order on one cluster
+  LOAD                   KIND@CLIENTS or KIND@full (closed loop), KIND@RATE/s (open loop); put@1+watch adds a watcher
+                         kinds: ${LOAD_KINDS.join(', ')}; the mix needs --seconds 5 to include a compaction`;
+
+const repeated = (argument: string, about: string): Option<readonly string[]> => ({ argument, about, read: (given) => given });
+const OPTIONS = {
+	positionals: repeated('LOAD', ''),
+	system: repeated('SYSTEM', "etcd or PLACEMENT[@CHECKOUT], then flags: 'own --api-lanes 4'; repeat it for ratios to the first (own)"),
+	members: integer(1, 1, 'cluster size'),
+	connections: integer(CONNECTIONS, 1, 'connections that the clients share'),
+	tls: TLS,
+	restart: toggle('restart the cluster after it was filled'),
+	...timing({ runs: 1, seconds: 3, warmup: 2 }),
+	seed: SEED,
+	dataRoot: DATA_ROOT,
+};
+
+export async function benchLoad(args: readonly string[]): Promise<void> {
+	const { positionals: loads, warmup, seconds, ...options } = parseOptions(USAGE, OPTIONS, args);
+	if (loads.length === 0) {
+		return benchLoad(['--help']);
+	}
+	loads.forEach(parseLoad);
+	const systems = options.system.length > 0 ? options.system : ['own'];
+	/** Indexed by load, system and run. */
+	const samples = loads.map(() => systems.map((): Sample[] => []));
+	for (let run = options.runs; run > 0; run--) {
+		for (const [at, system] of systems.entries()) {
+			await withSession({ ...options, hasTls: options.tls, system }, async (session) => {
+				if (options.restart) {
+					for (const load of loads) {
+						await session.fill(load);
+					}
+					await session.restart();
+				}
+				for (const [i, load] of loads.entries()) {
+					const sample = await session.measure(load, { warmup, seconds });
+					samples[i]?.[at]?.push(sample);
+					console.log(`${load} on ${system}\n${describeSample(sample)}`);
+				}
+			});
+		}
+	}
+	for (const [i, [first = [], ...others]] of samples.entries()) {
+		for (const [at, other] of others.entries()) {
+			console.log(`${loads[i]}: ${systems[at + 1]} / ${systems[0]}\n    ${describeRatios(other, first)}`);
+		}
+	}
+}
+
+function describeRatios(of: readonly Sample[], to: readonly Sample[]): string {
+	const shown = (Object.keys(FIGURES) as Figure[]).flatMap((figure) => {
+		const { median } = spread(of.map(({ figures }, run) => (figures[figure] ?? Number.NaN) / (to[run]?.figures[figure] ?? Number.NaN)));
+		return Number.isFinite(median) ? [`${FIGURES[figure][0]} ${median.toFixed(2)}`] : [];
+	});
+	return shown.join(', ');
+}

@@ -1,0 +1,67 @@
+/** `npm run bench -- watch`: event delivery to thousands of watchers. Every run gets a new server, so that its memory grows only by the watchers. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { PREFIX } from '../harness/loads.ts';
+import { AGAINST, integer, keysOf, parseOptions, RANDOM_SEED, SET_UP, someOf, timing, type Values } from '../harness/options.ts';
+import { usageOf } from '../harness/processes.ts';
+import { type Report, setUp } from '../harness/report.ts';
+import type { Measured } from '../harness/results.ts';
+import { latenciesOf, megabytesOf } from '../harness/sample.ts';
+import { type Session, secondsOf, withSession } from '../harness/session.ts';
+
+/** Time for the work and the garbage from creating the watchers to settle before memory is read. */
+const SETTLE_MS = 2_000;
+
+/** `clients` are the writers, and `connections` are those of the watchers. */
+const BASE = { prefix: PREFIX, keys: 1, perStream: 1, connections: 10, slow: 0, clients: 1 };
+const ROWS = {
+	'one-key-100': { ...BASE, watchers: 10_000, perStream: 100, awaitsEvents: true },
+	'one-key-1': { ...BASE, watchers: 10_000, awaitsEvents: true },
+	'thousand-together': { ...BASE, watchers: 1_000, connections: 1, rate: 200, outstanding: 1 },
+	'thousand-apart': { ...BASE, watchers: 1_000, connections: 1_000, rate: 200, outstanding: 1 },
+	'own-keys': { ...BASE, watchers: 100_000, perStream: 100, keys: 100_000, clients: 50 },
+	fast: { ...BASE, watchers: 100, perStream: 10, clients: 10 },
+	'fast-and-slow': { ...BASE, watchers: 100, perStream: 10, clients: 10, slow: 1_000 },
+};
+type RowName = keyof typeof ROWS;
+
+const OPTIONS = {
+	rows: someOf(keysOf(ROWS)),
+	against: AGAINST,
+	...timing({ runs: 5, seconds: 3, warmup: 2 }),
+	valueBytes: integer(256, 8, 'size of each value'),
+	seed: RANDOM_SEED,
+	...SET_UP,
+};
+type Options = Omit<Values<typeof OPTIONS>, 'rows'>;
+
+export async function benchWatches(args: readonly string[]): Promise<void> {
+	const options = parseOptions('watch [options]', OPTIONS, args);
+	const report = setUp('watch', options);
+	for (const row of options.rows) {
+		await measureWatchers(report, row, options);
+	}
+	report.finish();
+}
+
+export function measureWatchers(report: Report, step: RowName, options: Options): Promise<void> {
+	return report.alternate({ step, systems: ['quorate', ...options.against], runs: options.runs }, (system) =>
+		withSession({ ...options, system, connections: ROWS[step].clients }, (session) => measure(session, ROWS[step], options)),
+	);
+}
+
+async function measure({ driver, cluster }: Session, row: (typeof ROWS)[RowName], { seconds, warmup, valueBytes }: Options): Promise<Measured> {
+	const { pids, endpoints } = cluster;
+	await pause(SETTLE_MS);
+	const empty = usageOf(pids);
+	const ready = await secondsOf(() => driver.run({ mode: 'fleet', ...row, endpoints }));
+	await pause(SETTLE_MS);
+	const watcherBytes = ((usageOf(pids).anonymousMiB - empty.anonymousMiB) * 2 ** 20) / (row.watchers + row.slow);
+	await driver.run({ mode: 'fleet-puts', ...row, valueBytes, seconds: warmup });
+	const before = usageOf(pids);
+	const result = await driver.run({ mode: 'fleet-puts', ...row, valueBytes, seconds });
+	const after = usageOf(pids);
+	const perEvent = 1e6 / Math.max(1, result.event.count);
+	const rates = { throughput: result.requests / result.seconds, events: result.event.count / result.seconds };
+	const costs = { cpu: (after.cpuSeconds - before.cpuSeconds) * perEvent, clientCpu: result.cpuSeconds * perEvent };
+	return { figures: { ...rates, ...latenciesOf(result), ...costs, memory: megabytesOf(after.anonymousMiB), watcherBytes, ready } };
+}

@@ -1,0 +1,177 @@
+/** A cluster of quorate or etcd with new data directories, and optionally with delaying proxies between its members. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { eventually } from '../../test/support/eventually.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
+import { type Link, seededRandom } from './link-delay.ts';
+import { type DelayStats, LinkProxy } from './link-proxy.ts';
+import { Member, type MemberOptions } from './member.ts';
+import { ownerOf } from './socket-owner.ts';
+
+/** Members are identified by their index. */
+export interface Layout {
+	/** Default: 1. */
+	readonly members?: number;
+	/** `directory` is the parent of the member's data directory. */
+	readonly member?: (index: number) => Pick<MemberOptions, 'flags' | 'env'> & { readonly directory?: string };
+	/** Adds the proxies. It is called for every chunk, so a link can change. */
+	readonly link?: (pair: readonly [number, number]) => Link;
+	/** If true, the last member is not in the initial cluster. The caller adds it and starts it. */
+	readonly hasJoiner?: boolean;
+}
+
+export interface ClusterOptions extends Layout, Pick<MemberOptions, 'system' | 'tlsFiles' | 'quotaBytes'> {
+	readonly dataRoot: string;
+	/** Default: 1. */
+	readonly seed?: number;
+}
+
+/** Each benchmark process has its own loopback address, so that concurrent benchmarks cannot take each other's ports. */
+const OWN_HOST = `127.${1 + (process.pid >> 16)}.${(process.pid >> 8) & 255}.${process.pid & 255}`;
+/** The address in the certificates. */
+const TLS_HOST = '127.0.0.1';
+const STATUS_DEADLINE_MS = 2_000;
+const ELECTION_WITHIN_MS = 60_000;
+
+export class Cluster {
+	readonly members: readonly Member[];
+	/** How long the proxies have delayed bytes. */
+	readonly held: DelayStats = { parts: 0, milliseconds: 0 };
+	/** The number of packet losses that the proxies have modelled. */
+	losses = 0;
+	readonly #directory: string | null;
+	/** One for each dialed member, with its links by the index of the dialing member. */
+	readonly #proxies: { readonly proxy: LinkProxy; readonly links: readonly (() => Link)[] }[] = [];
+
+	static async start(options: ClusterOptions): Promise<Cluster> {
+		const { members: count = 1, link, dataRoot, seed = 1 } = options;
+		mkdirSync(dataRoot, { recursive: true });
+		const root = mkdtempSync(resolve(dataRoot, 'cluster-'));
+		const [scheme, host] = options.tlsFiles ? ['https', TLS_HOST] : ['http', OWN_HOST];
+		const ports = await freePorts(3 * count);
+		const addresses = Array.from({ length: count }, (_, i) => {
+			const [clientPort = 0, peerPort = 0, proxyPort = 0] = ports.slice(3 * i);
+			return { name: `m${i}`, host, clientPort, peerPort, peerUrl: `${scheme}://${host}:${link === undefined ? peerPort : proxyPort}` };
+		});
+		const founders = addresses.slice(0, options.hasJoiner === true ? -1 : count);
+		const members = addresses.map((own, i) => {
+			const { flags = [], env = {}, directory: parent = root } = options.member?.(i) ?? {};
+			const paths = { directory: join(root, own.name), dataDirectory: join(parent, own.name, 'data') };
+			return new Member({ ...options, ...own, ...paths, flags, env, founders });
+		});
+		const cluster = new Cluster(members, root);
+		try {
+			if (link !== undefined) {
+				await cluster.#openProxies(link, { host, seed });
+			}
+			await startAll(members.slice(0, founders.length));
+		} catch (error) {
+			// The directory is kept, because the error refers to a log in it.
+			await cluster.#shutDown();
+			throw error;
+		}
+		return cluster;
+	}
+
+	/** `stop` removes the directory. */
+	constructor(members: readonly Member[], directory: string | null = null) {
+		this.members = members;
+		this.#directory = directory;
+	}
+
+	get endpoints(): readonly string[] {
+		return this.members.map(({ endpoint }) => endpoint);
+	}
+
+	get pids(): readonly number[] {
+		return this.members.flatMap(({ pids }) => pids);
+	}
+
+	member(index: number): Member {
+		const member = this.members[index];
+		if (member === undefined) {
+			throw new Error(`the cluster has no member ${index}`);
+		}
+		return member;
+	}
+
+	/** Returns the member that reports itself as leader in the highest term. */
+	leader(): Promise<Member> {
+		return eventually(() => this.#findLeader(null), { what: 'a leader', withinMs: ELECTION_WITHIN_MS });
+	}
+
+	/** Waits for a leader other than `former`. It sends no request to `former`, which may not respond. */
+	successor(former: Member, withinMs = ELECTION_WITHIN_MS): Promise<Member> {
+		return eventually(() => this.#findLeader(former), { what: `a successor of ${former.name}`, withinMs });
+	}
+
+	async aFollower(): Promise<Member> {
+		const leader = await this.leader();
+		return this.member(this.members.findIndex((member) => member !== leader && member.isRunning));
+	}
+
+	/** Resets the connections between two members, and returns their number. */
+	resetLink([a, b]: readonly [number, number]): number {
+		const reset = (dialed: number, dialing: number): number => {
+			const link = this.#proxies[dialed]?.links[dialing];
+			return link === undefined ? 0 : (this.#proxies[dialed]?.proxy.reset(link) ?? 0);
+		};
+		return reset(a, b) + reset(b, a);
+	}
+
+	/** Restarts a killed member, and waits until it has caught up with the leader's index at the time of the restart. */
+	async restart(member: Member): Promise<void> {
+		await member.start();
+		const { raftIndex } = await (await this.leader()).client.status(STATUS_DEADLINE_MS);
+		await member.until('caught up', async () => (await member.client.status(STATUS_DEADLINE_MS)).raftIndex >= raftIndex, 50);
+	}
+
+	async restartAll(): Promise<void> {
+		// Stop the members one at a time. An etcd leader otherwise waits for seconds to transfer leadership to a member that is also stopping.
+		for (const member of this.members) {
+			await member.stop();
+		}
+		await startAll(this.members);
+	}
+
+	async stop(): Promise<void> {
+		await this.#shutDown();
+		if (this.#directory !== null) {
+			rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 });
+		}
+	}
+
+	async #shutDown(): Promise<void> {
+		await Promise.all(this.members.map((member) => member.stop('SIGKILL')));
+		for (const { proxy } of this.#proxies) {
+			proxy.close();
+		}
+	}
+
+	async #findLeader(except: Member | null): Promise<Member | null> {
+		const running = this.members.filter((member) => member.isRunning && member !== except);
+		const statuses = await Promise.all(running.map(({ client }) => client.status(STATUS_DEADLINE_MS).catch(() => null)));
+		const term = Math.max(0, ...statuses.map((status) => status?.raftTerm ?? 0));
+		return running[statuses.findIndex((status) => status?.leader === status?.memberId && status?.raftTerm === term)] ?? null;
+	}
+
+	async #openProxies(link: NonNullable<Layout['link']>, { host, seed }: { readonly host: string; readonly seed: number }): Promise<void> {
+		for (const [dialed, { options }] of this.members.entries()) {
+			const port = Number(new URL(options.peerUrl).port);
+			const links = this.members.map((_, dialing) => () => link([dialing, dialed]));
+			const linkTo = async (localPort: number): Promise<(() => Link) | null> => {
+				const pid = await ownerOf({ localPort, remotePort: port }, this.pids);
+				return links[this.members.findIndex(({ pids }) => pids[0] === pid)] ?? null;
+			};
+			const model = { random: seededRandom(seed + dialed), held: this.held, onLoss: () => this.losses++, linkTo };
+			this.#proxies.push({ proxy: await LinkProxy.open({ host, port, targetPort: options.peerPort, ...model }), links });
+		}
+	}
+}
+
+async function startAll(members: readonly Member[]): Promise<void> {
+	for (const member of members) {
+		await member.launch();
+	}
+	await Promise.all(members.map((member) => member.untilHealthy(`${member.url}/health`, member.options.tlsFiles ?? null)));
+}

@@ -1,0 +1,94 @@
+/** A server process that writes its output to a file, so that the benchmark spends no CPU time on reading it. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, fstatSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { get as httpGet } from 'node:http';
+import { get as httpsGet } from 'node:https';
+import { dirname } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { trackChild } from '../../test/support/cleanup.ts';
+import { stopProcess } from '../../test/support/stop-process.ts';
+
+/** File paths. The same certificate is used by clients, servers and peers. */
+export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;
+
+const STOP_SECONDS = 10;
+
+export class Server {
+	readonly log: string;
+	/** The timeout of `until`. A large store needs a longer one. */
+	waitSeconds = 60;
+	#child: ChildProcess | null = null;
+	/** Where the output of the current process begins. */
+	#logOffset = 0;
+
+	constructor(log: string) {
+		this.log = log;
+	}
+
+	get isRunning(): boolean {
+		return this.#child?.exitCode === null && this.#child.signalCode === null;
+	}
+
+	/** Empty if the server is not running. */
+	get pids(): readonly number[] {
+		return this.isRunning && this.#child?.pid !== undefined ? [this.#child.pid] : [];
+	}
+
+	spawn([command = '', ...args]: readonly string[], env: Readonly<Record<string, string>> = {}): void {
+		mkdirSync(dirname(this.log), { recursive: true });
+		const output = openSync(this.log, 'a');
+		this.#logOffset = fstatSync(output).size;
+		this.#child = spawn(command, args, { stdio: ['ignore', output, output], env: { ...process.env, ...env } });
+		closeSync(output);
+		trackChild(this.#child);
+	}
+
+	/** Polls while the server runs. An attempt that throws is repeated. */
+	async until(what: string, isDone: () => Promise<boolean>, pollMs = 25): Promise<void> {
+		const deadline = Date.now() + this.waitSeconds * 1_000;
+		while (!(await isDone().catch(() => false))) {
+			if (!this.isRunning || Date.now() > deadline) {
+				throw new Error(`the server exited or timed out before it was ${what}: see ${this.log}`);
+			}
+			await pause(pollMs);
+		}
+	}
+
+	/** Waits until the URL returns 200. */
+	untilHealthy(url: string, tls: TlsFiles | null): Promise<void> {
+		const options = { agent: false, ...(tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) }) };
+		const isHealthy = (): Promise<boolean> => {
+			const request = (tls === null ? httpGet : httpsGet)(url, { ...options, signal: AbortSignal.timeout(2_000) });
+			return new Promise((settle, fail) => request.on('response', (response) => settle(response.resume().statusCode === 200)).on('error', fail));
+		};
+		return this.until('ready', isHealthy, 100);
+	}
+
+	/** Ignores the output of earlier processes. */
+	untilLogged(message: string, pollMs: number): Promise<void> {
+		return this.until(`logging "${message}"`, async () => readFileSync(this.log).includes(message, this.#logOffset), pollMs);
+	}
+
+	pause(): void {
+		this.pids.forEach(stopProcess);
+	}
+
+	resume(): void {
+		this.#child?.kill('SIGCONT');
+	}
+
+	async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
+		const child = this.#child;
+		if (child !== null && this.isRunning) {
+			const timer = setTimeout(() => child.kill('SIGKILL'), STOP_SECONDS * 1_000);
+			child.kill(signal);
+			await once(child, 'exit');
+			clearTimeout(timer);
+		}
+	}
+}
+
+export function toArguments(flags: Readonly<Record<string, unknown>>): readonly string[] {
+	return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+}

@@ -1,0 +1,203 @@
+/** A cluster of one system together with its load generator. It runs loads, and measures their cost on the servers. */
+import { EventEmitter, once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
+import { TestPki } from '../../test/support/test-pki.ts';
+import { Cluster, type ClusterOptions } from './cluster.ts';
+import { writtenBytes } from './disk-writes.ts';
+import { buildDriver, type Command, Driver, type DriverResult, type Mark } from './driver.ts';
+import { parseLoad } from './loads.ts';
+import { type Member, WAIT_SECONDS_MAX } from './member.ts';
+import { usageOf } from './processes.ts';
+import { type Sample, toSample } from './sample.ts';
+import type { TlsFiles } from './server.ts';
+import { perRequest, readThreads, type Threads, type ThreadUsage } from './threads.ts';
+
+/** One connection for each API server of a highly available Kubernetes cluster. */
+export const CONNECTIONS = 3;
+/** Enough to give every API worker some connections. */
+export const MANY_CONNECTIONS = 64;
+
+const SETTLE_POLL_MS = 100;
+const SETTLE_POLLS_MAX = 8;
+/** The servers count as idle below this fraction of one core. */
+const IDLE_SHARE = 0.15;
+
+export interface SessionOptions extends ClusterOptions {
+	/** The system's name in the results. Default: `system`. */
+	readonly name?: string;
+	/** The host:port of running servers, to use instead of a new cluster. */
+	readonly endpoints?: readonly string[];
+	readonly hasTls?: boolean;
+	/** Default: CONNECTIONS. */
+	readonly connections?: number;
+}
+
+/** A load, and the duration of the work that ran beside it. */
+export interface Overlap {
+	readonly sample: Sample;
+	readonly seconds: number;
+}
+
+/** In seconds. */
+export interface Timing {
+	readonly warmup: number;
+	readonly seconds: number;
+	readonly timeout?: number;
+}
+
+export async function openSession(options: SessionOptions): Promise<Session> {
+	const secured = { ...options, tlsFiles: options.hasTls ? await certificates() : null };
+	// A failed build must not leave a cluster running.
+	buildDriver();
+	const session = new Session(secured, options.endpoints === undefined ? await Cluster.start(secured) : new Cluster([]));
+	try {
+		await session.connect();
+		return session;
+	} catch (error) {
+		await session.close();
+		throw error;
+	}
+}
+
+export async function withSession<T>(options: SessionOptions, use: (session: Session) => Promise<T>): Promise<T> {
+	const session = await openSession(options);
+	return use(session).finally(() => session.close());
+}
+
+/** The sessions are open at the same time, so that their runs can alternate. */
+export async function withSessions(all: readonly SessionOptions[], use: (sessions: readonly Session[]) => Promise<void>): Promise<void> {
+	const sessions: Session[] = [];
+	try {
+		for (const options of all) {
+			sessions.push(await openSession(options));
+		}
+		await use(sessions);
+	} finally {
+		await Promise.all(sessions.map((session) => session.close()));
+	}
+}
+
+export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+	const began = performance.now();
+	await work();
+	return (performance.now() - began) / 1_000;
+}
+
+/** Throws if a request failed, for figures that would then be meaningless. */
+export function withoutErrors<Result extends Pick<Sample, 'errors'>>(result: Result): Result {
+	if (Object.keys(result.errors).length > 0) {
+		throw new Error(`requests failed: ${JSON.stringify(result.errors)}`);
+	}
+	return result;
+}
+
+let issued: Promise<TlsFiles> | null = null;
+
+export function certificates(): Promise<TlsFiles> {
+	issued ??= TestPki.make().then(async (pki) => ({ ca: pki.ca, ...(await pki.issue('bench')) }));
+	return issued;
+}
+
+export class Session {
+	readonly options: SessionOptions;
+	readonly name: string;
+	readonly cluster: Cluster;
+	readonly endpoints: readonly string[];
+	readonly driver: Driver;
+	/** The user of later connections, if access control is enabled. */
+	user = '';
+	readonly #filled = new Set<Command>();
+	/** The members' process IDs, with the leader first. */
+	#pids: readonly number[] = [];
+
+	constructor(options: SessionOptions, cluster: Cluster) {
+		this.options = options;
+		this.name = options.name ?? options.system;
+		this.cluster = cluster;
+		this.endpoints = options.endpoints ?? cluster.endpoints;
+		this.driver = new Driver(options.seed ?? 1, options.tlsFiles ?? null);
+	}
+
+	/** The member of a cluster of one. */
+	get member(): Member {
+		return this.cluster.member(0);
+	}
+
+	/** Connects the load generator. Returns the leader's endpoint, if it is among `endpoints`. */
+	async connect(endpoints = this.endpoints, connections = this.options.connections ?? CONNECTIONS): Promise<string> {
+		const { leader } = await this.driver.run({ mode: 'connect', endpoints, connections, user: this.user });
+		const first = this.cluster.members.find(({ endpoint }) => endpoint === leader)?.pids ?? [];
+		this.#pids = [...new Set([...first, ...this.cluster.pids])];
+		return leader;
+	}
+
+	async restart(): Promise<void> {
+		await this.cluster.restartAll();
+		await this.connect();
+	}
+
+	/** Waits for background work to finish, which would otherwise take CPU time from the next system. */
+	async settle(pollsMax = SETTLE_POLLS_MAX): Promise<void> {
+		for (let poll = 0; poll < pollsMax; poll++) {
+			const before = readThreads(this.#pids);
+			await pause(SETTLE_POLL_MS);
+			const used = perRequest(before, readThreads(this.#pids), 1).reduce((sum, thread) => sum + thread.cpuMicroseconds, 0);
+			if (used < IDLE_SHARE * SETTLE_POLL_MS * 1_000) {
+				return;
+			}
+		}
+	}
+
+	async close(): Promise<void> {
+		this.driver.close();
+		await this.cluster.stop();
+	}
+
+	async fill(load: string): Promise<void> {
+		const { fill } = parseLoad(load);
+		if (fill !== null && !this.#filled.has(fill)) {
+			this.#filled.add(fill);
+			await this.driver.run(fill);
+		}
+	}
+
+	async measure(load: string, timing: Timing, onBegin: () => void = () => {}): Promise<Sample> {
+		await this.fill(load);
+		const { command, warmUp } = parseLoad(load);
+		if (warmUp !== null) {
+			await this.driver.run({ ...command, ...warmUp, seconds: timing.warmup });
+		}
+		return this.observe(load, { ...command, ...timing, ...(warmUp && { warmup: 0 }) }, onBegin);
+	}
+
+	/** Runs a command whose data exists already. `load` only labels the sample. */
+	async observe(load: string, command: Command, onBegin: () => void = () => {}): Promise<Sample> {
+		const writtenBefore = writtenBytes(this.options.dataRoot) ?? Number.NaN;
+		return toSample({
+			load,
+			...(await this.run(command, onBegin)),
+			anonymousMiB: Math.max(...this.#pids.map((pid) => usageOf([pid]).anonymousMiB)),
+			writtenBytes: (writtenBytes(this.options.dataRoot) ?? Number.NaN) - writtenBefore,
+		});
+	}
+
+	/** Starts `work` after the command's warm-up, and measures the command for as long as `work` takes. */
+	async observeDuring(load: string, command: Command, work: () => Promise<unknown>): Promise<Overlap> {
+		const marks = new EventEmitter();
+		const timed = once(marks, 'begin').then(() => secondsOf(() => work().finally(() => this.driver.stopLoad())));
+		const [sample, seconds] = await Promise.all([this.observe(load, { ...command, seconds: WAIT_SECONDS_MAX }, () => marks.emit('begin')), timed]);
+		return { sample, seconds };
+	}
+
+	/** Unlike `observe`, this does not sync the disk, which would block the link proxies. */
+	async run(command: Command, onBegin: () => void = () => {}): Promise<{ readonly result: DriverResult; readonly threads: readonly ThreadUsage[] }> {
+		const threads: Record<Mark, Threads> = { begin: new Map(), end: new Map() };
+		const result = await this.driver.run(command, (mark) => {
+			threads[mark] = readThreads(this.#pids);
+			if (mark === 'begin') {
+				onBegin();
+			}
+		});
+		return { result, threads: perRequest(threads.begin, threads.end, Math.max(1, result.requests)) };
+	}
+}
