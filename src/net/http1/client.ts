@@ -76,7 +76,8 @@ export class HttpClient {
 			if (/^UND_ERR_\w+_TIMEOUT$/.test(code)) {
 				throw new Error(`no response within ${this.#timeoutMs} ms`);
 			}
-			throw code === 'UND_ERR_SOCKET' ? new Error('socket hang up') : error;
+			// A port that serves only gRPC closes the connection, or with TLS rejects the protocol in the handshake.
+			throw code === 'UND_ERR_SOCKET' || code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL' ? new Error('socket hang up') : error;
 		}
 	}
 

@@ -187,7 +187,7 @@ function withoutFacts(where: string, findings: readonly Finding[]): MemberResult
 
 /** True if the error suggests a gRPC-only port, which closes HTTP/1 connections. */
 export function isCutOff(problem: string): boolean {
-	return /hang up|does not match the HTTP|no application protocol|ECONNRESET/.test(problem);
+	return /hang up|does not match the HTTP|ECONNRESET/.test(problem);
 }
 
 export function explainStatus(status: number, url: string): string {
