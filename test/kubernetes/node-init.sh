@@ -40,6 +40,8 @@ mount --make-rshared /
 for setting in ipv4/ip_forward ipv6/conf/all/forwarding bridge/bridge-nf-call-ip{,6}tables; do echo 1 > /proc/sys/net/$setting; done
 echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad
 for program in ip{,6}tables{,-save,-restore}; do ln -sf xtables-nft-multi /usr/sbin/$program; done
+# A missing library would otherwise show only as a timeout, ten minutes later.
+for program in iptables conntrack runc; do $program --version > /dev/null; done
 echo "$NAME" | md5sum | cut -c1-32 > /etc/machine-id
 mkdir -p /etc/cni/net.d /etc/containerd /etc/kubernetes/manifests
 echo "$CNI" > /etc/cni/net.d/pods.conflist

@@ -16,8 +16,11 @@ export const DNS_IMAGE = 'registry.k8s.io/coredns/coredns:v1.12.1';
 export const VERSIONS = ['v1.34.2', 'v1.34.3'] as const;
 /** The release of etcd in each image. The page on kubeadm names the tag of 3.6. */
 const ETCD_IMAGES = { '3.5.37-0': '3.5.37', '3.6.5-0': '3.6.18' };
-const DEBIAN_PACKAGES =
-	'containerd runc containernetworking-plugins conntrack iptables libip4tc2 libip6tc2 libxtables12 libnetfilter-conntrack3 libnfnetlink0';
+const DEBIAN_PACKAGES = [
+	'containerd runc libseccomp2 containernetworking-plugins',
+	'conntrack libnetfilter-conntrack3 libnfnetlink0 libmnl0',
+	'iptables libip4tc2 libip6tc2 libxtables12 libnftnl11',
+].join(' ');
 /** `kubeadm upgrade` runs `/pause -v` as a health check. */
 const PAUSE_SOURCE =
 	'#include <signal.h>\n#include <unistd.h>\nint main(int argc, char **argv) { signal(SIGTERM, _exit); while (argc == 1) pause(); }';
@@ -54,7 +57,7 @@ export async function installPrograms(): Promise<Programs> {
 	);
 	const [current, released] = [packageCommit('HEAD'), packageCommit('c930bd53')];
 	return {
-		packages: cached('debian', (folder) =>
+		packages: cached(`debian-${digestOf(DEBIAN_PACKAGES)}`, (folder) =>
 			shell(`apt-get download ${DEBIAN_PACKAGES}; for file in *.deb; do dpkg-deb -x $file .; done; rm *.deb`, folder),
 		),
 		path: [own, kubernetes, dirname(installKubectl()), dirname(installHelm()), '/usr/sbin:/usr/bin:/sbin:/bin'].join(':'),
