@@ -186,7 +186,6 @@ function comparisonMetrics({ comparison }: StoreStats): readonly Metric[] {
 const OPS: Readonly<Record<string, string>> = {
 	compact: 'Compaction',
 	publish: 'ClusterMemberAttrSet',
-	lease_expire: 'LeaseRevoke',
 	auth_token_assign: 'Authenticate',
 };
 const NAMES = new Map<CommandKind, string>(Object.entries(COMMAND_KIND).map(([name, kind]) => [kind, name]));
@@ -195,7 +194,9 @@ const NAMES = new Map<CommandKind, string>(Object.entries(COMMAND_KIND).map(([na
 class ApplyTimes {
 	readonly #times = new Map<CommandKind, OutcomeTimes>();
 
-	observe(kind: CommandKind, isSuccess: boolean, seconds: number): void {
+	observe(command: CommandKind, isSuccess: boolean, seconds: number): void {
+		// etcd reports an expiry as a revocation, and a series must appear only once.
+		const kind = command === COMMAND_KIND.lease_expire ? COMMAND_KIND.lease_revoke : command;
 		let times = this.#times.get(kind);
 		if (times === undefined) {
 			times = new OutcomeTimes(BUCKETS.from100usTo52s);
