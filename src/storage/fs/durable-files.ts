@@ -2,14 +2,13 @@
  * Durable file operations: fsync of files and directories, and atomic file replacement. Failures are fatal and never retried, because after a failed
  * fsync the page cache may show data that is not on the disk.
  */
+import { randomInt } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { fsyncAsync, fsyncNow } from './fsync.ts';
 import { isDiskFull } from './full-disk.ts';
-
-let temporaryFiles = 0;
 
 export function errnoOf(error: unknown): string | null {
 	return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
@@ -105,10 +104,9 @@ function makeDirectory(directory: string): void {
 	}
 }
 
-/** Returns a temporary path next to `file`, unique within this process. The .tmp suffix identifies leftover files at startup. */
+/** Returns a new path next to `file`. It is random, because a restarted container has the same PID. The suffix identifies leftover files. */
 export function temporaryName(file: string): string {
-	temporaryFiles++;
-	return `${file}.${process.pid}-${temporaryFiles}.tmp`;
+	return `${file}.${process.pid}-${randomInt(2 ** 40)}.tmp`;
 }
 
 export function isTemporary(name: string): boolean {
