@@ -72,9 +72,13 @@ export class WaitQueue {
 	/** Calls `done` once all older keys are deleted. The returned function cancels the wait without calling `done`. */
 	waitUntilFirst(entry: QueueKey, done: Done<null>): () => void {
 		let stop = (): void => {};
+		let isStopped = false;
 		const checkPredecessor = (): void => {
 			// A local read suffices: this member has applied the transaction that created `entry`, so it also has all older keys.
 			this.#keys.local(this.#newestBefore(entry.revision), (outcome) => {
+				if (isStopped) {
+					return;
+				}
 				if (!outcome.ok) {
 					done(outcome);
 					return;
@@ -94,7 +98,10 @@ export class WaitQueue {
 			});
 		};
 		checkPredecessor();
-		return () => stop();
+		return () => {
+			isStopped = true;
+			stop();
+		};
 	}
 
 	/** Passes `done` the current revision, or null if the key is gone. Its lease may have expired during the wait (etcd-io/etcd#11456). */

@@ -1,7 +1,7 @@
 /** A Lock call whose join completes only after its client has given up. The client may have repeated the call on another member in the meantime. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { mvccpb, etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { Candidacy } from '../../../../src/server/concurrency/candidacy.ts';
 import { WaitQueue } from '../../../../src/server/concurrency/wait-queue.ts';
@@ -40,3 +40,11 @@ test('grpc: lock: a late join keeps its new key if that is first in the queue', 
 
 test('grpc: lock: a late join removes its new key from behind the holder', async (t) =>
 	assert.deepEqual(await keysAfterLateJoin(t, ['l/1']), ['l/1']));
+
+test('grpc: lock: a wait that is canceled during its read opens no watch', () => {
+	const reads = [];
+	const watches = new Proxy({}, { get: () => assert.fail('a watch was opened') });
+	const queue = new WaitQueue(Buffer.from('l'), { local: (_range, done) => reads.push(done) }, watches);
+	queue.waitUntilFirst({ key: Buffer.from('l/2'), revision: 3 }, assert.fail)();
+	reads[0]({ ok: true, value: { revision: 3, kvs: [mvccpb.KeyValue.encode({ key: Buffer.from('l/1') }).finish()] } });
+});
