@@ -7,6 +7,12 @@ const LINE_FEED = 0x0a;
 /** This many bytes are enough to recognize ASCII text in UTF-16. */
 const SNIFF_BYTES = 64;
 const strictDecoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** For names. A default TextDecoder drops a leading BOM, which would turn one user or role into another. */
+export function decodeExactly(bytes: Uint8Array): string {
+	return lenientDecoder.decode(bytes);
+}
 
 /** Returns null for invalid UTF-8. A BOM stays in the text. */
 export function decodeUtf8(bytes: Uint8Array): string | null {

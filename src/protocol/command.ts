@@ -10,6 +10,7 @@
 
 import { assert } from '../base/assert.ts';
 import type { RequestId, Slot, Term } from '../base/brand.ts';
+import { decodeExactly } from '../base/text-encoding.ts';
 import { readUint32, readUint48, writeUint32, writeUint48 } from '../base/uint48.ts';
 import { ENTRY_KIND, type EntryKind } from '../raft/state.ts';
 import { ANONYMOUS, type Identity, MEMBER_IDENTITY } from '../state/auth/identity.ts';
@@ -121,7 +122,6 @@ const ISSUER_OFFSET = 32;
 const HEADER_BYTES = 33;
 const KINDS: ReadonlySet<number> = new Set(Object.values(COMMAND_KIND));
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export function isCommandKind(kind: number): kind is CommandKind {
 	return KINDS.has(kind);
@@ -193,7 +193,7 @@ function identityOf(bytes: Uint8Array, revision: number, userEnd: number): Ident
 	if (bytes[ISSUER_OFFSET] === 1) {
 		return MEMBER_IDENTITY;
 	}
-	return userEnd === HEADER_BYTES && revision === 0 ? ANONYMOUS : { user: decoder.decode(bytes.subarray(HEADER_BYTES, userEnd)), revision };
+	return userEnd === HEADER_BYTES && revision === 0 ? ANONYMOUS : { user: decodeExactly(bytes.subarray(HEADER_BYTES, userEnd)), revision };
 }
 
 function writeUint16(bytes: Uint8Array, at: number, value: number): void {

@@ -11,6 +11,7 @@
 import { assert } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { orNull } from '../../base/reason.ts';
+import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import { type AuthOperation, isStorableName, type Permission, TOKEN_HASH_BYTES, type TokenAssignment } from '../../state/auth/operations.ts';
 import { type authpb, etcdserverpb } from './generated/messages.js';
@@ -38,7 +39,6 @@ type Decode<Kind extends AuthOperation['kind']> = (bytes: Uint8Array) => Of<Kind
 const TAG_MESSAGE_1 = 0x0a;
 const USER_AT = UINT48_BYTES + TOKEN_HASH_BYTES;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 /** One writer per thread is enough, because encoding is never reentrant. */
 const writer = new ProtoWriter();
 
@@ -113,7 +113,7 @@ export const decodeTokenAssignment: Decode<'auth_token_assign'> = (bytes) => {
 		return null;
 	}
 	const hash = copyBytes(bytes.subarray(UINT48_BYTES, USER_AT));
-	const user = decoder.decode(bytes.subarray(USER_AT));
+	const user = decodeExactly(bytes.subarray(USER_AT));
 	return isStorableName(user) ? { kind: 'auth_token_assign', user, credential: readUint48(bytes, 0), hash } : null;
 };
 

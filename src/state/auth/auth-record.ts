@@ -5,15 +5,16 @@
  *   user   crc u32 | no password u8 | credential u48 | password hash | roles...
  *   role   crc u32 | (type u32, key, range end)...
  */
+
 import { assert } from '../../base/assert.ts';
 import { concatBytes, copyBytes } from '../../base/bytes.ts';
 import { CRC_BYTES } from '../../base/store-record.ts';
+import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint32, readUint48, UINT48_BYTES, uint32Bytes, writeUint48 } from '../../base/uint48.ts';
 import type { Permission, Role, User } from './operations.ts';
 
 const USER_FIXED_BYTES = 1 + UINT48_BYTES;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export function encodeUser({ passwordHash, noPassword, roles, credential }: User): Uint8Array {
 	const fixed = new Uint8Array(CRC_BYTES + USER_FIXED_BYTES);
@@ -27,7 +28,7 @@ export function decodeUser(name: string, bytes: Uint8Array): User {
 	const passwordHash = reader.bytes();
 	const roles: string[] = [];
 	while (!reader.isAtEnd) {
-		roles.push(decoder.decode(reader.bytes()));
+		roles.push(decodeExactly(reader.bytes()));
 	}
 	return { name, passwordHash, noPassword: bytes[CRC_BYTES] === 1, roles, credential: readUint48(bytes, CRC_BYTES + 1) };
 }

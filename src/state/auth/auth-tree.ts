@@ -5,11 +5,13 @@
  *   'S'            -> crc u32 | enabled u8 | revision u48 | changes u48
  *   'U' name       -> user                    'R' name -> role                    (auth-record.ts)
  */
+
 import { assert } from '../../base/assert.ts';
 import { prependByte } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { CRC_BYTES, getRecord, listRecords, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
+import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import { decodeRole, decodeUser, encodeRole, encodeUser } from './auth-record.ts';
 import { isStorableName, type Role, type User } from './operations.ts';
@@ -31,7 +33,6 @@ const REVISION_AT = CRC_BYTES + 1;
 const CHANGES_AT = REVISION_AT + UINT48_BYTES;
 const STATE_BYTES = CHANGES_AT + UINT48_BYTES;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export function readAuthState(view: ReadView): AuthState {
 	const bytes = getRecord(view, TREE.auth, STATE_KEY);
@@ -117,7 +118,7 @@ function readNamed<T>(view: ReadView, kind: number, name: string, decode: Decode
 }
 
 function readAll<T>(view: ReadView, kind: number, decode: Decode<T>): T[] {
-	return listRecords(view, TREE.auth, kind, (bytes, key) => decode(decoder.decode(key.subarray(1)), bytes));
+	return listRecords(view, TREE.auth, kind, (bytes, key) => decode(decodeExactly(key.subarray(1)), bytes));
 }
 
 function keyOf(kind: number, name: string): Uint8Array {

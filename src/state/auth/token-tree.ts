@@ -7,12 +7,14 @@
  *   'O' index u48                        -> crc u32 | hash                        by age, oldest first
  *   'B' length u16 user index u48        -> crc u32 | hash                        by user
  */
+
 import { assert, must } from '../../base/assert.ts';
 import { concatBytes, copyBytes, prependByte } from '../../base/bytes.ts';
 import type { ReadView, WriteView } from '../../base/engine.ts';
 import { SIMPLE_TOKENS_MAX } from '../../base/limits.ts';
 import { CRC_BYTES, checkRecord, getRecord, putContent } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
+import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, uint48Bytes } from '../../base/uint48.ts';
 import { TOKEN_HASH_BYTES } from './operations.ts';
 
@@ -28,12 +30,11 @@ const BY_INDEX = 0x4f;
 const BY_USER = 0x42;
 const USER_AT = CRC_BYTES + UINT48_BYTES;
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 /** Returns null if the token was never issued or has been invalidated. */
 export function readToken(view: ReadView, hash: Uint8Array): TokenRecord | null {
 	const bytes = getRecord(view, TREE.auth, hashKey(hash));
-	return bytes === null ? null : { user: decoder.decode(bytes.subarray(USER_AT)), index: readUint48(bytes, CRC_BYTES) };
+	return bytes === null ? null : { user: decodeExactly(bytes.subarray(USER_AT)), index: readUint48(bytes, CRC_BYTES) };
 }
 
 /** Tests pass a smaller `tokensMax`. */

@@ -2,6 +2,7 @@
 
 import { byBytes } from '../../../base/bytes.ts';
 import type { ReadView } from '../../../base/engine.ts';
+import { decodeExactly } from '../../../base/text-encoding.ts';
 import { printMessage, printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, V2AuthError, type V2Role } from './auth-data.ts';
 import { isV2AuthEnabled, listNames, readRole, readUser } from './auth-tree.ts';
 
@@ -12,7 +13,6 @@ export interface AuthResponse {
 }
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 export function getAuthEnabled(view: ReadView): AuthResponse {
 	return { status: 200, json: `{"enabled":${isV2AuthEnabled(view)}}\n` };
@@ -23,7 +23,7 @@ export function listUsers(view: ReadView): AuthResponse {
 	const users = listNames(view, 'users').map((name) => {
 		const roles = (readUser(view, name)?.roles ?? []).map((role) => findRole(view, role));
 		return printUserWithRoles(
-			decoder.decode(name),
+			decodeExactly(name),
 			roles.filter((role) => role !== null),
 		);
 	});
@@ -32,7 +32,7 @@ export function listUsers(view: ReadView): AuthResponse {
 
 /** Lists all roles by name, including the built-in root role. */
 export function listRoles(view: ReadView): AuthResponse {
-	const names = [...listNames(view, 'roles').map((name) => decoder.decode(name)), ROOT_NAME];
+	const names = [...listNames(view, 'roles').map((name) => decodeExactly(name)), ROOT_NAME];
 	const printed = [...names].sort(byBytes).map((name) => printRole(findRole(view, name) ?? ROOT_ROLE));
 	return { status: 200, json: `{"roles":[${printed.join(',')}]}\n` };
 }
@@ -55,7 +55,7 @@ export function getUser(view: ReadView, name: Uint8Array): AuthResponse {
 }
 
 export function getRole(view: ReadView, name: Uint8Array): AuthResponse {
-	const role = decoder.decode(name) === ROOT_NAME ? ROOT_ROLE : readRole(view, name);
+	const role = decodeExactly(name) === ROOT_NAME ? ROOT_ROLE : readRole(view, name);
 	return role === null ? refused(new V2AuthError(404, 'Role ', name, ' does not exist.')) : { status: 200, json: `${printRole(role)}\n` };
 }
 

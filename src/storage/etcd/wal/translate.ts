@@ -3,6 +3,7 @@
 import { EMPTY_BYTES, idToHex } from '../../../base/bytes.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { isStringArray, parseObject } from '../../../base/json.ts';
+import { decodeExactly } from '../../../base/text-encoding.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../protocol/command.ts';
 import { decodeLeaseGrant, encodeLeaseGrant } from '../../../protocol/etcdpb/lease-codec.ts';
 import { bytesOf, numberOf, type ProtoField, readProtoFields, unsignedOf } from '../../../protocol/etcdpb/proto-reader.ts';
@@ -57,7 +58,6 @@ const V2_WRITES: ReadonlySet<string> = new Set(['PUT', 'POST', 'DELETE']);
 const CHANGE = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
 /** How far etcd advances the v2 index for each membership change. A removal writes two v2 keys. */
 const V2_INDEXES = { change: 1, removal: 2 } as const;
-const decoder = new TextDecoder();
 
 /** Throws data_dir_unusable for an unsupported entry. */
 export function translateEntry(entry: EtcdEntry, shared: SharedOptions & EtcdVersionTraits): TranslatedEntry {
@@ -107,7 +107,7 @@ function translateRequest(entry: EtcdEntry, fields: readonly ProtoField[], share
 
 function identityOf(fields: readonly ProtoField[]): Identity {
 	const header = readProtoFields(bytesOf(fields, FIELD.header)) ?? [];
-	const user = decoder.decode(bytesOf(header, HEADER.user));
+	const user = decodeExactly(bytesOf(header, HEADER.user));
 	const revision = numberOf(header, HEADER.authRevision);
 	return user === '' ? ANONYMOUS : { user, revision };
 }
@@ -136,7 +136,7 @@ function translateAttributes(body: Uint8Array): TranslatedEntry {
 	const fields = readProtoFields(body) ?? [];
 	const attributes = readProtoFields(bytesOf(fields, 2)) ?? [];
 	const texts = (wanted: number): string[] =>
-		attributes.filter(({ number }) => number === wanted).map(({ bytes }) => decoder.decode(bytes ?? EMPTY_BYTES));
+		attributes.filter(({ number }) => number === wanted).map(({ bytes }) => decodeExactly(bytes ?? EMPTY_BYTES));
 	const id = idToHex(unsignedOf(fields, 1));
 	return {
 		...NO_OP,
@@ -163,7 +163,7 @@ export function touchesOtherStores({ type, data }: EtcdEntry): boolean {
 export function clusterVersionOf({ type, data }: EtcdEntry): string | null {
 	const fields = (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? [];
 	if (fields.some(({ number }) => number === FIELD.clusterVersion)) {
-		return decoder.decode(bytesOf(readProtoFields(bytesOf(fields, FIELD.clusterVersion)) ?? [], 1));
+		return decodeExactly(bytesOf(readProtoFields(bytesOf(fields, FIELD.clusterVersion)) ?? [], 1));
 	}
 	return valueAt('/0/version', fields);
 }
@@ -176,14 +176,14 @@ export function v2AuthOf({ type, data }: EtcdEntry): boolean | null {
 
 /** Returns the value that a v2 PUT writes to `path`, or null for any other request. */
 function valueAt(path: string, fields: readonly ProtoField[]): string | null {
-	const text = (number: number): string => decoder.decode(bytesOf(fields, number));
+	const text = (number: number): string => decodeExactly(bytesOf(fields, number));
 	return text(V2_FIELD.method) === 'PUT' && text(V2_FIELD.path) === path ? text(V2_FIELD.value) : null;
 }
 
 /** True if the entry is a client's write to a v2 key. */
 export function isV2Write({ type, data }: EtcdEntry): boolean {
 	const fields = (type === ETCD_ENTRY.normal ? readProtoFields(data) : null) ?? [];
-	const text = (number: number): string => decoder.decode(bytesOf(fields, number));
+	const text = (number: number): string => decodeExactly(bytesOf(fields, number));
 	return V2_WRITES.has(text(V2_FIELD.method)) && text(V2_FIELD.path).startsWith('/1/');
 }
 
@@ -198,7 +198,7 @@ function translateMemberChange(entry: EtcdEntry, learnersMax: number): Translate
 	if (type === CHANGE.remove) {
 		return { ...NO_OP, kind: COMMAND_KIND.remove_member, body: encodeMemberId({ id }), v2Indexes: V2_INDEXES.removal };
 	}
-	const context = parseObject(decoder.decode(bytesOf(fields, 4)));
+	const context = parseObject(decodeExactly(bytesOf(fields, 4)));
 	// A promotion has no URLs, and Go encodes that as null.
 	const urls = context?.['peerURLs'] ?? [];
 	if (context === null || !isStringArray(urls) || (type !== CHANGE.add && type !== CHANGE.update && type !== CHANGE.addLearner)) {
