@@ -31,9 +31,9 @@ export function spread(values: readonly number[]): Readonly<Record<'min' | 'medi
 	return { min: sorted[0] ?? Number.NaN, median, max: sorted.at(-1) ?? Number.NaN };
 }
 
-/** Formats several values as min / median / max. */
+/** Formats several values as min / median / max. A ratio of 0 to 0 cannot be sorted, and is left out. */
 export function showSpread(values: readonly number[]): string {
-	const { min, median, max } = spread(values);
+	const { min, median, max } = spread(values.filter((value) => !Number.isNaN(value)));
 	return (values.length > 1 ? [min, median, max] : values).map(showNumber).join(' / ');
 }
 
