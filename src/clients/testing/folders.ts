@@ -2,7 +2,7 @@
  * Creates and removes a test cluster's temporary directory. If the test process dies, a member removes the directory as it exits. Any directory that
  * is still left is removed by the next test cluster, provided that the PID in its name no longer exists.
  */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { lstatSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -11,7 +11,7 @@ const PREFIX = 'quorate-testing-';
 export function makeFolder(parent: string = tmpdir()): string {
 	for (const name of readdirSync(parent)) {
 		const owner = name.startsWith(PREFIX) ? Number(name.slice(PREFIX.length).split('-')[0]) : 0;
-		if (owner > 0 && !isAlive(owner)) {
+		if (owner > 0 && !isAlive(owner) && isOwn(join(parent, name))) {
 			removeFolder(join(parent, name));
 		}
 	}
@@ -20,6 +20,11 @@ export function makeFolder(parent: string = tmpdir()): string {
 
 export function removeFolder(folder: string): void {
 	rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+}
+
+/** The temporary directory is shared, and removing the folder of another user would fail. */
+function isOwn(folder: string): boolean {
+	return lstatSync(folder, { throwIfNoEntry: false })?.uid === process.geteuid?.();
 }
 
 function isAlive(pid: number): boolean {
