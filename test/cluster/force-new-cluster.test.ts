@@ -9,7 +9,7 @@ import { clusterSpec, formatInitialCluster, Member } from '../support/member.ts'
 
 const KEYS = 40;
 
-test('cluster: force-new-cluster: one of three members continues alone with its data, and a new member joins it', { timeout: 90_000 }, async () => {
+test('cluster: force-new-cluster: one of three members continues alone with its data, and a new member joins it', async () => {
 	await withCluster(3, {}, async (cluster) => {
 		const [kept, ...lost] = cluster.members;
 		assert.ok(kept !== undefined);

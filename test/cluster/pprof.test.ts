@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startMember } from '../support/member.ts';
 
-test('cluster: pprof: CPU profiles and heap snapshots of threads are served in standard formats', { timeout: 60_000 }, async (t) => {
+test('cluster: pprof: CPU profiles and heap snapshots of threads are served in standard formats', async (t) => {
 	const member = await startMember({ flags: { 'enable-pprof': 'true', placement: 'raft+log+store+peer+watch,api' } });
 	t.after(() => member.stop());
 	const get = (path: string): Promise<Response> => fetch(`${member.clientUrl}/debug/pprof/${path}`);

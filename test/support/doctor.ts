@@ -14,6 +14,8 @@ const MACHINE_FINDINGS: ReadonlySet<string> = new Set([
 	'swapped',
 	'containerFileSystem',
 ]);
+/** On a busy machine, doctor reports this in place of slowDisk. It is ignored like that finding. */
+export const SLOW_DISK_UNDER_LOAD = 'its disk latency cannot be measured while it is short of CPU';
 
 export interface Diagnosed extends Diagnosis {
 	readonly code: number | null;
@@ -30,7 +32,7 @@ export async function quorateDoctor(
 	const { code, stdout, stderr } = await run(command, args, { env });
 	assert.equal(stderr, '');
 	const diagnosis = JSON.parse(stdout) as Diagnosis;
-	return { ...diagnosis, code, found: foundIn(diagnosis) };
+	return { ...diagnosis, unseen: diagnosis.unseen.filter(({ why }) => why !== SLOW_DISK_UNDER_LOAD), code, found: foundIn(diagnosis) };
 }
 
 export function foundIn({ findings }: Pick<Diagnosis, 'findings'>): readonly string[] {

@@ -11,13 +11,16 @@ export interface ListedMember {
 	readonly learner: boolean;
 }
 
+/** The defaults of 2 s and 5 s are too short for a busy machine. Later flags override these. */
+const TIMEOUTS = { '2': ['--timeout=20s', '--total-timeout=20s'], '3': ['--dial-timeout=20s', '--command-timeout=20s'] } as const;
+
 export function etcdctl(endpoints: readonly string[], args: readonly string[], api: '2' | '3' = '3'): Promise<RunResult> {
 	return run('etcdctl', ['--endpoints', endpoints.join(','), ...args], { env: { ...QUICK_GO, ETCDCTL_API: api } });
 }
 
 /** Returns the standard output. If etcdctl fails, the test fails with its error output. */
 export async function mustEtcdctl(endpoints: readonly string[], args: readonly string[], api: '2' | '3' = '3'): Promise<string> {
-	const { code, stdout, stderr } = await etcdctl(endpoints, args, api);
+	const { code, stdout, stderr } = await etcdctl(endpoints, [...TIMEOUTS[api], ...args], api);
 	assert.equal(code, 0, `etcdctl ${args.join(' ')}: ${stderr}`);
 	return stdout;
 }

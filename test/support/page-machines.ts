@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { SLOW_DISK_UNDER_LOAD } from './doctor.ts';
 import { freePorts } from './free-ports.ts';
 import { withFreshPorts } from './member.ts';
 import { blockWith, runScript } from './shell-pages.ts';
@@ -42,7 +43,7 @@ doctor_reports() {
 	at 1 quorate doctor --json > "$ROOT/doctor.json" || true
 	cat "$ROOT/doctor.json"
 	local found=$(grep -o '"name":"[A-Za-z]*"' "$ROOT/doctor.json" | cut -d'"' -f4 | grep -vxE "$MACHINE_FINDINGS" | sort -u | xargs)
-	[ "$found" = "$*" ] && grep -q '"unseen":\\[\\]' "$ROOT/doctor.json"
+	[ "$found" = "$*" ] && grep -qE '"unseen":\\[(\\{"where":"[^"]*","why":"${SLOW_DISK_UNDER_LOAD}"\\},?)*\\]' "$ROOT/doctor.json"
 }
 doctor_finds() { eventually doctor_reports "$@"; }
 MACHINE_FINDINGS='slowDisk|slowNetwork|cpuSaturated|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'

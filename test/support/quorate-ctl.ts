@@ -2,11 +2,14 @@
 import { type Command, quorateCommand } from './member.ts';
 import { type RunOptions, type RunResult, run } from './run.ts';
 
+/** The defaults of 2 s and 5 s are too short for a busy machine. Flags override these variables. */
+const TIMEOUTS = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
+
 export function ctlCommand(args: readonly string[]): Command {
 	return quorateCommand(['ctl', ...args], 'launcher');
 }
 
 export function quorateCtl(endpoint: string, args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
 	const { command, args: all } = ctlCommand(args);
-	return run(command, all, { ...options, env: { ETCDCTL_ENDPOINTS: endpoint, ...options.env } });
+	return run(command, all, { ...options, env: { ...TIMEOUTS, ETCDCTL_ENDPOINTS: endpoint, ...options.env } });
 }

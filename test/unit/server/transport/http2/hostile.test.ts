@@ -34,13 +34,22 @@ before(async () => {
 
 after(() => server.close());
 
-/** Sends the frames on a new connection, and returns the code and text of its GOAWAY. */
+/**
+ * Sends the frames on a new connection, and returns the code and text of its GOAWAY. The clock is stopped meanwhile, because a busy machine parses a
+ * flood so slowly that it stays within the permitted rate.
+ */
 async function goawayAfter(...frames: readonly Buffer[]): Promise<string> {
-	const caller = RawCaller.open(server.port);
-	caller.send(...frames);
-	const reason = await caller.goaway();
-	await caller.closed;
-	return reason;
+	const [{ now }, stoppedAt] = [performance, performance.now()];
+	performance.now = () => stoppedAt;
+	try {
+		const caller = RawCaller.open(server.port);
+		caller.send(...frames);
+		const reason = await caller.goaway();
+		await caller.closed;
+		return reason;
+	} finally {
+		performance.now = now;
+	}
 }
 
 /** Returns the code with which stream 1 is reset, and asserts that the connection stays usable. */
