@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 
 /** Maximum number of files per process. */
-const FILES_MAX = 16;
+const FILES_MAX = 32;
 const SHAREABLE = /^test\/(unit|paper|transcripts|robustness)\//;
 /**
  * A file can share a process if it has top-level tests and no process-wide effects. Changes to the process, its timers or its threads would affect
@@ -15,8 +15,6 @@ const HAS_TESTS = /^(test|it|describe)\(/m;
 const NEEDS_OWN_PROCESS = /\bprocess\.|\bmock\.|\bdisableFsync\(|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
 /** These files load the whole product and the simulator, and run faster once another file has warmed that code up. */
 const SIMULATED = /^test\/sim\/(sim|tuning|placement)\.test\.ts$/;
-/** This file needs minutes of CPU time, and can exceed its timeout while other long tests keep all cores busy. */
-const NEEDS_IDLE_CORES = 'test/clients/restore-pages.test.ts';
 
 /**
  * Each group compares quorate with etcd on one shared pair (clients/pair.ts). The order matters: the first file prints revisions, and the last one
@@ -38,8 +36,7 @@ export function groupFiles(files: readonly string[]): readonly (readonly string[
 	const grouped = new Set([...shared, ...together.flat()]);
 	const others = files.filter((file) => !grouped.has(file));
 	const [long, quick] = [others.filter((file) => !SHAREABLE.test(file)), others.filter((file) => SHAREABLE.test(file))];
-	const ordered = long.toSorted((a, b) => Number(a === NEEDS_IDLE_CORES) - Number(b === NEEDS_IDLE_CORES));
-	return [...together, ...ordered.map((file) => [file]), ...groups, ...quick.map((file) => [file])];
+	return [...together, ...long.map((file) => [file]), ...groups, ...quick.map((file) => [file])];
 }
 
 function canShare(file: string): boolean {

@@ -4,13 +4,12 @@ import { MIGRATION_ROWS } from './proofs/migration-rows.ts';
 import { NETWORK_ROWS } from './proofs/network-rows.ts';
 import { PACKAGE_ROWS } from './proofs/package-rows.ts';
 import { GO, type NeededProgram } from './setup.ts';
-import { VARIANTS } from './variants.ts';
 
 /** A long test that `npm run prove -- ROW` runs. It uses the same test files as `npm test`, in their full form. */
 export interface ProveRow {
 	readonly shows: string;
 	readonly files: readonly string[];
-	/** Variables that scale the short form up to the full one. FULL=1 is also set, except for the variants. */
+	/** Variables that scale the short form up to the full one. FULL=1 is also set. */
 	readonly environment: Readonly<Record<string, string>>;
 	/** If set, the row runs once with each --placement in PLACEMENTS, or only with TEST_PLACEMENT if that is set. */
 	readonly inBothPlacements?: true;
@@ -21,10 +20,11 @@ export interface ProveRow {
 export const PLACEMENTS = ['own', 'single'] as const;
 
 export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
-	variants: {
-		shows: 'the files that npm test leaves out, in their short form: they test the same behavior as other files, under different conditions',
-		files: [...VARIANTS.keys()],
-		environment: { FULL: '0' },
+	// The files of this row come from tiers.ts.
+	extended: {
+		shows: 'the test files and placements that do not fit into npm test, in their short form. CI runs this row',
+		files: [],
+		environment: {},
 	},
 	ctl: {
 		shows: 'quorate ctl and etcdctl 3.7.4 give the same output and exit codes, against both quorate and etcd',

@@ -1,10 +1,14 @@
 /** `npm run prove -- ROW` runs one long test. It writes the result, figures, commit, date and machine to test/results/ROW.json. */
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
 import { PLACEMENTS, PROVE_ROWS, type ProveRow } from './prove-rows.ts';
 import { combineOutcomes, type Outcome, runFiles } from './run-files.ts';
+import { runShort } from './run-short.ts';
 import { installClients } from './setup.ts';
+import { build } from './support/built.ts';
+import { extendedGroups } from './tiers.ts';
 
 const FILE_SECONDS_MAX = 3 * 3600;
 const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
@@ -32,20 +36,7 @@ async function main(args: readonly string[]): Promise<void> {
 async function prove(name: string, row: ProveRow): Promise<boolean> {
 	const started = new Date();
 	const commit = currentCommit();
-	Object.assign(process.env, { FULL: '1', ...row.environment });
-	const groups = row.files
-		.flatMap((file) => globSync(file))
-		.sort()
-		.map((file) => [file]);
-	const placements = placementsOf(row);
-	const outcomes: Outcome[] = [];
-	for (const placement of placements.length === 0 ? [null] : placements) {
-		outcomes.push(await runWith(placement, groups));
-	}
-	const outcome = combineOutcomes(outcomes);
-	for (const variable of Object.keys(row.environment)) {
-		delete process.env[variable];
-	}
+	const outcome = name === 'extended' ? await runExtended() : await runFull(row);
 	const hasPassed = outcome.failed === 0 && outcome.passed > 0;
 	writeResult({ name, row, started, commit, outcome, hasPassed });
 	console.log(`${name}: ${hasPassed ? 'passed' : 'FAILED'}: ${outcome.passed} passed, ${outcome.failed} failed`);
@@ -60,14 +51,27 @@ function placementsOf({ inBothPlacements }: ProveRow): readonly string[] {
 	return inBothPlacements === true ? PLACEMENTS : [];
 }
 
-async function runWith(placement: string | null, groups: readonly (readonly string[])[]): Promise<Outcome> {
-	const options = { groups, concurrency: 1, groupSecondsMax: FILE_SECONDS_MAX };
-	if (placement === null) {
-		return runFiles(options);
+function runExtended(): Promise<Outcome> {
+	assert.ok(build(), 'the build failed');
+	return runShort(extendedGroups());
+}
+
+/** Runs the row's files in their full form, one at a time. */
+async function runFull(row: ProveRow): Promise<Outcome> {
+	const files = row.files.flatMap((file) => globSync(file)).sort();
+	const options = { concurrency: 1, groupSecondsMax: FILE_SECONDS_MAX, environment: () => ({ FULL: '1', ...row.environment }) };
+	const runWith = (placement: string | null) => runFiles({ ...options, groups: files.map((file) => ({ files: [file], placement })) });
+	const placements = placementsOf(row);
+	if (placements.length === 0) {
+		return runWith(null);
 	}
-	console.log(`--placement ${placement}`);
-	const outcome = await runFiles({ ...options, environment: () => ({ TEST_PLACEMENT: placement }) });
-	return { ...outcome, figures: outcome.figures.map((figure) => `${placement}: ${figure}`) };
+	const outcomes: Outcome[] = [];
+	for (const placement of placements) {
+		console.log(`--placement ${placement}`);
+		const outcome = await runWith(placement);
+		outcomes.push({ ...outcome, figures: outcome.figures.map((figure) => `${placement}: ${figure}`) });
+	}
+	return combineOutcomes(outcomes);
 }
 
 interface RowRun {

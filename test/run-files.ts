@@ -16,9 +16,16 @@ export interface Outcome {
 	readonly processorSeconds: number;
 }
 
+/** The files that share one process. Most groups have a single file. */
+export interface Group {
+	/** Paths are relative to the repository root, which is the working directory. */
+	readonly files: readonly string[];
+	/** The --placement of every member whose test does not set one. If null, members use their default. */
+	readonly placement: string | null;
+}
+
 export interface RunOptions {
-	/** Most groups have a single file. Paths are relative to the repository root, which is the working directory. */
-	readonly groups: readonly (readonly string[])[];
+	readonly groups: readonly Group[];
 	readonly concurrency: number;
 	/** A group that runs longer is aborted and fails. */
 	readonly groupSecondsMax: number;
@@ -31,9 +38,9 @@ export async function runFiles(options: RunOptions): Promise<Outcome> {
 	const waiting = [...options.groups];
 	const outcomes: Outcome[] = [];
 	const worker = async (_: unknown, index: number): Promise<void> => {
-		for (let files = waiting.shift(); files !== undefined; files = waiting.shift()) {
-			const environment = { ...options.environment?.(files), [PORT_SLICE]: sliceOfSlice(index, options.concurrency) };
-			outcomes.push(await runGroup(files, options.groupSecondsMax, environment));
+		for (let group = waiting.shift(); group !== undefined; group = waiting.shift()) {
+			const environment = { ...options.environment?.(group.files), [PORT_SLICE]: sliceOfSlice(index, options.concurrency) };
+			outcomes.push(await runGroup(group, options.groupSecondsMax, environment));
 		}
 	};
 	await Promise.all(Array.from({ length: options.concurrency }, worker));
@@ -49,10 +56,11 @@ export function combineOutcomes(outcomes: readonly Outcome[]): Outcome {
 	};
 }
 
-async function runGroup(files: readonly string[], seconds: number, environment: Readonly<Record<string, string>>): Promise<Outcome> {
+async function runGroup({ files, placement }: Group, seconds: number, environment: Readonly<Record<string, string>>): Promise<Outcome> {
 	const [first = ''] = files;
 	const file = files.length === 1 ? first : TOGETHER;
-	const name = files.length === 1 ? first : `${files.length} files from ${first} to ${files.at(-1)}`;
+	const paths = files.length === 1 ? first : `${files.length} files from ${first} to ${files.at(-1)}`;
+	const name = placement === 'own' ? `${paths} (own)` : paths;
 	const started = performance.now();
 	let passed = 0;
 	let output = '';
@@ -68,6 +76,7 @@ async function runGroup(files: readonly string[], seconds: number, environment: 
 			...process.env,
 			SAY_PROCESSOR_TIME: '1',
 			TEST_FILES: files.join(' '),
+			...(placement === null ? {} : { TEST_PLACEMENT: placement }),
 			...environment,
 			[ENDS_AT]: String(Date.now() + seconds * 1000),
 		},

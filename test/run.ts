@@ -1,62 +1,52 @@
 /**
- * `npm test`: runs the setup, `npm run check`, and then every suite in its short form. The last line of output is "N passed, N failed".
- * With arguments, it runs only the files whose path contains one of them: `npm test -- unit/config`. Without arguments, it runs all files except the
- * variants (variants.ts), which VARIANTS=1 adds.
- * TEST_PLACEMENT=own sets the --placement of the members. Without arguments, it runs only the files in THREADED.
+ * `npm test`: runs the setup, the build, `npm run check` and the standard tier (tiers.ts). The last line of output is "N passed, N failed".
+ * `npm run test:unit` passes --unit, and runs only the unit tier. Other arguments select the files whose path contains one of them, also from the
+ * extended tests: `npm test -- unit/config`.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { globSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
-import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { groupFiles } from './file-groups.ts';
-import { combineOutcomes, type Outcome, runFiles } from './run-files.ts';
+import { findMissing, type Missing, pathOfDeclared } from './prerequisites.ts';
+import { combineOutcomes, type Outcome } from './run-files.ts';
+import { runShort } from './run-short.ts';
 import { installClients } from './setup.ts';
-import { isBuilt } from './support/built.ts';
-import { DATA_FOLDER, makeFolderInMemory } from './support/data-folder.ts';
-import { THREADED, VARIANTS } from './variants.ts';
+import { build } from './support/built.ts';
+import { isExtended, isUnit, placementOf, SUITE_FILES } from './tiers.ts';
 
-/**
- * In run order: first the suites that find the most in the least time, then the slow ones, and last the fastest, so that all cores finish together.
- */
-const SUITES = ['tidy', 'types', 'sim', 'cluster', 'clients', 'crash', 'compat', 'paper', 'transcripts', 'robustness', 'unit'] as const;
-/** The suites that start members as processes. */
-const END_TO_END = ['cluster', 'clients', 'compat'] as const;
-const IS_END_TO_END = process.env['TEST_PLACEMENT'] !== undefined;
-/** Number of concurrent test processes, each with its own ports. Tests that start members spend half their time waiting for elections and TTLs. */
-const CONCURRENCY = availableParallelism() + 3;
-/** Only meant to stop tests that hang. A slow machine must not cause a failure. */
-const GROUP_SECONDS_MAX = 600;
-/** These tests need a real disk: they are about fsync, or about the disk under a member. */
-const ON_DISK = /^test\/crash\/|\bdoctor\b/;
+/** In CI, a missing prerequisite is a failure. */
+const MAY_SKIP = process.env['CI'] !== 'true';
 
-async function main(filters: readonly string[]): Promise<void> {
+async function main(): Promise<void> {
+	const { values, positionals: words } = parseArgs({ options: { unit: { type: 'boolean', default: false } }, allowPositionals: true });
+	const isComplete = !values.unit && words.length === 0;
 	const outcomes: Outcome[] = [];
-	// Without a shared cache, every test process would compile the same modules again.
-	process.env['NODE_COMPILE_CACHE'] ??= resolve('node_modules/.cache/test-modules');
-	if (filters.length === 0) {
+	if (isComplete) {
 		installClients();
-		outcomes.push(build());
+		outcomes.push(outcomeOf(build()));
 	}
-	const checks = filters.length === 0 && !IS_END_TO_END ? checkAll() : [];
-	const hasVariants = filters.length > 0 || IS_END_TO_END || process.env['VARIANTS'] === '1';
-	const suites: readonly string[] = IS_END_TO_END ? END_TO_END : SUITES;
-	const files = suites
-		.flatMap((folder) => globSync(`test/${folder}/**/*.test.ts`).sort())
-		.filter((file) => !VARIANTS.has(file) || hasVariants)
-		.filter((file) => (filters.length > 0 ? filters.some((filter) => file.includes(filter)) : !IS_END_TO_END || THREADED.has(file)));
-	const groups = filters.length === 0 ? groupFiles(files) : files.map((file) => [file]);
-	const inMemory = makeFolderInMemory();
-	const environment = (tested: readonly string[]): Readonly<Record<string, string>> =>
-		inMemory === undefined || tested.some((file) => ON_DISK.test(file)) ? {} : { [DATA_FOLDER]: inMemory };
-	outcomes.push(await runFiles({ groups, concurrency: CONCURRENCY, groupSecondsMax: GROUP_SECONDS_MAX, environment }), ...(await checks));
-	const { passed, failed, processorSeconds } = combineOutcomes(outcomes);
+	const isSelected = (file: string): boolean => (words.length === 0 ? !isExtended(file) : words.some((word) => file.includes(word)));
+	const selected = SUITE_FILES.filter((file) => isSelected(file) && (!values.unit || isUnit(file)));
+	const missing = findMissing(selected);
+	const runnable = selected.filter((file) => !missing.some(({ files }) => files.includes(file)));
+	const groups = (words.length === 0 ? groupFiles(runnable) : runnable.map((file) => [file])).map((files) => ({
+		files,
+		placement: placementOf(files),
+	}));
+	const checks = isComplete ? checkAll() : [];
+	// The extended tests are never skipped, so they need not declare their prerequisites.
+	outcomes.push(await runShort(groups, (files) => (files.some(isExtended) ? {} : { PATH: pathOfDeclared(files) })), ...(await checks));
+	report(combineOutcomes(outcomes), missing);
+}
+
+function report({ passed, failed, processorSeconds }: Outcome, missing: readonly Missing[]): void {
+	for (const { name, help, files } of missing) {
+		console.log(`${MAY_SKIP ? 'skipped' : 'FAILED'} without ${name} (${help}):\n${files.map((file) => `  ${file}`).join('\n')}`);
+	}
+	const failures = failed + (MAY_SKIP ? 0 : missing.length);
 	console.log(`processor: ${Math.round(processorSeconds)} s, without the checks`);
-	if (!hasVariants) {
-		console.log(`left out: ${VARIANTS.size} variant files; run them with npm run prove -- variants`);
-	}
-	console.log(`${passed} passed, ${failed} failed`);
-	process.exitCode = failed === 0 && passed > 0 ? 0 : 1;
+	console.log(`${passed} passed, ${failures} failed`);
+	process.exitCode = failures === 0 && passed > 0 ? 0 : 1;
 }
 
 /** Runs `npm run check` except for tidy, which is a test suite. It overlaps with the first tests, which mostly wait for their members to start. */
@@ -74,20 +64,8 @@ async function check(name: string, program: string, args: readonly string[]): Pr
 	return outcomeOf(code === 0);
 }
 
-/** Builds dist/, unless `npm install` already has. Tests start members from it, as users do, which takes half as long as starting from source. */
-function build(): Outcome {
-	process.env['QUORATE_DIST'] = '1';
-	if (isBuilt()) {
-		console.log('ok     check: build (up to date)');
-		return outcomeOf(true);
-	}
-	const { status, stdout, stderr } = spawnSync('npm', ['run', 'build'], { encoding: 'utf8' });
-	console.log(status === 0 ? 'ok     check: build' : `FAILED check: build\n${stdout}${stderr}`);
-	return outcomeOf(status === 0);
-}
-
 function outcomeOf(hasPassed: boolean): Outcome {
 	return { passed: hasPassed ? 1 : 0, failed: hasPassed ? 0 : 1, figures: [], processorSeconds: 0 };
 }
 
-await main(process.argv.slice(2));
+await main();

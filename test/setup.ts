@@ -1,12 +1,11 @@
 /**
- * The setup step of `npm test`. It installs the Debian packages that the tests with real clients need: etcd-client, etcd-server, age, chromium,
- * prometheus, python3-etcd and python3-etcd3. That requires root and apt-get. Otherwise it prints what to install, and those tests fail; they are not
- * skipped. seaweedfs, an S3-compatible server, is not in Debian and is installed from conda-forge if micromamba is available.
+ * Installs the programs that tests need. Debian packages are installed only with root and apt-get. Programs that Debian lacks, such as the
+ * S3-compatible server seaweedfs, come from conda-forge if micromamba is available.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { cacheFolder } from './support/cache-folder.ts';
 
 /** A command that succeeds if the program is installed, from the Debian package or from elsewhere. */
 export interface NeededProgram {
@@ -15,23 +14,27 @@ export interface NeededProgram {
 	readonly package: string;
 }
 
-const PROGRAMS: readonly NeededProgram[] = [
-	{ program: 'etcdctl', arguments: ['help'], package: 'etcd-client' },
-	{ program: 'etcd', arguments: ['--version'], package: 'etcd-server' },
-	{ program: 'age-keygen', arguments: ['--version'], package: 'age' },
-	{ program: 'curl', arguments: ['--version'], package: 'curl' },
-	{ program: 'chromium', arguments: ['--version'], package: 'chromium' },
-	{ program: 'promtool', arguments: ['--version'], package: 'prometheus' },
-	{ program: '/usr/bin/python3', arguments: ['-c', 'import etcd'], package: 'python3-etcd' },
-	{ program: '/usr/bin/python3', arguments: ['-c', 'import etcd3'], package: 'python3-etcd3' },
-];
+/** The keys are the names that test files declare (prerequisites.ts). */
+export const PROGRAMS: Readonly<Record<string, NeededProgram>> = {
+	etcdctl: { program: 'etcdctl', arguments: ['help'], package: 'etcd-client' },
+	etcd: { program: 'etcd', arguments: ['--version'], package: 'etcd-server' },
+	'age-keygen': { program: 'age-keygen', arguments: ['--version'], package: 'age' },
+	curl: { program: 'curl', arguments: ['--version'], package: 'curl' },
+	gcc: { program: 'gcc', arguments: ['--version'], package: 'gcc' },
+	openssl: { program: 'openssl', arguments: ['version'], package: 'openssl' },
+	python3: { program: 'python3', arguments: ['--version'], package: 'python3' },
+	chromium: { program: '/usr/bin/chromium', arguments: ['--version'], package: 'chromium' },
+	promtool: { program: 'promtool', arguments: ['--version'], package: 'prometheus' },
+	'python3-etcd': { program: '/usr/bin/python3', arguments: ['-c', 'import etcd'], package: 'python3-etcd' },
+	'python3-etcd3': { program: '/usr/bin/python3', arguments: ['-c', 'import etcd3'], package: 'python3-etcd3' },
+};
 
 /** A conda-forge package, for programs that Debian lacks or has only in an old version. */
 interface CondaPackage {
 	readonly name: string;
 	readonly version: string;
 	readonly program: string;
-	/** Describes the tests that fail without the package. */
+	/** Describes the tests that need the package. */
 	readonly tests: string;
 }
 
@@ -52,7 +55,7 @@ const SERVICES: readonly { readonly package: string; readonly service: string }[
 /** `more` lists the additional programs that a row of `npm run prove` needs. */
 export function installClients(more: readonly NeededProgram[] = []): void {
 	installBucketServer();
-	const programs = [...PROGRAMS, ...more];
+	const programs = [...Object.values(PROGRAMS), ...more];
 	const missing = missingPackages(programs);
 	if (missing.length === 0) {
 		return;
@@ -69,16 +72,17 @@ export function installClients(more: readonly NeededProgram[] = []): void {
 	}
 	const stillMissing = missingPackages(programs);
 	if (stillMissing.length > 0) {
-		console.log(`setup: the tests with real clients will fail: install the Debian packages ${stillMissing.join(', ')}`);
+		console.log(`setup: some tests cannot run without the Debian packages ${stillMissing.join(', ')}`);
 	}
 }
 
 /** Returns the program's path. If the program is missing and cannot be installed, running that path fails. */
 export function installBucketServer(): string {
-	if (isInstalled('weed', ['version'])) {
-		return 'weed';
-	}
-	return installFromConda(SEAWEEDFS);
+	return findBucketServer() ?? installFromConda(SEAWEEDFS);
+}
+
+export function findBucketServer(): string | null {
+	return ['weed', join(folderOf(SEAWEEDFS), 'bin', 'weed')].find((program) => isInstalled(program, ['version'])) ?? null;
 }
 
 /** Returns the program's path, like installBucketServer. */
@@ -101,15 +105,20 @@ export function installCoreDns(): string {
 	return installFromConda(COREDNS);
 }
 
-function installFromConda({ name, version, program, tests }: CondaPackage): string {
-	const folder = join(tmpdir(), `quorate-conda-${name}-${version}`);
+function folderOf({ name, version }: CondaPackage): string {
+	return cacheFolder(`conda-${name}-${version}`);
+}
+
+function installFromConda(wanted: CondaPackage): string {
+	const { name, version, program, tests } = wanted;
+	const folder = folderOf(wanted);
 	const installed = join(folder, 'bin', program);
 	if (!existsSync(installed) && isInstalled('micromamba', ['--version'])) {
 		console.log(`setup: installing ${name}`);
 		spawnSync('micromamba', ['create', '-q', '-y', '-p', folder, '-c', 'conda-forge', `${name}=${version}`], { stdio: 'inherit' });
 	}
 	if (!existsSync(installed)) {
-		console.log(`setup: ${tests} will fail: install ${name}, which provides the command ${program}`);
+		console.log(`setup: ${tests} cannot run: install ${name}, which provides the command ${program}`);
 	}
 	return installed;
 }

@@ -1,4 +1,5 @@
 /** Runs application code that uses quorate/client, over gRPC and over the JSON gateway. quorate and Debian's etcd must give the same results. */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Client, CompactedError, LeaseLostError } from '../../src/clients/library/node.ts';

@@ -2,7 +2,6 @@
 import { availableParallelism } from 'node:os';
 import { flagsFromEnvironment } from '../support/flags-from-environment.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { BY_DEFAULT } from '../support/member.ts';
 
 export interface Configuration {
 	readonly title: string;
@@ -12,7 +11,7 @@ export interface Configuration {
 
 /** The default is one thread on up to three cores, and one thread per actor on four or more. In the latter case, `single` gets its own entry. */
 const ALL: readonly Configuration[] = [
-	{ title: 'default', flags: BY_DEFAULT },
+	{ title: 'default', flags: {} },
 	{ title: 'one thread per actor', flags: { placement: 'own' } },
 	{ title: 'actors in groups', flags: { placement: 'raft+log+peer,store,watch+api' } },
 	{ title: 'one thread per actor, four API workers, two watch workers', flags: { placement: 'own', 'api-lanes': '4', 'watch-lanes': '2' } },
@@ -35,7 +34,7 @@ const THREAD_STRESS: Configuration = {
 export function configurations(stresses: 'calls' | 'threads' = 'calls'): readonly Configuration[] {
 	const flags = flagsFromEnvironment();
 	if (flags !== null) {
-		return [{ title: process.env['QUORATE_FLAGS'] || 'default', flags: { ...BY_DEFAULT, ...flags } }];
+		return [{ title: process.env['QUORATE_FLAGS'] || 'default', flags }];
 	}
 	if (isFullForm) {
 		return ALL;

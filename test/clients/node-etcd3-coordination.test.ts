@@ -2,6 +2,7 @@
  * Compares the coordination features of the npm package etcd3 on quorate and Debian's etcd: leases, locks, elections, watchers and optimistic
  * transactions.
  */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Campaign, Etcd3, EtcdLockFailedError, STMConflictError, type Watcher } from 'etcd3';

@@ -1,4 +1,5 @@
 /** Runs the same programs with the npm package etcd3 against quorate and Debian's etcd, and compares the results. */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';

@@ -1,4 +1,5 @@
 /** Runs python-etcd3.py, which uses Debian's python3-etcd3, against quorate and Debian's etcd, and compares the output. */
+// Needs: etcd, python3-etcd3
 import { testPythonProgram } from './python-program.ts';
 
 testPythonProgram({

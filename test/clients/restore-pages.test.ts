@@ -16,7 +16,7 @@ import { startBucketServer } from '../support/bucket-server.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import { KvClient } from '../support/kv-client.ts';
-import { type Member, QUICK_ENVIRONMENT, startMember } from '../support/member.ts';
+import { type Member, PLACEMENT_ENVIRONMENT, startMember } from '../support/member.ts';
 import type { ServerProcess } from '../support/server-process.ts';
 
 type Report = (text: string) => void;
@@ -28,7 +28,7 @@ const LARGE_VALUES = 45;
 const LARGE_PREFIX = isFullForm ? '/app/large' : '/large';
 /** This machine uses a configuration file instead of flags. */
 const CONFIG_FILE_MACHINE = 2;
-const SETTINGS = { 'bcrypt-cost': '4', placement: QUICK_ENVIRONMENT['QUORATE_PLACEMENT'] ?? 'own' };
+const SETTINGS = { 'bcrypt-cost': '4', placement: PLACEMENT_ENVIRONMENT['QUORATE_PLACEMENT'] ?? 'own' };
 const READY = /ready to serve client requests/;
 const KEY_FILE = '/etc/quorate/backup.key';
 const PRINTED_TIME = '2026-12-24T03:00:04Z';

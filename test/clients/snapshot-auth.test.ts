@@ -1,4 +1,5 @@
 /** Moves auth data from Debian's etcd through a quorate store into another etcd. Users, passwords, roles and the enabled flag must be preserved. */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';

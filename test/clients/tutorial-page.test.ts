@@ -1,4 +1,5 @@
 /** Runs all commands of docs/tutorial/getting-started.md in order, as a reader would type them. */
+// Needs: curl, etcdctl
 import { test } from 'node:test';
 import { followPage } from '../support/page-run.ts';
 import { stepsOf } from '../support/page-steps.ts';

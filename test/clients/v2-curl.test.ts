@@ -1,4 +1,5 @@
 /** Sends the same v2 requests with curl to quorate and Debian's etcd, as in the classic guide, and compares the complete responses. */
+// Needs: curl, etcd, etcdctl
 import { describe, test } from 'node:test';
 import { configurations } from './configurations.ts';
 import { known, type Rule } from './known-differences.ts';

@@ -1,4 +1,5 @@
 /** Compares the output and exit codes of etcdctl with ETCDCTL_API=2 on quorate and Debian's etcd. */
+// Needs: etcd, etcdctl
 import { describe, test } from 'node:test';
 import { configurations } from './configurations.ts';
 import { known, type Rule } from './known-differences.ts';

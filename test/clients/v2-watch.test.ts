@@ -1,4 +1,5 @@
 /** Compares v2 watches on quorate and Debian's etcd. etcdctl watch, etcdctl exec-watch and curl must print the same events for the same writes. */
+// Needs: curl, etcd, etcdctl
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { startProgram } from '../support/child-process.ts';

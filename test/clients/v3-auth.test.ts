@@ -1,6 +1,7 @@
 /**
  * Tests access control with real clients on quorate and Debian's etcd: etcdctl's auth, user and role commands, and the npm package etcd3 with a user.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';

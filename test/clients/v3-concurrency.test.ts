@@ -2,6 +2,7 @@
  * Compares the Lock and Election services call by call on quorate and Debian's etcd. Also tests etcdctl's lock and elect commands, which need only
  * leases and watches.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Tests etcdctl's long-running commands: make-mirror to Debian's etcd and back, and lease keep-alive. A full run (npm run prove -- clients) adds
  * check datascale, and check perf, which takes a minute.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { type Child, startProgram } from '../support/child-process.ts';
@@ -17,6 +18,8 @@ import { usePair } from './pair.ts';
 
 const CHECK_WITHIN_MS = 180_000;
 const KEYS = 300;
+/** All keys are put at once, so the last put waits for the others. */
+const BULK_DEADLINE_MS = 60_000;
 
 /** Returns the keys and values below a prefix, with the prefix removed. */
 async function contentOf(member: Member, prefix: string): Promise<readonly string[]> {
@@ -71,7 +74,7 @@ for (const configuration of configurations()) {
 
 		test(`clients: etcdctl tools (${configuration.title}): make-mirror to etcd and back`, async () => {
 			const { quorate, etcd } = pair();
-			await Promise.all(Array.from({ length: KEYS }, (_, i) => quorate.client.put(`mirror/${i}`, `value ${i}`)));
+			await Promise.all(Array.from({ length: KEYS }, (_, i) => quorate.client.put(`mirror/${i}`, `value ${i}`, BULK_DEADLINE_MS)));
 			await mirrorWhileWriting({ from: quorate, prefix: 'mirror/', to: etcd, destination: 'copy/' });
 			await mirrorWhileWriting({ from: etcd, prefix: 'copy/', to: quorate, destination: 'back/' });
 			// One initial key was deleted, and so were eleven of the twenty new keys.

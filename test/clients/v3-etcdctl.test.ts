@@ -1,6 +1,7 @@
 /**
  * Compares the output and exit codes of etcdctl with ETCDCTL_API=3 on quorate and Debian's etcd. Both stores start empty, so revisions must be equal.
  */
+// Needs: etcd, etcdctl
 import { describe, test } from 'node:test';
 import { isFullForm } from '../support/full-form.ts';
 import { configurations } from './configurations.ts';

@@ -3,6 +3,7 @@
  * failing sequence is minimized on fresh servers before it is reported. The last test covers quorate's extensions to the gateway.
  * REQUESTS sets the number of requests (10,000 in npm run prove -- gateway-random), and SEED the seed.
  */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { WebSocket } from 'ws';

@@ -1,6 +1,7 @@
 /**
  * Compares leases on quorate and Debian's etcd: the responses of the Lease service call by call, the output of etcdctl, and the behavior of etcd3.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';

@@ -19,7 +19,7 @@ import { RunningMedian } from '../support/attacks/running-median.ts';
 import { delay, eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { BY_DEFAULT, type Member, startMember } from '../support/member.ts';
+import { type Member, startMember } from '../support/member.ts';
 
 const SECONDS = Number(process.env['ATTACK_SECONDS'] ?? '0.1');
 /** Attackers request these keys thousands of times. Even in the short run, the responses exceed what a member could buffer. */
@@ -56,7 +56,7 @@ let tlsPort: number;
 
 before(async () => {
 	[tlsPort = 0] = await freePorts(1);
-	member = await startMember({ flags: { ...BY_DEFAULT, 'listen-metrics-urls': `https://127.0.0.1:${tlsPort}`, 'auto-tls': 'true' } });
+	member = await startMember({ flags: { 'listen-metrics-urls': `https://127.0.0.1:${tlsPort}`, 'auto-tls': 'true' } });
 	for (let i = 0; i < LARGE_KEYS; i++) {
 		await member.client.put(`large/${i}`, 'x'.repeat(MEBIBYTE / 4));
 	}

@@ -3,6 +3,7 @@
  * must be allowed or denied as RPC_ROWS specifies (CVE-2026-33413). Debian's etcd 3.4 must behave the same, except where a later advisory changed the
  * rule.
  */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';

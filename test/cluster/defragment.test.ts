@@ -1,4 +1,5 @@
 /** `etcdctl defrag` on three members under load, after 80 % of the keys were deleted and compacted. The tests share the cluster and run in order. */
+// Needs: etcdctl
 import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

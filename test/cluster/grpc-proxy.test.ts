@@ -2,6 +2,7 @@
  * Tests `quorate grpc-proxy` in front of one member: watch coalescing, the read cache, namespaces, and what clients see when the member or a proxy
  * goes down.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { credentials, Client as GrpcClient } from '@grpc/grpc-js';

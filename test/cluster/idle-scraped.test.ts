@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../support/eventually.ts';
-import { BY_DEFAULT, type Member, startMember } from '../support/member.ts';
+import { type Member, startMember } from '../support/member.ts';
 
 /** Duration of the measurement. `npm run prove -- idle-scraped` measures for a minute and asserts SHARE_MAX. */
 const SECONDS = Number(process.env['SECONDS'] ?? 3);
@@ -29,7 +29,7 @@ async function scrape(member: Member): Promise<string> {
 }
 
 test('metrics: idle: a member scraped every second exposes the same series each time, and uses little CPU', async () => {
-	const member = await startMember({ flags: BY_DEFAULT });
+	const member = await startMember();
 	try {
 		await eventually(async () => (await scrape(member)).includes('etcd_server_has_leader 1'), { what: 'a leader' });
 		await sleep(SETTLE_MS);

@@ -2,6 +2,7 @@
  * Changes the membership of a running cluster under load with Debian's etcdctl, including the removal of the leader. Every member's own store must
  * contain every acknowledged write, and all stores must have the same hash.
  */
+// Needs: etcdctl
 import assert from 'node:assert/strict';
 import { renameSync, rmSync } from 'node:fs';
 import { describe, test } from 'node:test';

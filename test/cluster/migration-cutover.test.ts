@@ -1,4 +1,5 @@
 /** What blocks the cutover from a real etcd, what becomes of its leases afterward, and the messages for an operator's mistakes. */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { DEBIAN, ETCD_VERSIONS, hasV2Api } from '../support/etcd-from-go.ts';

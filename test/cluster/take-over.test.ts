@@ -3,6 +3,7 @@
  * acknowledged write. One member's database lags far behind its WAL, and must reach the same state as the others by replaying it. ETCD_VERSIONS adds
  * versions besides Debian's, which are built from their Go modules.
  */
+// Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { copyFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** An http and an https URL with the same address share one listener, which detects the protocol from the first bytes of each connection. */
+// Needs: curl
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** While v3 auth is enabled, anonymous v2 writes of any kind must leave part of the quota for v3 users. */
+// Needs: etcdctl
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { CODES } from '../../src/base/error-codes.ts';

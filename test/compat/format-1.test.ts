@@ -3,6 +3,7 @@
  * metrics. 9ac9c4e/ contains three data directories: one stopped cleanly, one killed, and one that the commit itself rejected as corrupt because its
  * v2 values were written twice in one commit. It also contains a snapshot, and the expected output of the `tell` script for these members.
  */
+// Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Tests offline defragmentation on real files. A copy of the directory before each file operation is what kill -9 would leave at that step. */
+// Needs: etcdctl
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

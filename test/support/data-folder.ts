@@ -9,8 +9,8 @@ export const DATA_FOLDER = 'TEST_DATA_FOLDER';
 const IN_MEMORY = '/dev/shm';
 /** Several times the peak usage of a run. */
 const FREE_BYTES_MIN = 6 * 2 ** 30;
-/** The folder's name is this prefix plus the runner's process ID. */
-const PREFIX = 'quorate-tests-';
+/** The folder's name is this prefix plus the runner's process ID. It names the user, who could not remove the leftovers of another user. */
+const PREFIX = `quorate-test-data-${process.getuid?.()}-`;
 
 export function dataFolder(): string {
 	return process.env[DATA_FOLDER] ?? tmpdir();

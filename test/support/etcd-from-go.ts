@@ -1,7 +1,7 @@
 /** Builds the reference versions of etcd from their Go modules, because Debian's etcd is older. Needs Go, and the module cache or a Go proxy. */
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { cacheFolder } from './cache-folder.ts';
 import { makeTempDirectory } from './cleanup.ts';
 import { run } from './run.ts';
 
@@ -29,7 +29,7 @@ export function isEtcdBuilt(): boolean {
 }
 
 function folderOf(version: string): string {
-	return join(tmpdir(), `quorate-etcd-${version}`);
+	return cacheFolder(`etcd-${version}`);
 }
 
 /** Builds the tool that has `snapshot restore` in this version: etcdctl in 3.4, and etcdutl later. */

@@ -1,5 +1,5 @@
 /**
- * Distinguishes the full run (`npm run prove -- ROW`) from the short run (`npm test`). Tests that are variants of others in their file run only in
+ * Distinguishes the full run (`npm run prove -- ROW`) from the short run (`npm test`). The additional cases of a file run only in
  * the full run. A test in test/tidy checks that every file with such tests belongs to a row.
  */
 import { test } from 'node:test';

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { trackChild } from './cleanup.ts';
 import { eventually } from './eventually.ts';
-import { Member, type MemberAddresses, QUICK_PLACEMENT, quorateCommand } from './member.ts';
+import { Member, type MemberAddresses, PLACEMENT, quorateCommand } from './member.ts';
 import { cleanEnvironment } from './run.ts';
 import { waitingFor } from './waits.ts';
 
@@ -52,6 +52,6 @@ export class MemberCommand {
 
 /** Returns the new member without starting it. Besides the join arguments, it gets only its data directory and a placement that saves CPU. */
 export function joiningMember(addresses: MemberAddresses, joinArgs: readonly string[]): Member {
-	const { command, args } = quorateCommand([...joinArgs, '--data-dir', addresses.dataDir, '--placement', QUICK_PLACEMENT]);
+	const { command, args } = quorateCommand([...joinArgs, '--data-dir', addresses.dataDir, '--placement', PLACEMENT]);
 	return new Member({ name: addresses.name, command, args, env: {}, isReady: (line) => line.includes('ready to serve client requests') }, addresses);
 }

@@ -5,7 +5,6 @@ import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import { makeTempDirectory } from './cleanup.ts';
 import { flagsFromEnvironment } from './flags-from-environment.ts';
 import { freePorts } from './free-ports.ts';
-import { isFullForm } from './full-form.ts';
 import { KvClient } from './kv-client.ts';
 import { Relay, TEST_RTT } from './relay.ts';
 import { NotReadyError, ServerProcess, type ServerSpec } from './server-process.ts';
@@ -33,22 +32,16 @@ export interface MemberAddresses {
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const ATTEMPTS_MAX = 3;
-/** The --placement of every member whose test does not set one. */
-const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
 /** Members on one machine can use half the default election timeout. The heartbeat interval stays, because each heartbeat wakes all members. */
 const LOCAL_TIMEOUTS = { 'election-timeout': '500' };
-/**
- * Starting members takes most of the CPU time of these tests, so the short run starts them without additional threads. Tests that depend on threads
- * set a placement, or pass BY_DEFAULT to get the production default.
- */
-export const QUICK_PLACEMENT = TEST_PLACEMENT ?? 'main';
-const SETS_PLACEMENT = !isFullForm || TEST_PLACEMENT !== undefined;
-const QUICK: Readonly<Record<string, string>> = SETS_PLACEMENT ? { placement: QUICK_PLACEMENT } : {};
+/** The --placement of every member whose test does not set one. The runner chooses it for each file (tiers.ts). */
+const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
+export const PLACEMENT = TEST_PLACEMENT ?? 'auto';
+const PLACEMENT_FLAGS: Readonly<Record<string, string>> = TEST_PLACEMENT === undefined ? {} : { placement: PLACEMENT };
 /** With TEST_PLACEMENT=own, members with that placement have as many API workers as on four cores. */
 const API_WORKERS: Readonly<Record<string, string>> = TEST_PLACEMENT === 'own' ? { 'api-lanes': '2' } : {};
 /** The same placement as an environment variable, for members that shell scripts start. */
-export const QUICK_ENVIRONMENT: Readonly<Record<string, string>> = SETS_PLACEMENT ? { QUORATE_PLACEMENT: QUICK_PLACEMENT } : {};
-export const BY_DEFAULT: Readonly<Record<string, string>> = { placement: TEST_PLACEMENT ?? 'auto' };
+export const PLACEMENT_ENVIRONMENT: Readonly<Record<string, string>> = TEST_PLACEMENT === undefined ? {} : { QUORATE_PLACEMENT: PLACEMENT };
 
 export class Member extends ServerProcess {
 	readonly clientUrl: string;
@@ -98,8 +91,8 @@ export function quorateCommand(args: readonly string[], entry: 'main' | 'launche
 }
 
 function quorateSpec(addresses: MemberAddresses, options: MemberOptions, initialCluster: string): ServerSpec {
-	const isOwn = (options.flags?.['placement'] ?? QUICK_PLACEMENT) === 'own';
-	const unwrapped = quorateCommand(flagsOf(addresses, options, initialCluster, isOwn ? { ...QUICK, ...API_WORKERS } : QUICK));
+	const isOwn = (options.flags?.['placement'] ?? PLACEMENT) === 'own';
+	const unwrapped = quorateCommand(flagsOf(addresses, options, initialCluster, isOwn ? { ...PLACEMENT_FLAGS, ...API_WORKERS } : PLACEMENT_FLAGS));
 	const { command, args } = options.wrap?.(unwrapped.command, unwrapped.args) ?? unwrapped;
 	return { name: addresses.name, command, args, env: options.env ?? {}, isReady: isReadyLine };
 }

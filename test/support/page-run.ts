@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from './cleanup.ts';
 import { freePorts } from './free-ports.ts';
-import { QUICK_ENVIRONMENT } from './member.ts';
+import { PLACEMENT_ENVIRONMENT } from './member.ts';
 import { followSteps } from './page-follow.ts';
 import type { PageStep } from './page-steps.ts';
 import type { Workspace } from './page-terminals.ts';
@@ -52,7 +52,7 @@ function makeWorkspace(replace: Replace): Workspace {
 	const client = replace(`127.0.0.1:${CLIENT_PORT}`);
 	installQuorate(directory, `http://${client}`, `http://${replace(`127.0.0.1:${PEER_PORT}`)}`);
 	const path = [join(directory, 'bin'), join(ROOT, 'node_modules/.bin'), process.env['PATH']].join(delimiter);
-	return { directory, env: { ...QUICK_ENVIRONMENT, PATH: path, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: client } };
+	return { directory, env: { ...PLACEMENT_ENVIRONMENT, PATH: path, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: client } };
 }
 
 /** Installs a wrapper that substitutes the free ports for the default URLs when a command line sets none. */

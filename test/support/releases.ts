@@ -1,10 +1,10 @@
 /** Builds earlier releases from the git history with this checkout's packages, and switches the members of a cluster between releases. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
+import { cacheFolder } from './cache-folder.ts';
 import { makeTempDirectory } from './cleanup.ts';
 import type { Cluster, ClusterOptions } from './cluster.ts';
 import { etcdctl } from './etcdctl.ts';
@@ -30,7 +30,7 @@ export async function releaseCommand(release: Release): Promise<Command> {
 	if (release === 'current') {
 		return quorateCommand([]);
 	}
-	const folder = join(tmpdir(), `quorate-release-${release}-${crc32(PACKAGES).toString(16)}`);
+	const folder = cacheFolder(`release-${release}-${crc32(PACKAGES).toString(16)}`);
 	if (!existsSync(folder)) {
 		await build(release, folder);
 	}

@@ -4,7 +4,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import { makeTempDirectory } from './cleanup.ts';
-import { QUICK_ENVIRONMENT, quorateCommand } from './member.ts';
+import { PLACEMENT_ENVIRONMENT, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 import { NotReadyError } from './server-process.ts';
 
@@ -35,7 +35,7 @@ export async function runScript(script: string, withinSeconds = WITHIN_SECONDS):
 	const path = join(directory, 'pages.sh');
 	writeFileSync(path, script);
 	// If the script hangs, `timeout` kills its whole process group.
-	const options = { cwd: directory, env: { ...QUICK_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (withinSeconds + 10) * 1_000 };
+	const options = { cwd: directory, env: { ...PLACEMENT_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (withinSeconds + 10) * 1_000 };
 	const ended = await run('timeout', ['-k', '5', String(withinSeconds), 'bash', path], options);
 	const transcript = `${ended.stdout}\n${ended.stderr.slice(-4_000)}`;
 	if (ended.code === EXIT_CODES.listen_failed) {

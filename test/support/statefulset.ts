@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from './cleanup.ts';
 import { delay, eventually } from './eventually.ts';
 import { freePorts } from './free-ports.ts';
-import { Member, QUICK_PLACEMENT, quorateCommand } from './member.ts';
+import { Member, PLACEMENT, quorateCommand } from './member.ts';
 import { TestPki } from './test-pki.ts';
 
 const TOKEN = 'not-a-secret';
@@ -142,7 +142,7 @@ export class MockStatefulSet {
 			const [clientUrl, peerUrl] = [`http://${address}:${clientPort}`, `http://${name}.pods.test:${peerPort}`];
 			const dataDir = join(this.volume(ordinal), 'data');
 			const command = quorateCommand([
-				...['--statefulset=q', `--service-account-dir=${account}`, `--name=${name}`, `--data-dir=${dataDir}`, `--placement=${QUICK_PLACEMENT}`],
+				...['--statefulset=q', `--service-account-dir=${account}`, `--name=${name}`, `--data-dir=${dataDir}`, `--placement=${PLACEMENT}`],
 				...[`--listen-client-urls=${clientUrl}`, `--advertise-client-urls=${clientUrl}`],
 				...[`--listen-peer-urls=http://${address}:${peerPort}`, `--initial-advertise-peer-urls=${peerUrl}`, ...flags],
 			]);

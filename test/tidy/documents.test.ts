@@ -39,11 +39,6 @@ test('tidy: documents: config/default.yml and the local cluster configurations l
 	}
 });
 
-test('tidy: documents: LICENSE matches the license in package.json', () => {
-	assert.match(readProject('LICENSE'), /Apache License\s+Version 2\.0/);
-	assert.equal(readJson<{ license: string }>('package.json').license, 'Apache-2.0');
-});
-
 test('tidy: documents: every link points to an existing file and heading', () => {
 	const broken = DOCUMENTS.flatMap(({ path, links }) =>
 		links
@@ -105,8 +100,4 @@ test('tidy: documents: every npm script that a document mentions is in package.j
 	assert.deepEqual(unknown, []);
 	assert.match(README, /npm install && npm start/);
 	assert.match(README, /npm install && npm test/);
-});
-
-test('tidy: documents: CI runs the test command from README', () => {
-	assert.match(readProject('.ci/run'), /^npm install && npm test$/m);
 });

@@ -3,21 +3,15 @@ import { globSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { PROVE_ROWS } from '../prove-rows.ts';
-import { THREADED, VARIANTS } from '../variants.ts';
+import { unmatchedPatterns } from '../tiers.ts';
 import { ROOT, readJson, sourceFiles } from './source-tree.ts';
 
 interface Tidy {
 	readonly fileLinesMax: number;
-	readonly functionLinesMax: number;
 	readonly folderFilesMax: number;
 	readonly bannedNames: readonly string[];
 	readonly entries: Readonly<Record<string, string>>;
 	readonly packagesNotImported: Readonly<Record<string, string>>;
-}
-interface BiomeFace {
-	readonly linter: {
-		readonly rules: { readonly complexity: { readonly noExcessiveLinesPerFunction: { level: string; options: { maxLines: number } } } };
-	};
 }
 
 const TIDY = readJson<Tidy>('test/tidy/tidy.json');
@@ -38,11 +32,6 @@ test('tidy: folders: no folder in src exceeds the file limit in test/tidy/tidy.j
 		full.map(([folder, files = []]) => `${folder}: ${files.length} files`),
 		[],
 	);
-});
-
-test('tidy: functions: Biome enforces the function length limit in test/tidy/tidy.json', () => {
-	const rule = readJson<BiomeFace>('biome.json').linter.rules.complexity.noExcessiveLinesPerFunction;
-	assert.deepEqual([rule.level, rule.options.maxLines], ['error', TIDY.functionLinesMax]);
 });
 
 test('tidy: files: names are kebab-case and not generic', () => {
@@ -90,16 +79,8 @@ test('tidy: files: npm run prove covers every test that npm test omits', () => {
 	assert.deepEqual([lost, globSync('test/proofs/*.test.ts', { cwd: ROOT }).filter((path) => !proved.has(path))], [[], []]);
 });
 
-test('tidy: files: npm test runs a simpler counterpart of every variant that it omits', () => {
-	const lost = [...VARIANTS.values()].filter((simpler) => VARIANTS.has(simpler) || globSync(simpler, { cwd: ROOT }).length === 0);
-	assert.deepEqual(lost, []);
-});
-
-test('tidy: files: every file of the pass with --placement own exists', () => {
-	assert.deepEqual(
-		[...THREADED].filter((file) => globSync(file, { cwd: ROOT }).length === 0),
-		[],
-	);
+test('tidy: files: every pattern in test/tiers.ts matches a test file', () => {
+	assert.deepEqual(unmatchedPatterns(), []);
 });
 
 test('tidy: packages: every dependency is used', () => {

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { cacheFolder } from '../../support/cache-folder.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../support/cleanup.ts';
 import { run } from '../../support/run.ts';
 
@@ -22,7 +22,7 @@ export async function buildStorageTests(packages: readonly string[]): Promise<(n
 	for (const input of INPUTS) {
 		hash.update(readFileSync(join(import.meta.dirname, input)));
 	}
-	const folder = join(tmpdir(), `quorate-kubernetes-storage-${hash.digest('hex').slice(0, 12)}`);
+	const folder = cacheFolder(`kubernetes-storage-${hash.digest('hex').slice(0, 12)}`);
 	const binaryOf = (name: string): string => join(folder, `${basename(name)}.test`);
 	if (packages.every((name) => existsSync(binaryOf(name)))) {
 		return binaryOf;

@@ -1,4 +1,5 @@
 /** The CA's files after they have been opened and saved in an editor. */
+// Needs: openssl
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

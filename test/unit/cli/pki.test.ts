@@ -1,4 +1,5 @@
 /** The `quorate pki` command line. The TLS tests use the same code, and show that listeners accept its certificates. */
+// Needs: openssl
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { copyFileSync, existsSync, readFileSync, statSync } from 'node:fs';

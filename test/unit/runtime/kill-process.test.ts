@@ -1,3 +1,4 @@
+// Needs: namespaces
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '../../support/run.ts';

@@ -1,5 +1,6 @@
 /** Tests the process harness against Debian's etcd, to rule it out as the cause of a failing cluster test. */
 
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { DEAD_URL } from '../../support/dead-urls.ts';

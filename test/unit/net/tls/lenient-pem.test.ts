@@ -1,4 +1,5 @@
 /** Certificates, keys and CRLs as people save and paste them, and the error messages for unusable ones. */
+// Needs: openssl
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

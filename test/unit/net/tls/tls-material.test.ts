@@ -1,4 +1,5 @@
 /** Reloading of TLS files, unusable files, expiry warnings, and the verification of the server when a member dials. */
+// Needs: openssl
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

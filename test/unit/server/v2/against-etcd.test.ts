@@ -1,4 +1,5 @@
 /** Compares the v2 front end and store, without the daemon, against Debian's etcd. Every response must match byte for byte. */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { writeState } from '../../../../src/state/v2/nodes.ts';

@@ -2,6 +2,7 @@
  * Differential test against Debian's etcd: both get the same random requests, and all responses, errors and hashes must be equal. If etcd is not
  * installed, the test fails instead of being skipped.
  */
+// Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import fc from 'fast-check';

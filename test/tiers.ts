@@ -1,0 +1,149 @@
+/** Decides which files `npm run test:unit`, `npm test` and `npm run prove -- extended` run, and with which --placement. */
+import { globSync, readFileSync } from 'node:fs';
+import type { Group } from './run-files.ts';
+
+const UNIT_SUITES = ['paper', 'transcripts', 'robustness', 'unit'];
+/** In run order: first the suites that find the most in the least time, then the slow ones, and last the fastest, so that all cores finish together. */
+const SUITES = ['tidy', 'types', 'sim', 'cluster', 'clients', 'crash', 'compat', ...UNIT_SUITES];
+/** The unit tier leaves to `npm test` the randomized searches, the tests that write whole stores or packages, and those that start other programs. */
+const SLOW_UNITS = /\.property\.|\/(random-cluster|simulation|log-model|recovery|snapshot)\.test|\/(storage\/lmdb|packaging)\//;
+const STARTS_PROGRAMS = /from '(node:child_process|.*\/support\/(member|run|quorate-ctl|child-process|bucket-server)\.ts)'/;
+
+/** The files that do not fit into the ten minutes of `npm test`. */
+const EXTENDED = [
+	'clients/classic-guide',
+	'clients/ctl-processes',
+	'clients/from-etcd-page',
+	'clients/joined-*',
+	'clients/member-changes',
+	'clients/operator-pages',
+	'clients/proxy-etcdctl',
+	'clients/python-etcd3-auth',
+	'clients/recipes-pages',
+	'clients/recovery-page',
+	'clients/restore-pages',
+	'clients/snapshot-etcd',
+	'clients/soak/client-soak',
+	'clients/tls-clients',
+	'clients/v2-auth',
+	'clients/v3-auth-random',
+	'clients/v3-ranges',
+	'clients/v3-watch-tools',
+	'cluster/attacks',
+	'cluster/auth-expired',
+	'cluster/auth-jwt',
+	'cluster/auth-revoke',
+	'cluster/auth-routes',
+	'cluster/backup-*',
+	'cluster/backups-after-restore',
+	'cluster/beside-etcd',
+	'cluster/ca-rotation',
+	'cluster/client-secured',
+	'cluster/compression',
+	'cluster/corruption',
+	'cluster/ctl-*',
+	'cluster/dashboard-causes',
+	'cluster/dashboard-certificate',
+	'cluster/different-imports',
+	'cluster/discovery-*',
+	'cluster/erratic-watchers',
+	'cluster/follower-snapshot',
+	'cluster/force-new-cluster',
+	'cluster/full-disk',
+	'cluster/http2-over-tls',
+	'cluster/import',
+	'cluster/learner-endpoints',
+	'cluster/lease-expiry',
+	'cluster/many-keys',
+	'cluster/migration',
+	'cluster/migration-load',
+	'cluster/migration-operations',
+	'cluster/migration-recovery',
+	'cluster/mirror-restore',
+	'cluster/plain-to-tls',
+	'cluster/prometheus',
+	'cluster/read-replica',
+	'cluster/renaming',
+	'cluster/snapshot-resume',
+	'cluster/stalled-disk',
+	'cluster/statefulset',
+	'cluster/system-cas',
+	'cluster/threaded-starts',
+	'cluster/tuning',
+	'cluster/v2-anonymous-access',
+	'cluster/v2-expiry',
+	'cluster/v2-long-polls',
+	'cluster/v2-modules',
+	'cluster/v2-rewrites',
+	'cluster/v2-watch',
+	'cluster/void-entries',
+	'cluster/wal-dir',
+	'compat/backup-format-1',
+	'compat/failover',
+	'compat/first-release',
+	'compat/rolling',
+	'compat/upgrades-page',
+	'crash/byte-flips',
+	'crash/free-list',
+	'crash/kill-storage',
+	'crash/power-cuts',
+];
+
+/** One file for each feature whose messages cross threads. These files run with `own`, and the extended tests repeat them with `single`. */
+const THREADED = [
+	'clients/metrics',
+	'clients/v2-random',
+	'clients/v3-random',
+	'clients/v3-watch',
+	'cluster/abandoned-writes',
+	'cluster/attacks',
+	'cluster/auth-revoke',
+	'cluster/defragment',
+	'cluster/failover',
+	'cluster/full-disk',
+	'cluster/hostile-clients',
+	'cluster/kill-member',
+	'cluster/leader-kill',
+	'cluster/leader-pause',
+	'cluster/lease-expiry',
+	'cluster/migration-cutover',
+	'cluster/partitions',
+	'cluster/pitr',
+	'cluster/shutdown',
+	'cluster/snapshot-resume',
+	'cluster/space',
+	'cluster/tenants',
+	'cluster/v2-watch',
+	'cluster/watch',
+];
+
+const filesOf = (pattern: string): readonly string[] => globSync(`test/${pattern}.test.ts`).sort();
+const EXTENDED_FILES = EXTENDED.flatMap(filesOf);
+const THREADED_FILES = THREADED.flatMap(filesOf);
+export const SUITE_FILES = SUITES.flatMap((suite) => filesOf(`${suite}/**/*`));
+
+export function isUnit(file: string): boolean {
+	return (
+		UNIT_SUITES.some((suite) => file.startsWith(`test/${suite}/`)) && !SLOW_UNITS.test(file) && !STARTS_PROGRAMS.test(readFileSync(file, 'utf8'))
+	);
+}
+
+export function isExtended(file: string): boolean {
+	return EXTENDED_FILES.includes(file);
+}
+
+export function placementOf(files: readonly string[]): string {
+	return process.env['TEST_PLACEMENT'] ?? (files.some((file) => THREADED_FILES.includes(file)) ? 'own' : 'single');
+}
+
+export function extendedGroups(): readonly Group[] {
+	const repeated = process.env['TEST_PLACEMENT'] === undefined ? THREADED_FILES : [];
+	return [
+		...EXTENDED_FILES.map((file) => ({ files: [file], placement: placementOf([file]) })),
+		...repeated.map((file) => ({ files: [file], placement: 'single' })),
+	];
+}
+
+export function unmatchedPatterns(): readonly string[] {
+	return [...EXTENDED, ...THREADED].filter((pattern) => filesOf(pattern).length === 0);
+}
