@@ -17,6 +17,8 @@ const EMPTY = new Uint8Array(0);
 const WAIT_MS = 1_000;
 /** A stream that stays open this long without a response counts as allowed. */
 const STREAM_MS = 300;
+/** An expected denial is awaited for longer, because a slow one would count as allowed. */
+const DENIAL_MS = 60_000;
 const PASSWORD = 'pw';
 const CHEAP = { flags: { 'bcrypt-cost': '4' } };
 
@@ -62,7 +64,8 @@ class Subject {
 	/** Sends the request as each caller, and returns one outcome letter per caller (see Expected). */
 	async outcomesOf(path: string, { request, expected }: Row): Promise<string> {
 		const callers = [null, 'nobody.1', ...['plain', 'owner', 'root'].map((name) => this.#tokens.get(name) ?? '')];
-		const outcomeFor = async (token: string | null): Promise<string> => letterOf((await this.call(path, request, token)).message);
+		const outcomeFor = async (token: string | null, i: number): Promise<string> =>
+			letterOf((await this.call(path, request, token, expected[i] !== '-')).message);
 		if (isStream(path)) {
 			// Streams change no state, and an allowed one may wait for the timeout, so the callers run concurrently.
 			return (await Promise.all(callers.map(outcomeFor))).join('');
@@ -71,18 +74,23 @@ class Subject {
 		for (const [i, token] of callers.entries()) {
 			// Root's AuthDisable is assumed to be allowed, because it would disable auth for the rest of the test.
 			const isLast = i === callers.length - 1;
-			letters.push(isLast && expected === ROOT_ONLY && path.endsWith('AuthDisable') ? '-' : await outcomeFor(token));
+			letters.push(isLast && expected === ROOT_ONLY && path.endsWith('AuthDisable') ? '-' : await outcomeFor(token, i));
 		}
 		return letters.join('');
 	}
 
-	call(path: string, request: Uint8Array, token: string | null): Promise<{ readonly message: string; readonly bytes: Uint8Array }> {
+	call(
+		path: string,
+		request: Uint8Array,
+		token: string | null,
+		expectsDenial: boolean,
+	): Promise<{ readonly message: string; readonly bytes: Uint8Array }> {
 		const metadata = new Metadata();
 		if (token !== null) {
 			metadata.set('token', token);
 		}
 		const identity = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
-		const deadline = Date.now() + WAIT_MS;
+		const deadline = Date.now() + (expectsDenial ? DENIAL_MS : WAIT_MS);
 		return new Promise((resolve) => {
 			const done = (message: string, bytes: Uint8Array = EMPTY): void => resolve({ message, bytes });
 			if (!isStream(path)) {
@@ -92,7 +100,7 @@ class Subject {
 			}
 			const bidi = BIDI_STREAMS.has(path) ? this.#client.makeBidiStreamRequest(path, identity, identity, metadata, { deadline }) : null;
 			const stream = bidi ?? this.#client.makeServerStreamRequest(path, identity, identity, request, metadata, { deadline });
-			const timer = setTimeout(() => stream.cancel(), STREAM_MS);
+			const timer = expectsDenial ? undefined : setTimeout(() => stream.cancel(), STREAM_MS);
 			let cancelReason = '';
 			stream.on('data', (bytes: Buffer) => {
 				cancelReason ||= path.endsWith('Watch/Watch') && path.startsWith('/etcdserverpb') ? pb.WatchResponse.decode(bytes).cancel_reason : '';

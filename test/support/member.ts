@@ -156,7 +156,11 @@ function startSingle(options: MemberOptions, makeSpec: MakeSpec): Promise<Member
 		const [made] = await makeAddresses([name], makeTempDirectory('member'));
 		const addresses = { ...(made as MemberAddresses), ...(options.dataDir === undefined ? {} : { dataDir: options.dataDir }) };
 		const member = new Member(makeSpec(addresses, options, `${name}=${addresses.peerUrl}`), addresses);
-		await member.start();
+		await member.start().catch(async (error: unknown) => {
+			// A member that is still starting would keep the test process from exiting.
+			await member.kill();
+			throw error;
+		});
 		return member;
 	});
 }
