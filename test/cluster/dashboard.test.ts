@@ -36,7 +36,8 @@ let shown: Member;
 before(async () => {
 	buildDashboard();
 	[cluster, browser] = await Promise.all([
-		startCluster(3, { flags: { 'dashboard-writes': 'true', 'corrupt-check-time': '2s' } }),
+		// The tests assume that the leader stays, although the browser competes with it for the CPU.
+		startCluster(3, { flags: { 'election-timeout': '1000', 'dashboard-writes': 'true', 'corrupt-check-time': '2s' } }),
 		openBrowser(ONE_TAB),
 	]);
 	shown = await cluster.follower();
@@ -210,11 +211,16 @@ test('dashboard: load: the label of a stage is shown whole or not at all', async
 
 test('dashboard: history: a newly opened page shows the history that the members have recorded', async () => {
 	const [member, leader] = [await cluster.follower(), await cluster.leader()];
-	const response = await fetch(`${member.clientUrl}/dashboard/past`);
-	const { hour } = (await response.json()) as LeaderRttHistory;
-	const led = (await nextState(member)).members.find(({ name }) => name === leader.name)?.id;
-	const known = hour.members.filter(({ medians }) => medians.some((median) => median !== null)).map(({ id }) => id);
-	assert.deepEqual([hour.members.length, known.length, known.includes(led ?? '')], [3, 2, false]);
+	// The history lacks the records of a member that responds too slowly.
+	const isComplete = async (): Promise<boolean> => {
+		const response = await fetch(`${member.clientUrl}/dashboard/past`);
+		const { hour } = (await response.json()) as LeaderRttHistory;
+		const led = (await nextState(member)).members.find(({ name }) => name === leader.name)?.id;
+		const known = hour.members.filter(({ medians }) => medians.some((median) => median !== null)).map(({ id }) => id);
+		assert.deepEqual([hour.members.length, known.length, known.includes(led ?? '')], [3, 2, false]);
+		return true;
+	};
+	await eventually(isComplete, { what: 'the RTTs of both followers' });
 });
 
 test('dashboard: keys: a malicious name is rendered as text, and the versions of its value are listed', async () => {

@@ -3,9 +3,8 @@
  * result is compared with the hash that the running members reported then, and with the records of a member stopped at that point. The member that
  * archives the log is killed during the test.
  */
-// Needs: gcc
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
@@ -18,14 +17,12 @@ import type { BackupEntry } from '../../src/services/backups/target.ts';
 import { DirectoryTarget } from '../../src/services/backups/targets/directory.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { type Cluster, withCluster } from '../support/cluster.ts';
-import { dataFolder } from '../support/data-folder.ts';
-import { DiskFaults } from '../support/disk-faults.ts';
-import { runImport } from '../support/etcd-snapshot.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import { LeaseClient } from '../support/lease-client.ts';
 import { type Member, startMember } from '../support/member.ts';
 import { readStoreContent, type StoreTree } from '../support/store-content.ts';
+import { archiverOf, covered, findArchiver, restore } from './log-archive.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 const WRITES = Number(process.env['WRITES'] ?? 40);
@@ -35,36 +32,12 @@ const SEED = Number(process.env['SEED'] ?? 1);
 /** The trees that a restore must reproduce byte for byte. The others are covered by the hash, or describe the original cluster. */
 const TREES: readonly StoreTree[] = ['leases', 'v2', 'auth', 'v2_events', 'v2_deadlines'];
 
-interface ArchiverState {
-	readonly member: string;
-	readonly beat: number;
-	readonly chain: object | null;
-	readonly covered: number;
-}
-
 /** The state that a running member reported at a recovery point. */
 interface KnownPoint {
 	readonly revision: number;
 	readonly hash: number;
 	/** A time after the last write of this revision, and before the next write. */
 	readonly time: number;
-}
-
-const archiverOf = (target: string): ArchiverState => JSON.parse(readFileSync(join(target, 'moments', 'keeper'), 'utf8')) as ArchiverState;
-
-/** A follower learns of a commit slightly later than the client does, and archives the entry with that later time. */
-const LATER_MS = 1_000;
-
-/** Waits until the archive covers all writes so far, plus LATER_MS. Returns the time that it covers. */
-async function covered(target: string): Promise<number> {
-	const now = Date.now() + LATER_MS;
-	return eventually(
-		() => {
-			const archiver = archiverOf(target);
-			return archiver.chain !== null && archiver.covered > now && archiver.covered;
-		},
-		{ what: 'the archive to cover all writes' },
-	);
 }
 
 /** Returns the current recovery point, once it is archived. */
@@ -126,13 +99,6 @@ class Workload {
 	}
 }
 
-async function restore(target: string, pointArgs: string, dataDir: string): Promise<{ readonly revision: number; readonly hash: number }> {
-	const { code, stdout, stderr } = await runImport(['--from', target, ...pointArgs.split(' '), '--data-dir', dataDir]);
-	assert.equal(code, 0, stderr);
-	const [, revision, hash] = /revision (\d+)[\s\S]*machines: (\d+)/.exec(stdout) ?? [];
-	return { revision: Number(revision), hash: Number(hash) };
-}
-
 test('pitr: every archived revision and time is restored exactly, including leases and v2 keys, even if the archiver is killed', async () => {
 	const target = makeTempDirectory('target');
 	const restored = makeTempDirectory('restored');
@@ -176,58 +142,6 @@ test('pitr: every archived revision and time is restored exactly, including leas
 			assert.deepEqual(readStoreContent(join(restored, 'last'), TREES), readStoreContent(leader.dataDir, TREES));
 		},
 	);
-});
-
-/** Returns the member that currently archives the log. */
-async function findArchiver({ members }: Cluster, target: string): Promise<Member> {
-	const ids = await Promise.all(members.map(async (member) => (await member.client.status()).memberId));
-	return members[ids.indexOf(archiverOf(target).member)] as Member;
-}
-
-/** Waits for `count` heartbeats of the archiver. Returns the time that the archive then covers. */
-async function coverageAfterBeats(target: string, count: number): Promise<number> {
-	const { beat } = archiverOf(target);
-	await eventually(() => archiverOf(target).beat >= beat + count, { what: `${count} heartbeats of the archiver` });
-	return archiverOf(target).covered;
-}
-
-test("pitr: revisions and times are restored exactly although the archiver's store is ahead of its WAL", async () => {
-	const [target, restored] = [makeTempDirectory('target'), makeTempDirectory('restored')];
-	const faults = new DiskFaults(dataFolder());
-	// A base snapshot is taken every 24 backup intervals. The long election timeout keeps the slow member from reporting a stalled disk.
-	const backups = { 'backup-target': target, 'backup-interval': '1s', 'backup-restore-test': '0', 'backup-log-interval': '1s' };
-	const flags = { ...backups, 'election-timeout': '2000', placement: 'own' };
-	await withCluster(3, { flags, env: faults.environment }, async (cluster) => {
-		const bases = (): number => readdirSync(join(target, 'moments')).filter((name) => name.includes('.base.')).length;
-		await eventually(() => archiverOf(target).chain !== null, { what: 'the first base snapshot' });
-		const archiver = await findArchiver(cluster, target);
-		const { client } = archiver;
-		const part = `/${archiver.name}/journal/segment`;
-		faults.begin({ kind: 'delay', calls: ['flush'], part, argument: 500 });
-		const known: { readonly revision: number; readonly hash: number }[] = [];
-		const before = bases();
-		const put = async (): Promise<boolean> => {
-			const revision = await client.put(`key/${known.length % 40}`, String(known.length));
-			known.push({ revision, hash: (await client.hashKv(revision)).hash });
-			return bases() > before;
-		};
-		await eventually(put, { what: 'a base snapshot while the WAL lags', everyMs: 100 });
-		assert.ok(known.length > faults.hits, `${known.length} sequential puts must have been ahead of the ${faults.hits} fsyncs`);
-
-		// The first put is written to the WAL, whose fsync then hangs. The second put is only in the store.
-		faults.begin({ kind: 'hang', calls: ['flush'], part });
-		await eventually(async () => (await put()) && faults.hits > 0, { what: 'an fsync to hang' });
-		await put();
-		const time = Date.now() + LATER_MS;
-		const coveredWhileHanging = await coverageAfterBeats(target, 4);
-		faults.close();
-		assert.ok(coveredWhileHanging < time, 'the archive must not claim to cover a write that it lacks');
-		await covered(target);
-		assert.deepEqual(await restore(target, `--at ${new Date(time).toISOString()}`, join(restored, 'time')), known.at(-1));
-		for (const [i, point] of [known[Math.floor(known.length / 2)], known.at(-2)].entries()) {
-			assert.deepEqual(await restore(target, `--at-revision ${point?.revision}`, join(restored, String(i))), point);
-		}
-	});
 });
 
 /** A target whose first listing is stale: the newest log chunk has grown since, and has a different name. */

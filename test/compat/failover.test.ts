@@ -9,6 +9,8 @@ import { fetchMetrics, figure } from '../support/metrics-text.ts';
 import { Installations, makeLeader } from '../support/releases.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
+/** Members close the connections of a leader that stays paused for long enough. That is no decoding error. */
+const SILENT_PEER = /"fault":"(timed out waiting for a probe|no probe came in time)"/;
 
 test('compat: failover: this build in one cluster with both earlier releases', async (t) => {
 	const installations = await Installations.of({ m1: 'current', m2: '97e76144', m3: '9ac9c4e' });
@@ -39,7 +41,7 @@ test('compat: failover: this build in one cluster with both earlier releases', a
 			const followers = earlier.map(({ clientUrl }) => ({ endpoint: clientUrl, tls: null, headers: {} }));
 			await underLoad(followers, () => undefined);
 			await makeLeader(cluster, earlier[0]);
-			const lines = cluster.members.flatMap((member) => member.lines);
+			const lines = cluster.members.flatMap((member) => member.lines).filter((line) => !SILENT_PEER.test(line));
 			assert.deepEqual(
 				lines.filter((line) => /malformed|"closed a (faulty )?connection|"refused a peer|"rejected a request from a peer|"level":"fatal"/.test(line)),
 				[],

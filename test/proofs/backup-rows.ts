@@ -4,7 +4,7 @@ export const BACKUP_ROWS = {
 	moments: {
 		shows:
 			'PITR: 12 recovery points between backups, with the archiving member killed repeatedly, are restored by revision and by time: hashes match',
-		files: ['test/cluster/pitr.test.ts'],
+		files: ['test/cluster/pitr*.test.ts'],
 		environment: { ROUNDS: '12', WRITES: '500', INTERVAL: '5s' },
 	},
 	backups: {

@@ -49,9 +49,6 @@ doctor_finds() { eventually doctor_reports "$@"; }
 MACHINE_FINDINGS='slowDisk|slowNetwork|cpuSaturated|memberBusy|littleMemory|littleDisk|swapped|(container|memory)FileSystem|etcdMemberCommunicationSlow|etcdHighNumberOfLeaderChanges'
 `;
 
-/** A script starts about 50 processes in sequence. This is just below the runner's timeout for a test file. */
-const WITHIN_SECONDS = 560;
-
 export class Page {
 	readonly #text: string;
 
@@ -93,6 +90,6 @@ export function runOnMachines(steps: readonly string[]): Promise<{ readonly stdo
 		const [client, peer] = await freePorts(2);
 		const script = `${PRELUDE}${steps.join('\n')}\n`;
 		const local = script.replaceAll('10.0.0.', '127.0.0.1');
-		return runScript(local.replace(/:2379\b/g, `:${client}`).replace(/:2380\b/g, `:${peer}`), WITHIN_SECONDS);
+		return runScript(local.replace(/:2379\b/g, `:${client}`).replace(/:2380\b/g, `:${peer}`));
 	});
 }

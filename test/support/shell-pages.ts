@@ -8,7 +8,8 @@ import { PLACEMENT_ENVIRONMENT, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 import { NotReadyError } from './server-process.ts';
 
-const WITHIN_SECONDS = 220;
+/** A script starts up to 50 processes in sequence. This is just below the runner's timeout for a test file. */
+const WITHIN_SECONDS = 560;
 /** The login counts toward etcdctl's dial timeout of 2 s, and checking a password can take that long on a busy machine. */
 const ETCDCTL_DIAL_TIMEOUT = '60s';
 
@@ -26,7 +27,7 @@ export function blockWith(page: string, needle: string): string {
  * Runs a script in a new directory, where `./quorate` runs this checkout. The script must succeed. If a member's port was taken, this throws
  * NotReadyError so that `withFreshPorts` retries. `transcript` is the output for failure messages.
  */
-export async function runScript(script: string, withinSeconds = WITHIN_SECONDS): Promise<{ readonly stdout: string; readonly transcript: string }> {
+export async function runScript(script: string): Promise<{ readonly stdout: string; readonly transcript: string }> {
 	const directory = makeTempDirectory('pages');
 	const { command, args } = quorateCommand([], 'launcher');
 	const quorate = join(directory, 'quorate');
@@ -35,8 +36,8 @@ export async function runScript(script: string, withinSeconds = WITHIN_SECONDS):
 	const path = join(directory, 'pages.sh');
 	writeFileSync(path, script);
 	// If the script hangs, `timeout` kills its whole process group.
-	const options = { cwd: directory, env: { ...PLACEMENT_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (withinSeconds + 10) * 1_000 };
-	const ended = await run('timeout', ['-k', '5', String(withinSeconds), 'bash', path], options);
+	const options = { cwd: directory, env: { ...PLACEMENT_ENVIRONMENT, ETCDCTL_DIAL_TIMEOUT }, withinMs: (WITHIN_SECONDS + 10) * 1_000 };
+	const ended = await run('timeout', ['-k', '5', String(WITHIN_SECONDS), 'bash', path], options);
 	const transcript = `${ended.stdout}\n${ended.stderr.slice(-4_000)}`;
 	if (ended.code === EXIT_CODES.listen_failed) {
 		throw new NotReadyError(transcript, { code: ended.code, signal: null });
