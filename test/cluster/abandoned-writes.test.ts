@@ -4,7 +4,7 @@
  */
 // Needs: gcc
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { Channel } from '../../src/clients/library/channel.ts';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { eventually } from '../support/eventually.ts';
@@ -137,7 +137,8 @@ async function cutOffAsLeader(members: FaultyMembers, old: Member): Promise<bool
 	return (await old.client.status()).leader === memberId;
 }
 
-test('cluster: abandoned writes: a member that was cut off retries only the writes that are still wanted', async (t) => {
+/** Returns null if the partition outlasted the member's request timeout. No write is retried then, so the run would prove nothing. */
+async function abandonWrites(t: TestContext): Promise<Scene | null> {
 	const members = await startFaultyMembers({ 'election-timeout': '1000', 'v2-write-routing': 'forward' });
 	t.after(members.end);
 	const [old, other] = members.cluster.members;
@@ -163,7 +164,17 @@ test('cluster: abandoned writes: a member that was cut off retries only the writ
 	await Promise.all(cases.map(({ later }) => later?.(scene)));
 	heal(members);
 
+	if (/request timed out/.test(await patient)) {
+		await Promise.all(members.cluster.members.map((member) => member.kill()));
+		return null;
+	}
 	assert.equal(await patient, 'succeeded');
+	return scene;
+}
+
+test('cluster: abandoned writes: a member that was cut off retries only the writes that are still wanted', async (t) => {
+	const scene = (await abandonWrites(t)) ?? (await abandonWrites(t)) ?? assert.fail('the put that was still wanted timed out twice');
+	const { old, other } = scene;
 	await t.test("a canceled waiter's key is deleted", async () => {
 		await eventually(async () => (await other.client.get('canceled/1')) === null, { what: 'the key to be deleted' });
 	});
