@@ -209,7 +209,10 @@ class MessageReader {
 
 	#delimited(field: FieldShape, body: Uint8Array): void {
 		if (body.length > 0 || field.isInOneof || field.repeated) {
-			this.#writer.message(field.tag, body);
+			// ProtoWriter.message takes only tags of one byte, and Compare.range_end is field 64.
+			this.#writer.varint(field.tag);
+			this.#writer.varint(body.length);
+			this.#writer.raw(body);
 		}
 	}
 
