@@ -27,7 +27,9 @@ export class SourcePages {
 			return await readPage(response, { bytesMax: PAGE_BYTES_MAX, truncates: true });
 		} catch {
 			client.close();
-			this.#clients.delete(url.href);
+			if (this.#clients.get(url.href) === client) {
+				this.#clients.delete(url.href);
+			}
 			// An idle connection can break while the member is healthy. Retry on a new one, because the caller skips its check if it gets no page.
 			return reused === undefined ? null : this.fetch(url);
 		}
