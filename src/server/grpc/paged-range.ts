@@ -19,7 +19,7 @@ import type { ServiceContext } from './service-context.ts';
 /** The work limit for each page after the first, about 0.5 ms. It is low because other requests wait while a page is read. */
 const LATER_PAGE_COST = 700;
 
-/** A page of an ordinary paginated list is served even while other responses exhaust the memory budget. */
+/** A large range up to this size continues while other responses exhaust the memory budget. The limits on long reads bound their number. */
 const UNREFUSED_BYTES = 4 * 2 ** 20;
 
 /** Rows that wait to be sorted count several times, because each thread keeps them as garbage for a while after their range has ended. */
