@@ -2,8 +2,8 @@
 import { rmSync } from 'node:fs';
 
 /** `path` is a temporary file or directory that `work` or its child process creates. */
-export async function withCleanup<T>(path: string, work: () => Promise<T>): Promise<T> {
-	const clear = (): void => rmSync(path, { recursive: true, force: true });
+export async function withCleanup<T>(path: string, work: () => Promise<T>, { recursive } = { recursive: true }): Promise<T> {
+	const clear = (): void => rmSync(path, { recursive, force: true });
 	const interrupted = (): void => {
 		clear();
 		process.kill(process.pid, 'SIGINT');

@@ -47,7 +47,8 @@ export async function save(context: Context): Promise<void> {
 			out.line(`Server version ${version}`);
 		}
 	};
-	await withCleanup(part, saveAsPart).catch((error: unknown) => {
+	// A directory of that name belongs to the user.
+	await withCleanup(part, saveAsPart, { recursive: false }).catch((error: unknown) => {
 		throw new Failure(EXIT.interrupted, textOfError(error), { cause: error });
 	});
 }
