@@ -95,7 +95,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 		await other.next();
 		await other.next();
 		stream.create({ key: bytes('history'), start_revision: longFromNumber(first), prev_kv: true });
-		await p.record(stream, 2);
+		await p.recordHistory(stream, last);
 		await p.put('history', '4');
 		await p.record(stream);
 	},
@@ -121,7 +121,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 		stream.create({ key: bytes('compacted'), start_revision: longFromNumber(first) });
 		await p.record(stream, 2);
 		stream.create({ key: bytes('compacted'), start_revision: longFromNumber(last - 1) });
-		await p.record(stream, 2);
+		await p.recordHistory(stream, last);
 	},
 	'the events of one transaction arrive in one response': async (p) => {
 		const stream = p.open();

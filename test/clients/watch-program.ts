@@ -35,6 +35,16 @@ export class WatchProgram {
 		}
 	}
 
+	/** Records a watcher's creation, and its events up to revision `last` as one response. The systems batch historical events differently. */
+	async recordHistory(stream: WatchStreamClient, last: number): Promise<void> {
+		await this.record(stream);
+		const response = await stream.next();
+		while (Number(response.events.at(-1).kv.mod_revision) < last) {
+			response.events.push(...(await stream.next()).events);
+		}
+		this.seen.push(formatResponse(response));
+	}
+
 	/** Returns the revision of the put. */
 	put(key: string, value: string): Promise<number> {
 		return this.member.client.put(key, value);
