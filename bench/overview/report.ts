@@ -1,7 +1,6 @@
 /** Formats the results of the overview as a table and as a bar chart. Pure. */
 
-import { median } from '../../test/support/median.ts';
-import { grouped } from '../harness/results.ts';
+import { grouped, spread } from '../harness/results.ts';
 import { aligned, showNumber } from '../harness/sample.ts';
 import { escapeText } from '../latency/svg-plot.ts';
 
@@ -82,4 +81,8 @@ function rowsOf(samples: readonly Sample[], systems: readonly string[]): readonl
 function showRatios(ratios: readonly number[]): string {
 	const range = ratios.length > 1 ? ` (${Math.min(...ratios).toFixed(2)}-${Math.max(...ratios).toFixed(2)})` : '';
 	return `${median(ratios).toFixed(2)}${range}`;
+}
+
+function median(values: readonly number[]): number {
+	return spread(values).median;
 }
