@@ -20,7 +20,7 @@ export interface RpcPeer {
 export interface RpcCall extends RpcPeer {
 	/** `more` holds further non-empty parts of the response, so that a large value need not be copied. */
 	succeed(response: Uint8Array, ...more: readonly Uint8Array[]): void;
-	/** Sends the response in chunks, and frees each chunk once it is sent. A chunk must not be empty or end inside a protobuf tag or length. */
+	/** Sends a large response in separate time slices. A chunk must not be empty or end inside a protobuf tag or length. */
 	succeedInChunks(chunks: readonly Uint8Array[]): void;
 	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. */
 	onSent(done: () => void): void;

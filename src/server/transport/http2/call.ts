@@ -28,18 +28,11 @@ export interface CallOptions {
 	readonly openedAt: number;
 }
 
-/** The remaining chunks of a response, in reverse order, so that popping a chunk releases it. */
-interface ResponseChunks {
-	readonly left: Uint8Array[];
-	readonly wholeBytes: number;
-}
-
 export class H2Call implements RpcCall, RpcStream, H2Stream {
 	readonly streamId: number;
 	readonly deadline: number;
 	readonly readDeadline: number;
 	arrival = NOT_ARRIVED;
-	isHeavy = false;
 	readonly response: H2Response;
 	readonly receiveWindow = new ReceiveWindow(H2_STREAM_WINDOW_BYTES);
 	readonly #options: CallOptions;
@@ -64,8 +57,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isBlocked = false;
 	/** True while complete messages wait in the reader for the next time slice. */
 	#hasBacklog = false;
-	/** Chunks that have not been pushed to `response` yet. */
-	#chunks: ResponseChunks | null = null;
+	/** The size of a large range response. It counts toward the connection's `load` until the stream closes, and not toward the outbox. */
+	#heavyBytes = 0;
 	#whenSent: (() => void) | null = null;
 	#whenCanceled: (() => void) | null = null;
 
@@ -82,6 +75,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** True once the client has sent END_STREAM. */
 	get isRequestRead(): boolean {
 		return this.#isRead;
+	}
+
+	get isHeavy(): boolean {
+		return this.#heavyBytes > 0;
 	}
 
 	get isReading(): boolean {
@@ -129,7 +126,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			if (moreParts.length === 0) {
 				this.#push(response);
 			} else {
-				this.#pushAll([response, ...moreParts]);
+				this.#pushParts([response, ...moreParts]);
+				this.#ports.outbox.unsentChanged(this.response.bytes);
 			}
 			this.#finish(null);
 		}
@@ -137,14 +135,9 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	succeedInChunks(pieces: readonly Uint8Array[]): void {
 		if (!this.isOver) {
-			const wholeBytes = pieces.reduce((total, each) => total + each.length, 0);
-			this.#hasResponded = true;
-			this.isHeavy = true;
-			this.#chunks = { left: pieces.toReversed(), wholeBytes };
-			this.#method?.meter?.sent(wholeBytes);
-			this.#recordEnd(GRPC.ok, wholeBytes);
-			this.#ports.load.change(wholeBytes);
-			this.#feed(this.#chunks);
+			this.#heavyBytes = this.#pushParts(pieces);
+			this.#ports.load.change(this.#heavyBytes);
+			this.#finish(null);
 		}
 	}
 
@@ -252,7 +245,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (!hadResponded) {
 			this.#recordEnd(GRPC.canceled);
 		}
-		this.#ports.outbox.unsentChanged(-this.response.bytes);
+		this.#ports.outbox.unsentChanged(this.isHeavy ? 0 : -this.response.bytes);
 		this.response.drop();
 		this.closed();
 		if (!hadResponded) {
@@ -263,7 +256,10 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	closed(): void {
 		this.#isOver = true;
-		this.#dropChunks();
+		if (this.isHeavy) {
+			this.#ports.load.change(-this.#heavyBytes);
+			this.#heavyBytes = 0;
+		}
 		this.#stopReading();
 		this.#whenSent?.();
 		this.#whenSent = null;
@@ -271,9 +267,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Called after part of the buffered response has been written. */
 	written(): void {
-		if (this.#chunks !== null) {
-			this.#feed(this.#chunks);
-		}
 		if (this.#isBlocked && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
 			this.#isBlocked = false;
 			if (!this.isOver) {
@@ -386,42 +379,11 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#ports.outbox.unsentChanged(this.response.bytes - before);
 	}
 
-	/** Buffers all parts of one message at once. */
-	#pushAll(parts: readonly Uint8Array[]): void {
-		const before = this.response.bytes;
-		const wholeBytes = parts.reduce((total, each) => total + each.length, 0);
+	/** Buffers the parts of the response's only message, and returns its size. */
+	#pushParts(parts: readonly Uint8Array[]): number {
+		const wholeBytes = this.response.pushParts(parts);
 		this.#method?.meter?.sent(wholeBytes);
-		for (const part of parts) {
-			this.response.pushPart(part, wholeBytes);
-		}
-		this.#ports.outbox.unsentChanged(this.response.bytes - before);
-	}
-
-	/** Pushes chunks to the response until the stream's buffer limit is reached. */
-	#feed(pieces: ResponseChunks): void {
-		if (this.response.bytes >= H2_STREAM_UNSENT_BYTES_MAX) {
-			return;
-		}
-		do {
-			const piece = pieces.left.pop();
-			if (piece === undefined) {
-				this.#dropChunks();
-				this.response.finish(null);
-				break;
-			}
-			const before = this.response.bytes;
-			this.response.pushPart(piece, pieces.wholeBytes);
-			this.#ports.outbox.unsentChanged(this.response.bytes - before);
-		} while (this.response.bytes < H2_STREAM_UNSENT_BYTES_MAX);
-		this.#ports.outbox.enqueue(this);
-	}
-
-	#dropChunks(): void {
-		if (this.#chunks !== null) {
-			const { wholeBytes } = this.#chunks;
-			this.#chunks = null;
-			this.#ports.load.change(-wholeBytes);
-		}
+		return wholeBytes;
 	}
 
 	#finish(end: ResponseEnd | null): void {
@@ -432,7 +394,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	/** Called once when the call ends. Updates the method's metrics and notifies the observer of slow calls. */
-	#recordEnd(status: number, responseBytes = this.response.bytes): void {
+	#recordEnd(status: number): void {
 		const request = this.#handled;
 		const meter = this.#method?.meter;
 		this.#handled = null;
@@ -443,6 +405,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		meter.end(status, seconds);
 		if (request !== null && meter.isObserved(seconds)) {
 			const { remoteAddress } = this;
+			const responseBytes = this.response.bytes;
 			meter.watch?.ended(meter, request, { seconds, status, responseBytes, remoteAddress, metadata: (name) => this.metadata(name) });
 		}
 	}

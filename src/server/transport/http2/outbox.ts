@@ -83,7 +83,7 @@ export class H2Outbox implements Flushable {
 		return this.#settings.initialWindowBytes;
 	}
 
-	/** Bytes that are buffered in calls and in the socket. */
+	/** Bytes that are buffered in calls and in the socket. Heavy calls do not count, so that one large list does not block the connection's other calls. */
 	get unsent(): number {
 		return this.#unsent + this.#socket.writableLength;
 	}
@@ -321,7 +321,7 @@ export class H2Outbox implements Flushable {
 			this.#listener.wrote();
 		}
 		const left = response.bytes;
-		this.unsentChanged(left - before);
+		this.unsentChanged(call.isHeavy ? 0 : left - before);
 		if (response.isFinished) {
 			if (!call.isRequestRead) {
 				// RFC 9113, 8.1: asks the client to stop sending the request.
@@ -350,10 +350,7 @@ export class H2Outbox implements Flushable {
 	}
 
 	#drained(): void {
-		const socket = this.#socket;
-		if (socket.isPaused()) {
-			socket.resume();
-		}
+		this.resumeReading();
 		this.#scheduleFlush();
 	}
 

@@ -84,13 +84,16 @@ export class H2Response {
 		this.#bytes += PREFIX_BYTES + sent.length;
 	}
 
-	/** Appends the next part of the response's only message, whose total size is `wholeBytes`. Takes ownership of the part. */
-	pushPart(part: Uint8Array, wholeBytes: number): void {
-		assert(part.length > 0 && part.length <= wholeBytes, () => `invalid part of ${part.length} bytes in a message of ${wholeBytes} bytes`);
-		const isFirst = this.#wholeBytes === 0;
-		this.#wholeBytes = wholeBytes;
-		this.#append(part);
-		this.#bytes += part.length + (isFirst ? PREFIX_BYTES : 0);
+	/** Takes ownership of the parts of the response's only message, and returns its size. */
+	pushParts(parts: readonly Uint8Array[]): number {
+		assert(this.#bytes === 0, 'multi-part message pushed after another message');
+		for (const part of parts) {
+			assert(part.length > 0, 'empty part of a message');
+			this.#append(part);
+			this.#wholeBytes += part.length;
+		}
+		this.#bytes = PREFIX_BYTES + this.#wholeBytes;
+		return this.#wholeBytes;
 	}
 
 	/** Sets the status that follows the messages. Null means OK. */
