@@ -79,9 +79,9 @@ export const READ_SLICE_MILLISECONDS = 1;
 export const READ_SHARE = 0.1;
 export const READ_SLICE_SHORT_MILLISECONDS = 0.25;
 export const READ_LIGHT_MILLISECONDS = 20;
-/** The cap on the recent read time that counts against a client, and the number of disconnected addresses whose read time is remembered. */
+/** The cap on the recent read time that counts against a client, and the number of addresses whose read time is remembered. */
 export const READ_USE_MILLISECONDS_MAX = 50;
-export const READ_ADDRESSES_KEPT_MAX = 1_024;
+export const READ_ADDRESSES_KEPT_MAX = 4_096;
 /** The cap on a client's debt (thread time that its requests cause after parsing), and the poll interval for a client throttled for debt. */
 export const READ_DEBT_MILLISECONDS_MAX = 5;
 export const READ_PACE_MILLISECONDS = 2;

@@ -34,14 +34,12 @@ const DEBT = { ...USE, max: READ_DEBT_MILLISECONDS_MAX };
 
 /** All connections of one address. */
 interface ReadAddress {
-	readonly name: string;
 	/** Recent time spent reading from this address. */
 	readonly use: LeakyBucket;
 	/** Recent time spent on deferred work caused by this address's requests. */
 	readonly debt: LeakyBucket;
 	/** Connections with unprocessed input, without duplicates. */
 	waiting: ConnectionReads[];
-	connections: number;
 }
 
 /** One connection's handle on the read scheduler. */
@@ -53,14 +51,12 @@ export interface ConnectionReads {
 	receive(bytes: number): boolean;
 	/** Charges this client for work that its most recent input caused elsewhere on the thread. */
 	charge(milliseconds: number): void;
-	close(): void;
 }
 
 export class ReadScheduler {
 	readonly #clock: LoopClock;
-	readonly #addresses = new Map<string, ReadAddress>();
-	/** Addresses without a connection, oldest first. They are remembered so that reconnecting does not reset a client's usage. */
-	readonly #disconnected = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
+	/** The addresses that connected most recently. They outlive their connections, so that reconnecting does not reset a client's usage. */
+	readonly #addresses = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
 	/** Addresses with unprocessed input, without duplicates. */
 	#waiting: ReadAddress[] = [];
 	/** The time of the last read from a light client. */
@@ -83,17 +79,14 @@ export class ReadScheduler {
 
 	open(remoteAddress: string, reader: SlicedReader): ConnectionReads {
 		const name = networkOf(remoteAddress);
-		const address = this.#addresses.get(name) ?? this.#disconnected.get(name) ?? newAddress(name);
-		this.#disconnected.delete(name);
+		const address = this.#addresses.get(name) ?? { use: new LeakyBucket(USE), debt: new LeakyBucket(DEBT), waiting: [] };
 		this.#addresses.set(name, address);
-		address.connections += 1;
 		const reads: ConnectionReads = {
 			address,
 			reader,
 			use: new LeakyBucket(USE),
 			receive: (bytes) => this.#receive(reads, bytes),
 			charge: (milliseconds) => address.debt.add(milliseconds, this.#clock.now()),
-			close: () => this.#close(address),
 		};
 		return reads;
 	}
@@ -114,14 +107,6 @@ export class ReadScheduler {
 			this.#runNext();
 		}
 		return true;
-	}
-
-	#close(address: ReadAddress): void {
-		address.connections -= 1;
-		if (address.connections === 0) {
-			this.#addresses.delete(address.name);
-			this.#disconnected.set(address.name, address);
-		}
 	}
 
 	#isHeavy({ address, use }: ConnectionReads, now: number): boolean {
@@ -180,18 +165,8 @@ export class ReadScheduler {
 		const began = this.#clock.now();
 		const isPaced = (address: ReadAddress): boolean => this.#isAnyLight(began) && hasMuchDebt(address, began);
 		const paced = this.#waiting.filter(isPaced);
-		const waiting = this.#waiting.filter((address) => !isPaced(address)).sort((a, b) => a.use.at(began) - b.use.at(began));
-		const again: ReadAddress[] = [];
-		let done = 0;
-		for (let now = began; done < waiting.length && now - began < READ_SLICE_MILLISECONDS; now = this.#clock.now()) {
-			const address = waiting[done] as ReadAddress;
-			done += 1;
-			this.#runAddress(address, now);
-			if (address.waiting.length > 0) {
-				again.push(address);
-			}
-		}
-		this.#waiting = [...waiting.slice(done), ...again, ...paced];
+		const ready = this.#waiting.filter((address) => !isPaced(address));
+		this.#waiting = [...this.#serve(ready, began, began + READ_SLICE_MILLISECONDS, (address, now) => this.#runAddress(address, now)), ...paced];
 		if (this.#waiting.length > paced.length) {
 			this.#runNext();
 		} else if (paced.length > 0) {
@@ -199,25 +174,28 @@ export class ReadScheduler {
 		}
 	}
 
-	#runAddress(address: ReadAddress, began: number): void {
-		const waiting = address.waiting.sort((a, b) => a.use.at(began) - b.use.at(began));
+	/** Returns false if the address has no input left. */
+	#runAddress(address: ReadAddress, began: number): boolean {
+		const { waiting } = address;
 		const until = this.#endOf(address.use.at(began) >= READ_SLICE_MILLISECONDS || address.debt.at(began) > 0, began);
-		const again: ConnectionReads[] = [];
+		address.waiting = this.#serve(waiting, began, until, (reads, now) => this.#read(reads, now, until));
+		this.#connections -= waiting.length - address.waiting.length;
+		return address.waiting.length > 0;
+	}
+
+	/** Serves addresses or connections, the least read first, until the time is up. Returns those that still have input. */
+	#serve<T extends ReadAddress | ConnectionReads>(waiting: T[], began: number, until: number, read: (each: T, now: number) => boolean): T[] {
+		waiting.sort((a, b) => a.use.at(began) - b.use.at(began));
+		const again: T[] = [];
 		let done = 0;
 		for (let now = began; done < waiting.length && now < until; now = this.#clock.now()) {
-			const reads = waiting[done] as ConnectionReads;
-			done += 1;
-			if (this.#read(reads, now, until)) {
-				again.push(reads);
+			const each = waiting[done++] as T;
+			if (read(each, now)) {
+				again.push(each);
 			}
 		}
-		this.#connections -= done - again.length;
-		address.waiting = [...waiting.slice(done), ...again];
+		return [...waiting.slice(done), ...again];
 	}
-}
-
-function newAddress(name: string): ReadAddress {
-	return { name, use: new LeakyBucket(USE), debt: new LeakyBucket(DEBT), waiting: [], connections: 0 };
 }
 
 function hasMuchDebt({ debt }: ReadAddress, now: number): boolean {

@@ -2,6 +2,7 @@
  * Maps that are replicated across the API workers to enforce member-wide limits. A worker broadcasts its changes immediately, and applies the other
  * workers' changes before each read. Limits are exact for sequential requests, but concurrent requests on different workers can exceed them.
  */
+import { BoundedMap } from '../../base/bounded-map.ts';
 import type { CountChange, TimeChange } from '../../protocol/thread-messages.ts';
 
 export interface ReplicaLink<Change> {
@@ -51,12 +52,11 @@ export class Counts {
 
 /** Timestamps that only advance, for deadlines and rate limiters. When the map is full, the least recently updated key is evicted (LRU). */
 export class Times {
-	readonly #keysMax: number;
 	readonly #link: ReplicaLink<TimeChange>;
-	readonly #times = new Map<string, number>();
+	readonly #times: BoundedMap<string, number>;
 
 	constructor(keysMax: number, link: ReplicaLink<TimeChange> = ALONE) {
-		this.#keysMax = keysMax;
+		this.#times = new BoundedMap(keysMax);
 		this.#link = link;
 	}
 
@@ -73,12 +73,6 @@ export class Times {
 	}
 
 	apply([key, atLeast, amount]: TimeChange): void {
-		const time = Math.max(this.#times.get(key) ?? atLeast, atLeast) + amount;
-		this.#times.delete(key);
-		this.#times.set(key, time);
-		if (this.#times.size > this.#keysMax) {
-			const [oldest = key] = this.#times.keys();
-			this.#times.delete(oldest);
-		}
+		this.#times.set(key, Math.max(this.#times.get(key) ?? atLeast, atLeast) + amount);
 	}
 }

@@ -15,12 +15,9 @@ export class ConnectionQueues<T extends { readonly connection: object }> {
 	}
 
 	add(item: T): void {
-		const queue = this.#queues.get(item.connection);
-		if (queue === undefined) {
-			this.#queues.set(item.connection, [item]);
-		} else {
-			queue.push(item);
-		}
+		const queue = this.#queues.get(item.connection) ?? [];
+		queue.push(item);
+		this.#queues.set(item.connection, queue);
 		this.#size++;
 	}
 

@@ -82,19 +82,13 @@ export class LongReads {
 		this.#isScheduled = false;
 		this.#begin();
 		const entry = this.#active.take(() => true);
-		if (entry !== null) {
-			this.#page(entry);
+		if (entry?.read.page() === true) {
+			this.#active.add(entry);
+		} else if (entry !== null) {
+			this.#activeByNetwork.add(entry.network, -1);
 		}
 		if (this.#active.size + this.#waiting.size > 0) {
 			this.#schedule(entry === null ? WAIT_MILLISECONDS : 0);
-		}
-	}
-
-	#page(entry: Entry): void {
-		if (entry.read.page()) {
-			this.#active.add(entry);
-		} else {
-			this.#activeByNetwork.add(entry.network, -1);
 		}
 	}
 

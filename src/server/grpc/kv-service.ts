@@ -21,7 +21,7 @@ import { isReadOnly, readTxn } from '../../state/mvcc/execute.ts';
 import type { PutOperation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { checkIsVoter, type Served } from '../auth/gate.ts';
-import { callerName, type FairCaller, FairLimiter } from '../fairness/fair-limiter.ts';
+import { callerName, type FairCaller, FairLimiter, type FairRequest } from '../fairness/fair-limiter.ts';
 import { LongReads } from '../fairness/long-reads.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import type { Request } from '../overload/overload-guard.ts';
@@ -91,12 +91,10 @@ function range(context: KvContext, request: Uint8Array, call: RpcCall, identity:
 function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCall, identity: Identity): void {
 	if (isAccepted(call, checkRange(operation))) {
 		const scheduler = operation.rangeEnd.length === 0 ? context.keyScheduler : context.scheduler;
-		const params = { serializable: operation.serializable, identity, key: operation.key, isGet: isGet(operation) };
 		const kind = isLarge(operation) ? 'large_read' : 'read';
-		throttled(context, { kind, identity, key: operation.key }, call, () =>
-			whenReadable({ worker: context.worker, reads: context.reads, tenants: context.tenants, scheduler }, params, call, (found) =>
-				found === null ? serveRange(context, operation, call, identity) : sendFoundKey(context, { operation, found }, call, identity),
-			),
+		const params = { kind, identity, key: operation.key, serializable: operation.serializable, isGet: isGet(operation), scheduler } as const;
+		whenReadable(context, params, call, (found) =>
+			found === null ? serveRange(context, operation, call, identity) : sendFoundKey(context, operation, found, call, identity),
 		);
 	}
 }
@@ -112,7 +110,7 @@ function put(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		failMalformed(call);
 	} else if (isAccepted(call, checkPut(operation))) {
 		const proposal = { kind: COMMAND_KIND.put, cost: putCost(operation), identity, key: operation.key, operation };
-		throttled(context, { kind: 'write', identity, key: operation.key }, call, () => propose(context, proposal, request, call));
+		throttled(context, 'write', proposal, call, () => propose(context, proposal, request, call));
 	}
 }
 
@@ -134,10 +132,8 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 	} else if (isAccepted(call, checkTxn(operation, context.options.maxTxnOps))) {
 		const key = context.tenants.isOn ? firstKeyOf(operation) : EMPTY_BYTES;
 		if (isReadOnly(operation)) {
-			const params = { serializable: isSerializable(operation), identity, key, isGet: false };
-			throttled(context, { kind: 'read', identity, key }, call, () =>
-				whenReadable(context, params, call, () => serveReadOnlyTxn(context, operation, call, identity)),
-			);
+			const params = { kind: 'read', identity, key, serializable: isSerializable(operation), isGet: false, scheduler: context.scheduler } as const;
+			whenReadable(context, params, call, () => serveReadOnlyTxn(context, operation, call, identity));
 			return;
 		}
 		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, key, operation };
@@ -146,7 +142,7 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		if (proposal.cost === 0) {
 			proceed();
 		} else {
-			throttled(context, { kind: 'write', identity, key }, call, proceed);
+			throttled(context, 'write', proposal, call, proceed);
 		}
 	}
 }
@@ -161,28 +157,23 @@ function compact(context: KvContext, request: Uint8Array, call: RpcCall, identit
 	}
 }
 
-interface ThrottleParams {
-	readonly kind: Request;
+/** What admission control needs to know about the sender of a request. */
+interface Sender {
 	readonly identity: Identity;
+	/** One of the request's keys, used to find its tenant. */
 	readonly key: Uint8Array;
 }
 
 /** Admission control: calls `proceed` immediately unless a tenant's rate limit or load shedding delays or rejects the request. */
-function throttled({ tenants, overload }: KvContext, { kind, identity, key }: ThrottleParams, call: RpcCall, proceed: () => void): void {
+function throttled({ tenants, overload }: KvContext, kind: Request, { identity, key }: Sender, call: RpcCall, proceed: () => void): void {
 	if (overload.level > 0 && !tenants.isRoot(identity) && !overload.admits(kind)) {
 		overload.refuse(call);
-		return;
-	}
-	if (!tenants.isOn) {
+	} else if (tenants.isOn) {
+		const begin = (): void => (call.isOver ? undefined : proceed());
+		tenants.pace(identity, key, begin, (refusal) => failForTenant(call, refusal));
+	} else {
 		proceed();
-		return;
 	}
-	const begin = (): void => {
-		if (!call.isOver) {
-			proceed();
-		}
-	};
-	tenants.pace(identity, key, begin, (refusal) => failForTenant(call, refusal));
 }
 
 /** The key that determines the transaction's tenant. */
@@ -191,13 +182,10 @@ function firstKeyOf({ compares, success, failure }: TxnOperation): Uint8Array {
 	return first !== undefined && 'key' in first ? first.key : EMPTY_BYTES;
 }
 
-interface Proposed {
+interface Proposed extends Sender {
 	readonly kind: CommandKind;
 	/** The bytes that the request adds to the store, for the quota check. */
 	readonly cost: number;
-	readonly identity: Identity;
-	/** One of the request's keys, used to find its tenant. */
-	readonly key: Uint8Array;
 	/** The decoded request, for checking tenant limits. Set only if the request may put keys. */
 	readonly operation?: PutOperation | TxnOperation;
 }
@@ -227,54 +215,42 @@ function propose(context: KvContext, { kind, cost, identity, key, operation }: P
 		};
 		proposeWrite(context, kind, request, forCall(call, done), identity);
 	};
-	if (!context.writes.run(queueNameOf(context, { identity, key }, call), { call, bytes: request.length, begin })) {
-		failWithCode(call, CODES.too_many_requests.code);
+	runFairly(context, context.writes, { identity, key }, { call, bytes: request.length, begin });
+}
+
+/** All clients of a tenant share one fair queue, and any other caller has its own. Without tenants, all share one, which disables fair queuing. */
+function runFairly({ tenants }: KvContext, limiter: FairLimiter, { identity, key }: Sender, request: FairRequest & { readonly call: RpcCall }): void {
+	const name = tenants.isOn ? (tenants.nameOf(identity, key) ?? callerName(request.call, identity)) : '';
+	if (!limiter.run(name, request)) {
+		failWithCode(request.call, CODES.too_many_requests.code);
 	}
 }
 
-/** If no tenants are configured, all requests share this queue, which disables fair queuing. */
-const SHARED_QUEUE = '';
-
-/** Returns the name of the request's fair queue. All clients of a tenant share one queue. Any other caller has its own. */
-function queueNameOf({ tenants }: Pick<KvContext, 'tenants'>, { identity, key }: Pick<ReadParams, 'identity' | 'key'>, call: RpcCall): string {
-	return tenants.isOn ? (tenants.nameOf(identity, key) ?? callerName(call, identity)) : SHARED_QUEUE;
-}
-
-interface ReadParams {
+interface ReadParams extends Sender {
+	readonly kind: Request;
 	readonly serializable: boolean;
-	readonly identity: Identity;
-	readonly key: Uint8Array;
 	/** True for a simple single-key read, which the store actor may serve. */
 	readonly isGet: boolean;
+	readonly scheduler: ResponseScheduler;
 }
 
-type Readable = Pick<KvContext, 'worker' | 'reads' | 'scheduler' | 'tenants'>;
-
-function whenReadable(
-	{ worker, reads, scheduler, tenants }: Readable,
-	params: ReadParams,
-	call: RpcCall,
-	read: (found: FoundKey | null) => number,
-): void {
+function whenReadable(context: KvContext, params: ReadParams, call: RpcCall, read: (found: FoundKey | null) => number): void {
+	const { worker, reads } = context;
 	const key = params.isGet ? params.key : null;
 	const ready: ReadDone = (code, found) => {
 		if (!call.isOver && isAccepted(call, code)) {
-			scheduler.run(call, () => read(found));
+			params.scheduler.run(call, () => read(found));
 		}
 	};
-	if (params.serializable) {
-		worker.awaitApplied(ready, key);
-		return;
-	}
 	const begin = (caller: FairCaller): void => {
 		worker.awaitLinearizable((code, found) => {
 			ready(code, found);
 			reads.leave(caller);
 		}, key);
 	};
-	if (!reads.run(queueNameOf({ tenants }, params, call), { call, bytes: 0, begin })) {
-		failWithCode(call, CODES.too_many_requests.code);
-	}
+	throttled(context, params.kind, params, call, () =>
+		params.serializable ? worker.awaitApplied(ready, key) : runFairly(context, reads, params, { call, bytes: 0, begin }),
+	);
 }
 
 /** Returns the response size in bytes. */

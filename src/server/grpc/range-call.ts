@@ -39,7 +39,7 @@ export function serveRange(context: RangeContext, operation: RangeOperation, cal
 	if (page.isLast) {
 		return Math.max(spent, sendSinglePage(context, call, range, page));
 	}
-	const large = new LargeRange(context, { operation, call, identity });
+	const large = new LargeRange(context, operation, call, identity);
 	if (context.longReads.isFreeFor(large)) {
 		large.begin(range, page);
 	}
@@ -57,12 +57,7 @@ export function isGet(operation: RangeOperation): boolean {
 }
 
 /** Responds to a single-key read for which the store actor has already looked up the key. Returns the size of the key-value in bytes. */
-export function sendFoundKey(
-	context: ServiceContext,
-	{ operation, found: { revision, kv } }: { readonly operation: RangeOperation; readonly found: FoundKey },
-	call: RpcCall,
-	identity: Identity,
-): number {
+export function sendFoundKey(context: ServiceContext, operation: RangeOperation, { revision, kv }: FoundKey, call: RpcCall, identity: Identity): number {
 	const code = context.worker.reader.read((view) => checkRange(context.tables.of(view), identity, operation));
 	if (code !== CODES.ok.code) {
 		failWithCode(call, code);
@@ -109,6 +104,8 @@ export function sendWithinBudget(context: ServiceContext, call: RpcCall, parts: 
 }
 
 class LargeRange implements LongRead {
+	readonly connection: object;
+	readonly remoteAddress: string;
 	readonly #context: RangeContext;
 	readonly #operation: RangeOperation;
 	readonly #call: RpcCall;
@@ -119,23 +116,14 @@ class LargeRange implements LongRead {
 	#restarts = 0;
 
 	/** Reads nothing yet, so a queued range holds no data. */
-	constructor(
-		context: RangeContext,
-		{ operation, call, identity }: { readonly operation: RangeOperation; readonly call: RpcCall; readonly identity: Identity },
-	) {
+	constructor(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity) {
+		this.connection = call.connection;
+		this.remoteAddress = call.remoteAddress;
 		this.#context = context;
 		this.#operation = operation;
 		this.#call = call;
 		this.#identity = identity;
 		this.#range = new PagedRange(context, operation, identity);
-	}
-
-	get connection(): object {
-		return this.#call.connection;
-	}
-
-	get remoteAddress(): string {
-		return this.#call.remoteAddress;
 	}
 
 	get isOver(): boolean {

@@ -15,7 +15,7 @@ import type { Caller, ServedStream } from '../auth/gate.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 import { PagedRange } from './paged-range.ts';
 import type { RangeContext } from './range-call.ts';
-import { endWithCode, headerAt, UNREADABLE_MESSAGE } from './service-context.ts';
+import { headerAt, UNREADABLE_MESSAGE } from './service-context.ts';
 
 export function rangeStreamMethod(context: RangeContext): ServedStream {
 	return { shape: 'stream', open: (stream, caller) => new RangeStreamCall(context, stream, caller) };
@@ -130,12 +130,8 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 	}
 
 	#fail(code: number): void {
-		if (!this.#isOver) {
-			this.#isOver = true;
-			this.#range?.release();
-			this.#caller.audit(this.#request, codeRow(code)?.text ?? '');
-			endWithCode(this.#stream, code);
-		}
+		const { grpc, text } = codeRow(code) ?? CODES.timeout;
+		this.#end(grpc, text);
 	}
 
 	#end(status: number, message: string): void {

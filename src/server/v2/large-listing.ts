@@ -42,6 +42,8 @@ const WRITTEN_BYTES = 32 * 2 ** 10;
 export const LARGE_LISTINGS_MAX = { all: 1, ofConnection: 1, ofAddress: 1 };
 
 export class LargeListing implements LongRead {
+	readonly connection: object;
+	readonly remoteAddress: string;
 	readonly #response: ListingResponse;
 	#open: OpenListing | null = null;
 	#pieces: Uint8Array[] = [];
@@ -51,14 +53,8 @@ export class LargeListing implements LongRead {
 
 	constructor(response: ListingResponse) {
 		this.#response = response;
-	}
-
-	get connection(): object {
-		return this.#response.connection;
-	}
-
-	get remoteAddress(): string {
-		return this.#response.remoteAddress;
+		this.connection = response.connection;
+		this.remoteAddress = response.remoteAddress;
 	}
 
 	get isOver(): boolean {

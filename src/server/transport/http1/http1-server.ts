@@ -48,7 +48,7 @@ export class ClientHttp1 {
 	constructor(options: Http1Options, handle: HttpHandler) {
 		const { blame = () => {}, changeArriving = () => true, largeResponses, unsentMax } = options;
 		this.#largeResponses = largeResponses;
-		const scheduler = new Http1Scheduler(handle, { blame });
+		const scheduler = new Http1Scheduler(handle, blame);
 		this.#server = createServer({
 			maxHeaderSize: HEADER_BYTES_MAX,
 			headersTimeout: options.headersMilliseconds,
@@ -62,7 +62,7 @@ export class ClientHttp1 {
 			this.#slowloris.requestReceived(request.socket);
 			response.shouldKeepAlive &&= !this.#closing;
 			budgetBody(response, changeArriving);
-			scheduler.add(request, response);
+			scheduler.add(response);
 		});
 		this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
 			if (this.#closing || scheduler.isBusy(socket)) {
@@ -100,19 +100,9 @@ export class ClientHttp1 {
 
 	async close(): Promise<void> {
 		this.stopAccepting();
-		await new Promise<void>((resolve) => {
-			const timeout = setTimeout(() => this.#destroyAll(), CLOSE_MILLISECONDS_MAX);
-			const maybeResolve = (): void => {
-				if (this.#sockets.size === 0) {
-					clearTimeout(timeout);
-					resolve();
-				}
-			};
-			for (const socket of this.#sockets) {
-				socket.once('close', maybeResolve);
-			}
-			maybeResolve();
-		});
+		const timeout = setTimeout(() => this.#destroyAll(), CLOSE_MILLISECONDS_MAX);
+		await Promise.all([...this.#sockets].map((socket) => new Promise((resolve) => socket.once('close', resolve))));
+		clearTimeout(timeout);
 		for (const timer of this.#timers) {
 			clearInterval(timer);
 		}

@@ -130,7 +130,6 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 				this.#requests.cancelAll();
 				this.#frames.dropAssembly();
 				this.#chunks.length = 0;
-				this.#reads.close();
 				ports.closed();
 				resolve();
 			});
@@ -165,7 +164,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		return this.#ports.socket;
 	}
 
-	/** Response bytes that are held for the client. A large response enters the outbox only in parts. */
+	/** Response bytes that are held for the client. The outbox does not count large range responses. */
 	get unsent(): number {
 		return Math.max(this.#outbox.unsent, this.#ports.load.bytes);
 	}

@@ -82,11 +82,7 @@ export class LargeResponses {
 
 	/** Must first be called while the socket is still connected, because a closed socket has no remote address. */
 	of(connection: Connection): ConnectionLoad {
-		const known = this.#loads.get(connection);
-		if (known !== undefined) {
-			return known;
-		}
-		const load = new ConnectionLoad(this.#all, addressOf(connection), this.changeTotal);
+		const load = this.#loads.get(connection) ?? new ConnectionLoad(this.#all, addressOf(connection), this.changeTotal);
 		this.#loads.set(connection, load);
 		return load;
 	}

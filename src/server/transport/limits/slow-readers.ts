@@ -70,7 +70,12 @@ export class SlowReaders {
 				slow.push({ socket, unsent });
 			}
 		}
-		this.#disconnect(slow, total);
+		for (const { socket, unsent } of slow.sort((a, b) => b.unsent - a.unsent)) {
+			if (total > this.#unsentMax) {
+				socket.destroy();
+				total -= unsent;
+			}
+		}
 	}
 
 	/** The timeout grows if the address has had many recent stalls. This slows down clients that keep requesting responses and never read them. */
@@ -99,17 +104,5 @@ export class SlowReaders {
 		sample.at = now;
 		sample.taken = taken;
 		return sample;
-	}
-
-	#disconnect(slow: { readonly socket: Socket; readonly unsent: number }[], total: number): void {
-		slow.sort((a, b) => b.unsent - a.unsent);
-		let left = total;
-		for (const { socket, unsent } of slow) {
-			if (left <= this.#unsentMax) {
-				break;
-			}
-			socket.destroy();
-			left -= unsent;
-		}
 	}
 }
