@@ -6,6 +6,7 @@
 import { writeSync } from 'node:fs';
 import { assert } from '../base/assert.ts';
 import { toFailure } from '../runtime/failure.ts';
+import { collectRegularly } from '../runtime/garbage.ts';
 import { scanStore } from '../storage/store/integrity-scan.ts';
 import { probeLog, probeStore } from '../storage/store/probe.ts';
 
@@ -31,6 +32,7 @@ async function main([task, directory, extent, copyTo]: readonly string[]): Promi
 			report({ at: 'store' });
 			probeStore(directory, { isWhole: extent === 'whole', copyTo });
 		} else {
+			collectRegularly();
 			await scanStore(directory, report);
 		}
 		report({ ended: true });

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { connect } from 'node:http2';
 import { join } from 'node:path';
@@ -144,8 +143,8 @@ const LOADS = {
 		send(member, 'KV/DeleteRange', pb.DeleteRangeRequest.encode({ ...ALL, prev_kv: true }).finish(), 1),
 };
 
-/** Runs the load beside a light client, and returns the member's highest anonymous memory in MiB. */
-async function besideLightClient(member, load): Promise<number> {
+/** Runs the load beside a light client, and returns the highest anonymous memory of the member and its child processes, in MiB. */
+async function besideLightClient(member, group, load): Promise<number> {
 	let [isOver, peak] = [false, 0];
 	const light = async (): Promise<void> => {
 		for (let n = 0; !isOver; n++) {
@@ -155,8 +154,7 @@ async function besideLightClient(member, load): Promise<number> {
 		}
 	};
 	const sampler = setInterval(() => {
-		const status = member.isRunning ? readFileSync(`/proc/${member.pid}/status`, 'utf8') : '';
-		peak = Math.max(peak, Number(/RssAnon:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1_024);
+		peak = Math.max(peak, group.anonymousBytes / MEBIBYTE);
 	}, 20);
 	await settleAll([light(), load(member).finally(() => (isOver = true))]).finally(() => clearInterval(sampler));
 	return Math.round(peak);
@@ -187,7 +185,7 @@ for (const { placement, mebibytes } of CONTAINERS) {
 					await member.kill();
 					await member.start();
 				}
-				console.log(`figure: ${placement}: ${name}: ${await besideLightClient(member, load)} MiB of anonymous memory at the peak`);
+				console.log(`figure: ${placement}: ${name}: ${await besideLightClient(member, group, load)} MiB of anonymous memory at the peak`);
 				assert.equal(group.killed, killed, 'a process was OOM-killed');
 			});
 		}

@@ -57,6 +57,11 @@ export class MemoryGroup {
 		return Number(readFileSync(join(this.#path, this.#layout.current), 'utf8'));
 	}
 
+	/** The anonymous memory of all processes. */
+	get anonymousBytes(): number {
+		return Number(/^(?:rss|anon) (\d+)$/m.exec(readFileSync(join(this.#path, 'memory.stat'), 'utf8'))?.[1] ?? Number.NaN);
+	}
+
 	/** The number of processes that the OOM killer has killed. */
 	get killed(): number {
 		const { file, pattern } = this.#layout.ended;

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FatalError, type FatalReason, REBUILD } from '../../base/exit-codes.ts';
 import { parseObject } from '../../base/json.ts';
+import { SMALL_HEAP } from '../../runtime/garbage.ts';
 
 /** The signals with which LMDB crashes on a corrupt file. Other signals, and V8's abort when it is out of memory, do not indicate corruption. */
 const SIGNALS_OF_DAMAGE: readonly string[] = ['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'];
@@ -44,7 +45,7 @@ function start(args: readonly string[], progress: (records: number) => void = ()
 	// The build puts this code in directories that are siblings of cli/, so one relative path works for all of them.
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../../cli/check-data.ts' : '../cli/check-data.js', import.meta.url));
 	// The child exits when its stdin closes, so it cannot outlive this process.
-	const child = spawn(process.execPath, [...process.execArgv, script, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
+	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
 	child.stdin?.on('error', () => {});
 	const output: ChildOutput = { stdout: '', isOutOfMemory: false };
 	child.stdout?.setEncoding('utf8').on('data', (text: string) => {

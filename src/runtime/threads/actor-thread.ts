@@ -15,6 +15,7 @@ import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
 import type { MainRoutes, Role } from '../../protocol/routes.ts';
 import { useNativeChecksums } from '../../storage/fs/crc32.ts';
 import { toFailure } from '../failure.ts';
+import { collectRegularly } from '../garbage.ts';
 import { killProcess } from '../kill-process.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { type AnyActor, Host } from './host.ts';
@@ -77,6 +78,7 @@ const KILL_AFTER_MILLISECONDS = 1_000;
 
 export function runActorThread(task: ThreadTask, openers: ActorOpeners, log: ThreadLog): Promise<void> {
 	useNativeChecksums();
+	collectRegularly();
 	return new Promise<void>((resolve) => {
 		new ActorThread(task, { openers, log, end: resolve }).begin();
 	});

@@ -28,7 +28,8 @@ export function workerUrl(name: string): URL {
 	return new URL(import.meta.url.endsWith('.ts') ? `../../../workers/${name}.worker.ts` : `../../workers/${name}.worker.js`, import.meta.url);
 }
 
-const YOUNG_MEGABYTES = 16;
+/** Small, because a thread keeps its young generation while it is idle. */
+const YOUNG_MEGABYTES = 3;
 const CLOSE_MILLISECONDS = 2_000;
 
 /** The pool has one thread, which starts immediately and is kept while idle. */

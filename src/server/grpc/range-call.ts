@@ -57,7 +57,13 @@ export function isGet(operation: RangeOperation): boolean {
 }
 
 /** Responds to a single-key read for which the store actor has already looked up the key. Returns the size of the key-value in bytes. */
-export function sendFoundKey(context: ServiceContext, operation: RangeOperation, { revision, kv }: FoundKey, call: RpcCall, identity: Identity): number {
+export function sendFoundKey(
+	context: ServiceContext,
+	operation: RangeOperation,
+	{ revision, kv }: FoundKey,
+	call: RpcCall,
+	identity: Identity,
+): number {
 	const code = context.worker.reader.read((view) => checkRange(context.tables.of(view), identity, operation));
 	if (code !== CODES.ok.code) {
 		failWithCode(call, code);

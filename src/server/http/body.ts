@@ -1,6 +1,7 @@
 /** Reads a request body up to a size limit, and discards any excess. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES, GRPC } from '../../base/error-codes.ts';
+import { collectIfDue } from '../../runtime/garbage.ts';
 import { sendJson } from './router.ts';
 
 /** Adds `bytes`, which may be negative, to the API worker's incomplete requests. Returns false if they then exceed the memory budget. */
@@ -53,6 +54,8 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 		stop();
 		done(body);
 	};
+	// Hundreds of uploads can be read before the next timer runs, and refused ones leave garbage too.
+	request.on('data', collectIfDue);
 	request.on('data', receive).on('end', end).on('error', stop).on('close', stop);
 }
 

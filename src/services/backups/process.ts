@@ -5,15 +5,14 @@
  */
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { collectRegularly } from '../../runtime/garbage.ts';
 import { SYSTEM_CLOCKS } from './clock.ts';
 import type { Job, Outcome } from './run.ts';
 import { reasonWithCause, TargetError } from './targets/error.ts';
-import { collectIfDue } from './work/garbage.ts';
 import type { BackupProgress } from './work/progress.ts';
 
 const STANDARD_OUTPUT = 1;
 const STANDARD_ERROR = 2;
-const COLLECT_MILLISECONDS = 20;
 
 /** Uses SIGKILL, because a normal exit can hang in Node while LMDB is open. */
 function exitImmediately(): void {
@@ -58,7 +57,7 @@ async function main(): Promise<void> {
 	const lines = createInterface({ input: process.stdin });
 	lines.once('close', exitImmediately);
 	const text = await new Promise<string>((resolve) => lines.once('line', resolve));
-	setInterval(collectIfDue, COLLECT_MILLISECONDS).unref();
+	collectRegularly();
 	const job = JSON.parse(text) as Job;
 	const outcome = await perform(job).catch((error: unknown): Outcome => {
 		const kind = error instanceof TargetError ? error.kind : 'away';

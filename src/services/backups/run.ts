@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { parseObject } from '../../base/json.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
+import { SMALL_HEAP } from '../../runtime/garbage.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
 import type { Dated, ListedBackup } from './work/listing.ts';
@@ -77,8 +78,6 @@ export interface Failed {
 export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true; readonly value: Value } | Failed;
 
 const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
-/** The child counts against the member's memory limit (work/garbage.ts). */
-const SMALL_HEAP = ['--max-semi-space-size=1', '--expose-gc'];
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
 function startWork(job: Job): ChildProcessWithoutNullStreams {

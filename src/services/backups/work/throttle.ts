@@ -1,6 +1,6 @@
 /** Throttles the backup process with short pauses, in which the member has the CPU caches and the disk to itself. */
 import { pauseAfter } from '../../../base/pacing.ts';
-import { collectIfDue } from './garbage.ts';
+import { collectIfDue } from '../../../runtime/garbage.ts';
 
 /** Called after each small unit of work. Blocks until the work may continue. */
 export type Pause = () => void;
