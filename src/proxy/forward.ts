@@ -1,6 +1,5 @@
 /** Forwards unary and streaming calls to the cluster with the caller's credentials. A request that may have taken effect is never resent. */
 
-import type { ConnectionOptions } from 'node:tls';
 import { reasonOf } from '../base/reason.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import type { Call } from '../clients/library/connection.ts';
@@ -9,11 +8,11 @@ import type { RpcCall, RpcPeer, RpcStream, RpcStreamEvents } from '../protocol/i
 import { parseGrpcTimeout } from '../server/grpc/grpc-timeout.ts';
 import { decodeFor } from '../server/grpc/service-context.ts';
 import type { RpcPath } from '../server/rpc-table.ts';
+import type { ProxySettings } from './settings.ts';
 import type { Translation, Translations } from './translations.ts';
 import { FastPath } from './upstream/fast-path.ts';
+import { FORWARDED_METADATA } from './upstream/header-blocks.ts';
 
-/** The gRPC metadata keys that are copied from the caller to the cluster. */
-const FORWARDED_METADATA = ['token', 'authorization', 'hasleader', 'client-api-version'] as const;
 const OK = 0;
 const IDENTITY: Translation = { request: (bytes) => bytes, response: (bytes) => bytes };
 /** A client's stream fails if more than this many of its messages are waiting to be sent to the cluster. */
@@ -45,11 +44,6 @@ export function failCall(call: Pick<RpcCall, 'fail'>, error: unknown): void {
 	}
 }
 
-export interface ClusterOptions {
-	readonly translations: Translations;
-	readonly responseBytesMax: number;
-}
-
 /** The upstream cluster. Keys are translated for --namespace in both directions. */
 export class Cluster {
 	readonly channel: Channel;
@@ -57,9 +51,9 @@ export class Cluster {
 	readonly #translations: Translations;
 	readonly #responseBytesMax: number;
 
-	constructor(channel: Channel, tls: ConnectionOptions | null, { translations, responseBytesMax }: ClusterOptions) {
+	constructor({ tls, responseBytesMax }: ProxySettings, channel: Channel, translations: Translations) {
 		this.channel = channel;
-		this.#fastPath = new FastPath(channel.endpoints, tls, FORWARDED_METADATA);
+		this.#fastPath = new FastPath(channel.endpoints, tls);
 		this.#translations = translations;
 		this.#responseBytesMax = responseBytesMax;
 	}

@@ -13,30 +13,25 @@ import { KeepAlives } from './leases.ts';
 import { ProxyMembers } from './members.ts';
 import { reclaimMemory } from './memory.ts';
 import { ReadCache } from './read-cache.ts';
-import { openProxyServer } from './server.ts';
+import { openProxyServer, type ProxyServer } from './server.ts';
 import { ProxyServices } from './services.ts';
 import type { ProxySettings } from './settings.ts';
 import { makeKeyspace, makeTranslations } from './translations.ts';
 import { WatchChecks } from './watch/checks.ts';
-import { openProxyWatch } from './watch/service.ts';
-import { ProxyWatches, type WatchCounts } from './watch/watches.ts';
-
-export interface GrpcProxy {
-	readonly urls: readonly string[];
-	close(): Promise<void>;
-}
+import { WatchCall } from './watch/service.ts';
+import { ProxyWatches } from './watch/watches.ts';
 
 type Handle = (request: Uint8Array, call: RpcCall) => void;
 
 const RANGE = '/etcdserverpb.KV/Range';
 const WRITES = ['/etcdserverpb.KV/Put', '/etcdserverpb.KV/DeleteRange', '/etcdserverpb.KV/Txn'] as const satisfies readonly RpcPath[];
 
-export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | null, logger: Logger): Promise<GrpcProxy> {
-	const { endpoints, keyspace: prefix, responseBytesMax } = settings;
+export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | null, logger: Logger): Promise<ProxyServer> {
+	const { endpoints, keyspace: prefix } = settings;
 	const secured = settings.tls === null ? {} : { tls: settings.tls };
 	const channel = new Channel({ endpoints, ...secured });
 	const keyspace = makeKeyspace(prefix);
-	const cluster = new Cluster(channel, settings.tls, { translations: makeTranslations(keyspace), responseBytesMax });
+	const cluster = new Cluster(settings, channel, makeTranslations(keyspace));
 	const watches: ProxyWatches = new ProxyWatches({
 		channel,
 		keyspace,
@@ -50,7 +45,7 @@ export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | 
 		},
 	});
 	const reads = new ReadCache(watches);
-	const stopReclaiming = reclaimMemory(() => watches.counts.watchers);
+	const stopReclaiming = reclaimMemory(() => watches.history.liveWatchers);
 	const checks = new WatchChecks(channel, () => watches.expectRevision());
 	const leases = new KeepAlives(channel);
 	const members = membersOf(settings, logger);
@@ -61,13 +56,13 @@ export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | 
 			...(members === null ? {} : { '/etcdserverpb.Cluster/MemberList': (_: Uint8Array, call: RpcCall) => call.succeed(members.list()) }),
 		},
 		streams: {
-			'/etcdserverpb.Watch/Watch': (stream) => openProxyWatch(stream, { watches, checks, keyspace }),
+			'/etcdserverpb.Watch/Watch': (stream) => new WatchCall(stream, { watches, checks, keyspace }),
 			'/etcdserverpb.Lease/LeaseKeepAlive': (stream) => leases.open(stream),
 		},
 	});
-	const metrics = (): readonly Metric[] => [...services.metrics(), ...watches.metrics(), ...proxyMetrics(watches.counts, reads)];
+	const metrics = (): readonly Metric[] => [...services.metrics(), ...watches.metrics(), ...proxyMetrics(watches, reads)];
 	const routes = proxyRoutes({ channel, tls: settings.tls, isWatching: () => watches.isConnected, metrics });
-	const server = await openProxyServer({ config: settings.config, tls, requestBytesMax: settings.requestBytesMax }, { services, routes, logger });
+	const server = await openProxyServer(settings, { tls, services, routes, logger });
 	return {
 		urls: server.urls,
 		close: async () => {
@@ -112,7 +107,8 @@ function writeThrough(cluster: Cluster, reads: ReadCache, path: (typeof WRITES)[
 	return (request, call) => void cluster.forward(path, request, call, (response) => reads.onWrite(path, request, response));
 }
 
-function proxyMetrics({ watchers, upstreamWatchers, upstreamStreams, received, delivered }: WatchCounts, reads: ReadCache): readonly Metric[] {
+function proxyMetrics({ history, links }: ProxyWatches, reads: ReadCache): readonly Metric[] {
+	const { liveWatchers: watchers, upstreamWatchers, received, delivered } = history;
 	return [
 		gauge('etcd_grpc_proxy_cache_hits_total', 'Serializable reads served from the cache.', reads.hits),
 		gauge('etcd_grpc_proxy_cache_misses_total', 'Serializable reads forwarded to the cluster.', reads.misses),
@@ -124,6 +120,6 @@ function proxyMetrics({ watchers, upstreamWatchers, upstreamStreams, received, d
 			Math.max(0, delivered - received),
 		),
 		gauge('quorate_proxy_upstream_watchers', 'Watchers that the proxy has open on the cluster.', upstreamWatchers),
-		gauge('quorate_proxy_upstream_watch_streams', 'Watch streams to the cluster.', upstreamStreams),
+		gauge('quorate_proxy_upstream_watch_streams', 'Watch streams to the cluster.', links.size),
 	];
 }

@@ -1,5 +1,4 @@
 /** The proxy's HTTP routes, which use etcd's paths. /metrics and /health describe the cluster. The routes under /proxy describe the proxy. */
-import type { IncomingMessage } from 'node:http';
 import type { ConnectionOptions } from 'node:tls';
 import { counter, gauge, type Metric } from '../base/metric.ts';
 import { formatMetricsPage } from '../base/metric-page.ts';
@@ -7,7 +6,7 @@ import { reasonOf } from '../base/reason.ts';
 import { QUORATE_VERSION } from '../base/version.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import { GRPC, RpcError } from '../clients/library/rpc-error.ts';
-import { type Page, readPage, sendRequest } from '../net/http1/client.ts';
+import { readPage, sendRequest } from '../net/http1/client.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import { metricsRoute } from '../server/http/metrics-route.ts';
 import { type HttpRoute, sendText } from '../server/http/router.ts';
@@ -43,32 +42,20 @@ export function proxyRoutes(ports: HttpRoutesPorts): readonly HttpRoute[] {
 		health('/health', () => true),
 		health('/proxy/health', ports.isWatching),
 		{ ...own, path: '/proxy/metrics' },
-		{
-			path: '/metrics',
-			handle: (request, response) => {
-				request.resume();
-				fetchFromMember(ports, request, '/metrics').then(
-					(page) => sendText(response, page.status, page.text),
-					(error: unknown) => sendText(response, BAD_GATEWAY, `failed to fetch metrics from any member: ${reasonOf(error)}\n`),
-				);
-			},
-		},
+		{ path: '/metrics', handle: memberPage(ports, { path: '/metrics', what: 'metrics' }) },
 		...['/backups', '/backups/'].map((path) => ({ path, handle: backupStatus(ports) })),
 	];
 }
 
 /** Forwards only the backup status. Downloads are refused, because a backup exposes keys outside --namespace and is too large to buffer. */
 function backupStatus(ports: HttpRoutesPorts): HttpRoute['handle'] {
+	const forward = memberPage(ports, { path: '/backups', what: 'the backup status' });
 	return (request, response) => {
-		request.resume();
-		if (request.method !== 'GET' || request.url !== '/backups') {
-			sendText(response, NOT_FOUND, 'this is a gRPC proxy, which forwards only `backup status`: set --endpoints to the URL of a member\n');
-			return;
+		if (request.method === 'GET' && request.url === '/backups') {
+			return forward(request, response);
 		}
-		fetchFromMember(ports, request, '/backups').then(
-			(page) => sendText(response, page.status, page.text),
-			(error: unknown) => sendText(response, BAD_GATEWAY, `failed to fetch the backup status from any member: ${reasonOf(error)}\n`),
-		);
+		request.resume();
+		sendText(response, NOT_FOUND, 'this is a gRPC proxy, which forwards only `backup status`: set --endpoints to the URL of a member\n');
 	};
 }
 
@@ -84,18 +71,23 @@ async function checkHealth(channel: Channel): Promise<string> {
 	}
 }
 
-/** Fetches `path` from the first member that responds, forwarding the caller's credentials. */
-async function fetchFromMember({ channel, tls }: HttpRoutesPorts, { headers: { authorization } }: IncomingMessage, path: string): Promise<Page> {
-	const request = { tls: tls ?? {}, headers: authorization === undefined ? {} : { authorization }, timeoutMs: PAGE_MILLISECONDS };
-	let failure: unknown = new Error('no endpoint has an HTTP address');
-	for (const endpoint of channel.endpoints.filter((each) => each.startsWith('http'))) {
-		try {
-			return await readPage(await sendRequest(new URL(path, endpoint), request), { bytesMax: PAGE_BYTES_MAX });
-		} catch (error) {
-			failure = error;
+/** Serves `path` from the first member that responds, forwarding the caller's credentials. */
+function memberPage({ channel, tls }: HttpRoutesPorts, { path, what }: { readonly path: string; readonly what: string }): HttpRoute['handle'] {
+	return async (request, response) => {
+		request.resume();
+		const { authorization } = request.headers;
+		const options = { tls: tls ?? {}, headers: authorization === undefined ? {} : { authorization }, timeoutMs: PAGE_MILLISECONDS };
+		let failure = 'no endpoint has an HTTP address';
+		for (const endpoint of channel.endpoints.filter((each) => each.startsWith('http'))) {
+			try {
+				const page = await readPage(await sendRequest(new URL(path, endpoint), options), { bytesMax: PAGE_BYTES_MAX });
+				return sendText(response, page.status, page.text);
+			} catch (error) {
+				failure = reasonOf(error);
+			}
 		}
-	}
-	throw failure;
+		sendText(response, BAD_GATEWAY, `failed to fetch ${what} from any member: ${failure}\n`);
+	};
 }
 
 function processMetrics(): readonly Metric[] {

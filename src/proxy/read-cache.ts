@@ -4,12 +4,12 @@
  */
 
 import { addBounded } from '../base/bounded-map.ts';
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { etcdserverpb } from '../protocol/etcdpb/generated/messages.js';
 import { FieldReader } from '../protocol/etcdpb/proto-reader.ts';
 import type { RpcPeer } from '../protocol/interfaces/rpc-engine.ts';
 import type { WatchListener, WatchStream } from '../protocol/interfaces/watches.ts';
-import type { RpcPath } from '../server/rpc-table.ts';
-import { RPCS } from '../server/rpc-table.ts';
+import { RPCS, type RpcPath } from '../server/rpc-table.ts';
 import { toWatchedKeys, type WatchedKeys } from '../state/watch/watched-keys.ts';
 import type { ProxyWatches } from './watch/watches.ts';
 
@@ -97,8 +97,7 @@ export class ReadCache implements WatchListener {
 		if (response.length > RESPONSE_BYTES_MAX || !this.#watches.isConnected || this.#entries.has(cacheKey)) {
 			return;
 		}
-		const { header } = etcdserverpb.RangeResponse.decode(response.subarray(0, headerEnd(response)));
-		const revision = header?.revision?.toNumber() ?? 0;
+		const revision = revisionOf(response);
 		// Without a watch stream the entry could not be invalidated.
 		const watch = revision === 0 || revision < this.#written ? null : this.#stream();
 		if (watch === null) {
@@ -120,8 +119,7 @@ export class ReadCache implements WatchListener {
 
 	/** Invalidates the entries that a write touches. Called before the write is acknowledged, so that the client reads its own writes. */
 	onWrite(path: RpcPath, request: Uint8Array, response: Uint8Array): void {
-		const { header } = etcdserverpb.PutResponse.decode(response.subarray(0, headerEnd(response)));
-		this.#written = Math.max(this.#written, header?.revision?.toNumber() ?? 0);
+		this.#written = Math.max(this.#written, revisionOf(response));
 		if (this.#entries.size === 0) {
 			return;
 		}
@@ -187,12 +185,7 @@ export class ReadCache implements WatchListener {
 		this.#byId.set(entry.id, entry);
 		this.#bytes += entry.response.length;
 		if (entry.keys.single) {
-			const known = this.#singles.get(entry.keys.lo);
-			if (known === undefined) {
-				this.#singles.set(entry.keys.lo, new Set([entry]));
-			} else {
-				known.add(entry);
-			}
+			getOrInsert(this.#singles, entry.keys.lo, () => new Set<CacheEntry>()).add(entry);
 		} else {
 			this.#ranges.add(entry);
 		}
@@ -227,8 +220,8 @@ function isBefore(a: WatchedKeys, b: WatchedKeys): boolean {
 	return b.single ? a.lo <= b.lo : b.hi === null || a.lo < b.hi;
 }
 
-/** Returns the offset at which the ResponseHeader ends, or 0 if the response does not start with one. */
-function headerEnd(response: Uint8Array): number {
+/** Returns the revision in the ResponseHeader, or 0 if the response does not start with one. */
+function revisionOf(response: Uint8Array): number {
 	const fields = new FieldReader(response);
-	return fields.next() && fields.number === 1 ? fields.hi : 0;
+	return fields.next() && fields.number === 1 ? etcdserverpb.ResponseHeader.decode(response.subarray(fields.lo, fields.hi)).revision.toNumber() : 0;
 }

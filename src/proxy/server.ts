@@ -1,6 +1,5 @@
 /** The proxy's listeners: gRPC on the same HTTP/2 engine that members use, and a few HTTP/1.1 routes. */
 import type { Socket } from 'node:net';
-import type { Config } from '../config/config.ts';
 import { ConnectionGate } from '../net/connection-gate.ts';
 import { affordableConnections } from '../net/descriptor-limit.ts';
 import { ProtocolSniffer } from '../net/protocol-sniffer.ts';
@@ -13,14 +12,10 @@ import { ClientListener } from '../server/transport/client-listener.ts';
 import { ClientHttp1 } from '../server/transport/http1/http1-server.ts';
 import { HttpStreams } from '../server/transport/http2/exchange.ts';
 import { H2RpcEngine } from '../server/transport/http2/rpc-engine.ts';
-
-export interface ProxyServerOptions {
-	readonly config: Config;
-	readonly tls: TlsMaterial | null;
-	readonly requestBytesMax: number;
-}
+import type { ProxySettings } from './settings.ts';
 
 export interface ProxyServerPorts {
+	readonly tls: TlsMaterial | null;
 	readonly services: RpcServices;
 	readonly routes: readonly HttpRoute[];
 	readonly logger: Logger;
@@ -39,8 +34,8 @@ const UNDECIDED_MAX = 8_192;
 /** The limit is high because a proxy serves many clients. It is also the per-address limit, since all clients may share one address. */
 const CONNECTIONS_MAX = 262_144;
 
-export async function openProxyServer({ config, tls, requestBytesMax }: ProxyServerOptions, ports: ProxyServerPorts): Promise<ProxyServer> {
-	const { services, routes, logger } = ports;
+export async function openProxyServer({ config, requestBytesMax }: ProxySettings, ports: ProxyServerPorts): Promise<ProxyServer> {
+	const { tls, services, routes, logger } = ports;
 	const connectionsMax = affordableConnections(CONNECTIONS_MAX, 1);
 	const gate = new ConnectionGate({ endpoint: 'client', connectionsMax, addressConnectionsMax: connectionsMax }, logger);
 	const blame = (socket: Socket): void => gate.blame(socket);

@@ -20,10 +20,6 @@ export interface ProxySettings {
 	readonly endpoints: readonly string[];
 	/** TLS options for connections to members. If null, TLS is used only for https URLs. */
 	readonly tls: ConnectionOptions | null;
-	/** The URL to listen on. */
-	readonly listen: string;
-	/** Empty if there is no separate metrics listener. */
-	readonly metricsUrl: string;
 	/** A member configuration built from the equivalent flags (MEMBER_FLAGS). The listeners take their certificates and limits from it. */
 	readonly config: Config;
 	readonly advertised: string;
@@ -69,8 +65,6 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	return {
 		endpoints,
 		tls,
-		listen: listenUrl,
-		metricsUrl,
 		config,
 		advertised: flags.text('advertise-client-url'),
 		resolver: resolverOf(flags),

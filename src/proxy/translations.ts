@@ -3,9 +3,9 @@
  * keys too. Methods that are not listed contain no keys.
  */
 
-import { concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { beginsWith, concatBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import { rangeOf } from '../clients/library/keys.ts';
-import { etcdserverpb, v3electionpb, v3lockpb } from '../protocol/etcdpb/generated/messages.js';
+import { v3electionpb as election, etcdserverpb as pb, v3lockpb } from '../protocol/etcdpb/generated/messages.js';
 import type { RpcPath } from '../server/rpc-table.ts';
 import type { Keyspace } from './watch/link.ts';
 
@@ -20,11 +20,7 @@ export type Translations = Partial<Readonly<Record<RpcPath, Translation>>>;
 interface Keyed {
 	key?: Uint8Array | null;
 	range_end?: Uint8Array | null;
-}
-
-interface Named {
 	name?: Uint8Array | null;
-	key?: Uint8Array | null;
 }
 
 interface Codec<Message> {
@@ -37,114 +33,88 @@ type Change<Message> = (message: Message) => void;
 const keep = (): void => {};
 
 export function makeTranslations(keyspace: Keyspace): Translations {
-	return keyspace.bytes === 0 ? {} : new Translator(keyspace).rows();
+	if (keyspace.bytes === 0) {
+		return {};
+	}
+	const add = requestChanges(keyspace);
+	const strip = responseChanges(keyspace);
+	const leading = pair(election.LeaderRequest, add.name, election.LeaderResponse, ({ kv }) => strip.key(kv));
+	return {
+		'/etcdserverpb.KV/Range': pair(pb.RangeRequest, add.range, pb.RangeResponse, ({ kvs }) => strip.keys(kvs)),
+		'/etcdserverpb.KV/RangeStream': pair(pb.RangeRequest, add.range, pb.RangeStreamResponse, ({ range_response }) => strip.keys(range_response?.kvs)),
+		'/etcdserverpb.KV/Put': pair(pb.PutRequest, add.key, pb.PutResponse, ({ prev_kv }) => strip.key(prev_kv)),
+		'/etcdserverpb.KV/DeleteRange': pair(pb.DeleteRangeRequest, add.range, pb.DeleteRangeResponse, ({ prev_kvs }) => strip.keys(prev_kvs)),
+		'/etcdserverpb.KV/Txn': pair(pb.TxnRequest, add.txn, pb.TxnResponse, strip.txn),
+		'/etcdserverpb.Lease/LeaseTimeToLive': pair(pb.LeaseTimeToLiveRequest, keep, pb.LeaseTimeToLiveResponse, (response) => {
+			const prefix = keyspace.key(EMPTY_BYTES);
+			response.keys = (response.keys ?? []).filter((key) => beginsWith(key, prefix)).map((key) => key.subarray(prefix.length));
+		}),
+		'/v3lockpb.Lock/Lock': pair(v3lockpb.LockRequest, add.name, v3lockpb.LockResponse, strip.key),
+		'/v3lockpb.Lock/Unlock': pair(v3lockpb.UnlockRequest, add.key, v3lockpb.UnlockResponse, keep),
+		'/v3electionpb.Election/Campaign': pair(election.CampaignRequest, add.name, election.CampaignResponse, strip.leader),
+		'/v3electionpb.Election/Proclaim': pair(election.ProclaimRequest, add.leader, election.ProclaimResponse, keep),
+		'/v3electionpb.Election/Resign': pair(election.ResignRequest, add.leader, election.ResignResponse, keep),
+		'/v3electionpb.Election/Leader': leading,
+		'/v3electionpb.Election/Observe': leading,
+	};
 }
 
-class Translator {
-	readonly #keyspace: Keyspace;
-	readonly #range: Change<Keyed> = (range) => {
-		const key = range.key ?? EMPTY_BYTES;
-		range.range_end = this.#keyspace.rangeEnd(key, range.range_end ?? EMPTY_BYTES);
-		range.key = this.#key(key);
-	};
-	readonly #strip: Change<Keyed | Named> = (kv) => {
-		kv.key = (kv.key ?? EMPTY_BYTES).subarray(this.#keyspace.bytes);
-	};
-
-	constructor(keyspace: Keyspace) {
-		this.#keyspace = keyspace;
-	}
-
-	rows(): Translations {
-		const pb = etcdserverpb;
-		const range = pair(pb.RangeRequest, this.#range, pb.RangeResponse, ({ kvs }) => kvs?.forEach(this.#strip));
-		const election = v3electionpb;
-		const leader: Change<{ leader?: Named | null }> = (message) => this.#leader(message.leader, true);
-		const leading = pair(election.LeaderRequest, this.#name, election.LeaderResponse, ({ kv }) => this.#maybeStrip(kv));
-		return {
-			'/etcdserverpb.KV/Range': range,
-			'/etcdserverpb.KV/RangeStream': {
-				request: range.request,
-				response: change(pb.RangeStreamResponse, (message) => message.range_response?.kvs?.forEach(this.#strip)),
-			},
-			'/etcdserverpb.KV/Put': pair(pb.PutRequest, this.#put, pb.PutResponse, ({ prev_kv }) => this.#maybeStrip(prev_kv)),
-			'/etcdserverpb.KV/DeleteRange': pair(pb.DeleteRangeRequest, this.#range, pb.DeleteRangeResponse, ({ prev_kvs }) =>
-				prev_kvs?.forEach(this.#strip),
-			),
-			'/etcdserverpb.KV/Txn': pair(
-				pb.TxnRequest,
-				(txn) => this.#txn(txn),
-				pb.TxnResponse,
-				(response) => this.#txnResponse(response),
-			),
-			'/etcdserverpb.Lease/LeaseTimeToLive': pair(pb.LeaseTimeToLiveRequest, keep, pb.LeaseTimeToLiveResponse, (response) => {
-				const { bytes } = this.#keyspace;
-				const prefix = this.#keyspace.key(EMPTY_BYTES);
-				response.keys = (response.keys ?? []).filter((key) => Buffer.compare(key.subarray(0, bytes), prefix) === 0).map((key) => key.subarray(bytes));
-			}),
-			'/v3lockpb.Lock/Lock': pair(v3lockpb.LockRequest, this.#name, v3lockpb.LockResponse, this.#strip),
-			'/v3lockpb.Lock/Unlock': pair(v3lockpb.UnlockRequest, this.#put, v3lockpb.UnlockResponse, keep),
-			'/v3electionpb.Election/Campaign': pair(election.CampaignRequest, this.#name, election.CampaignResponse, ({ leader: won }) =>
-				this.#leader(won, false),
-			),
-			'/v3electionpb.Election/Proclaim': pair(election.ProclaimRequest, leader, election.ProclaimResponse, keep),
-			'/v3electionpb.Election/Resign': pair(election.ResignRequest, leader, election.ResignResponse, keep),
-			'/v3electionpb.Election/Leader': leading,
-			'/v3electionpb.Election/Observe': leading,
-		};
-	}
-
-	readonly #put: Change<{ key?: Uint8Array | null }> = (message) => {
-		message.key = this.#key(message.key);
-	};
-	readonly #name: Change<{ name?: Uint8Array | null }> = (message) => {
-		message.name = this.#key(message.name);
-	};
-
+function requestChanges(keyspace: Keyspace) {
 	/** An empty key stays empty, so that the cluster rejects the request. */
-	#key(key: Uint8Array | null | undefined): Uint8Array {
-		return key ? (key.length === 0 ? key : this.#keyspace.key(key)) : EMPTY_BYTES;
-	}
-
-	#leader(leader: Named | null | undefined, isRequest: boolean): void {
-		if (leader) {
-			const translate = (bytes: Uint8Array | null | undefined): Uint8Array =>
-				isRequest ? this.#keyspace.key(bytes ?? EMPTY_BYTES) : (bytes ?? EMPTY_BYTES).subarray(this.#keyspace.bytes);
-			leader.name = translate(leader.name);
-			leader.key = translate(leader.key);
-		}
-	}
-
-	#maybeStrip(kv: Keyed | null | undefined): void {
-		if (kv) {
-			this.#strip(kv);
-		}
-	}
-
-	#txn({ compare, success, failure }: etcdserverpb.TxnRequest.$Properties): void {
-		compare?.forEach(this.#range);
+	const prefixed = (bytes: Keyed['key']): Uint8Array => (bytes?.length ? keyspace.key(bytes) : EMPTY_BYTES);
+	const key: Change<Keyed> = (message) => {
+		message.key = prefixed(message.key);
+	};
+	const name: Change<Keyed> = (message) => {
+		message.name = prefixed(message.name);
+	};
+	const range: Change<Keyed> = (message) => {
+		message.range_end = keyspace.rangeEnd(message.range_end ?? EMPTY_BYTES);
+		key(message);
+	};
+	const txn: Change<pb.TxnRequest.$Properties> = ({ compare, success, failure }) => {
+		compare?.forEach(range);
 		for (const { request_range, request_put, request_delete_range, request_txn } of [...(success ?? []), ...(failure ?? [])]) {
-			const range = request_range ?? request_delete_range;
-			if (range) {
-				this.#range(range);
+			const ranged = request_range ?? request_delete_range;
+			if (ranged) {
+				range(ranged);
 			} else if (request_put) {
-				this.#put(request_put);
+				key(request_put);
 			} else if (request_txn) {
-				this.#txn(request_txn);
+				txn(request_txn);
 			}
 		}
-	}
+	};
+	return { key, name, range, txn, leader: leaderChange(keyspace.key) };
+}
 
-	#txnResponse({ responses }: etcdserverpb.TxnResponse.$Properties): void {
+function responseChanges({ bytes }: Keyspace) {
+	const key = (kv?: Keyed | null): void => {
+		if (kv) {
+			kv.key = (kv.key ?? EMPTY_BYTES).subarray(bytes);
+		}
+	};
+	const keys = (kvs?: readonly Keyed[] | null): void => kvs?.forEach(key);
+	const txn: Change<pb.TxnResponse.$Properties> = ({ responses }) => {
 		for (const { response_range, response_put, response_delete_range, response_txn } of responses ?? []) {
-			response_range?.kvs?.forEach(this.#strip);
-			this.#maybeStrip(response_put?.prev_kv);
-			response_delete_range?.prev_kvs?.forEach(this.#strip);
+			keys(response_range?.kvs);
+			key(response_put?.prev_kv);
+			keys(response_delete_range?.prev_kvs);
 			if (response_txn) {
-				this.#txnResponse(response_txn);
+				txn(response_txn);
 			}
 		}
-	}
+	};
+	return { key, keys, txn, leader: leaderChange((each) => each.subarray(bytes)) };
+}
+
+function leaderChange(translate: (key: Uint8Array) => Uint8Array): Change<{ leader?: Keyed | null }> {
+	return ({ leader }) => {
+		if (leader) {
+			leader.name = translate(leader.name ?? EMPTY_BYTES);
+			leader.key = translate(leader.key ?? EMPTY_BYTES);
+		}
+	};
 }
 
 function pair<Request, Response>(
@@ -167,13 +137,13 @@ function change<Message>(codec: Codec<Message>, work: Change<Message>): (bytes: 
 /** Adds the prefix to keys and ranges. An empty `prefix` leaves keys unchanged. */
 export function makeKeyspace(prefix: Uint8Array): Keyspace {
 	if (prefix.length === 0) {
-		return { bytes: 0, key: (key) => key, rangeEnd: (_, rangeEnd) => rangeEnd };
+		return { bytes: 0, key: (key) => key, rangeEnd: (rangeEnd) => rangeEnd };
 	}
 	const { range_end: end = EMPTY_BYTES } = rangeOf({ prefix });
 	return {
 		bytes: prefix.length,
 		key: (key) => concatBytes([prefix, key]),
-		rangeEnd: (_, rangeEnd) => {
+		rangeEnd: (rangeEnd) => {
 			if (rangeEnd.length === 0) {
 				return EMPTY_BYTES;
 			}

@@ -1,5 +1,5 @@
 /** `quorate gateway`: a TCP proxy that forwards each client connection to a reachable member. It neither parses the traffic nor terminates TLS. */
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { FatalError } from '../../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../../base/limits.ts';
 import { dualStackHost } from '../../net/bind-url.ts';
@@ -66,8 +66,9 @@ export async function openGateway({ host, port, retryMilliseconds }: GatewayOpti
 			});
 		}
 	}, retryMilliseconds);
+	const bound = server.address() as AddressInfo;
 	return {
-		address: addressOf(server, host),
+		address: formatAddress({ host: host === '0.0.0.0' ? host : bound.address, port: bound.port }),
 		close: async () => {
 			clearInterval(timer);
 			const closed = new Promise((resolve) => server.close(resolve));
@@ -127,11 +128,4 @@ function listen(server: Server, { host, port }: HostPort): Promise<void> {
 		});
 		server.listen({ ...dualStackHost(host), port, exclusive: true, backlog: LISTEN_BACKLOG }, resolve);
 	});
-}
-
-function addressOf(server: Server, host: string): string {
-	const address = server.address();
-	return typeof address === 'object' && address !== null
-		? formatAddress({ host: host === '0.0.0.0' ? host : address.address, port: address.port })
-		: '';
 }

@@ -19,12 +19,6 @@ export interface GatewaySettings extends GatewayOptions {
 	readonly targets: readonly Target[];
 }
 
-interface Discovery {
-	readonly domain: string;
-	readonly resolver: Resolver;
-	readonly logger: Logger;
-}
-
 const HANDSHAKE_MILLISECONDS = 5_000;
 const RETRY_MILLISECONDS_DEFAULT = 300_000;
 
@@ -45,7 +39,7 @@ export async function readGatewaySettings(flags: FlagValues, logger: Logger, res
 	const targets =
 		domain === ''
 			? normalizeEndpoints(flags.texts('endpoints')).map((endpoint) => ({ ...parseHostPort('endpoints', endpoint), priority: 0, weight: 0 }))
-			: await discovered(flags, { domain, resolver, logger });
+			: await discovered(flags, domain, resolver, logger);
 	if (targets.length === 0) {
 		throw new FatalError(
 			'bad_config',
@@ -57,7 +51,7 @@ export async function readGatewaySettings(flags: FlagValues, logger: Logger, res
 }
 
 /** Finds members via SRV records. DNS can be forged, so each must present a certificate for the domain, unless --insecure-discovery is set. */
-async function discovered(flags: FlagValues, { domain, resolver, logger }: Discovery): Promise<readonly Target[]> {
+async function discovered(flags: FlagValues, domain: string, resolver: Resolver, logger: Logger): Promise<readonly Target[]> {
 	const found = (await findEndpoints(flags, resolver)).map(({ url, priority, weight }) => ({
 		...parseHostPort('discovery-srv', url),
 		priority,

@@ -7,11 +7,10 @@ import { type ConnectionOptions, connect as connectSecure } from 'node:tls';
 import { concatBytes } from '../../base/bytes.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import { readUint32 } from '../../base/uint48.ts';
-import { decodeText, statusError } from '../../clients/library/connection.ts';
+import { decodeText, PREFIX_BYTES, statusError } from '../../clients/library/connection.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { hostPortOf } from '../../net/bind-url.ts';
-import type { FrameHead, FrameSink } from '../../net/http2/frame-reader.ts';
-import { FrameReader } from '../../net/http2/frame-reader.ts';
+import { type FrameHead, FrameReader, type FrameSink } from '../../net/http2/frame-reader.ts';
 import { FrameWriter } from '../../net/http2/frame-writer.ts';
 import { FLAG, FRAME, FRAME_BYTES_MAX, H2_ERROR, PREFACE, readUint31, SETTING, WINDOW_BYTES_DEFAULT } from '../../net/http2/frames.ts';
 import { HeaderAssembly } from '../../net/http2/header-assembly.ts';
@@ -23,12 +22,6 @@ import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 
 export type Cancelable = Pick<RpcCall, 'onCanceled'>;
 
-export interface FastLinkEvents {
-	/** Called once, when the connection closes or stops accepting calls. */
-	ended(): void;
-}
-
-const PREFIX_BYTES = 5;
 const STREAM_WINDOW_BYTES = 4 * 2 ** 20;
 const CONNECTION_WINDOW_BYTES = 16 * 2 ** 20;
 const CONNECT_MILLISECONDS = 2_000;
@@ -58,7 +51,8 @@ class PendingCall {
 
 export class FastLink implements FrameSink {
 	readonly #endpoint: string;
-	readonly #events: FastLinkEvents;
+	/** Called once, when the connection closes or stops accepting calls. */
+	readonly #onEnded: () => void;
 	readonly #socket: Socket;
 	readonly #reader = new FrameReader();
 	readonly #writer = new FrameWriter();
@@ -79,9 +73,9 @@ export class FastLink implements FrameSink {
 	#isFlushing = false;
 	#isPingPending = false;
 
-	constructor(endpoint: URL, tls: ConnectionOptions | null, events: FastLinkEvents) {
+	constructor(endpoint: URL, tls: ConnectionOptions | null, onEnded: () => void) {
 		this.#endpoint = endpoint.origin;
-		this.#events = events;
+		this.#onEnded = onEnded;
 		const address = hostPortOf(endpoint);
 		this.#socket =
 			endpoint.protocol === 'https:'
@@ -111,7 +105,7 @@ export class FastLink implements FrameSink {
 	}
 
 	/** Returns null if the call cannot be sent now. `head` is an HPACK block. On failure, RpcError.outcome shows whether a retry is safe. */
-	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null = null): Promise<Uint8Array> | null {
+	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null): Promise<Uint8Array> | null {
 		const bytes = PREFIX_BYTES + request.length;
 		const isFull = this.#calls.size >= this.#streamsMax || bytes > this.#window || bytes > this.#settings.initialWindowBytes;
 		if (!this.#isReady || this.#isRetired || isFull || bytes > FRAME_BYTES_MAX || head.length > FRAME_BYTES_MAX) {
@@ -317,7 +311,7 @@ export class FastLink implements FrameSink {
 	#retire(): void {
 		if (!this.#isRetired) {
 			this.#isRetired = true;
-			this.#events.ended();
+			this.#onEnded();
 		}
 	}
 

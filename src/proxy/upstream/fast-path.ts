@@ -10,19 +10,17 @@ const BACKOFF = { firstMs: 50, maxMs: 2_000 };
 export class FastPath {
 	readonly #endpoints: readonly URL[];
 	readonly #tls: ConnectionOptions | null;
-	readonly #names: readonly string[];
 	#at = 0;
 	#link: FastLink | null = null;
 	#heads: HeaderBlocks | null = null;
-	#retry: NodeJS.Timeout | null = null;
+	#retryAt = 0;
 	#retries = 0;
 	#isClosed = false;
 
-	/** `names` lists the metadata to forward. Unix socket endpoints do not use the fast path. */
-	constructor(endpoints: readonly string[], tls: ConnectionOptions | null, names: readonly string[]) {
+	/** Unix socket endpoints do not use the fast path. */
+	constructor(endpoints: readonly string[], tls: ConnectionOptions | null) {
 		this.#endpoints = endpoints.filter((each) => /^https?:/.test(each)).map((each) => new URL(each));
 		this.#tls = tls;
-		this.#names = names;
 	}
 
 	/** Returns null if the call must use the regular channel. If `cancelable` is canceled, so is the call. */
@@ -43,29 +41,20 @@ export class FastPath {
 
 	close(): void {
 		this.#isClosed = true;
-		clearTimeout(this.#retry ?? undefined);
 		this.#link?.close();
 	}
 
 	/** Connects to the current endpoint, unless the backoff after the previous connection is still running. */
 	#open(): void {
 		const endpoint = this.#endpoints[this.#at % this.#endpoints.length];
-		if (endpoint === undefined || this.#retry !== null || this.#isClosed) {
+		if (endpoint === undefined || performance.now() < this.#retryAt || this.#isClosed) {
 			return;
 		}
-		this.#heads = new HeaderBlocks(endpoint, this.#names);
-		const link: FastLink = new FastLink(endpoint, this.#tls, {
-			ended: () => {
-				if (this.#link === link) {
-					this.#link = null;
-					this.#at += 1;
-					const pause = backoffMs(this.#retries++, BACKOFF);
-					this.#retry = setTimeout(() => {
-						this.#retry = null;
-					}, pause).unref();
-				}
-			},
+		this.#heads = new HeaderBlocks(endpoint);
+		this.#link = new FastLink(endpoint, this.#tls, () => {
+			this.#link = null;
+			this.#at += 1;
+			this.#retryAt = performance.now() + backoffMs(this.#retries++, BACKOFF);
 		});
-		this.#link = link;
 	}
 }

@@ -1,33 +1,28 @@
 /** Caches the HPACK header blocks of upstream calls. A caller sends the same metadata with every call, so most blocks are encoded only once. */
+import { BoundedMap } from '../../base/bounded-map.ts';
 import { concatBytes } from '../../base/bytes.ts';
 import { type LiteralField, literalFields } from '../../net/http2/http-block.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 
+/** The gRPC metadata keys that are copied from the caller to the cluster. */
+export const FORWARDED_METADATA = ['token', 'authorization', 'hasleader', 'client-api-version'] as const;
 const BLOCKS_MAX = 4_096;
 
 export class HeaderBlocks {
-	readonly #scheme: string;
-	readonly #authority: string;
-	/** The names of the metadata to forward. */
-	readonly #names: readonly string[];
-	readonly #blocks = new Map<string, Uint8Array>();
+	readonly #endpoint: URL;
+	readonly #blocks = new BoundedMap<string, Uint8Array>(BLOCKS_MAX);
 
-	constructor(endpoint: URL, names: readonly string[]) {
-		this.#scheme = endpoint.protocol.slice(0, -1);
-		this.#authority = endpoint.host;
-		this.#names = names;
+	constructor(endpoint: URL) {
+		this.#endpoint = endpoint;
 	}
 
 	/** Returns the header block for a call. The caller's deadline is forwarded unchanged. */
 	of(path: string, caller: RpcPeer): Uint8Array {
-		const values = this.#names.map((name) => caller.metadata(name));
+		const values = FORWARDED_METADATA.map((name) => caller.metadata(name));
 		const key = `${path}\n${values.join('\n')}`;
 		let block = this.#blocks.get(key);
 		if (block === undefined) {
 			block = this.#make(path, values);
-			if (this.#blocks.size >= BLOCKS_MAX) {
-				this.#blocks.clear();
-			}
 			this.#blocks.set(key, block);
 		}
 		const timeout = caller.metadata('grpc-timeout');
@@ -35,15 +30,15 @@ export class HeaderBlocks {
 	}
 
 	#make(path: string, values: readonly (string | null)[]): Uint8Array {
-		const metadata = this.#names.flatMap((name, i): LiteralField[] => {
+		const metadata = FORWARDED_METADATA.flatMap((name, i): LiteralField[] => {
 			const value = values[i] ?? null;
 			return value === null ? [] : [{ name, value }];
 		});
 		return literalFields([
 			{ name: ':method', value: 'POST' },
-			{ name: ':scheme', value: this.#scheme },
+			{ name: ':scheme', value: this.#endpoint.protocol.slice(0, -1) },
 			{ name: ':path', value: path },
-			{ name: ':authority', value: this.#authority },
+			{ name: ':authority', value: this.#endpoint.host },
 			{ name: 'content-type', value: 'application/grpc' },
 			{ name: 'te', value: 'trailers' },
 			...metadata,

@@ -2,6 +2,7 @@
  * Before the proxy creates a watcher, it sends a Range request, called a check. The check verifies that the caller may read the keys. It also returns
  * the current revision, where a watch without a start revision must begin. Concurrent identical checks share one request.
  */
+import { setImmediate as nextIteration } from 'node:timers/promises';
 import type { Channel } from '../../clients/library/channel.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -34,10 +35,6 @@ export interface Waiter {
 /** The state of one check, shared by all its waiters. It replaces a promise per waiter, because there can be 100,000 waiters. */
 export interface Check {
 	/** Null while the check is pending. */
-	readonly outcome: CheckOutcome | null;
-}
-
-interface OpenCheck extends Check {
 	outcome: CheckOutcome | null;
 	readonly waiters: Set<Waiter>;
 }
@@ -53,11 +50,11 @@ export class WatchChecks {
 	readonly #channel: Channel;
 	readonly #expectRevision: () => (revision: number) => void;
 	/** Checks that have not been sent yet, keyed by token and range. */
-	readonly #waiting = new Map<string, OpenCheck>();
+	readonly #waiting = new Map<string, Check>();
 	readonly #inFlight = new Set<string>();
 
 	/** `expectRevision` is called before each read. The function that it returns receives the revision of the response. */
-	constructor(channel: Channel, expectRevision: () => (revision: number) => void = () => () => {}) {
+	constructor(channel: Channel, expectRevision: () => (revision: number) => void) {
 		this.#channel = channel;
 		this.#expectRevision = expectRevision;
 	}
@@ -118,8 +115,4 @@ export class WatchChecks {
 			throw error;
 		}
 	}
-}
-
-function nextIteration(): Promise<void> {
-	return new Promise((resolve) => setImmediate(resolve));
 }

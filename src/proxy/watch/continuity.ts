@@ -2,6 +2,7 @@
  * Detects whether the cluster was restored from a backup while the proxy's Watch stream was down. A restored cluster keeps its ID and reuses revision
  * numbers. The only signs of a restore are that the revision has gone backward, or that the last delivered event is no longer in the history.
  */
+import { EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -43,7 +44,8 @@ export async function findRestore(channel: Channel, { token, key, revision, resp
 			return null;
 		}
 		const [found] = (await read({ key: event.kv.key, revision: event.kv.mod_revision })).kvs;
-		const isSamePut = Number(found?.mod_revision) === Number(event.kv.mod_revision) && isEqual(found?.value, event.kv.value);
+		const isSameRevision = Number(found?.mod_revision) === Number(event.kv.mod_revision);
+		const isSamePut = isSameRevision && equalBytes(found?.value ?? EMPTY_BYTES, event.kv.value ?? EMPTY_BYTES);
 		return (event.type === DELETE ? found === undefined : isSamePut) ? null : current;
 	} catch (error) {
 		if (error instanceof RpcError && UNDECIDED.has(error.code)) {
@@ -51,8 +53,4 @@ export async function findRestore(channel: Channel, { token, key, revision, resp
 		}
 		throw error;
 	}
-}
-
-function isEqual(a: Uint8Array | null | undefined, b: Uint8Array | null | undefined): boolean {
-	return Buffer.compare(a ?? new Uint8Array(), b ?? new Uint8Array()) === 0;
 }

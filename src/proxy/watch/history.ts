@@ -12,7 +12,6 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import type { HeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import { encodeWatchCanceled, encodeWatchCompacted } from '../../protocol/etcdpb/watch-responses.ts';
-import type { Interest } from '../../state/watch/interest.ts';
 import { WatchIndex } from '../../state/watch/watch-index.ts';
 import { WATCH_FLAG, type Watcher } from '../../state/watch/watcher.ts';
 import { RESTORED_REASON } from './continuity.ts';
@@ -20,7 +19,7 @@ import type { WatchLink } from './link.ts';
 import type { Links } from './links.ts';
 import { gather, Source, sizeOf } from './source.ts';
 import { Sources } from './sources.ts';
-import type { UpstreamResponse } from './upstream-response.ts';
+import type { KeyedEvent, UpstreamResponse } from './upstream-response.ts';
 
 export interface HistoryPorts {
 	readonly links: Links;
@@ -51,7 +50,7 @@ export class ProxyHistory implements WatchHistory {
 	#evicted = 0;
 	#bufferedBytes = 0;
 	#lastId = 0;
-	#watchers = 0;
+	liveWatchers = 0;
 	/** The number of events received from the cluster. */
 	received = 0;
 
@@ -61,7 +60,7 @@ export class ProxyHistory implements WatchHistory {
 	}
 
 	get upstreamWatchers(): number {
-		return this.#sources.size;
+		return this.#sources.all.size;
 	}
 
 	/** The number of events sent to watchers. */
@@ -75,10 +74,6 @@ export class ProxyHistory implements WatchHistory {
 
 	get liveRevision(): number {
 		return this.visibleRevision;
-	}
-
-	get liveWatchers(): number {
-		return this.#watchers;
 	}
 
 	/** True if no upstream progress request is pending. */
@@ -110,7 +105,7 @@ export class ProxyHistory implements WatchHistory {
 		}
 		source.add(watcher);
 		source.wide += source.isAsWideAs(watcher) ? 1 : 0;
-		this.#watchers += 1;
+		this.liveWatchers += 1;
 	}
 
 	remove(watcher: Watcher): void {
@@ -235,7 +230,7 @@ export class ProxyHistory implements WatchHistory {
 		this.#lastId += 1;
 		const { keys, next } = watcher;
 		const source = new Source({ id: this.#lastId, keys, withPrevious, token: this.#ports.tokenOf(watcher), from: next });
-		if (this.#sources.find(keys, (each) => !each.isClosed) !== null) {
+		if (this.#sources.find(keys, () => true) !== null) {
 			this.#mergeCandidates.add(source);
 		}
 		if (!keys.single) {
@@ -255,10 +250,8 @@ export class ProxyHistory implements WatchHistory {
 	#replay(source: Source, watcher: Watcher): boolean {
 		const alone = new WatchIndex();
 		alone.add(watcher);
-		this.#watchers += 1;
-		for (const interest of gather(alone, source.since(watcher.next))) {
-			this.#send(interest);
-		}
+		this.liveWatchers += 1;
+		this.#send(alone, source.since(watcher.next));
 		if (watcher.interest?.index !== alone) {
 			return false;
 		}
@@ -273,19 +266,19 @@ export class ProxyHistory implements WatchHistory {
 		source.position = Math.max(source.position, events.at(-1)?.event.revision ?? 0);
 		this.received += events.length;
 		this.#buffer(source, events);
-		for (const interest of gather(source, events)) {
-			this.#send(interest);
+		this.#send(source, events);
+	}
+
+	#send(index: WatchIndex, events: Iterable<KeyedEvent>): void {
+		const { meter, delivery } = this.#parts;
+		for (const interest of gather(index, events)) {
+			meter.sendEvents(() => delivery.deliver(interest, this));
 		}
 	}
 
-	#send(interest: Interest): void {
-		const { meter, delivery } = this.#parts;
-		meter.sendEvents(() => delivery.deliver(interest, this));
-	}
-
 	#buffer(source: Source, events: UpstreamResponse['events']): void {
-		source.buffer(events);
 		for (const event of events) {
+			source.buffer(event);
 			this.#buffered.push(source);
 			this.#bufferedBytes += sizeOf(event);
 		}
@@ -320,13 +313,14 @@ export class ProxyHistory implements WatchHistory {
 
 	/** Closes the source. Its watchers are reassigned to other sources and continue where they left off. */
 	#dissolve(source: Source): void {
-		source.isClosed = true;
 		for (const watcher of source.watchers()) {
 			this.#detach(watcher);
 			watcher.next = Math.max(watcher.next, source.position + 1);
 			this.#waiting.add(watcher);
 		}
-		this.#close(source);
+		this.#sources.remove(source);
+		this.#mergeCandidates.delete(source);
+		this.#ports.links.remove(source);
 	}
 
 	#canceled(source: Source, { compactRevision, reason }: UpstreamResponse): void {
@@ -346,13 +340,6 @@ export class ProxyHistory implements WatchHistory {
 		this.#dissolve(source);
 	}
 
-	#close(source: Source): void {
-		source.isClosed = true;
-		this.#sources.remove(source);
-		this.#mergeCandidates.delete(source);
-		this.#ports.links.remove(source);
-	}
-
 	#detach(watcher: Watcher): void {
 		const index = watcher.interest?.index;
 		assert(index !== undefined, () => `watcher ${watcher.id} is in no index`);
@@ -360,6 +347,6 @@ export class ProxyHistory implements WatchHistory {
 			index.wide -= index.isAsWideAs(watcher) ? 1 : 0;
 		}
 		index.remove(watcher);
-		this.#watchers -= 1;
+		this.liveWatchers -= 1;
 	}
 }

@@ -13,7 +13,6 @@ import { readUpstreamResponse, type UpstreamResponse } from './upstream-response
 
 export interface LinkOptions {
 	readonly channel: Channel;
-	readonly token: string;
 	readonly keyspace: Keyspace;
 }
 
@@ -22,12 +21,12 @@ export interface Keyspace {
 	/** The length of the namespace prefix. */
 	readonly bytes: number;
 	key(key: Uint8Array): Uint8Array;
-	rangeEnd(key: Uint8Array, rangeEnd: Uint8Array): Uint8Array;
+	rangeEnd(rangeEnd: Uint8Array): Uint8Array;
 }
 
 export interface LinkEvents {
 	/** `source` is null for a progress response, which applies to the whole stream. */
-	response(source: Source | null, response: UpstreamResponse): void;
+	response(link: WatchLink, source: Source | null, response: UpstreamResponse): void;
 	/** The cluster rejected a create request. The response has no watch ID, so `sources` lists all sources that await confirmation. */
 	refused(sources: readonly Source[], reason: string): void;
 	/** The stream has ended and will be reopened. */
@@ -47,7 +46,7 @@ const { WatchRequest } = etcdserverpb;
 
 export class WatchLink {
 	readonly sources = new Map<number, Source>();
-	readonly token: string;
+	readonly #token: string;
 	/** All sources have received every event up to this revision. Infinity until the first progress response. */
 	floor = Number.POSITIVE_INFINITY;
 	/** True while a progress request awaits its response. */
@@ -67,10 +66,10 @@ export class WatchLink {
 	/** The last encoded response with events. */
 	#lastEvents: Uint8Array | null = null;
 
-	constructor(options: LinkOptions, events: LinkEvents) {
+	constructor(token: string, options: LinkOptions, events: LinkEvents) {
 		this.#options = options;
 		this.#events = events;
-		this.token = options.token;
+		this.#token = token;
 		void this.#run();
 	}
 
@@ -123,7 +122,6 @@ export class WatchLink {
 		this.floor = this.floor === Number.POSITIVE_INFINITY ? revision : Math.max(this.floor, revision);
 		this.isProgressPending = false;
 		if (this.#needsAnotherProgress) {
-			this.#needsAnotherProgress = false;
 			this.requestProgress();
 		}
 	}
@@ -151,7 +149,7 @@ export class WatchLink {
 		const create_request = {
 			watch_id: id,
 			key: keyspace.key(key),
-			range_end: keyspace.rangeEnd(key, rangeEnd),
+			range_end: keyspace.rangeEnd(rangeEnd),
 			start_revision: start,
 			prev_kv: withPrevious,
 		};
@@ -162,14 +160,13 @@ export class WatchLink {
 	}
 
 	async #run(): Promise<void> {
-		const { channel, token } = this.#options;
 		const { signal } = this.#end;
-		const metadata = { hasleader: 'true', ...(token === '' ? {} : { token }) };
+		const metadata = { hasleader: 'true', ...(this.#token === '' ? {} : { token: this.#token }) };
 		let isFirst = true;
 		for (let retries = 0; !signal.aborted; retries++) {
 			let reason: unknown = 'the member closed the stream';
 			try {
-				const call = await channel.stream(WATCH, { signal, metadata });
+				const call = await this.#options.channel.stream(WATCH, { signal, metadata });
 				if (!isFirst) {
 					await this.#checkHistory(call);
 				}
@@ -201,11 +198,11 @@ export class WatchLink {
 
 	/** Checks for a restore. Runs after the stream is opened, so that any later restore breaks the stream and triggers another check. */
 	async #checkHistory(call: Call): Promise<void> {
-		const { channel, token, keyspace } = this.#options;
+		const { channel, keyspace } = this.#options;
 		const [source] = this.sources.values();
 		const key = keyspace.key(Buffer.from(source?.keys.lo || '\0', 'latin1'));
 		try {
-			const revision = await findRestore(channel, { token, key, revision: this.#events.newest(), response: this.#lastEvents });
+			const revision = await findRestore(channel, { token: this.#token, key, revision: this.#events.newest(), response: this.#lastEvents });
 			if (revision !== null && !this.#end.signal.aborted) {
 				this.#events.restored(revision);
 			}
@@ -227,7 +224,7 @@ export class WatchLink {
 			if (response.canceled) {
 				this.#events.refused([...this.#creating], response.reason);
 			} else {
-				this.#events.response(null, response);
+				this.#events.response(this, null, response);
 			}
 			return;
 		}
@@ -250,7 +247,7 @@ export class WatchLink {
 			this.#events.restored(isUnexpected ? response.revision : response.compactRevision);
 		} else if (events.length > 0 || response.events.length === 0) {
 			source.quietSince = events.at(-1)?.event.revision ?? quietSince;
-			this.#events.response(source, events === response.events ? response : { ...response, events });
+			this.#events.response(this, source, events === response.events ? response : { ...response, events });
 		}
 	}
 }

@@ -1,29 +1,15 @@
 /** The proxy's upstream Watch streams ("links"), one per auth token. Without authentication, there is a single link. */
-import type { Channel } from '../../clients/library/channel.ts';
-import { type Keyspace, WatchLink } from './link.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { type LinkEvents, type LinkOptions, WatchLink } from './link.ts';
 import type { Source } from './source.ts';
-import type { UpstreamResponse } from './upstream-response.ts';
-
-export interface LinksOptions {
-	readonly channel: Channel;
-	readonly keyspace: Keyspace;
-}
-
-export interface LinksEvents {
-	response(link: WatchLink, source: Source | null, response: UpstreamResponse): void;
-	refused(sources: readonly Source[], reason: string): void;
-	broken(error: unknown): void;
-	newest(): number;
-	restored(revision: number): void;
-}
 
 export class Links {
-	readonly #options: LinksOptions;
-	readonly #events: LinksEvents;
+	readonly #options: LinkOptions;
+	readonly #events: LinkEvents;
 	readonly #links = new Map<string, WatchLink>();
 	#floor = 0;
 
-	constructor(options: LinksOptions, events: LinksEvents) {
+	constructor(options: LinkOptions, events: LinkEvents) {
 		this.#options = options;
 		this.#events = events;
 	}
@@ -57,22 +43,7 @@ export class Links {
 
 	add(source: Source): void {
 		const { token } = source;
-		let link = this.#links.get(token);
-		if (link === undefined) {
-			const made: WatchLink = new WatchLink(
-				{ ...this.#options, token },
-				{
-					response: (to, response) => this.#events.response(made, to, response),
-					refused: (sources, reason) => this.#events.refused(sources, reason),
-					broken: (error) => this.#events.broken(error),
-					newest: () => this.#events.newest(),
-					restored: (revision) => this.#events.restored(revision),
-				},
-			);
-			link = made;
-			this.#links.set(token, link);
-		}
-		link.add(source);
+		getOrInsert(this.#links, token, () => new WatchLink(token, this.#options, this.#events)).add(source);
 	}
 
 	remove(source: Source): void {

@@ -11,7 +11,7 @@ import { endWithCode, UNREADABLE_MESSAGE } from '../../server/grpc/service-conte
 import { decodeWatchRequest } from '../../server/grpc/watch-requests.ts';
 import type { Check, CheckOutcome, CheckRequest, Waiter, WatchChecks } from './checks.ts';
 import type { Keyspace } from './link.ts';
-import type { ProxyWatches } from './watches.ts';
+import { FIRST_KEY, type ProxyWatches } from './watches.ts';
 
 export interface WatchServicePorts {
 	readonly watches: ProxyWatches;
@@ -19,8 +19,6 @@ export interface WatchServicePorts {
 	readonly keyspace: Keyspace;
 }
 
-/** The lowest possible key, which etcd substitutes for an empty one. */
-const FIRST_KEY = Uint8Array.of(0);
 /** The protobuf tags of WatchRequest's cancel and progress fields. A message that starts with any other tag is treated as a create request. */
 const TAG_CANCEL = 0x12;
 const TAG_PROGRESS = 0x1a;
@@ -28,12 +26,8 @@ const NO_IDS = makeHeaderIds(0n, 0n);
 /** The check for callers without a token. Its outcome does not depend on the keys, so it reads only one. */
 const ANONYMOUS_CHECK: CheckRequest = { token: '', key: FIRST_KEY, rangeEnd: new Uint8Array(0) };
 
-export function openProxyWatch(stream: RpcStream, ports: WatchServicePorts): RpcStreamEvents {
-	return new WatchCall(stream, ports);
-}
-
 /** One client's Watch call. To save memory with 100,000 calls, it uses no closures and allocates its queue only when needed. */
-class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
+export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 	readonly #call: RpcStream;
 	readonly #ports: WatchServicePorts;
 	readonly #watch: WatchStream | null;
@@ -127,7 +121,7 @@ class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 			return checks.request(ANONYMOUS_CHECK, this);
 		}
 		const key = message.request.key.length === 0 ? FIRST_KEY : message.request.key;
-		return checks.request({ token, key: keyspace.key(key), rangeEnd: keyspace.rangeEnd(key, message.request.rangeEnd) }, this);
+		return checks.request({ token, key: keyspace.key(key), rangeEnd: keyspace.rangeEnd(message.request.rangeEnd) }, this);
 	}
 
 	/** `outcome` is the check result for a create request. Returns false if the call has ended. */

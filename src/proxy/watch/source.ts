@@ -3,6 +3,7 @@
  * recent events, so that a reconnecting client can catch up without another upstream watcher.
  */
 
+import { partitionPoint } from '../../base/partition-point.ts';
 import { lengthOf } from '../../state/watch/event-memory.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import { WatchIndex } from '../../state/watch/watch-index.ts';
@@ -38,7 +39,6 @@ export class Source extends WatchIndex {
 	wide = 0;
 	/** The number of consecutive `upkeep` calls (history.ts) in which no watcher needed the source's entire range. */
 	idle = 0;
-	isClosed = false;
 	/** The buffer is complete from this revision on. */
 	#oldest: number;
 	#events: KeyedEvent[] = [];
@@ -58,17 +58,15 @@ export class Source extends WatchIndex {
 
 	/** Returns true if this source can supply every event from revision `next` on, including previous values if `wantsPrevious` is set. */
 	canServe(next: number, wantsPrevious: boolean): boolean {
-		return !this.isClosed && next >= this.#oldest && (this.withPrevious || !wantsPrevious);
+		return next >= this.#oldest && (this.withPrevious || !wantsPrevious);
 	}
 
 	isAsWideAs({ keys }: Watcher): boolean {
 		return keys.lo === this.keys.lo && keys.hi === this.keys.hi;
 	}
 
-	buffer(events: readonly KeyedEvent[]): void {
-		for (const event of events) {
-			this.#events.push(event);
-		}
+	buffer(event: KeyedEvent): void {
+		this.#events.push(event);
 	}
 
 	/** Evicts the oldest event and returns its size. */
@@ -95,16 +93,7 @@ export class Source extends WatchIndex {
 
 	/** Yields the buffered events from this revision on. */
 	*since(revision: number): Iterable<KeyedEvent> {
-		let lo = this.#first;
-		let hi = this.#events.length;
-		while (lo < hi) {
-			const middle = (lo + hi) >>> 1;
-			if ((this.#events[middle] as KeyedEvent).event.revision < revision) {
-				lo = middle + 1;
-			} else {
-				hi = middle;
-			}
-		}
+		const lo = partitionPoint(this.#first, this.#events.length, (at) => (this.#events[at] as KeyedEvent).event.revision < revision);
 		for (let at = lo; at < this.#events.length; at++) {
 			yield this.#events[at] as KeyedEvent;
 		}

@@ -11,20 +11,12 @@ interface RangeSources {
 }
 
 export class Sources {
-	readonly #all = new Map<number, Source>();
+	readonly all = new Set<Source>();
 	readonly #singles = new Map<string, Source[]>();
 	readonly #ranges = new RangeTree<RangeSources>();
 
-	get size(): number {
-		return this.#all.size;
-	}
-
-	get all(): Iterable<Source> {
-		return this.#all.values();
-	}
-
 	add(source: Source): void {
-		this.#all.set(source.id, source);
+		this.all.add(source);
 		const { lo, hi, single } = source.keys;
 		const known = single ? this.#singles.get(lo) : this.#ranges.find(lo, hi)?.sources;
 		if (known !== undefined) {
@@ -37,7 +29,7 @@ export class Sources {
 	}
 
 	remove(source: Source): void {
-		this.#all.delete(source.id);
+		this.all.delete(source);
 		const { lo, hi, single } = source.keys;
 		const group = single ? null : this.#ranges.find(lo, hi);
 		const known = single ? this.#singles.get(lo) : group?.sources;

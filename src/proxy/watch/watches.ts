@@ -11,19 +11,16 @@ import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
-import type { Channel } from '../../clients/library/channel.ts';
 import { makeHeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import type { Watches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
 import type { Routes } from '../../protocol/routes.ts';
 import type { Checked } from './checks.ts';
 import { ProxyHistory } from './history.ts';
-import type { Keyspace } from './link.ts';
+import type { LinkOptions } from './link.ts';
 import { Links } from './links.ts';
 import { ProgressPacer } from './pacer.ts';
 
-export interface ProxyWatchesOptions {
-	readonly channel: Channel;
-	readonly keyspace: Keyspace;
+export interface ProxyWatchesOptions extends LinkOptions {
 	/** Called when an upstream stream has ended and is being reopened. */
 	broken(error: unknown): void;
 	/** Called when the cluster was restored to this revision, after all watchers have been canceled. */
@@ -39,17 +36,8 @@ const PROGRESS_TICKS = 600;
 const UPKEEP_TICKS = 10;
 const FRAGMENT_BYTES = 1.5 * 2 ** 20;
 const SLICE_RECORDS = 1_000;
-/** The lowest possible key, which replaces an empty key in a watch request. */
-const FIRST_KEY = Uint8Array.of(0);
-
-export interface WatchCounts {
-	readonly watchers: number;
-	readonly upstreamWatchers: number;
-	readonly upstreamStreams: number;
-	/** Events received from the cluster, and events sent to watchers. */
-	readonly received: number;
-	readonly delivered: number;
-}
+/** The lowest possible key, which etcd substitutes for an empty one. */
+export const FIRST_KEY = Uint8Array.of(0);
 
 /** A watch stream whose client sent an auth token. */
 interface AuthenticatedStream {
@@ -61,8 +49,7 @@ interface AuthenticatedStream {
 export class ProxyWatches implements Watches {
 	readonly #actor: WatchActor;
 	readonly #streams: WorkerWatches;
-	readonly #links: Links;
-	readonly #keyspace: Keyspace;
+	readonly links: Links;
 	readonly #pacer: ProgressPacer;
 	/** True while a progress notification for clients is waiting for the upstream streams to report their revision. */
 	#isProgressDue = false;
@@ -83,32 +70,31 @@ export class ProxyWatches implements Watches {
 
 	constructor(options: ProxyWatchesOptions) {
 		this.#options = options;
-		this.#links = new Links(options, {
+		this.links = new Links(options, {
 			response: (link, source, response) => {
 				this.#newest = Math.max(this.#newest, response.revision);
-				this.#requiredHistory.onResponse(link, source, response);
+				this.history.onResponse(link, source, response);
 				this.#schedule();
 			},
 			refused: (sources, reason) => {
-				this.#requiredHistory.onPermissionLost(sources, reason);
+				this.history.onPermissionLost(sources, reason);
 				this.#schedule();
 			},
 			broken: (error) => {
-				this.#requiredHistory.dropBuffers();
+				this.history.dropBuffers();
 				options.broken(error);
 			},
 			newest: () => this.#newest,
 			restored: (revision) => this.#restored(revision),
 		});
-		this.#keyspace = options.keyspace;
 		this.#pacer = new ProgressPacer(options.channel, () => {
 			// The last progress request got no response. Notify clients anyway: etcd ignores the request while any watcher starts at a future revision.
 			if (this.#isProgressDue) {
-				this.#iterate(() => {});
+				this.#iterate();
 				this.#notifyProgress();
 			}
 			this.#isProgressDue = true;
-			this.#links.requestProgress();
+			this.links.requestProgress();
 			this.#schedule();
 		});
 		const outbox = { post: (_: 'api', message: Routes['watch']['api']): void => this.#streams.receive(message) };
@@ -121,7 +107,7 @@ export class ProxyWatches implements Watches {
 				clock: () => performance.now() / MILLISECONDS_PER_SECOND,
 				history: (parts) => {
 					this.#history = new ProxyHistory(parts, {
-						links: this.#links,
+						links: this.links,
 						tokenOf: ({ stream }) => this.#authenticated.get(stream.number)?.token ?? '',
 						refuse: ({ stream }) => this.#refuse(stream.number),
 					});
@@ -139,10 +125,6 @@ export class ProxyWatches implements Watches {
 		this.#timer = setInterval(() => this.#tick(), options.tickMilliseconds ?? TICK_MILLISECONDS);
 	}
 
-	get size(): number {
-		return this.#streams.size;
-	}
-
 	open(listener: WatchListener): WatchStream | number {
 		return this.#streams.open(listener);
 	}
@@ -150,14 +132,14 @@ export class ProxyWatches implements Watches {
 	/** `checked` is the result of the permission and revision check (checks.ts) for this request. */
 	create(stream: WatchStream, request: WatchRequest, checked: Checked, caller: { readonly token: string; readonly listener: WatchListener }): void {
 		if (this.#revision === 0) {
-			this.#requiredHistory.identify(checked.ids, checked.term);
+			this.history.identify(checked.ids, checked.term);
 		}
 		this.#revision = Math.max(this.#revision, checked.revision);
 		this.#creating = caller.token === '' ? null : { ...caller, stream };
 		stream.create(request);
 		this.#creating = null;
 		if (request.progressNotify) {
-			this.#pacer.start(caller.token, this.#keyspace.key(request.key.length === 0 ? FIRST_KEY : request.key));
+			this.#pacer.start(caller.token, this.#options.keyspace.key(request.key.length === 0 ? FIRST_KEY : request.key));
 		}
 	}
 
@@ -176,16 +158,11 @@ export class ProxyWatches implements Watches {
 	}
 
 	get isConnected(): boolean {
-		return this.#links.isConnected;
+		return this.links.isConnected;
 	}
 
 	metrics(): readonly Metric[] {
 		return this.#actor.metrics();
-	}
-
-	get counts(): WatchCounts {
-		const { liveWatchers: watchers, upstreamWatchers, received, delivered } = this.#requiredHistory;
-		return { watchers, upstreamWatchers, upstreamStreams: this.#links.size, received, delivered };
 	}
 
 	close(): void {
@@ -195,14 +172,14 @@ export class ProxyWatches implements Watches {
 		this.#actor.close();
 	}
 
-	get #requiredHistory(): ProxyHistory {
+	get history(): ProxyHistory {
 		return must(this.#history, 'the history was used before the watch actor created it');
 	}
 
 	#restored(revision: number): void {
 		// First process queued create requests, so that their watchers, which predate the restore, are canceled too.
-		this.#iterate(() => {});
-		this.#requiredHistory.abandon(revision);
+		this.#iterate();
+		this.history.abandon(revision);
 		this.#revision = 0;
 		this.#newest = revision;
 		this.#restores += 1;
@@ -216,7 +193,7 @@ export class ProxyWatches implements Watches {
 		} else if (message.kind === 'watch_close') {
 			this.#authenticated.delete(message.stream);
 		} else if (message.kind === 'watch_progress') {
-			this.#links.requestProgress();
+			this.links.requestProgress();
 		}
 		this.#mailbox.push(message);
 		this.#schedule();
@@ -237,20 +214,20 @@ export class ProxyWatches implements Watches {
 			this.#isScheduled = true;
 			queueMicrotask(() => {
 				this.#isScheduled = false;
-				this.#iterate(() => {});
+				this.#iterate();
 			});
 		}
 	}
 
-	#iterate(work: () => void): void {
-		work();
+	#iterate(work?: () => void): void {
+		work?.();
 		this.#streams.flush();
 		const messages = this.#mailbox;
 		this.#mailbox = [];
 		for (const message of messages) {
 			this.#actor.receive(message);
 		}
-		if (this.#isProgressDue && !this.#links.isProgressPending) {
+		if (this.#isProgressDue && !this.links.isProgressPending) {
 			this.#notifyProgress();
 		}
 		this.#actor.endIteration();
@@ -259,7 +236,7 @@ export class ProxyWatches implements Watches {
 	#notifyProgress(): void {
 		this.#isProgressDue = false;
 		const newest = Math.max(this.#newest, this.#revision);
-		if (!this.#actor.notifyProgress((watcher) => this.#requiredHistory.positionOf(watcher, newest))) {
+		if (!this.#actor.notifyProgress((watcher) => this.history.positionOf(watcher, newest))) {
 			this.#pacer.stop();
 		}
 	}
@@ -267,9 +244,9 @@ export class ProxyWatches implements Watches {
 	#tick(): void {
 		this.#ticks += 1;
 		if (this.#ticks % UPKEEP_TICKS === 0) {
-			this.#requiredHistory.upkeep();
+			this.history.upkeep();
 		} else {
-			this.#links.resendProgressRequests();
+			this.links.resendProgressRequests();
 		}
 		this.#actor.tick();
 		this.#schedule();

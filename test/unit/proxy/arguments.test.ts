@@ -48,8 +48,11 @@ test('proxy: flags: a harmless unsupported flag is ignored with a warning', () =
 });
 
 test('proxy: flags: an empty host means all addresses for listening, and localhost for connecting', async () => {
-	const { listen, metricsUrl, endpoints } = await readSettings(flagsOf('--listen-addr=:23790', '--metrics-addr=http://:4444', '--endpoints=:2379,'));
-	assert.deepEqual([listen, metricsUrl, endpoints], ['http://0.0.0.0:23790', 'http://0.0.0.0:4444', ['127.0.0.1:2379']]);
+	const { config, endpoints } = await readSettings(flagsOf('--listen-addr=:23790', '--metrics-addr=http://:4444', '--endpoints=:2379,'));
+	assert.deepEqual(
+		[config.listenClientUrls, config.listenMetricsUrls, endpoints],
+		[['http://0.0.0.0:23790'], ['http://0.0.0.0:4444'], ['127.0.0.1:2379']],
+	);
 });
 
 test('gateway: flags: an empty host means all addresses for listening, and localhost for connecting', async () => {

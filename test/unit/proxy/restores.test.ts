@@ -5,7 +5,7 @@ import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messa
 import { makeKeyspace } from '../../../src/proxy/translations.ts';
 import { WatchChecks } from '../../../src/proxy/watch/checks.ts';
 import { RESTORED_REASON } from '../../../src/proxy/watch/continuity.ts';
-import { openProxyWatch } from '../../../src/proxy/watch/service.ts';
+import { WatchCall } from '../../../src/proxy/watch/service.ts';
 import { ProxyWatches } from '../../../src/proxy/watch/watches.ts';
 import { eventually } from '../../support/eventually.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -28,7 +28,7 @@ function setUp(t: TestContext) {
 			seen.canceled = response.canceled ? response : seen.canceled;
 			return true;
 		};
-		const call = openProxyWatch({ metadata: () => null, send, end: () => {} } as never, { watches, checks, keyspace });
+		const call = new WatchCall({ metadata: () => null, send, end: () => {} } as never, { watches, checks, keyspace });
 		call.message(pb.WatchRequest.encode({ create_request: { key: Buffer.from(key), start_revision: start } } as never).finish());
 		await until('the watcher', () => seen.isCreated);
 		const catchUp = (): Promise<unknown> =>
@@ -86,7 +86,7 @@ test('proxy: restore: a watch from now starts at the restored revision, even if 
 	write('aaaa');
 	await first.catchUp();
 	first.close();
-	await until('the stream to be closed', () => watches.counts.upstreamStreams === 0);
+	await until('the stream to be closed', () => watches.links.size === 0);
 	cluster.restore(2);
 	const { seen } = await watch('a');
 	write('a');

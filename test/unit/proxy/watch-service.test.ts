@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { CODES } from '../../../src/base/error-codes.ts';
 import { WORKER_WATCH_CREATES_MAX } from '../../../src/base/limits.ts';
 import { makeKeyspace } from '../../../src/proxy/translations.ts';
-import { openProxyWatch } from '../../../src/proxy/watch/service.ts';
+import { WatchCall } from '../../../src/proxy/watch/service.ts';
 
 test('proxy: watches: the messages that a client can queue while waiting for the cluster are bounded', () => {
 	const ends: number[] = [];
@@ -16,7 +16,7 @@ test('proxy: watches: the messages that a client can queue while waiting for the
 		},
 	};
 	const ports = { watches: { open: () => watch }, checks: { request: () => ({ outcome: null }) }, keyspace: makeKeyspace(new Uint8Array(0)) };
-	const call = openProxyWatch(stream as never, ports as never);
+	const call = new WatchCall(stream as never, ports as never);
 	const creation = Uint8Array.of(0x0a, 0);
 	for (let sent = 0; sent < WORKER_WATCH_CREATES_MAX; sent++) {
 		call.message(creation);
