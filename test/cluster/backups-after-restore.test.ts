@@ -7,7 +7,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { BackupState } from '../../src/protocol/interfaces/dashboard-state.ts';
-import type { ListedBackup } from '../../src/services/backups/run.ts';
+import type { ListedBackup } from '../../src/services/backups/work/listing.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Member, quorateCommand, startMember } from '../support/member.ts';

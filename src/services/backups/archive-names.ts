@@ -76,11 +76,11 @@ function digits(value: number): string {
 }
 
 /** Compact ISO 8601, such as 20261223T213744123Z. Object names must not contain colons. */
-function stamp(time: Milliseconds): string {
+export function stamp(time: Milliseconds): string {
 	return new Date(time).toISOString().replace(/[-:.]/g, '');
 }
 
-function parseStamp(text: string): Milliseconds | null {
+export function parseStamp(text: string): Milliseconds | null {
 	const [, year, month, day, hour, minute, second, millisecond] = STAMP.exec(text) ?? [];
 	const time = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}.${millisecond}Z`);
 	return Number.isNaN(time) ? null : time;

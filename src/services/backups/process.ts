@@ -6,7 +6,7 @@
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { SYSTEM_CLOCKS } from './clock.ts';
-import type { Job, Outcome } from './run.ts';
+import type { Job, JobResults, Outcome } from './run.ts';
 import { reasonWithCause, TargetError } from './targets/error.ts';
 import { collectIfDue } from './work/garbage.ts';
 import type { BackupProgress } from './work/progress.ts';
@@ -34,23 +34,22 @@ function writeLine(descriptor: number, line: Outcome | BackupProgress): void {
 	}
 }
 
-async function perform(job: Job): Promise<Outcome> {
+async function perform(job: Job): Promise<JobResults[Job['task']]> {
+	if (job.task === 'make') {
+		return (await import('./work/make.ts')).makeBackup(job, SYSTEM_CLOCKS, (progress) => writeLine(STANDARD_OUTPUT, progress));
+	}
+	const queries = await import('./work/queries.ts');
 	switch (job.task) {
-		case 'make':
-			return {
-				ok: true,
-				value: await (await import('./work/make.ts')).makeBackup(job, SYSTEM_CLOCKS, (progress) => writeLine(STANDARD_OUTPUT, progress)),
-			};
 		case 'newest':
-			return { ok: true, value: await (await import('./work/queries.ts')).findNewest(job) };
+			return queries.findNewest(job);
 		case 'list':
-			return { ok: true, value: await (await import('./work/queries.ts')).listBackups(job) };
+			return queries.listBackups(job);
 		case 'get':
-			return { ok: true, value: await (await import('./work/queries.ts')).getBackup(job) };
+			return queries.getBackup(job);
 		case 'verify':
-			return { ok: true, value: await (await import('./work/queries.ts')).verifyBackup(job) };
+			return queries.verifyBackup(job);
 		case 'send':
-			return { ok: true, value: await (await import('./work/queries.ts')).sendBackup(job, process.stdout) };
+			return queries.sendBackup(job, process.stdout);
 	}
 }
 
@@ -60,10 +59,10 @@ async function main(): Promise<void> {
 	const text = await new Promise<string>((resolve) => lines.once('line', resolve));
 	setInterval(collectIfDue, COLLECT_MILLISECONDS).unref();
 	const job = JSON.parse(text) as Job;
-	const outcome = await perform(job).catch((error: unknown): Outcome => {
-		const kind = error instanceof TargetError ? error.kind : 'away';
-		return { ok: false, kind, reason: reasonWithCause(error) };
-	});
+	const outcome = await perform(job).then(
+		(value): Outcome => ({ ok: true, value }),
+		(error: unknown): Outcome => ({ ok: false, kind: error instanceof TargetError ? error.kind : 'away', reason: reasonWithCause(error) }),
+	);
 	writeLine(job.task === 'send' ? STANDARD_ERROR : STANDARD_OUTPUT, outcome);
 	exitImmediately();
 }

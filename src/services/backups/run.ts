@@ -13,8 +13,6 @@ import type { BackupProgress, ReportBackup } from './work/progress.ts';
 /** Identifies the backup target, either by a member's settings or by server command-line arguments (`words`, which may be empty). */
 export type TargetSource = { readonly settings: BackupTargetSettings } | { readonly words: readonly string[] };
 
-export type { ListedBackup };
-
 export interface ChosenBackup extends ListedBackup {
 	/** Doubts about the backup's date. Absent in responses from older members. */
 	readonly warnings?: readonly string[];
@@ -100,18 +98,11 @@ export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 	report: ReportBackup = () => {},
 ): Promise<Outcome<JobResults[Task]>> {
 	const child = startWork(job);
-	const captured = { stdout: '', stderr: '' };
+	let output = '';
 	child.stdout.setEncoding('utf8').on('data', (text: string) => {
-		captured.stdout = takeProgress((captured.stdout + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
+		output = takeProgress((output + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
 	});
-	child.stderr.setEncoding('utf8').on('data', (text: string) => {
-		captured.stderr = (captured.stderr + text).slice(-2_000);
-	});
-	return outcomeOf(
-		child,
-		() => captured.stdout,
-		() => captured.stderr,
-	);
+	return outcomeOf(child, 2_000, () => output);
 }
 
 /** Reports the complete progress lines at the start of `output`, and returns the rest. */
@@ -135,19 +126,19 @@ export interface SentBackup {
 /** The child writes the backup to stdout and the outcome to stderr. */
 export function sendWork(job: SendJob): SentBackup {
 	const child = startWork(job);
-	let output = '';
-	child.stderr.setEncoding('utf8').on('data', (text: string) => {
-		output = (output + text).slice(-10_000);
-	});
-	return { content: child.stdout, outcome: outcomeOf(child, () => output), end: () => void child.kill('SIGKILL') };
+	return { content: child.stdout, outcome: outcomeOf(child, 10_000), end: () => void child.kill('SIGKILL') };
 }
 
-/** Resolves when the process has exited. It has crashed unless the last line of its output is an outcome. */
-function outcomeOf<Value>(child: ChildProcess, output: () => string, stderr = output): Promise<Outcome<Value>> {
-	const written = () => parseObject(output().trim().split('\n').at(-1) ?? '') as Outcome<Value> | null;
+/** Resolves when the process has exited. It has crashed unless the last line of `stdout`, or else of its stderr, is an outcome. */
+function outcomeOf<Value>(child: ChildProcess, stderrCharactersMax: number, stdout?: () => string): Promise<Outcome<Value>> {
+	let stderr = '';
+	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+		stderr = (stderr + text).slice(-stderrCharactersMax);
+	});
+	const written = () => parseObject((stdout?.() ?? stderr).trim().split('\n').at(-1) ?? '') as Outcome<Value> | null;
 	return new Promise((resolve) => {
 		child.once('error', (error) => resolve(crashed(error.message)));
-		child.once('close', () => resolve(written() ?? crashed(stderr())));
+		child.once('close', () => resolve(written() ?? crashed(stderr)));
 	});
 }
 

@@ -6,12 +6,14 @@ export interface BackupEntry {
 	readonly modified: number;
 }
 
+export type Content = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
 /** A directory or S3-compatible bucket that stores backups. Names consist of `A-Z a-z 0-9 . _ -`, with `/` between folders. */
 export interface BackupTarget {
 	/** The path or URL for messages, without credentials. */
 	readonly location: string;
 	/** Stores an object atomically: its name is not visible until all content is stored. */
-	put(name: string, content: AsyncIterable<Uint8Array>): Promise<void>;
+	put(name: string, content: Content): Promise<void>;
 	get(name: string): AsyncIterable<Uint8Array>;
 	/** Returns the objects under `folder`, sorted by name. */
 	list(folder: string): Promise<readonly BackupEntry[]>;

@@ -67,7 +67,7 @@ export async function readCoverage(target: BackupTarget): Promise<Coverage | nul
 }
 
 export async function writeArchiverRecord(target: BackupTarget, record: ArchiverRecord): Promise<void> {
-	await target.put(ARCHIVER_RECORD_NAME, once(Buffer.from(`${JSON.stringify(record)}\n`)));
+	await target.put(ARCHIVER_RECORD_NAME, [Buffer.from(`${JSON.stringify(record)}\n`)]);
 }
 
 /** Returns a LogProof for the newest entry that contains a boot ID, or null if no entry does. */
@@ -81,8 +81,4 @@ export function proofIn({ first, terms, kinds, payloads }: LogColumns): LogProof
 		}
 	}
 	return null;
-}
-
-export async function* once(bytes: Uint8Array): AsyncIterable<Uint8Array> {
-	yield bytes;
 }

@@ -1,5 +1,6 @@
 /** Computes, from file names alone, which recovery points a backup target covers and which files are needed to restore each. */
 import { FatalError } from '../../../base/exit-codes.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { type BaseName, type ChunkName, lastIndexesOf, type Milliseconds, nameOf, parseName } from '../archive-names.ts';
 import { isInFuture } from '../clock.ts';
 import { historyOf, isAbandoned, lineageOf, type Restore, type Stored } from '../restores/lineage.ts';
@@ -36,25 +37,16 @@ export interface RestorePath {
 
 /** Groups file names into chains, oldest first. The chain that `covered` names is the one that is still growing. */
 export function chainsOf(names: readonly string[], covered: Coverage | null = null, restores: readonly Restore[] = []): readonly Chain[] {
-	const chains = new Map<string, { readonly bases: BaseName[]; readonly chunks: ChunkName[] }>();
-	for (const text of names) {
-		const name = parseName(text);
-		if (name !== null) {
-			const chain = chains.get(name.chain) ?? { bases: [], chunks: [] };
-			chains.set(name.chain, chain);
-			if (name.kind === 'base') {
-				chain.bases.push(name);
-			} else {
-				chain.chunks.push(name);
-			}
-		}
+	const files = new Map<string, (BaseName | ChunkName)[]>();
+	for (const file of names.flatMap((text) => parseName(text) ?? [])) {
+		getOrInsert(files, file.chain, () => []).push(file);
 	}
-	return [...chains]
-		.map(([name, { bases, chunks }]) => ({
+	return [...files]
+		.map(([name, own]) => ({
 			name,
-			bases: bases.sort((a, b) => a.index - b.index),
+			bases: own.filter((file) => file.kind === 'base').sort((a, b) => a.index - b.index),
 			// If two chunks start at the same index, the longer one supersedes the other.
-			chunks: chunks.sort((a, b) => a.first - b.first || b.last - a.last),
+			chunks: own.filter((file) => file.kind === 'log').sort((a, b) => a.first - b.first || b.last - a.last),
 		}))
 		.filter(({ bases }) => bases.length > 0)
 		.map((chain) => ({ chain, stored: storedOf(chain, covered), isGrowing: chain.name === covered?.chain }))
@@ -92,7 +84,9 @@ export function restorePathTo(point: RecoveryPoint, all: readonly Chain[], cover
 	const path =
 		point.kind === 'time' ? pathToTime(point.time, chains, covered) : (pathFrom(point.revision - 1, chains) ?? pathFrom(point.revision, chains));
 	if (path === null) {
-		throw unreachable(point, chains.length === 0 ? 'the log archive is empty' : `the log archive covers ${describeCoverage(chains, covered)}`);
+		const wanted = point.kind === 'time' ? `--at=${showTime(point.time)}` : `--at-revision=${point.revision}`;
+		const coverage = chains.length === 0 ? 'the log archive is empty' : `the log archive covers ${describeCoverage(chains, covered)}`;
+		throw new FatalError('snapshot_unusable', `${wanted}: this recovery point is not available: ${coverage}`);
 	}
 	return path;
 }
@@ -242,9 +236,4 @@ function chunksAfter(chain: Chain, base: BaseName): readonly ChunkName[] {
 		}
 	}
 	return chunks;
-}
-
-function unreachable(point: RecoveryPoint, coverage: string): FatalError {
-	const wanted = point.kind === 'time' ? `--at=${showTime(point.time)}` : `--at-revision=${point.revision}`;
-	return new FatalError('snapshot_unusable', `${wanted}: this recovery point is not available: ${coverage}`);
 }

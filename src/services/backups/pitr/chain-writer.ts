@@ -12,7 +12,7 @@ import type { LogColumns } from '../../../storage/wal/log-store.ts';
 import { type Milliseconds, nameOf } from '../archive-names.ts';
 import type { BackupTarget } from '../target.ts';
 import { TargetError } from '../targets/error.ts';
-import { type ArchivedChain, type LogProof, once, proofIn } from './archiver-record.ts';
+import { type ArchivedChain, type LogProof, proofIn } from './archiver-record.ts';
 import { encodeChunk } from './chunk.ts';
 import type { CommittedEntries } from './committed-entries.ts';
 import type { StoreCopy } from './live-store.ts';
@@ -211,7 +211,7 @@ export class ChainWriter {
 		}
 		const times = marks.of(entries.first, last);
 		const name = nameOf({ kind: 'log', chain: this.name, first: entries.first, last, time: times.at(-1)?.time ?? this.time });
-		await target.put(name, once(encodeChunk({ entries, times })));
+		await target.put(name, [encodeChunk({ entries, times })]);
 		this.#isDirty = false;
 		this.#last = last;
 		this.#proof = proofIn(entries) ?? this.#proof;

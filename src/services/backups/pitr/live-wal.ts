@@ -9,6 +9,7 @@ import path from 'node:path';
 import { crc32 } from 'node:zlib';
 import { must } from '../../../base/assert.ts';
 import type { Index } from '../../../base/brand.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { LOG_MAP_BYTES } from '../../../base/limits.ts';
 import { readUint32 } from '../../../base/uint48.ts';
 import { openLmdbReader } from '../../../storage/lmdb/engine.ts';
@@ -29,11 +30,6 @@ interface OpenSegment {
 	beginning: { readonly bytes: Uint8Array; readonly header: RecordHeader | null };
 }
 
-interface FoundRecord {
-	readonly header: RecordHeader;
-	readonly steps: readonly WalStep[];
-}
-
 /** 'end': there is no further record yet. 'lost': the next record was overwritten. */
 export type NoRecord = 'end' | 'lost';
 
@@ -51,11 +47,7 @@ export class LiveWal {
 	from(index: Index): WalCursor {
 		const started = this.#startedSegments().sort((a, b) => b.header.sequence - a.header.sequence);
 		const start = started.find(({ segment, header }) => (this.#firstEntry(segment, header) ?? Number.POSITIVE_INFINITY) <= index) ?? started.at(-1);
-		return new WalCursor({
-			salt: this.#salt,
-			startedSegments: () => this.#startedSegments(),
-			at: start === undefined ? null : { ...start, sequence: start.header.sequence, previous: start.header.previous },
-		});
+		return new WalCursor({ salt: this.#salt, startedSegments: () => this.#startedSegments(), at: start ?? null });
 	}
 
 	close(): void {
@@ -71,7 +63,7 @@ export class LiveWal {
 		for (const name of fs.readdirSync(this.#directory)) {
 			const [, , bytes] = SEGMENT.exec(name) ?? [];
 			if (bytes !== undefined) {
-				const segment = this.#segments.get(name) ?? this.#open(name, Number(bytes));
+				const segment = getOrInsert(this.#segments, name, () => this.#open(name, Number(bytes)));
 				const header = this.#beginningOf(segment);
 				if (header !== null) {
 					started.push({ segment, header });
@@ -82,10 +74,7 @@ export class LiveWal {
 	}
 
 	#open(name: string, bytes: number): OpenSegment {
-		const descriptor = fs.openSync(path.join(this.#directory, name), 'r');
-		const segment = { bytes, descriptor, beginning: { bytes: new Uint8Array(0), header: null } };
-		this.#segments.set(name, segment);
-		return segment;
+		return { bytes, descriptor: fs.openSync(path.join(this.#directory, name), 'r'), beginning: { bytes: new Uint8Array(0), header: null } };
 	}
 
 	#beginningOf(segment: OpenSegment): RecordHeader | null {
@@ -118,7 +107,7 @@ interface CursorOptions {
 	readonly salt: number;
 	readonly startedSegments: () => readonly StartedSegment[];
 	/** Null if the WAL has no record yet. */
-	readonly at: (StartedSegment & { readonly sequence: number; readonly previous: number }) | null;
+	readonly at: StartedSegment | null;
 }
 
 /** Reads records in order, following their sequence numbers and checksum chain. */
@@ -135,22 +124,15 @@ export class WalCursor {
 		this.#options = options;
 		this.#window = options.at === null ? null : new SegmentWindow(options.at.segment, options.salt);
 		this.#generation = options.at?.header.generation ?? 0;
-		this.#sequence = options.at?.sequence ?? 1;
-		this.#previous = options.at?.previous ?? 0;
+		this.#sequence = options.at?.header.sequence ?? 1;
+		this.#previous = options.at?.header.previous ?? 0;
 	}
 
 	next(): readonly WalStep[] | NoRecord {
-		const found = this.#read() ?? this.#follow();
-		if (typeof found === 'string') {
-			return found;
-		}
-		this.#at += spanOf(found.header.length);
-		this.#sequence += 1;
-		this.#previous = found.header.crc;
-		return found.steps;
+		return this.#read() ?? this.#follow();
 	}
 
-	#read(): FoundRecord | null {
+	#read(): readonly WalStep[] | null {
 		const found = this.#readOnce();
 		if (found === null) {
 			// The record may have been written after the window was loaded, so reload the window and try again.
@@ -159,17 +141,23 @@ export class WalCursor {
 		return found ?? this.#readOnce();
 	}
 
-	#readOnce(): FoundRecord | null {
+	/** Advances the cursor past the record, if it is complete. */
+	#readOnce(): readonly WalStep[] | null {
 		const header = this.#window?.headerAt(this.#at) ?? null;
 		if (header === null || header.generation !== this.#generation || header.sequence !== this.#sequence || header.previous !== this.#previous) {
 			return null;
 		}
 		const steps = must(this.#window, 'a segment').stepsAt(this.#at, header);
-		return steps === null ? null : { header, steps };
+		if (steps !== null) {
+			this.#at += spanOf(header.length);
+			this.#sequence += 1;
+			this.#previous = header.crc;
+		}
+		return steps;
 	}
 
 	/** Looks for the next record in the other segments. Called when the current segment is full, has no new record, or has been overwritten. */
-	#follow(): FoundRecord | NoRecord {
+	#follow(): readonly WalStep[] | NoRecord {
 		const started = this.#options.startedSegments();
 		const next = started.find(({ header }) => header.sequence === this.#sequence && header.previous === this.#previous);
 		if (next !== undefined) {

@@ -6,8 +6,7 @@ import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../../protocol/interfaces/store-environment.ts';
 import type { EntryColumns } from '../../../protocol/messages.ts';
-import type { StoreState } from '../../../state/mvcc/store-state.ts';
-import { readStoreState } from '../../../state/mvcc/store-state.ts';
+import { readStoreState, type StoreState } from '../../../state/mvcc/store-state.ts';
 import type { RecoveryPoint } from './catalog.ts';
 import type { Chunk } from './chunk.ts';
 

@@ -5,6 +5,7 @@
  * clock cannot show that. Older quorate versions read only the name, or ignore this folder.
  */
 import { text } from 'node:stream/consumers';
+import { parseStamp, stamp } from '../archive-names.ts';
 import { isInFuture } from '../clock.ts';
 import type { BackupTarget } from '../target.ts';
 import { lastRestoreAt, type Restore, type Stored } from './lineage.ts';
@@ -24,15 +25,15 @@ interface Content {
 }
 
 const FOLDER = 'restores';
-const NAME = /^restores\/([0-9a-f]{1,16})\/(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(\d{3})Z-r(\d{1,16})(?:-(\d{1,15}))?-w(\d{1,15})$/;
+const NAME = /^restores\/([0-9a-f]{1,16})\/(\d{8}T\d{9}Z)-r(\d{1,16})(?:-(\d{1,15}))?-w(\d{1,15})$/;
 
 /** `raw` is the backup target without the encryption layer. If `clusterId` is omitted, returns the restores of all clusters. */
 export async function readRestores(raw: BackupTarget, clusterId?: string): Promise<readonly RecordedRestore[]> {
 	const restores: RecordedRestore[] = [];
 	for (const { name } of await raw.list(clusterId === undefined ? FOLDER : `${FOLDER}/${clusterId}`)) {
-		const [, cluster = '', year, month, day, hours, minutes, seconds, milliseconds, revision, stateAt, writtenAt] = NAME.exec(name) ?? [];
-		const at = Date.parse(`${year}-${month}-${day}T${hours}:${minutes}:${seconds}.${milliseconds}Z`);
-		if (!Number.isNaN(at)) {
+		const [, cluster = '', time = '', revision, stateAt, writtenAt] = NAME.exec(name) ?? [];
+		const at = parseStamp(time);
+		if (at !== null) {
 			const point = { revision: Number(revision), stateAt: stateAt === undefined ? null : Number(stateAt) };
 			restores.push({ clusterId: cluster, at, ...point, writtenAt: Number(writtenAt), ...parseContent(await text(raw.get(name))) });
 		}
@@ -81,13 +82,9 @@ export async function recordRestore(
 	const { importedAt, revision, stateAt, source = '' } = markers.reduce((a, b) => (b.importedAt < a.importedAt ? b : a));
 	// Restores are ordered by this time, and older versions also compare it with the dates of backups.
 	const at = backups.reduce((latest, backup) => Math.max(latest, backup.at + 1), Math.max(importedAt, lastRestoreAt(await readRestores(raw)) + 1));
-	const time = new Date(at).toISOString().replace(/[-:.]/g, '');
 	const earlier = [...backups.map(({ name }) => [name, 0] as const), ...chains];
 	const content: Content = { imports: markers.map((marker) => marker.importedAt), source, earlier };
-	await raw.put(`${FOLDER}/${clusterId}/${time}-r${revision}${stateAt === null ? '' : `-${stateAt}`}-w${now}`, describe(revision, content));
-}
-
-async function* describe(revision: number, content: Content): AsyncGenerator<Uint8Array, void, undefined> {
-	yield Buffer.from(`The cluster was restored to revision ${revision}. Backups between that state and this file belong to an abandoned history.\n`);
-	yield Buffer.from(`${JSON.stringify(content)}\n`);
+	const note = `The cluster was restored to revision ${revision}. Backups between that state and this file belong to an abandoned history.`;
+	const name = `${FOLDER}/${clusterId}/${stamp(at)}-r${revision}${stateAt === null ? '' : `-${stateAt}`}-w${now}`;
+	await raw.put(name, [Buffer.from(`${note}\n${JSON.stringify(content)}\n`)]);
 }

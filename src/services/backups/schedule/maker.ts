@@ -37,8 +37,8 @@ export class BackupMaker {
 	#report: MakerReport = { attempt: 0, isMaking: false, outcome: null, good: null, restoredAt: 0 };
 	#goodBegan: number | null = null;
 	#restoredBegan: number | null = null;
-	#made = 0;
-	#failed = 0;
+	/** The numbers of successful and failed backups since the process started. */
+	readonly counts = { made: 0, failed: 0 };
 
 	constructor(ports: MakerPorts) {
 		this.#ports = ports;
@@ -51,11 +51,6 @@ export class BackupMaker {
 			...(this.#goodBegan === null ? {} : { goodAgeMs: now - this.#goodBegan }),
 			...(this.#restoredBegan === null ? {} : { restoredAgeMs: now - this.#restoredBegan }),
 		};
-	}
-
-	/** The numbers of successful and failed backups since the process started. */
-	get counts(): { readonly made: number; readonly failed: number } {
-		return { made: this.#made, failed: this.#failed };
 	}
 
 	/** Starts a backup unless one is already running. */
@@ -75,13 +70,13 @@ export class BackupMaker {
 	#end(outcome: Outcome<MadeBackup>, began: number): void {
 		const report = { ...this.#report, isMaking: false, outcome };
 		if (outcome.ok) {
-			this.#made += 1;
+			this.counts.made += 1;
 			const { value } = outcome;
 			this.#goodBegan = began;
 			this.#restoredBegan = value.isRestored ? began : this.#restoredBegan;
 			this.#report = { ...report, good: value, restoredAt: value.isRestored ? value.at : report.restoredAt };
 		} else {
-			this.#failed += 1;
+			this.counts.failed += 1;
 			this.#report = report;
 		}
 	}

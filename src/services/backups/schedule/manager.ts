@@ -9,14 +9,13 @@ import { parseObject } from '../../../base/json.ts';
 import { counter, gauge, type Metric } from '../../../base/metric.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
-import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import { Broadcast } from '../../../runtime/threads/broadcast.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
 import { readRestoreMarker } from '../restores/marker.ts';
 import { type JobResults, type Outcome, runWork, type SentBackup, sendWork } from '../run.ts';
 import type { MakeJob } from '../work/make.ts';
-import { BackupSchedule, type Order, type ScheduledMember, type ScheduleState } from './leader.ts';
+import { BackupSchedule, type Order, type ScheduledMember, type SchedulePorts, type ScheduleState } from './leader.ts';
 import { assessLogArchive } from './log-health.ts';
 import { BackupMaker, type MakerReport } from './maker.ts';
 
@@ -33,13 +32,9 @@ export interface BackupManagerOptions {
 	readonly dataDirectory: string;
 }
 
-export interface BackupManagerPorts {
-	readonly leads: () => boolean;
-	/** True if the data came from a migration from etcd. Defaults to false. */
-	readonly isMigrated?: () => boolean;
+export interface BackupManagerPorts extends Pick<SchedulePorts, 'leads' | 'isMigrated' | 'members' | 'logger'> {
 	/** The leader's ID in hex, or empty if there is none. */
 	readonly leader: () => string;
-	readonly members: () => readonly ScheduledMember[];
 	/** Sends a request (a number from ORDERS) to a member. Resolves with null if the member does not respond. */
 	readonly queryMember: (id: string, order: number) => Promise<string | null>;
 	readonly isCurrent: () => Promise<boolean>;
@@ -47,7 +42,6 @@ export interface BackupManagerPorts {
 	readonly revision: () => number;
 	/** Returns the store's path and size. A backup process that opens this path sees data at least as recent as this thread sees. */
 	readonly store: () => Pick<MakeJob, 'store' | 'usedBytes'>;
-	readonly logger: Logger;
 }
 
 export class BackupManager {

@@ -8,9 +8,8 @@ import { S3mini as Client, type S3mini } from 's3mini';
 import { backoffMs } from '../../../base/duration.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
-import type { BackupEntry, BackupTarget } from '../target.ts';
-import type { CredentialSource } from './credential-source.ts';
-import { type Credentials, withoutToken } from './credentials.ts';
+import type { BackupEntry, BackupTarget, Content } from '../target.ts';
+import { type CredentialSource, type Credentials, withoutToken } from './credentials.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
 
@@ -71,7 +70,7 @@ export class BucketTarget implements BackupTarget {
 	}
 
 	/** Uses a single request for small content, and otherwise a multipart upload, which becomes visible only when complete. */
-	async put(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+	async put(name: string, content: Content): Promise<void> {
 		checkName(name);
 		const key = this.#prefix + name;
 		const parts = inParts(content);
@@ -265,7 +264,7 @@ async function fetchWithoutRedirects(input: Parameters<typeof fetch>[0], init: P
 }
 
 /** All parts but the last have exactly PART_BYTES: Cloudflare R2 rejects uploads whose parts differ in size. */
-async function* inParts(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+async function* inParts(content: Content): AsyncGenerator<Uint8Array, void, undefined> {
 	let gathered: Uint8Array[] = [];
 	let bytes = 0;
 	for await (const chunk of content) {

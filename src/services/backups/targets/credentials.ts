@@ -11,6 +11,14 @@ export interface Credentials {
 	readonly sessionToken: string | null;
 }
 
+export interface CredentialSource {
+	/** Validates the variables and files, without sending a request. */
+	check(): Promise<unknown>;
+	get(): Promise<Credentials>;
+	/** Reports that S3 has rejected these credentials, so that `get` does not return them from a cache. */
+	discard(credentials: Credentials): void;
+}
+
 export interface KeyOptions {
 	/** The credentials file, or empty to read the environment. */
 	readonly path: string;

@@ -3,10 +3,10 @@ import { createReadStream, type Dirent } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { readOnlyHint } from '../../../base/reason.ts';
-import { fsyncDirectoryAsync, isMissing, isTemporary, temporaryName } from '../../../storage/fs/durable-files.ts';
+import { errnoOf, fsyncDirectoryAsync, isMissing, isTemporary, temporaryName } from '../../../storage/fs/durable-files.ts';
 import { fdatasyncAsync, fsyncAsync } from '../../../storage/fs/fsync.ts';
 import { isDiskFull } from '../../../storage/fs/full-disk.ts';
-import type { BackupEntry, BackupTarget } from '../target.ts';
+import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
 
@@ -25,7 +25,7 @@ export class DirectoryTarget implements BackupTarget {
 		this.location = path;
 	}
 
-	async put(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+	async put(name: string, content: Content): Promise<void> {
 		checkName(name);
 		const file = join(this.location, name);
 		const temporary = temporaryName(file);
@@ -58,9 +58,10 @@ export class DirectoryTarget implements BackupTarget {
 	async list(folder: string): Promise<readonly BackupEntry[]> {
 		try {
 			await this.#requireDirectory();
-			const found = await readdir(join(this.location, folder), { recursive: true, withFileTypes: true }).catch(noneIfMissing);
+			const found = await readdir(join(this.location, folder), { recursive: true, withFileTypes: true }).catch(onErrno('ENOENT', []));
 			const files = found.filter((entry) => entry.isFile() && !isTemporary(entry.name));
-			const entries = await Promise.all(files.map((entry) => this.#entryOf(entry)));
+			// An entry is null if its file was removed during the listing.
+			const entries = await Promise.all(files.map((entry) => this.#entryOf(entry).catch(onErrno('ENOENT', null))));
 			return sortedByName(entries.filter((entry) => entry !== null && isBelow(folder, entry.name)) as readonly BackupEntry[]);
 		} catch (error) {
 			throw this.#faultOf(error, folder);
@@ -88,25 +89,17 @@ export class DirectoryTarget implements BackupTarget {
 		let parent = this.location;
 		for (const part of name.split('/').slice(0, -1)) {
 			const folder = join(parent, part);
-			if (await mkdir(folder, { mode: PRIVATE_FOLDER }).then(() => true, falseIfExists)) {
+			if (await mkdir(folder, { mode: PRIVATE_FOLDER }).then(() => true, onErrno('EEXIST', false))) {
 				await fsyncDirectoryAsync(parent);
 			}
 			parent = folder;
 		}
 	}
 
-	/** Returns null if the file was removed during the listing. */
-	async #entryOf({ parentPath, name }: Dirent): Promise<BackupEntry | null> {
+	async #entryOf({ parentPath, name }: Dirent): Promise<BackupEntry> {
 		const path = join(parentPath, name);
-		try {
-			const { size, mtimeMs } = await stat(path);
-			return { name: relative(this.location, path).replaceAll(sep, '/'), bytes: size, modified: Math.floor(mtimeMs) };
-		} catch (error) {
-			if (isMissing(error)) {
-				return null;
-			}
-			throw error;
-		}
+		const { size, mtimeMs } = await stat(path);
+		return { name: relative(this.location, path).replaceAll(sep, '/'), bytes: size, modified: Math.floor(mtimeMs) };
 	}
 
 	#faultOf(error: unknown, name: string): unknown {
@@ -124,7 +117,7 @@ export class DirectoryTarget implements BackupTarget {
 	}
 }
 
-async function write(file: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+async function write(file: string, content: Content): Promise<void> {
 	const handle = await open(file, 'wx', PRIVATE_FILE);
 	try {
 		await removeStaleFiles(dirname(file), (await handle.stat()).mtimeMs);
@@ -154,16 +147,7 @@ async function removeStaleFiles(folder: string, now: number): Promise<void> {
 	}
 }
 
-function falseIfExists(error: unknown): false {
-	if (error instanceof Error && 'code' in error && error.code === 'EEXIST') {
-		return false;
-	}
-	throw error;
-}
-
-function noneIfMissing(error: unknown): Dirent[] {
-	if (isMissing(error)) {
-		return [];
-	}
-	throw error;
+/** Returns a catch handler that returns `value` for this error code and rethrows any other error. */
+function onErrno<T>(code: string, value: T): (error: unknown) => Promise<T> {
+	return (error) => (errnoOf(error) === code ? Promise.resolve(value) : Promise.reject(error));
 }

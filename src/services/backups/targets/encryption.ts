@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
-import type { BackupEntry, BackupTarget } from '../target.ts';
+import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 
 const ENCRYPTED = '.age';
@@ -40,20 +40,18 @@ export async function readKeys(path: string): Promise<readonly string[]> {
 }
 
 export class EncryptedTarget implements BackupTarget {
+	readonly location: string;
 	readonly #inner: BackupTarget;
 	readonly #keys: () => Promise<readonly string[]>;
 
 	/** `keys` is called for every file. */
 	constructor(inner: BackupTarget, keys: () => Promise<readonly string[]>) {
+		this.location = inner.location;
 		this.#inner = inner;
 		this.#keys = keys;
 	}
 
-	get location(): string {
-		return this.#inner.location;
-	}
-
-	async put(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+	async put(name: string, content: Content): Promise<void> {
 		const encrypter = new Encrypter();
 		const [key = ''] = await this.#keys();
 		encrypter.addRecipient(await identityToRecipient(key));
@@ -87,6 +85,6 @@ export class EncryptedTarget implements BackupTarget {
 	}
 }
 
-function streamOf(content: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
+function streamOf(content: Content): ReadableStream<Uint8Array> {
 	return ReadableStream.from(content) as ReadableStream<Uint8Array>;
 }

@@ -1,12 +1,16 @@
 /** Opens the configured backup target. This module is loaded only when backups are used, because it imports the S3 and encryption packages. */
 import { resolve } from 'node:path';
+import { unreachable } from '../../../base/assert.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import type { BackupTarget } from '../target.ts';
 import { BucketTarget } from './bucket.ts';
-import { credentialSource } from './credential-source.ts';
-import type { Environment } from './credentials.ts';
+import { CredentialCache } from './credential-cache.ts';
+import { type CredentialService, readToken, requestCredentials } from './credential-service.ts';
+import { type CredentialSource, type Credentials, type Environment, readCredentials } from './credentials.ts';
 import { DirectoryTarget } from './directory.ts';
 import { EncryptedTarget, readKeys } from './encryption.ts';
+import { podIdentityService } from './pod-identity.ts';
+import { webIdentityService } from './web-identity.ts';
 
 export interface OpenedTarget {
 	/** Encrypts and decrypts if a key is configured. */
@@ -37,4 +41,30 @@ export function createTarget(settings: BackupTargetSettings, environment: Enviro
 			? new DirectoryTarget(resolve(target))
 			: new BucketTarget({ endpoint, region, bucket, folder, urlStyle }, credentialSource(settings, environment));
 	return { raw, target: keyFile === '' ? raw : new EncryptedTarget(raw, () => readKeys(keyFile)) };
+}
+
+/**
+ * Selects the source of S3 credentials that --backup-s3-auth names. If that source fails, no other source is tried.
+ * Never throws: invalid variables and files are reported by `check` and `get`.
+ */
+function credentialSource(settings: BackupTargetSettings, environment: Environment): CredentialSource {
+	const { s3Auth: auth, s3CredentialsFile: path } = settings;
+	switch (auth) {
+		case 'access-key':
+		case 'session-token': {
+			const read = (): Promise<Credentials> => readCredentials({ path, isTemporary: auth === 'session-token' }, environment);
+			return { check: read, get: read, discard: () => {} };
+		}
+		case 'web-identity':
+			return fromService(() => webIdentityService(settings, environment));
+		case 'pod-identity':
+			return fromService(() => podIdentityService(environment));
+		default:
+			return unreachable(auth);
+	}
+}
+
+function fromService(service: () => CredentialService): CredentialSource {
+	const cache = new CredentialCache({ request: async () => requestCredentials(service()), now: () => Date.now() });
+	return { check: async () => readToken(service()), get: () => cache.get(), discard: (credentials) => cache.discard(credentials) };
 }

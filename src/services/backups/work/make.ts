@@ -24,7 +24,7 @@ import { type Dated, lastDatedOf, type PlacedBackup, readBackups } from './listi
 import { BackupTracker, type ReportBackup } from './progress.ts';
 import { expiredAfterRestores } from './retention.ts';
 import { createThrottle, type Pause, withPauses } from './throttle.ts';
-import { type Expected, hashOf, verifyBackupFile } from './verify.ts';
+import { type Expected, hashOf, type VerifyFileOptions, verifyBackupFile } from './verify.ts';
 
 export interface MakeJob {
 	readonly task: 'make';
@@ -81,7 +81,7 @@ export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYST
 		const { size } = await stat(file);
 		await opened.target.put(name, withPauses(tracker.count('upload', withDigest(file, digest)), pause));
 		await rm(file);
-		await verifyOrRemove(opened, name, () => verify({ opened, name, folder, expected, restores: job.restores, pause, tracker }));
+		await verifyOrRemove(opened, name, tracker, { folder, expected, restores: job.restores, pause });
 		const lastDated = lastDatedOf(await prune(job, opened, { restores, now: now(), made: name }));
 		const milliseconds = Math.round(monotonic() - began);
 		return { name, at, revision: expected.revision, bytes: size + digest.length, isRestored: job.restores, milliseconds, lastDated };
@@ -147,22 +147,16 @@ async function* withDigest(file: string, digest: Uint8Array): AsyncGenerator<Uin
 	yield digest;
 }
 
-interface VerifyOptions {
-	readonly opened: OpenedTarget;
-	readonly name: string;
+interface VerifyOptions extends Pick<VerifyFileOptions, 'expected' | 'pause'> {
 	readonly folder: string;
-	readonly expected: Expected;
 	readonly restores: boolean;
-	readonly pause: Pause;
-	readonly tracker?: BackupTracker;
 }
 
 /** Verifies the stored copy, by downloading it from the target. */
-export async function verify({ opened, name, folder, expected, restores, pause, tracker }: VerifyOptions): Promise<void> {
+export async function verify(content: AsyncIterable<Uint8Array>, { folder, expected, restores, pause }: VerifyOptions): Promise<void> {
 	const file = join(folder, 'opened.db');
 	try {
-		const content = opened.target.get(name);
-		await fetchBackup(withPauses(tracker?.count('verify', content) ?? content, pause), file, { isKept: false });
+		await fetchBackup(withPauses(content, pause), file, { isKept: false });
 		verifyBackupFile(file, { expected, restoreTo: restores ? join(folder, 'restored') : null, pause });
 	} finally {
 		await rm(file, { force: true });
@@ -170,9 +164,9 @@ export async function verify({ opened, name, folder, expected, restores, pause, 
 }
 
 /** Also removes a backup that could not be verified, because it would count as a good one and displace verified backups. */
-async function verifyOrRemove({ target }: OpenedTarget, name: string, open: () => Promise<void>): Promise<void> {
+async function verifyOrRemove({ target }: OpenedTarget, name: string, tracker: BackupTracker, options: VerifyOptions): Promise<void> {
 	try {
-		await open();
+		await verify(tracker.count('verify', target.get(name)), options);
 	} catch (error) {
 		const isRemoved = await target.remove(name).then(
 			() => true,

@@ -10,13 +10,13 @@ import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
 import { lastRestoreAt } from '../restores/lineage.ts';
 import { isRecorded, readRestores, recordRestore } from '../restores/records.ts';
-import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListedBackup, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
+import type { ChosenBackup, FindNewestJob, GetJob, JobResults, ListJob, SendJob, TargetSource, VerifyJob } from '../run.ts';
 import { unencryptedName } from '../targets/encryption.ts';
 import { TargetError } from '../targets/error.ts';
 import { openTarget } from '../targets/open.ts';
 import { folderOf, readName, SNAPSHOTS } from './backup-name.ts';
 import { fetchBackup } from './fetch.ts';
-import { lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
+import { type ListedBackup, lastDatedOf, type PlacedBackup, readBackups } from './listing.ts';
 import { checkFreeSpace, verify } from './make.ts';
 import { NO_PAUSE } from './throttle.ts';
 
@@ -67,7 +67,7 @@ export async function sendBackup({ where, name }: SendJob, to: Writable): Promis
 }
 
 export async function verifyBackup({ where, name, folder, restores }: VerifyJob): Promise<ChosenBackup> {
-	const { place: opened, found } = await choose(where, name);
+	const { target, found } = await choose(where, name);
 	const expected = readName(found.name);
 	if (expected === null) {
 		throw new TargetError('missing', `${found.name} is not a full backup`);
@@ -76,7 +76,7 @@ export async function verifyBackup({ where, name, folder, restores }: VerifyJob)
 	await mkdir(work, { recursive: true, mode: 0o700 });
 	try {
 		checkFreeSpace(work, found.bytes, restores);
-		await verify({ opened, name: found.name, folder: work, expected, restores, pause: NO_PAUSE });
+		await verify(target.get(found.name), { folder: work, expected, restores, pause: NO_PAUSE });
 	} finally {
 		await rm(work, { recursive: true, force: true });
 	}
@@ -85,14 +85,13 @@ export async function verifyBackup({ where, name, folder, restores }: VerifyJob)
 
 async function choose(where: TargetSource, wanted: string) {
 	const settings = settingsOf(where);
-	const opened = await openTarget(settings);
-	const { target, raw } = opened;
+	const { target, raw } = await openTarget(settings);
 	const backups = (await readBackups(raw, SNAPSHOTS, await readRestores(raw))).map(withoutSuffix);
 	const hasKey = settings.keyFile !== '';
 	const choice = { location: target.location, backups, readable: backups.filter(({ isEncrypted }) => isEncrypted === hasKey) };
 	const found = wanted === LATEST ? selectLatest(choice) : selectByName(wanted, choice);
 	if (found !== null) {
-		return { place: opened, target, found };
+		return { target, found };
 	}
 	const hint = !hasKey && backups.some(({ isEncrypted }) => isEncrypted) ? '; encrypted backups were skipped: set --backup-key-file' : '';
 	const what = wanted === LATEST ? 'no backups found' : `no backup has ${JSON.stringify(wanted)} in its name`;

@@ -45,7 +45,7 @@ export function verifyBackupFile(file: string, { expected, restoreTo, pause }: V
 			throw new TargetError('damaged', `revision mismatch: expected ${expected.revision} from the file name, got ${revision}`);
 		}
 		if (restoreTo !== null) {
-			restore(reader, { status, restoreTo, expected, pause });
+			restore(reader, status, restoreTo, expected, pause);
 		}
 		return status;
 	} catch (error) {
@@ -56,14 +56,7 @@ export function verifyBackupFile(file: string, { expected, restoreTo, pause }: V
 	}
 }
 
-interface TestRestore {
-	readonly status: SnapshotStatus;
-	readonly restoreTo: string;
-	readonly expected: Expected;
-	readonly pause: Pause;
-}
-
-function restore(reader: BboltFileReader, { status: { auth }, restoreTo, expected, pause }: TestRestore): void {
+function restore(reader: BboltFileReader, { auth }: SnapshotStatus, restoreTo: string, expected: Expected, pause: Pause): void {
 	rmSync(restoreTo, { recursive: true, force: true });
 	// Skip fsyncs: the test store is temporary, and large fsyncs would stall WAL fsyncs on the same disk.
 	disableFsync();

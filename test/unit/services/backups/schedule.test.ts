@@ -1,9 +1,10 @@
 /** Tests the leader's backup schedule (which member makes a backup, and when) with fake members and a fake clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Failed, ListedBackup, Outcome, RestoreEvidence } from '../../../../src/services/backups/run.ts';
+import type { Failed, Outcome, RestoreEvidence } from '../../../../src/services/backups/run.ts';
 import { BackupSchedule, chooseMaker, type Order } from '../../../../src/services/backups/schedule/leader.ts';
 import type { MakerReport } from '../../../../src/services/backups/schedule/maker.ts';
+import type { ListedBackup } from '../../../../src/services/backups/work/listing.ts';
 import type { MadeBackup } from '../../../../src/services/backups/work/make.ts';
 
 const SETTINGS = {
