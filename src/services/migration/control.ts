@@ -16,10 +16,9 @@ export interface ControlOptions extends ServiceOptions {
 	readonly dataDirectory: string;
 	/** Negative if there is no quota. */
 	readonly quotaBytes: number;
-	readonly hashMilliseconds: number;
 }
 
-export interface ControlPorts extends Pick<ServicePorts, 'logger' | 'peerHashes' | 'fetchKeys'> {
+export interface ControlPorts extends Pick<ServicePorts, 'logger' | 'peerHashes' | 'hashMilliseconds' | 'fetchKeys'> {
 	readonly worker: ApiWorker & { readonly watches: { endAll(code: number): void }; resetKeyCounts(): void };
 	readonly usedBytes: () => number;
 }
@@ -171,7 +170,6 @@ export class Migrations implements MigrationControl {
 				local: this.#local,
 				keys: this.#keys,
 				directory: this.#keys.directory,
-				hashMilliseconds: this.#options.hashMilliseconds,
 				obstacles: () => this.#obstacles(),
 				isDiskShort: () => worker.disk.isShort,
 				isLeader: () => worker.leaderView.role === 'leader' && !worker.isStopping,

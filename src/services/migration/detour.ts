@@ -4,7 +4,7 @@
  */
 import type { Follower } from './follower.ts';
 import { shortestTtl } from './leases.ts';
-import type { Session } from './session.ts';
+import { type Session, updateReport } from './session.ts';
 import type { SourceClient, SourceHash, SourceStatus } from './source.ts';
 
 /** A smaller source is hashed in less time than a detour takes to set up. */
@@ -74,11 +74,10 @@ async function takeDetour(session: Session, member: SourceClient): Promise<void>
 	}
 }
 
-async function setDetour({ migration, step, logger }: Session, detour: string): Promise<void> {
-	const { report } = migration();
-	if ((report.detour ?? '') !== detour) {
-		await step({ kind: 'report', report: { ...report, detour } });
-		logger.log('debug', 'migration: detour changed', { detour });
+async function setDetour(session: Session, detour: string): Promise<void> {
+	if ((session.migration().report.detour ?? '') !== detour) {
+		await updateReport(session, { detour });
+		session.logger.log('debug', 'migration: detour changed', { detour });
 	}
 }
 

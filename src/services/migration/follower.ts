@@ -1,14 +1,12 @@
 /** Follows the source with a watch on all keys, and proposes its events as history records with their original revisions. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { isStaleLogin } from '../../clients/library/rpc-error.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { bigintFromLong, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import { LATEST } from '../../state/mvcc/latest-tree.ts';
-import { readLatestKeyValue } from '../../state/mvcc/range.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
-import { encodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import type { Lag } from './lag.ts';
+import { isCurrent } from './loader.ts';
 import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import { RecordBatches } from './record-batches.ts';
 import type { Session } from './session.ts';
@@ -174,12 +172,9 @@ export class Follower {
 		}
 	}
 
-	#compare({ tombstone, kv }: NewRecord): void {
-		const isEqual = this.#session.local.read((view) => {
-			const latest = LATEST.get(view, kv.key);
-			return latest === null || latest.tombstone ? tombstone : !tombstone && equalBytes(readLatestKeyValue(view, latest), encodeKeyValue(kv));
-		});
-		this.#mismatches[isEqual ? 'delete' : 'add'](Buffer.from(kv.key).toString('latin1'));
+	#compare(record: NewRecord): void {
+		const isEqual = isCurrent(this.#session, record);
+		this.#mismatches[isEqual ? 'delete' : 'add'](Buffer.from(record.kv.key).toString('latin1'));
 	}
 
 	#checkOverlap(): void {

@@ -41,14 +41,7 @@ export async function proposeLeases({ step }: Session, { granted, removed, revis
 
 /** In seconds. Infinite without leases. */
 export function shortestTtl({ local }: Session): number {
-	let shortest = Number.POSITIVE_INFINITY;
-	local.read((view) =>
-		LEASES.scan(view, null, ({ ttl }) => {
-			shortest = Math.min(shortest, ttl);
-			return true;
-		}),
-	);
-	return shortest;
+	return [...localLeases(local).values()].reduce((shortest, ttl) => Math.min(shortest, ttl), Number.POSITIVE_INFINITY);
 }
 
 /** Maps IDs to granted TTLs. */

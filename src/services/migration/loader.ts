@@ -90,22 +90,16 @@ async function* recordsOf({ signal }: Session, reader: BboltFileReader): AsyncGe
 
 /** If the source has finished a compaction at or after the store's revision, each older record that it kept must be a current value of the store. */
 async function survey(session: Session, reader: BboltFileReader, isCompacted: boolean): Promise<Survey> {
-	const { local } = session;
-	const from = local.revision;
+	const from = session.local.revision;
 	const kept: Kept = { mains: [], subs: [] };
 	let newest = 0;
 	let bumpRevision = 0;
-	const isCurrent = ({ kv }: NewRecord): boolean =>
-		local.read((view) => {
-			const latest = LATEST.get(view, kv.key);
-			return latest !== null && !latest.tombstone && equalBytes(readLatestKeyValue(view, latest), encodeKeyValue(kv));
-		});
 	for await (const record of recordsOf(session, reader)) {
 		newest = Math.max(newest, typeof record === 'number' ? record : record.main);
 		if (typeof record === 'number') {
 			bumpRevision = record;
 		} else if (record.main <= from) {
-			if (isCompacted && !record.tombstone && !isCurrent(record)) {
+			if (isCompacted && !record.tombstone && !isCurrent(session, record)) {
 				throw new Diverged(`etcd's revision ${record.main} differs from the one in this store: was etcd restored from a backup?`);
 			}
 			kept.mains.push(record.main);
@@ -113,6 +107,14 @@ async function survey(session: Session, reader: BboltFileReader, isCompacted: bo
 		}
 	}
 	return { newest, bumpRevision, kept };
+}
+
+/** True if the record matches the current state of its key in the store. */
+export function isCurrent({ local }: Session, { tombstone, kv }: NewRecord): boolean {
+	return local.read((view) => {
+		const latest = LATEST.get(view, kv.key);
+		return latest === null || latest.tombstone ? tombstone : !tombstone && equalBytes(readLatestKeyValue(view, latest), encodeKeyValue(kv));
+	});
 }
 
 /** Deletes the keys whose current version the snapshot lacks. The source has since changed or deleted them, and then compacted that version. */

@@ -10,7 +10,7 @@ import { syncLeases } from './leases.ts';
 import { type PollSchedule, pauseOf } from './poll-schedule.ts';
 import type { Session } from './session.ts';
 import { Diverged } from './source.ts';
-import { responderOf, surveySource } from './survey.ts';
+import { surveySource } from './survey.ts';
 
 interface Task extends PollSchedule {
 	/** If the result is a number, it is the cost in milliseconds. Otherwise the cost is the duration. */
@@ -102,7 +102,7 @@ async function surveyMembers({ source, others, local, migration }: Session): Ret
 	const { endpoints, allowsAuthBypass = false } = migration().source;
 	const inspect = async (endpoint: string) => {
 		const member = endpoint === source.endpoint ? source : await others.reach(endpoint);
-		return member === null ? [] : responderOf(member).catch(() => []);
+		return member === null ? [] : member.status().catch(() => []);
 	};
 	const [voters, responders] = await Promise.all([source.voters(), Promise.all(endpoints.map(inspect))]);
 	const isAuthEnabled = local.read(readAuthState).enabled;

@@ -53,10 +53,7 @@ export class Retirement {
 		const { local, source, step, signal, migration } = session;
 		if (migration().phase === 'sealing') {
 			const sealed = new AbortController();
-			void revokeRoles(session).then(
-				() => sealed.abort(),
-				() => sealed.abort(),
-			);
+			void Promise.allSettled([revokeRoles(session)]).then(() => sealed.abort());
 			await local.until(() => false, SEAL_MILLISECONDS, sealed.signal);
 			await step({ kind: 'switch' });
 		}

@@ -102,21 +102,10 @@ export class MigrationService {
 		await local.catchUp();
 		const head = isLocal || isWritable(local.migration) || !needsSource(local.migration) ? 0 : await this.#sourceRevision();
 		const { migration, revision } = local;
-		const sourceRevision = typeof head === 'number' ? head : 0;
+		const revisions = { revision, sourceRevision: typeof head === 'number' ? head : 0 };
 		if (migration === null) {
 			const blockers = ['no migration was started'];
-			return {
-				phase: 'none',
-				endpoints: [],
-				revision,
-				sourceRevision,
-				equalRevision: 0,
-				equalSeconds: 0,
-				blockers,
-				warnings: [],
-				refusal: '',
-				loadRevision: 0,
-			};
+			return { phase: 'none', endpoints: [], ...revisions, equalRevision: 0, equalSeconds: 0, blockers, warnings: [], refusal: '', loadRevision: 0 };
 		}
 		const { phase, source, refusal, loadRevision, report } = migration;
 		const equalSeconds = report.equalSince === 0 ? 0 : Math.max(0, Math.floor((Date.now() - report.equalSince) / MILLISECONDS_PER_SECOND));
@@ -124,8 +113,7 @@ export class MigrationService {
 		return {
 			phase,
 			endpoints: source.endpoints,
-			revision,
-			sourceRevision,
+			...revisions,
 			equalRevision: report.equalRevision,
 			equalSeconds,
 			blockers,

@@ -29,6 +29,7 @@ export interface SourceHash {
 }
 
 export interface SourceStatus {
+	readonly endpoint: string;
 	/** The part of the member's database file that is in use. */
 	readonly bytesInUse: number;
 	readonly isLeader: boolean;
@@ -145,7 +146,7 @@ export class SourceClient {
 	async status(): Promise<SourceStatus> {
 		const { header, leader, dbSizeInUse, version } = await this.call('Maintenance/Status', pb.StatusRequest.encode({}), pb.StatusResponse);
 		const memberId = hexFromLong(header?.member_id ?? longFromNumber(0));
-		return { bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === memberId, memberId, version };
+		return { endpoint: this.endpoint, bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === memberId, memberId, version };
 	}
 
 	async voters(): Promise<readonly SourceMember[]> {

@@ -7,7 +7,7 @@ import type { MigrationStart } from '../../server/grpc/migration-control.ts';
 import { isAuthEnabled } from './access.ts';
 import { LocalError } from './local-store.ts';
 import { isEtcdError, SourceClient, tlsOf } from './source.ts';
-import { AUTH_BYPASS_ADVICE, authBypassOf, type Responder, responderOf, surveyV2 } from './survey.ts';
+import { AUTH_BYPASS_ADVICE, authBypassOf, type Responder, surveyV2 } from './survey.ts';
 
 const ENDPOINTS_MAX = 16;
 const UNTRUSTED = /unable to verify|unable to get .*issuer|self-signed certificate|certificate signature failure/;
@@ -67,7 +67,7 @@ function explain(error: unknown, { endpoints, credentials: { ca, cert } }: Migra
 
 /** Members that are down are tolerated, unless all are. The driver's survey reports them. */
 async function respondersOf(source: SourceClient): Promise<readonly (Responder & { readonly clusterId: string })[]> {
-	const inspect = async (member: SourceClient) => ({ clusterId: (await member.head()).clusterId, ...(await responderOf(member)) });
+	const inspect = async (member: SourceClient) => ({ clusterId: (await member.head()).clusterId, ...(await member.status()) });
 	const members = source.options.endpoints.map((endpoint) => source.at(endpoint));
 	const results = await Promise.allSettled(members.map((member) => inspect(member).finally(() => member.close())));
 	const responders = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));

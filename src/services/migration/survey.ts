@@ -3,15 +3,10 @@
  * that cannot run is reported as such.
  */
 import type { Report } from '../../state/migration/record.ts';
-import type { SourceClient, SourceMember } from './source.ts';
+import type { SourceClient, SourceMember, SourceStatus } from './source.ts';
 
 /** A member that responds at one of the endpoints. */
-export interface Responder {
-	readonly endpoint: string;
-	/** In hex. */
-	readonly memberId: string;
-	readonly version: string;
-}
+export type Responder = Pick<SourceStatus, 'endpoint' | 'memberId' | 'version'>;
 
 export interface SurveyOptions {
 	readonly responders: readonly Responder[];
@@ -30,11 +25,6 @@ const KEEPS_AUTH = [3, 5, 36] as const;
 const QUOTA_MARGIN_BYTES = 16 * 2 ** 20;
 const V2_ADVICE = 'v2 data is not moved; use quorate migrate start --discard-v2 to accept that';
 export const AUTH_BYPASS_ADVICE = `upgrade etcd to ${KEEPS_AUTH.join('.')} or later, or use quorate migrate start --allow-auth-bypass to accept that`;
-
-export async function responderOf(member: SourceClient): Promise<Responder> {
-	const { memberId, version } = await member.status();
-	return { endpoint: member.endpoint, memberId, version };
-}
 
 export async function surveySource(
 	source: Pages,

@@ -12,10 +12,11 @@ export function openMigrations({ config, self: { clusterId, memberId }, workerId
 	const others = () => worker.reader.read(list).filter(({ id }) => id !== memberId);
 	const storage = { dataDirectory: config.dataDir, quotaBytes: config.quotaBackendBytes };
 	return new Migrations(
-		{ ...storage, clusterId, memberId, isFirstWorker: workerId === 0, requestMilliseconds: requestMillisecondsOf(config), hashMilliseconds },
+		{ ...storage, clusterId, memberId, isFirstWorker: workerId === 0, requestMilliseconds: requestMillisecondsOf(config) },
 		{
 			worker,
 			logger,
+			hashMilliseconds,
 			usedBytes: () => readers.sizes().usedBytes,
 			peerHashes: (revision) =>
 				Promise.all(others().map(async (member) => ({ name: member.name, hash: await peers.call(member, HASH, revision, hashMilliseconds) }))),
