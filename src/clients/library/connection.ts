@@ -56,7 +56,7 @@ export class Connection {
 	readonly #opening: Promise<void>;
 	#isReady = false;
 	#failure: Error | null = null;
-	#pings: NodeJS.Timeout | null = null;
+	#pings: NodeJS.Timeout | undefined;
 
 	/**
 	 * `endpoint` is http://host:port, https://host:port, unix://path or unixs://path. If `detectsHangs` is false, the connection is ready as soon as
@@ -78,7 +78,7 @@ export class Connection {
 			});
 			this.#session.once('close', () => {
 				clearTimeout(connectTimer);
-				this.#stopPings();
+				clearInterval(this.#pings);
 				resolve();
 			});
 		});
@@ -125,10 +125,7 @@ export class Connection {
 		});
 		stream.end(framed(request));
 		await closed;
-		const problem = ending.problem(stream.rstCode ?? 0);
-		if (problem !== null) {
-			throw problem;
-		}
+		ending.throwIfFailed(stream.rstCode ?? 0);
 		if (response === null) {
 			throw new RpcError(GRPC.internal, `${this.endpoint}: ${path} ended without a response`);
 		}
@@ -136,13 +133,14 @@ export class Connection {
 	}
 
 	stream(path: string, options: CallOptions): Call {
-		const { stream, closed, ending, cancel } = this.#open(path, options);
+		const opened = this.#open(path, options);
+		const { stream, closed, cancel } = opened;
 		return {
 			write: (message) => stream.destroyed || stream.write(framed(message)),
 			drained: () =>
 				stream.writableNeedDrain ? Promise.race([closed, new Promise<void>((resolve) => stream.once('drain', resolve))]) : Promise.resolve(),
 			end: () => void stream.end(),
-			messages: messagesOf(stream, closed, ending, options.isRaw === true),
+			messages: messagesOf(opened, options.isRaw === true),
 			cancel,
 		};
 	}
@@ -169,7 +167,7 @@ export class Connection {
 		signal?.addEventListener('abort', aborted, { once: true });
 		const timer =
 			timeoutMs === undefined
-				? null
+				? undefined
 				: setTimeout(
 						() => cancel(new RpcError(GRPC.deadlineExceeded, `${this.endpoint}: no response within ${Math.round(timeoutMs)} ms`)),
 						timeoutMs,
@@ -181,9 +179,7 @@ export class Connection {
 		});
 		const closed = new Promise<void>((resolve) => {
 			stream.once('close', () => {
-				if (timer !== null) {
-					clearTimeout(timer);
-				}
+				clearTimeout(timer);
 				signal?.removeEventListener('abort', aborted);
 				this.#ended();
 				resolve();
@@ -215,17 +211,10 @@ export class Connection {
 	#ended(): void {
 		this.#calls--;
 		if (this.#calls === 0) {
-			this.#stopPings();
+			clearInterval(this.#pings);
 			if (this.open) {
 				this.#session.unref();
 			}
-		}
-	}
-
-	#stopPings(): void {
-		if (this.#pings !== null) {
-			clearInterval(this.#pings);
-			this.#pings = null;
 		}
 	}
 
@@ -293,32 +282,27 @@ class CallEnd {
 		}
 	}
 
-	problem(code: number): RpcError | null {
+	throwIfFailed(code: number): void {
 		if (this.#status === 0) {
-			return null;
+			return;
 		}
 		if (this.#status !== null) {
-			return statusError(this.#status, { text: this.#text, details: this.#details });
+			throw statusError(this.#status, { text: this.#text, details: this.#details });
 		}
 		if (this.local !== null) {
-			return this.local;
+			throw this.local;
 		}
 		if (this.#http !== 0 && this.#http !== 200) {
-			return new RpcError(GRPC.unavailable, `${this.#endpoint}: expected a gRPC response, got HTTP status ${this.#http}`, 'refused');
+			throw new RpcError(GRPC.unavailable, `${this.#endpoint}: expected a gRPC response, got HTTP status ${this.#http}`, 'refused');
 		}
 		const outcome: Outcome = code === constants.NGHTTP2_REFUSED_STREAM ? 'unsent' : 'unknown';
 		const error = this.#failure() ?? this.error;
 		const why = error === null ? 'the connection closed before the response arrived' : textOf(error);
-		return new RpcError(GRPC.unavailable, `${this.#endpoint}: ${why}`, outcome);
+		throw new RpcError(GRPC.unavailable, `${this.#endpoint}: ${why}`, outcome);
 	}
 }
 
-async function* messagesOf(
-	stream: ClientHttp2Stream,
-	closed: Promise<void>,
-	ending: CallEnd,
-	isRaw: boolean,
-): AsyncGenerator<Uint8Array, void, undefined> {
+async function* messagesOf({ stream, closed, ending }: Opened, isRaw: boolean): AsyncGenerator<Uint8Array, void, undefined> {
 	const parts = new MessageReader();
 	try {
 		for await (const part of stream as AsyncIterable<Buffer>) {
@@ -340,10 +324,7 @@ async function* messagesOf(
 		}
 	}
 	await closed;
-	const problem = ending.problem(stream.rstCode ?? 0);
-	if (problem !== null) {
-		throw problem;
-	}
+	ending.throwIfFailed(stream.rstCode ?? 0);
 }
 
 /** Reassembles gRPC messages from received chunks. Each byte is copied once, however many chunks a message spans. */

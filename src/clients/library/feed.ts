@@ -7,6 +7,7 @@ import { Backoff, wait } from './backoff.ts';
 import { type Change, changeOf } from './entry.ts';
 import { CompactedError, RestoredError } from './errors.ts';
 import { GRPC, isTemporary, RpcError } from './rpc-error.ts';
+import { Scope } from './scope.ts';
 import type { Transport } from './transport.ts';
 import { WatchPosition, type WatchStart } from './watch-position.ts';
 import { numberOf, type WatchResponse, type WireRange } from './wire.ts';
@@ -44,15 +45,16 @@ export async function* feedOf(transport: Transport, options: FeedOptions): Async
 	for (let isFirst = true; !signal.aborted; isFirst = false) {
 		const began = performance.now();
 		let isHealthy = false;
-		// Times out the initial attempt, and closes the stream when the consumer stops reading.
-		const attempt = new Attempt(signal, isEstablished ? null : firstEnd - began);
+		// Closes the stream when the feed is aborted, the consumer stops reading, or the first response of the initial attempt is late.
+		const attempt = new Scope().begin(signal);
+		const timer = isEstablished || firstMs === Number.POSITIVE_INFINITY ? undefined : setTimeout(() => attempt.end(), Math.max(1, firstEnd - began));
 		try {
 			for await (const response of transport.watch(requestOf(options, position.start), attempt.signal)) {
 				if (response.canceled && position.passesCompaction(numberOf(response.compact_revision))) {
 					break;
 				}
 				throwIfCanceled(response, position.reached);
-				attempt.clearTimeout();
+				clearTimeout(timer);
 				const revision = numberOf(response.header?.revision);
 				if (response.created) {
 					await position.created(revision, options.range.key, (key, at) =>
@@ -79,42 +81,13 @@ export async function* feedOf(transport: Transport, options: FeedOptions): Async
 				throw new RpcError(GRPC.deadlineExceeded, `the watch was not established within ${firstMs} ms: ${(error as Error).message}`, 'refused');
 			}
 		} finally {
+			clearTimeout(timer);
 			attempt.end();
 		}
 		if (isHealthy || performance.now() - began > HEALTHY_MILLISECONDS) {
 			backoff.reset();
 		}
 		await wait(backoff.next(), signal).catch(() => {});
-	}
-}
-
-/** Provides the abort signal for one watch stream. It fires when the feed is aborted, the consumer stops reading, or the first response is late. */
-class Attempt {
-	readonly #controller = new AbortController();
-	readonly #outer: AbortSignal;
-	readonly #timer: ReturnType<typeof setTimeout> | null;
-	readonly #abort = (): void => this.#controller.abort();
-
-	constructor(outer: AbortSignal, withinMs: number | null) {
-		this.#outer = outer;
-		outer.addEventListener('abort', this.#abort, { once: true });
-		this.#timer = withinMs === null || withinMs === Number.POSITIVE_INFINITY ? null : setTimeout(this.#abort, Math.max(1, withinMs));
-	}
-
-	get signal(): AbortSignal {
-		return this.#controller.signal;
-	}
-
-	clearTimeout(): void {
-		if (this.#timer !== null) {
-			clearTimeout(this.#timer);
-		}
-	}
-
-	end(): void {
-		this.clearTimeout();
-		this.#outer.removeEventListener('abort', this.#abort);
-		this.#abort();
 	}
 }
 

@@ -3,9 +3,8 @@ import { type Change, deleteOf, type Entry, putOf } from './entry.ts';
 import { CompactedError } from './errors.ts';
 import { feedOf } from './feed.ts';
 import { type Keys, rangeOf } from './keys.ts';
-import type { ClientPorts } from './ports.ts';
 import { type Listing, list } from './reading.ts';
-import type { RequestOptions } from './requests.ts';
+import type { ClientPorts, RequestOptions } from './requests.ts';
 import { isEqual } from './watch-position.ts';
 
 export interface State {

@@ -5,8 +5,7 @@
 
 import { Backoff, wait } from './backoff.ts';
 import { LeaseLostError } from './errors.ts';
-import type { ClientPorts } from './ports.ts';
-import { type RequestOptions, type Requests, TIMER_MILLISECONDS_MAX } from './requests.ts';
+import { type ClientPorts, type RequestOptions, type Requests, TIMER_MILLISECONDS_MAX } from './requests.ts';
 import { GRPC, RpcError } from './rpc-error.ts';
 import { ClosedError, type Span } from './scope.ts';
 import { numberOf } from './wire.ts';
@@ -27,7 +26,7 @@ export class Lease implements AsyncDisposable {
 	readonly #ports: ClientPorts;
 	readonly #span: Span;
 	#renewed: Timestamp;
-	#timer: ReturnType<typeof setTimeout> | null = null;
+	#timer: ReturnType<typeof setTimeout> | undefined;
 
 	private constructor(ports: ClientPorts, id: bigint, ttlSeconds: number, sent: Timestamp) {
 		this.id = id;
@@ -96,9 +95,7 @@ export class Lease implements AsyncDisposable {
 	}
 
 	#armExpiryTimer(): void {
-		if (this.#timer !== null) {
-			clearTimeout(this.#timer);
-		}
+		clearTimeout(this.#timer);
 		if (this.#span.signal.aborted) {
 			return;
 		}
@@ -115,9 +112,7 @@ export class Lease implements AsyncDisposable {
 	}
 
 	#ended(): void {
-		if (this.#timer !== null) {
-			clearTimeout(this.#timer);
-		}
+		clearTimeout(this.#timer);
 		if (this.#span.signal.reason instanceof ClosedError) {
 			this.#lost.abort(new LeaseLostError(`lease ${this.id.toString(16)} was lost: the client is closed`));
 		}

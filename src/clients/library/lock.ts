@@ -6,9 +6,8 @@ import { CompactedError, LeaseLostError } from './errors.ts';
 import { feedOf } from './feed.ts';
 import type { Value } from './keys.ts';
 import { Lease } from './lease.ts';
-import type { ClientPorts } from './ports.ts';
 import { requestOf } from './reading.ts';
-import type { RequestOptions, Requests } from './requests.ts';
+import type { ClientPorts, RequestOptions, Requests } from './requests.ts';
 import { type Comparison, type GetOperation, type PutOperation, resultOf, txnFrom } from './transaction.ts';
 import type { Transport } from './transport.ts';
 import { bytesOf, numberOf, type RangeRequest } from './wire.ts';
@@ -76,31 +75,16 @@ interface Ownership {
 	readonly created: number;
 }
 
-interface AcquireOptions extends LockOptions {
-	readonly shouldWait: boolean;
-}
-
 export interface Acquired {
 	readonly lease: Lease;
 	readonly ownership: Ownership;
 }
 
-/** Waits indefinitely for the lock, even while no member is reachable. */
-export async function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions): Promise<Acquired> {
-	let acquired: Acquired | null = null;
-	while (acquired === null) {
-		acquired = await queueUp(ports, name, value, { ...options, shouldWait: true });
-	}
-	return acquired;
-}
-
-/** Returns null if another client holds the lock. */
-export async function tryAcquire(ports: ClientPorts, name: string, value: Value, options: LockOptions): Promise<Acquired | null> {
-	return queueUp(ports, name, value, { ...options, shouldWait: false });
-}
-
-async function queueUp(ports: ClientPorts, name: string, value: Value, options: AcquireOptions): Promise<Acquired | null> {
-	const { ttlSeconds = TTL_SECONDS, signal, shouldWait } = options;
+/** With `shouldWait`, waits indefinitely for the lock, even while no member is reachable. Otherwise returns null if another client holds it. */
+export function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: true): Promise<Acquired>;
+export function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: false): Promise<Acquired | null>;
+export async function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: boolean): Promise<Acquired | null> {
+	const { ttlSeconds = TTL_SECONDS, signal } = { ...options };
 	if (name === '') {
 		throw new TypeError('name must not be empty');
 	}
@@ -108,13 +92,10 @@ async function queueUp(ports: ClientPorts, name: string, value: Value, options: 
 		const span = ports.scope.begin(signal);
 		let lease: Lease | null = null;
 		try {
-			lease = await Lease.grant(
-				ports,
-				ttlSeconds,
-				shouldWait ? { signal: span.signal, timeoutMs: Number.POSITIVE_INFINITY } : { signal: span.signal },
-			);
+			const limits = shouldWait ? { signal: span.signal, timeoutMs: Number.POSITIVE_INFINITY } : { signal: span.signal };
+			lease = await Lease.grant(ports, ttlSeconds, limits);
 			lease.signal.addEventListener('abort', () => span.end());
-			const ownership = await waitForOwnership(ports, { name, value, lease, signal: span.signal, shouldWait });
+			const ownership = await waitForOwnership(ports, { name, value, lease, options: limits, shouldWait });
 			if (ownership !== null) {
 				return { lease, ownership };
 			}
@@ -137,13 +118,12 @@ interface Wait {
 	readonly name: string;
 	readonly value: Value;
 	readonly lease: Lease;
-	readonly signal: AbortSignal;
+	readonly options: RequestOptions & { readonly signal: AbortSignal };
 	readonly shouldWait: boolean;
 }
 
-async function waitForOwnership({ requests, transport }: ClientPorts, { name, value, lease, signal, shouldWait }: Wait): Promise<Ownership | null> {
+async function waitForOwnership({ requests, transport }: ClientPorts, { name, value, lease, options, shouldWait }: Wait): Promise<Ownership | null> {
 	const key = keyOf(name, lease);
-	const options = shouldWait ? { signal, timeoutMs: Number.POSITIVE_INFINITY } : { signal };
 	const first = { get: { prefix: `${name}/` }, order: 'createRevision', limit: 1, keysOnly: true } as const;
 	const queue = txnFrom({
 		compare: [{ key, createRevision: 0 }],
@@ -163,7 +143,7 @@ async function waitForOwnership({ requests, transport }: ClientPorts, { name, va
 		if (before === null) {
 			return { number: revision, created };
 		}
-		await untilDeleted(transport, before, revision, signal);
+		await untilDeleted(transport, before, revision, options.signal);
 	}
 	return null;
 }

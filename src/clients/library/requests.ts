@@ -3,6 +3,7 @@
 import { Backoff, wait } from './backoff.ts';
 import { UnknownOutcomeError } from './errors.ts';
 import { GRPC, isTemporary, RpcError } from './rpc-error.ts';
+import type { Scope } from './scope.ts';
 import type { Transport } from './transport.ts';
 import type { Method, Methods } from './wire.ts';
 
@@ -11,6 +12,13 @@ export interface RequestOptions {
 	readonly signal?: AbortSignal;
 	/** The timeout for the request, including all retries. Default: the client's `timeoutMs`. Pass Infinity for no timeout. */
 	readonly timeoutMs?: number;
+}
+
+/** The dependencies that all parts of one client share. */
+export interface ClientPorts {
+	readonly transport: Transport;
+	readonly requests: Requests;
+	readonly scope: Scope;
 }
 
 /** The longest delay that setTimeout supports, in Node and in browsers. */

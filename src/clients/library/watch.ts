@@ -2,8 +2,7 @@
 import type { Change } from './entry.ts';
 import { type Batch, feedOf } from './feed.ts';
 import { type Keys, rangeOf } from './keys.ts';
-import type { ClientPorts } from './ports.ts';
-import type { RequestOptions } from './requests.ts';
+import type { ClientPorts, RequestOptions } from './requests.ts';
 import type { Span } from './scope.ts';
 
 export interface WatchOptions extends RequestOptions {

@@ -1,8 +1,10 @@
 /** Parses Prometheus metric lines, and computes increases, means and quantiles between two scrapes. */
 
+type Labels = Readonly<Record<string, string>>;
+
 export interface MetricSample {
 	readonly name: string;
-	readonly labels: Readonly<Record<string, string>>;
+	readonly labels: Labels;
 	readonly value: number;
 }
 
@@ -72,12 +74,7 @@ export function totalOf(samples: Samples, name: string): number {
 }
 
 /** Returns a counter's increase between two scrapes, summed by group. `pick` maps a sample's labels to its group, or to null to skip it. */
-export function increases(
-	from: Scrape,
-	to: Scrape,
-	metric: string,
-	pick: (labels: MetricSample['labels']) => string | null,
-): ReadonlyMap<string, number> {
+export function increases(from: Scrape, to: Scrape, metric: string, pick: (labels: Labels) => string | null): ReadonlyMap<string, number> {
 	const sums = new Map<string, number>();
 	for (const [line, { labels, value }] of samplesOf(to.samples, metric)) {
 		const name = pick(labels);
@@ -89,13 +86,12 @@ export function increases(
 	return sums;
 }
 
-/** Works like Prometheus's histogram_quantile. Returns null if there were no observations between the scrapes. */
-export function quantileBetween(
-	from: Scrape,
-	to: Scrape,
-	which: { readonly name: string; readonly labels?: Readonly<Record<string, string>> },
-	share: number,
-): number | null {
+/** Works like Prometheus's histogram_quantile, from the first to the last scrape. Returns milliseconds, or null if there were no observations. */
+export function quantileMs(scrapes: readonly Scrape[], which: { readonly name: string; readonly labels?: Labels }, share: number): number | null {
+	const [from, to] = [scrapes[0], scrapes.at(-1)];
+	if (from === undefined || to === undefined) {
+		return null;
+	}
 	const isWanted = having(which.labels);
 	const below = increases(from, to, `${which.name}_bucket`, (labels) => (isWanted(labels) ? (labels['le'] ?? null) : null));
 	const rows = [...below].map(([bound, count]) => ({ bound: bound === '+Inf' ? Number.POSITIVE_INFINITY : Number(bound), count }));
@@ -108,21 +104,22 @@ export function quantileBetween(
 	let countLo = 0;
 	for (const { bound, count } of rows) {
 		if (count >= total * share) {
-			return Number.isFinite(bound) && count > countLo ? lo + ((bound - lo) * (total * share - countLo)) / (count - countLo) : lo;
+			const seconds = Number.isFinite(bound) && count > countLo ? lo + ((bound - lo) * (total * share - countLo)) / (count - countLo) : lo;
+			return seconds * MILLISECONDS_PER_SECOND;
 		}
 		lo = bound;
 		countLo = count;
 	}
-	return lo;
+	return lo * MILLISECONDS_PER_SECOND;
 }
 
-function having(wanted: MetricSample['labels'] = {}): (labels: MetricSample['labels']) => boolean {
+function having(wanted: Labels = {}): (labels: Labels) => boolean {
 	const pairs = Object.entries(wanted);
 	return (labels) => pairs.every(([key, value]) => labels[key] === value);
 }
 
 /** Returns the mean of the observations between the first and last scrape, in milliseconds, or null if there were none. */
-export function meanOf(scrapes: readonly Scrape[], name: string, labels: Readonly<Record<string, string>> = {}): number | null {
+export function meanOf(scrapes: readonly Scrape[], name: string, labels: Labels = {}): number | null {
 	const [first, last] = [scrapes[0], scrapes.at(-1)];
 	if (first === undefined || last === undefined) {
 		return null;
@@ -131,11 +128,4 @@ export function meanOf(scrapes: readonly Scrape[], name: string, labels: Readonl
 	const grown = (suffix: string): number => increases(first, last, name + suffix, (found) => (isWanted(found) ? '' : null)).get('') ?? 0;
 	const count = grown('_count');
 	return count === 0 ? null : (MILLISECONDS_PER_SECOND * grown('_sum')) / count;
-}
-
-/** Like quantileBetween, but from the first to the last scrape, and in milliseconds. */
-export function quantileMs(scrapes: readonly Scrape[], which: Parameters<typeof quantileBetween>[2], share: number): number | null {
-	const [first, last] = [scrapes[0], scrapes.at(-1)];
-	const seconds = first === undefined || last === undefined ? null : quantileBetween(first, last, which, share);
-	return seconds === null ? null : seconds * MILLISECONDS_PER_SECOND;
 }

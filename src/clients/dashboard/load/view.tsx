@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow, MemberState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showBytes, showMs, showRate } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { increases, type MetricSample, quantileBetween, type Scrape, totalOf } from '../../status/metric-lines.ts';
+import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
@@ -160,8 +160,8 @@ function methodsOf(scrapes: readonly Scrape[]): readonly MethodRow[] {
 			const [grpc_service = '', grpc_method = ''] = method.split('/');
 			const which = { name: 'grpc_server_handling_seconds', labels: { grpc_service, grpc_method } };
 			const show = (share: number): string => {
-				const seconds = quantileBetween(first, last, which, share);
-				return seconds === null ? '–' : showMs(seconds * MILLISECONDS_PER_SECOND);
+				const milliseconds = quantileMs(scrapes, which, share);
+				return milliseconds === null ? '–' : showMs(milliseconds);
 			};
 			return { method, rate: count / secondsOf(first, last), p50: show(0.5), p99: show(0.99), failed: failed.get(method) ?? 0 };
 		})
