@@ -1,9 +1,7 @@
 /** Flow-control state for entries sent to the store: the unacknowledged bytes and any pending fetch from the log. See applying.ts. */
 import type { Index } from '../base/brand.ts';
 import { Inflight } from './inflight.ts';
-import type { Entry } from './state.ts';
-
-export const NO_ENTRIES: readonly Entry[] = [];
+import { type Entry, NO_ENTRIES } from './state.ts';
 
 export class ApplyWindow {
 	readonly inflight: Inflight;

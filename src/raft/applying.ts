@@ -5,9 +5,8 @@
 import { assert } from '../base/assert.ts';
 import { type Index, NO_MEMBER } from '../base/brand.ts';
 import { FatalError } from '../base/exit-codes.ts';
-import { NO_ENTRIES } from './apply-window.ts';
 import type { Replica } from './replica.ts';
-import type { Entry } from './state.ts';
+import { type Entry, NO_ENTRIES } from './state.ts';
 
 export function takeApply(replica: Replica): readonly Entry[] {
 	const { applying, log, config } = replica;

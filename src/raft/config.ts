@@ -1,15 +1,12 @@
 /** Configuration and boot state of the Raft core. All durations are in ticks. */
 import type { Slot } from '../base/brand.ts';
 import type { EntryId, LogSummary, Membership } from './state.ts';
-import type { TuningBounds } from './tuning/timing.ts';
+import type { Timing, TuningBounds } from './tuning/timing.ts';
 
-export interface RaftConfig {
+export interface RaftConfig extends Timing {
 	readonly self: Slot;
-	/** Election timeout, at least 2. The actual timeout is randomized within [electionTicks, 2 x electionTicks). */
-	readonly electionTicks: number;
 	/** Advances the election timer to electionTicks - 1 at boot, to elect a leader sooner. Pre-vote keeps this from disrupting a live leader. */
 	readonly initialTickAdvance: boolean;
-	readonly heartbeatTicks: number;
 	/** Bounds for automatic tuning of electionTicks and heartbeatTicks. If absent, both are fixed. */
 	readonly tuning?: TuningBounds;
 	readonly preVote: boolean;

@@ -33,10 +33,7 @@ import type { Timing } from './tuning/timing.ts';
 type HintKind = 'notify_commit' | 'link_up' | 'link_down' | 'unreachable' | 'watchers_changed' | 'priorities' | 'tuned' | 'drain' | 'transfer';
 type Hint = Extract<RaftInput, { readonly kind: HintKind }>;
 
-export interface CoreStatus {
-	readonly term: Term;
-	readonly leader: Slot;
-	readonly role: RaftRole['role'];
+export interface CoreStatus extends RaftRole {
 	/** Index of the oldest entry in the log. */
 	readonly first: number;
 	readonly last: Index;

@@ -1,6 +1,6 @@
 /** An unbounded FIFO queue with amortized O(1) push and shift. Callers must limit its length. */
 export class Fifo<T> {
-	#items: T[] = [];
+	#items: (T | null)[] = [];
 	#head = 0;
 
 	get length(): number {
@@ -24,10 +24,11 @@ export class Fifo<T> {
 			return null;
 		}
 		const item = this.#items[this.#head] as T;
+		// The slot must not keep a large item alive until the array is compacted.
+		this.#items[this.#head] = null;
 		this.#head++;
 		if (this.#head === this.#items.length) {
-			this.#items = [];
-			this.#head = 0;
+			this.clear();
 		} else if (this.#head >= 1_024 && this.#head * 2 >= this.#items.length) {
 			// Amortized O(1): at most one item is moved for each item removed.
 			this.#items = this.#items.slice(this.#head);

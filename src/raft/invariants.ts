@@ -8,15 +8,9 @@ import { isVoter } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 
-/** Values that must never decrease. */
-interface HighWater {
-	term: Term;
-	commit: Index;
-	applied: Index;
-}
-
 export class Invariants {
-	readonly #previous: HighWater = { term: 0 as Term, commit: 0 as Index, applied: 0 as Index };
+	/** Values that must never decrease. */
+	readonly #previous = { term: 0 as Term, commit: 0 as Index, applied: 0 as Index };
 
 	check(replica: Replica): void {
 		this.#checkIndexes(replica);

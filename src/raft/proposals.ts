@@ -77,7 +77,7 @@ export function onForwardPropose(replica: Replica, envelope: Envelope, message: 
 		const data = message.proposals[i] as Uint8Array;
 		const code = replica.state.role === 'leader' && isMember ? appendFor(replica, replica.state, from, { kind, data }) : CODES.leader_changed.code;
 		if (code !== 0) {
-			refuseForwarded(replica, from, message.boot, message.sequence + i, code);
+			replica.draft.send(from, replica.term, { kind: 'forward_refused', boot: message.boot, sequence: message.sequence + i, count: 1, code });
 		}
 	}
 	if (replica.state.role === 'leader') {
@@ -97,10 +97,6 @@ function appendFor(
 ): number {
 	const isProbing = state.progress.get(from)?.state.mode === 'probe';
 	return kind === ENTRY_KIND.membership && isProbing ? CODES.membership_pending.code : append(replica, state, kind, data);
-}
-
-function refuseForwarded(replica: Replica, from: Slot, boot: number, sequence: number, code: number): void {
-	replica.draft.send(from, replica.term, { kind: 'forward_refused', boot, sequence, count: 1, code });
 }
 
 export function onReadIndex(replica: Replica, requestId: RequestId, witness: Witness | null): void {

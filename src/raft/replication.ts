@@ -9,9 +9,7 @@ import type { Progress } from './progress.ts';
 import { maybeSendPromise } from './promises.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
-import type { Entry } from './state.ts';
-
-const NO_ENTRIES: readonly Entry[] = [];
+import { type Entry, NO_ENTRIES } from './state.ts';
 
 /** Sends a heartbeat that carries the ReadIndex round `read` and the commit index. The commit index is capped at the member's match index. */
 export function sendHeartbeat(replica: Replica, member: Slot, progress: Progress, read: number): void {

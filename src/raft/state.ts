@@ -28,6 +28,8 @@ export interface Entry {
 	readonly data: Uint8Array;
 }
 
+export const NO_ENTRIES: readonly Entry[] = [];
+
 /** While a snapshot is being installed, the log stores the snapshot's entry ID, called the mark. NO_MARK means that no install is in progress. */
 export const NO_MARK: EntryId = { index: 0 as Index, term: 0 as Term };
 

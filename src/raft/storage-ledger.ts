@@ -11,7 +11,7 @@ import { Fifo } from './fifo.ts';
 import type { Envelope } from './message.ts';
 import type { PersistBatch } from './output.ts';
 import type { RaftLog } from './raft-log.ts';
-import { type Entry, type EntryId, type HardState, type LogSummary, NO_MARK } from './state.ts';
+import { type Entry, type EntryId, type HardState, type LogSummary, NO_ENTRIES, NO_MARK } from './state.ts';
 
 interface BatchInFlight {
 	readonly batch: number;
@@ -29,8 +29,6 @@ export interface Completion {
 	/** The entry ID of the snapshot being installed (the mark), if the log has just recorded it durably. */
 	readonly mark: EntryId | null;
 }
-
-const NO_ENTRIES: readonly Entry[] = [];
 
 export class StorageLedger {
 	readonly #inFlight = new Fifo<BatchInFlight>();

@@ -37,6 +37,11 @@ export class TermMap {
 		return this.#terms.length === 0 ? this.#before.term : (this.#terms[this.#terms.length - 1] as Term);
 	}
 
+	/** Returns the first entry of each run, as the constructor takes them. */
+	runs(): readonly EntryId[] {
+		return this.#starts.map((index, run) => ({ index, term: this.#terms[run] as Term }));
+	}
+
 	append(term: Term): void {
 		assert(term >= this.lastTerm, () => `entry term decreased from ${this.lastTerm} to ${term}`);
 		this.#last = (this.#last + 1) as Index;

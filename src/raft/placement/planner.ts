@@ -2,7 +2,8 @@
  * Leader placement on one member: produces this member's reports, tracks those of the others, and plans transfers while this member leads. It only
  * reads the Raft state. The raft actor passes its decisions to the core. Times are in milliseconds since the process started.
  */
-import { type Index, NO_MEMBER, type Slot, type Term } from '../../base/brand.ts';
+import { NO_MEMBER, type Slot, type Term } from '../../base/brand.ts';
+import type { CoreStatus } from '../core.ts';
 import { membersOf } from '../quorum.ts';
 import type { Membership } from '../state.ts';
 import { Measurements } from './measurements.ts';
@@ -22,12 +23,7 @@ export interface PlacementSettings {
 
 export const DEFAULT_PLACEMENT: PlacementSettings = { priority: DEFAULT_PRIORITY, isAutomatic: false, holdMilliseconds: 0 };
 
-export interface RaftView {
-	readonly membership: Membership;
-	readonly commit: Index;
-	readonly applied: Index;
-	readonly isTransferring: boolean;
-}
+export type RaftView = Pick<CoreStatus, 'membership' | 'commit' | 'applied' | 'isTransferring'>;
 
 interface Leadership {
 	readonly leader: Slot;

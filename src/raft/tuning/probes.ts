@@ -89,7 +89,6 @@ export function tickTuner(replica: Replica, state: LeaderState): void {
 	const proposal = tuner.propose(voters, { current: electionTicks, replicated: tuning.replicated, now: state.now });
 	if (proposal !== null && !replica.isOnlyVoter) {
 		tuning.proposal = proposal;
-		tuning.proposalCount++;
 	}
 }
 

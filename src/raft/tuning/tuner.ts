@@ -9,6 +9,7 @@
 import type { Slot } from '../../base/brand.ts';
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION, RTTS_PER_ELECTION } from '../../base/election-factors.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { TimingReply } from '../message.ts';
 import type { LeaderState } from '../role-state.ts';
 import { type TuningBounds, withinBounds } from './timing.ts';
 
@@ -61,13 +62,7 @@ class VoterTimes {
 	}
 }
 
-export interface TimingReport {
-	/** The leader's tick count when it sent the probe. */
-	readonly stamp: number;
-	readonly silence: number;
-	readonly fsync: number;
-	readonly electionTicks: number;
-}
+export type TimingReport = Omit<TimingReply, 'kind'>;
 
 const GAPS_PER_ELECTION = 2;
 /** The timeout is lowered only if the new value is at most this fraction of the current one. */
@@ -222,7 +217,5 @@ export class TuningState {
 	readonly fsync = new RecentPeak();
 	/** The timeout that the leader wants to propose. Cleared when the raft actor picks it up. */
 	proposal: number | null = null;
-	/** Number of timeouts proposed since the process started. */
-	proposalCount = 0;
 	leadership: { readonly state: LeaderState; readonly tuner: Tuner } | null = null;
 }

@@ -53,6 +53,12 @@ test('raft: term map: it matches an array model', () => {
 					map.compactTo(at as Index);
 					model.before = at;
 				}
+				const retained = model.terms.map((term, index) => ({ index, term })).slice(model.before + 1);
+				const starts = retained.filter(({ term }, i) => term !== retained[i - 1]?.term);
+				deepEqual(map.runs(), starts);
+				for (const { index, term } of retained) {
+					equal(map.termAt(index as Index), term);
+				}
 			}
 			equal(map.last, model.terms.length - 1);
 			equal(map.lastTerm, model.terms.at(-1));
