@@ -4,7 +4,7 @@
  * files, nothing is changed until all checks have passed.
  */
 
-import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 import { assert, must } from '../../base/assert.ts';
@@ -12,7 +12,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import { createDirectory, isTemporary, replaceFile } from '../fs/durable-files.ts';
+import { createDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
 import { LOCAL_WAL, WAL_RECORD } from '../wal/files/location.ts';
 import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles, restoreInBarrier } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
@@ -73,7 +73,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		const inspected = inspect(path, flag, options);
 		await checkWalDir(path, options, inspected);
 		if (inspected.identity === null) {
-			clearLeftOver(path);
+			removeMatching(path, isLeftOver);
 		}
 		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, makePrivate(path, flag));
 	} catch (error) {
@@ -270,12 +270,6 @@ function isLeftOver(name: string): boolean {
 	);
 }
 
-function clearLeftOver(path: string): void {
-	for (const name of readdirSync(path).filter(isLeftOver)) {
-		rmSync(join(path, name));
-	}
-}
-
 /** True if the folder contains the file `wanted`, or any file if that is null. Empty folders, as left by packages or templates, do not count. */
 function holdsData(path: string, wanted: string | null): boolean {
 	if (!statSync(path).isDirectory()) {
@@ -306,11 +300,6 @@ function asUnusable(error: unknown, flag: string): unknown {
 	if (error instanceof FatalError || !(error instanceof Error) || !('syscall' in error)) {
 		return error;
 	}
-	return new FatalError(
-		'data_dir_unusable',
-		`${flag}: must be a directory that this process can read and write: ${error.message}${readOnlyHint(error)}`,
-		{
-			cause: error,
-		},
-	);
+	const rule = 'must be a directory that this process can read and write';
+	return new FatalError('data_dir_unusable', `${flag}: ${rule}: ${error.message}${readOnlyHint(error)}`, { cause: error });
 }

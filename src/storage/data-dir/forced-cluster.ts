@@ -3,7 +3,6 @@
  * the whole log as committed. etcd discards entries that are not known to be committed. quorate keeps them, because the lost members may have
  * committed them.
  */
-import { randomInt } from 'node:crypto';
 import type { Index, RequestId, Term } from '../../base/brand.ts';
 import { NO_MEMBER } from '../../base/brand.ts';
 import { FatalError } from '../../base/exit-codes.ts';
@@ -11,7 +10,7 @@ import { COMMAND_KIND, type CommandKind, encodeCommand } from '../../protocol/co
 import { ENTRY_KIND, type EntryId, NO_MARK } from '../../raft/state.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { encodeAddMember, encodeMemberId } from '../../state/members/commands.ts';
-import { openWal } from '../wal/files/open-wal.ts';
+import { withWal } from '../wal/files/open-wal.ts';
 
 /** A member that rejoins without its data, as a learner that replicates everything from the surviving member. */
 export interface Newcomer {
@@ -24,8 +23,7 @@ export interface Newcomer {
  * in the same log append. Durable on return.
  */
 export function forceNewCluster(dataDirectory: string, memberId: string, newcomers: readonly Newcomer[] = []): Index | null {
-	const log = openWal(dataDirectory, randomInt(2 ** 32));
-	try {
+	return withWal(dataDirectory, (log) => {
 		const { hardState, last, mark } = log.contents();
 		if (hardState.term === 0) {
 			return null;
@@ -45,9 +43,7 @@ export function forceNewCluster(dataDirectory: string, memberId: string, newcome
 		const commit = (last + payloads.length) as Index;
 		log.append([{ resetTo: null, truncateFrom: null, entries, hardState: { ...hardState, commit }, mark: null }]);
 		return commit;
-	} finally {
-		log.close();
-	}
+	});
 }
 
 /**
@@ -55,17 +51,14 @@ export function forceNewCluster(dataDirectory: string, memberId: string, newcome
  * but the member stopped before it could reset the log. Durable on return.
  */
 export function startLogAfter(dataDirectory: string, point: EntryId, mustReset: boolean): void {
-	const log = openWal(dataDirectory, randomInt(2 ** 32));
-	try {
+	withWal(dataDirectory, (log) => {
 		const { hardState, mark } = log.contents();
 		if (mark !== null) {
 			const entries = { first: (point.index + 1) as Index, terms: [], kinds: [], payloads: [] };
 			log.append([{ resetTo: mustReset ? point : null, truncateFrom: null, entries, hardState, mark: NO_MARK }]);
 		}
 		log.compact(point.index);
-	} finally {
-		log.close();
-	}
+	});
 }
 
 /** Builds an internal command, which has no client waiting for a response. */

@@ -87,7 +87,11 @@ function lockFile(directory: string): DatabaseSync | null {
 		const rule = `the path of ${LOCK_FILE} must be at most ${PATH_BYTES_MAX} bytes, got ${Buffer.byteLength(file)}`;
 		throw new FatalError('data_dir_unusable', `--data-dir=${directory}: ${rule}`);
 	}
-	makeLockFile(directory, file);
+	// Never open an existing file, because closing it would release all of this process's locks on it.
+	if (!existsSync(file)) {
+		// If this fails, either another process just created the file, or it cannot be created. SQLite reports the latter.
+		orNull(() => makeFile(directory, file, ''));
+	}
 	let database: DatabaseSync | null = null;
 	try {
 		database = new DatabaseSync(file, { timeout: WAIT_MILLISECONDS });
@@ -101,18 +105,6 @@ function lockFile(directory: string): DatabaseSync | null {
 		}
 		const rule = 'it must be an empty file that this process can write to, on a file system that supports locks';
 		throw new FatalError('data_dir_unusable', `--data-dir=${directory}: cannot lock ${LOCK_FILE}: ${rule}: ${String(error)}`, { cause: error });
-	}
-}
-
-/** Never opens an existing file, because closing it would release all of this process's locks on it. */
-function makeLockFile(directory: string, file: string): void {
-	if (existsSync(file)) {
-		return;
-	}
-	try {
-		makeFile(directory, file, '');
-	} catch {
-		// Either another process just created it, or it cannot be created. SQLite reports the latter.
 	}
 }
 

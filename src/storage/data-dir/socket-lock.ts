@@ -33,19 +33,10 @@ const RESPONSE_BYTES_MAX = 1_024;
 /** The lowest socket path limit of any platform (macOS: 104 bytes including the terminating zero). */
 const SOCKET_PATH_BYTES_MAX = 103;
 
-function defaultLockKind(): LockKind {
-	switch (process.platform) {
-		case 'linux':
-			return 'abstract';
-		case 'win32':
-			return 'pipe';
-		default:
-			return 'file';
-	}
-}
+const PLATFORM_LOCKS: Partial<Record<NodeJS.Platform, LockKind>> = { linux: 'abstract', win32: 'pipe' };
 
 /** The directory must exist. */
-export async function lockBySocket(directory: string, self: LockHolder, kind: LockKind = defaultLockKind()): Promise<SocketLock> {
+export async function lockBySocket(directory: string, self: LockHolder, kind = PLATFORM_LOCKS[process.platform] ?? 'file'): Promise<SocketLock> {
 	const address = addressOf(directory, kind);
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const server = await bind(address, self);

@@ -12,13 +12,12 @@ import { must } from '../../base/assert.ts';
 import type { FatalError } from '../../base/exit-codes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { readChecksummedFile, writeChecksummedFile } from '../fs/checksummed-file.ts';
-import { createDirectory, fsyncDirectory, fsyncFile, isSystemError, isTemporary, replaceFile } from '../fs/durable-files.ts';
+import { createDirectory, fsyncDirectory, fsyncFile, isSystemError, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
 import { copySegments, segmentBytesIn } from '../wal/files/copy.ts';
 import {
 	beforeRecovery,
 	LOCAL_WAL,
 	NO_WAL_RECORD,
-	namesIn,
 	readWalOwner,
 	segmentsIn,
 	WAL_OWNER,
@@ -293,9 +292,7 @@ function removeSegments(directory: string): void {
 
 /** A temporary name contains the PID, which repeats in a container, so a leftover would make replaceFile fail. */
 function removeTemporaries(directory: string, files: readonly string[]): void {
-	for (const name of namesIn(directory).filter((each) => isTemporary(each) && files.some((file) => each.startsWith(`${file}.`)))) {
-		rmSync(join(directory, name));
-	}
+	removeMatching(directory, (name) => isTemporary(name) && files.some((file) => name.startsWith(`${file}.`)));
 }
 
 /** The time only helps an operator to see which copy is older. */

@@ -55,10 +55,11 @@ export function exportSnapshot(
 	if (metaPages === null) {
 		return null;
 	}
-	const sink = new FileSink(path, wrote ?? (() => {}));
+	const { pages } = must(decodeMeta(metaPages.subarray(PAGE_HEADER_BYTES)), 'a meta page');
+	const sink = new FileSink(path, pages * PAGE_BYTES, wrote ?? (() => {}));
 	let digest: string | null = null;
 	try {
-		sink.begin(metaPages);
+		sink.write(metaPages);
 		const found = writeBuckets(source, new BboltFileWriter(sink));
 		assert(found === null || equalBytes(found, metaPages), 'the layout of the export changed between the two passes');
 		if (found !== null) {
@@ -213,16 +214,12 @@ class FileSink {
 	readonly #hash = createHash('sha256');
 	#filled = 0;
 	#written = 0;
-	#size = 0;
+	readonly #size: number;
 
-	constructor(path: string, wrote: (written: number, size: number) => void) {
+	constructor(path: string, size: number, wrote: (written: number, size: number) => void) {
 		this.#descriptor = fs.openSync(path, 'wx', 0o600);
+		this.#size = size;
 		this.#wrote = wrote;
-	}
-
-	begin(metaPages: Uint8Array): void {
-		this.#size = sizeOf(metaPages);
-		this.write(metaPages);
 	}
 
 	write(bytes: Uint8Array): void {
@@ -258,10 +255,4 @@ class FileSink {
 		this.#written += bytes.length;
 		this.#wrote(this.#written, this.#size);
 	}
-}
-
-/** Returns the file size recorded in the meta pages. */
-function sizeOf(metaPages: Uint8Array): number {
-	const meta = decodeMeta(metaPages.subarray(PAGE_HEADER_BYTES));
-	return must(meta, 'a meta page').pages * PAGE_BYTES;
 }

@@ -19,6 +19,7 @@ import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { writeV2Default } from '../data-dir/v2-default.ts';
+import { oncePerInterval } from '../fs/snapshot-progress.ts';
 import { openDaemonStore } from '../store/daemon-store.ts';
 import type { StoreDirectory } from '../store/directory.ts';
 import { importAuth, readEtcdAuth } from './auth.ts';
@@ -49,14 +50,7 @@ export type Progress = (done: number, of: number) => void;
 
 /** Limits progress reports to one every two seconds. */
 export function throttleProgress(report: Progress): Progress {
-	let last = performance.now();
-	return (done, of) => {
-		const now = performance.now();
-		if (now - last >= PROGRESS_MILLISECONDS) {
-			last = now;
-			report(done, of);
-		}
-	};
+	return oncePerInterval(report, () => performance.now(), PROGRESS_MILLISECONDS);
 }
 
 /** The first log position, identical on all initial members. */

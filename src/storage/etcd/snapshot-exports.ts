@@ -25,6 +25,14 @@ export interface WorkerSnapshotPorts {
 	readonly logger: Logger;
 }
 
+interface Job {
+	readonly progress: ExportProgress;
+	/** Resolves when the job finishes. */
+	readonly finished: Promise<void>;
+	/** Null while the file is being written. */
+	result: OffloadResult | null;
+}
+
 /** Maximum number of concurrent exports per worker. Each export needs a file as large as the uncompressed store. */
 const OPEN_MAX = 4;
 
@@ -66,11 +74,14 @@ export class WorkerSnapshotExports implements SnapshotExports {
 	/** Resolves as soon as the file is readable, or with null if the export failed (which is logged) or was canceled. */
 	async #create(progress: ExportProgress): Promise<SnapshotFile | null> {
 		const { directory, workerId } = this.#options;
-		const { store, offload } = this.#ports;
+		const { store, offload, logger } = this.#ports;
 		this.#created += 1;
 		const file = path.join(directory, `export-${workerId}-${this.#created}.spool`);
-		const job: Job = { result: null };
-		const log = (error: unknown): void => this.#log(progress, file, error);
+		const log = (error: unknown): void => {
+			if (progress.isWanted) {
+				logger.log('error', 'failed to write a snapshot for a client', { path: file, reason: reasonOf(error) });
+			}
+		};
 		try {
 			const finished = offload({ kind: 'export_snapshot', store: store.path, file, progress: progress.memory }).then((result) => {
 				job.result = result;
@@ -78,88 +89,57 @@ export class WorkerSnapshotExports implements SnapshotExports {
 					log(result.reason);
 				}
 			});
-			while (progress.written === 0 && job.result === null) {
-				await Promise.race([finished, progress.waitForProgress(0)]);
-			}
+			const job: Job = { progress, finished, result: null };
+			await waitForMore(job, 0);
 			if (progress.written === 0) {
 				return null;
 			}
 			const handle = await open(file, 'r');
 			await rm(file);
-			return new OpenSnapshot({ handle, progress, job, finished, closed: () => (this.#open -= 1) });
+			return streamOf(handle, job, () => (this.#open -= 1));
 		} catch (error) {
 			log(error);
 			return null;
 		}
 	}
-
-	#log(progress: ExportProgress, file: string, error: unknown): void {
-		if (progress.isWanted) {
-			const reason = reasonOf(error);
-			this.#ports.logger.log('error', 'failed to write a snapshot for a client', { path: file, reason });
-		}
-	}
 }
 
-interface Job {
-	/** Null while the file is being written. */
-	result: OffloadResult | null;
-}
-
-interface OpenSnapshotParts {
-	readonly handle: FileHandle;
-	readonly progress: ExportProgress;
-	readonly job: Job;
-	/** Resolves when the job finishes. */
-	readonly finished: Promise<void>;
-	readonly closed: () => void;
-}
-
-class OpenSnapshot implements SnapshotFile {
-	readonly size: number;
-	readonly #parts: OpenSnapshotParts;
-	#at = 0;
-	#isClosed = false;
-
-	constructor(parts: OpenSnapshotParts) {
-		this.#parts = parts;
-		this.size = parts.progress.size;
-	}
-
-	read(into: Uint8Array, done: (count: number | null) => void): void {
-		void this.#read(into).then(done);
-	}
-
-	digest(): Uint8Array {
-		const { result } = this.#parts.job;
-		assert(result?.ok === true, 'digest requested before the export finished');
-		return Buffer.from(result.text, 'hex');
-	}
-
-	close(): void {
-		if (!this.#isClosed) {
-			this.#isClosed = true;
-			this.#parts.progress.cancel();
-			this.#parts.closed();
-			void this.#parts.handle.close();
-		}
-	}
-
-	async #read(into: Uint8Array): Promise<number | null> {
-		const { handle, progress, job, finished } = this.#parts;
-		while (progress.written === this.#at && job.result === null) {
-			await Promise.race([finished, progress.waitForProgress(this.#at)]);
-		}
-		const count = Math.min(into.length, progress.written - this.#at);
+/** `closed` is called once. */
+function streamOf(handle: FileHandle, job: Job, closed: () => void): SnapshotFile {
+	const { progress } = job;
+	let at = 0;
+	let isClosed = false;
+	const read = async (into: Uint8Array): Promise<number | null> => {
+		await waitForMore(job, at);
+		const count = Math.min(into.length, progress.written - at);
 		if (count === 0) {
 			return job.result?.ok === true ? 0 : null;
 		}
-		try {
-			const { bytesRead } = await handle.read(into, 0, count, this.#at);
-			this.#at += bytesRead;
-			return bytesRead === 0 ? null : bytesRead;
-		} catch {
-			return null;
-		}
+		const { bytesRead } = await handle.read(into, 0, count, at).catch(() => ({ bytesRead: 0 }));
+		at += bytesRead;
+		return bytesRead === 0 ? null : bytesRead;
+	};
+	return {
+		size: progress.size,
+		read: (into, done) => void read(into).then(done),
+		digest() {
+			assert(job.result?.ok === true, 'digest requested before the export finished');
+			return Buffer.from(job.result.text, 'hex');
+		},
+		close() {
+			if (!isClosed) {
+				isClosed = true;
+				progress.cancel();
+				closed();
+				void handle.close();
+			}
+		},
+	};
+}
+
+/** Resolves once the file has more than `bytes`, or the job has finished. */
+async function waitForMore(job: Job, bytes: number): Promise<void> {
+	while (job.progress.written === bytes && job.result === null) {
+		await Promise.race([job.finished, job.progress.waitForProgress(bytes)]);
 	}
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { FatalError } from '../../base/exit-codes.ts';
+import { orNull } from '../../base/reason.ts';
 import { replaceFile, unlessMissing } from './durable-files.ts';
 
 export interface ChecksummedFile<T extends object> {
@@ -22,7 +23,11 @@ export function readChecksummedFile<T extends object>(directory: string, { name,
 	if (text === null) {
 		return null;
 	}
-	const content = parse(text, { field, inOrder });
+	const content = orNull(() => {
+		const file = JSON.parse(text) as Readonly<Record<string, unknown>>;
+		const stored = file[field] as T | undefined;
+		return stored !== undefined && file['crc32'] === checksumOf(inOrder(stored)) ? inOrder(stored) : null;
+	});
 	if (content === null) {
 		throw new FatalError('data_dir_unusable', `${path}: cannot read ${description}: the file is corrupt or was edited`);
 	}
@@ -33,16 +38,6 @@ export function readChecksummedFile<T extends object>(directory: string, { name,
 export function writeChecksummedFile<T extends object>(directory: string, { name, field, inOrder }: ChecksummedFile<T>, content: T): void {
 	const file = { crc32: checksumOf(inOrder(content)), [field]: inOrder(content) };
 	replaceFile(join(directory, name), new TextEncoder().encode(`${JSON.stringify(file, null, '\t')}\n`));
-}
-
-function parse<T extends object>(text: string, { field, inOrder }: Pick<ChecksummedFile<T>, 'field' | 'inOrder'>): T | null {
-	try {
-		const file = JSON.parse(text) as Readonly<Record<string, unknown>>;
-		const content = file[field] as T | undefined;
-		return content !== undefined && file['crc32'] === checksumOf(inOrder(content)) ? inOrder(content) : null;
-	} catch {
-		return null;
-	}
 }
 
 /** The checksum covers the JSON text, so it depends on field order. */

@@ -113,6 +113,13 @@ export function isTemporary(name: string): boolean {
 	return name.endsWith('.tmp');
 }
 
+/** Removes the files in `directory` whose names match. */
+export function removeMatching(directory: string, matches: (name: string) => boolean): void {
+	for (const name of fs.readdirSync(directory).filter(matches)) {
+		fs.rmSync(path.join(directory, name));
+	}
+}
+
 /** Atomically replaces a small file: a crash leaves either the old or the new contents. Durable on return. */
 export function replaceFile(file: string, bytes: Uint8Array): void {
 	const temporary = temporaryName(file);
@@ -154,12 +161,9 @@ export function renameOver(temporary: string, file: string): void {
 }
 
 /** Removes a possibly large file or directory on the thread pool. Anything left over is removed at the next startup. */
-export function removeInBackground(file: string, logger: Logger): void {
-	fs.rm(file, { recursive: true, force: true }, (error) => {
-		if (error !== null) {
-			logger.log('warn', 'failed to remove an obsolete store file', { path: file, error: String(error) });
-		}
-	});
+export function removeInBackground(file: string, logger: Logger): Promise<void> {
+	const warn = (error: unknown): void => logger.log('warn', 'failed to remove an obsolete store file', { path: file, error: String(error) });
+	return fs.promises.rm(file, { recursive: true, force: true }).catch(warn);
 }
 
 /** Freeing the blocks of a file takes up to a second per GiB. Smaller files than this are freed synchronously. */

@@ -90,25 +90,21 @@ export function isOutOfQuota(directory: string): boolean {
 
 /** Returns null if statfs fails. */
 export function freeBytesAt(path: string): number | null {
-	return readSpace(path, freeBytesOf);
+	return orNull(() => freeBytesOf(statfsSync(path)));
 }
 
 /** Returns the directory's free space minus the margin, which can be negative, or null if statfs fails. */
 export function headroomBytesAt(path: string): number | null {
-	return readSpace(path, headroomBytesOf);
+	return orNull(() => headroomBytesOf(statfsSync(path)));
 }
 
 /** Returns null if statfs fails. */
 export function storeHeadroomBytesAt(path: string, sizes: StoreFileSizes): number | null {
-	return readSpace(path, (space) => storeHeadroomBytesOf(space, sizes));
+	return orNull(() => storeHeadroomBytesOf(statfsSync(path), sizes));
 }
 
 /** Returns the lower of the store's headroom and that of the WAL's disk. `walDirectory` is null if the WAL is in the data directory. */
 export function withWalHeadroom(storeHeadroomBytes: number | null, walDirectory: string | null): number | null {
 	const walHeadroomBytes = walDirectory === null ? null : headroomBytesAt(walDirectory);
 	return walHeadroomBytes === null ? storeHeadroomBytes : Math.min(walHeadroomBytes, storeHeadroomBytes ?? walHeadroomBytes);
-}
-
-function readSpace(path: string, read: (space: FileSystemSpace) => number): number | null {
-	return orNull(() => read(statfsSync(path)));
 }

@@ -6,10 +6,14 @@ export type ReportProgress = (bytes: number, totalBytes: number) => void;
 const INTERVAL_MILLISECONDS = 5_000;
 
 /** Returns a function that may be called often, and that calls `report` at most once per interval. */
-export function oncePerInterval<Args extends readonly unknown[]>(report: (...args: Args) => void, now: () => number): (...args: Args) => void {
+export function oncePerInterval<Args extends readonly unknown[]>(
+	report: (...args: Args) => void,
+	now: () => number,
+	milliseconds = INTERVAL_MILLISECONDS,
+): (...args: Args) => void {
 	let reportedAt = now();
 	return (...args) => {
-		if (now() - reportedAt >= INTERVAL_MILLISECONDS) {
+		if (now() - reportedAt >= milliseconds) {
 			reportedAt = now();
 			report(...args);
 		}

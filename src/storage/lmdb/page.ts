@@ -82,12 +82,6 @@ export function readTreeRecord(name: string, bytes: Buffer, at: number): TreeRec
 	};
 }
 
-interface LargeValue {
-	readonly size: number;
-	readonly file: PageFile;
-	readonly onOverflow: (first: number, pages: number) => void;
-}
-
 /** A branch or leaf page. Call load() again to reuse the object for the next page, so that a walk creates no garbage. */
 export class TreePage {
 	/** The page as a plain Uint8Array, which is faster than a Buffer for reading records. */
@@ -200,11 +194,12 @@ export class TreePage {
 		const size = this.#dataBytes(at);
 		const flags = this.#nodeFlags(at);
 		this.#check((flags & NODE_FLAG.tree) === 0, `node ${i} is a tree instead of data, so LMDB would refuse to write it`);
-		return flags === NODE_FLAG.big ? this.#largeValue(i, dataAt, { size, file, onOverflow }) : this.bytes.subarray(dataAt, dataAt + size);
+		return flags === NODE_FLAG.big ? this.#largeValue(i, dataAt, file, onOverflow) : this.bytes.subarray(dataAt, dataAt + size);
 	}
 
 	/** A value can occupy more overflow pages than it needs, because LMDB keeps them if the value shrinks within a transaction (mdb_cursor_put). */
-	#largeValue(i: number, dataAt: number, { size, file, onOverflow }: LargeValue): Buffer {
+	#largeValue(i: number, dataAt: number, file: PageFile, onOverflow: (first: number, pages: number) => void): Buffer {
+		const size = this.dataBytes(i);
 		const first = uint64(this.bytes, dataAt);
 		const pages = uint64(this.bytes, dataAt + 16);
 		const needed = Math.floor((PAGE_HEADER_BYTES - 1 + size) / PAGE_BYTES) + 1;

@@ -7,7 +7,6 @@
  * even lie beyond the end of the file. Leaks waste space but are harmless.
  */
 import fs from 'node:fs';
-import { must } from '../../base/assert.ts';
 import { compareBytes } from '../../base/bytes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { type MetaPage, ORDER_FLAGS, treeRecordsOf } from './meta-page.ts';
@@ -153,10 +152,8 @@ class PageWalk {
 
 	/** Returns the reusable page buffer of a level. */
 	level(level: number): TreePage {
-		while (this.#levels.length <= level) {
-			this.#levels.push(new TreePage());
-		}
-		return must(this.#levels[level], 'the page buffer of a level');
+		this.#levels[level] ??= new TreePage();
+		return this.#levels[level];
 	}
 
 	/** Marks pages as used or free. Throws if they are out of range or already marked. */

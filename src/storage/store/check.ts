@@ -4,16 +4,13 @@
  */
 import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { PageDamage } from '../lmdb/page.ts';
-import { type TreeCount, type VisitRecord, type WalkResult, walkPages } from '../lmdb/walk.ts';
+import { type TreeCount, type WalkOptions, type WalkResult, walkPages } from '../lmdb/walk.ts';
 import type { Checkpoint } from './checkpoint-file.ts';
 
-export interface StoreCheckOptions {
-	/** The open data file, and its path for error messages. */
-	readonly descriptor: number;
+export interface StoreCheckOptions extends Omit<WalkOptions, 'meta'> {
+	/** The path of the open data file, for error messages. */
 	readonly path: string;
 	readonly checkpoint: Checkpoint;
-	readonly wholeBytesMax: number;
-	readonly visit: VisitRecord;
 }
 
 /** Throws FatalError store_damaged. */

@@ -7,6 +7,7 @@ import {
 	fsyncDirectory,
 	fsyncDirectoryAsync,
 	isTemporary,
+	removeMatching,
 	removeNowFreeLater,
 	renameOver,
 	replaceFile,
@@ -80,8 +81,6 @@ export class StoreCurrent {
 		for (const generation of this.list().filter((each) => each !== kept)) {
 			this.remove(generation);
 		}
-		for (const name of fs.readdirSync(this.directory).filter(isTemporary)) {
-			fs.rmSync(path.join(this.directory, name));
-		}
+		removeMatching(this.directory, isTemporary);
 	}
 }

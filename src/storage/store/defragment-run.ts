@@ -6,18 +6,16 @@
  *              checkpoint, so the member can recover from it after a crash.
  *   adopted    The copy has a durable checkpoint, and CURRENT names it. The former generation is deleted once its readers have moved.
  */
-import { rm } from 'node:fs/promises';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, removeInBackground } from '../fs/durable-files.ts';
 import { headroomBytesAt, isDiskFull } from '../fs/full-disk.ts';
+import { oncePerInterval } from '../fs/snapshot-progress.ts';
 import type { StoreCurrent } from './current.ts';
 import type { GenerationOptions, StoreGeneration } from './generation.ts';
 import { runJob } from './jobs.ts';
 import { OnlineCopy } from './online-copy.ts';
-
-const PROGRESS_MILLISECONDS = 5_000;
 
 interface Former {
 	readonly number: number;
@@ -36,8 +34,8 @@ export class DefragmentRun {
 	readonly #currentFile: StoreCurrent;
 	readonly #copy: OnlineCopy;
 	readonly #began: number;
-	readonly #sizesBefore: { readonly fileBytes: number; readonly usedBytes: number };
-	#loggedAt: number;
+	readonly #formerFileBytes: number;
+	readonly #logProgress: () => void;
 	#phase: 'copying' | 'interrupted' | 'switched' | 'adopted' | 'ended' = 'copying';
 	#isReady = false;
 	#retired: (() => void) | null = null;
@@ -52,7 +50,7 @@ export class DefragmentRun {
 		try {
 			return new DefragmentRun(former, next, currentFile);
 		} catch (error) {
-			removeInBackground(next.options.directory, next.options.logger);
+			void removeInBackground(next.options.directory, next.options.logger);
 			return toFailure(error);
 		}
 	}
@@ -63,10 +61,12 @@ export class DefragmentRun {
 		this.#options = options;
 		this.#currentFile = currentFile;
 		this.#began = options.now();
-		this.#loggedAt = this.#began;
-		this.#sizesBefore = former.store.engine.sizes();
+		const { fileBytes, usedBytes } = former.store.engine.sizes();
+		this.#formerFileBytes = fileBytes;
+		this.#logProgress = oncePerInterval(() => {
+			options.logger.log('info', 'still defragmenting', { 'copied-bytes': this.#copy.copiedBytes, 'db-size-in-use-bytes': usedBytes });
+		}, options.now);
 		this.#copy = new OnlineCopy(former.store.engine, options);
-		const { fileBytes, usedBytes } = this.#sizesBefore;
 		options.logger.log('info', 'defragmenting', { 'current-db-size-bytes': fileBytes, 'current-db-size-in-use-bytes': usedBytes });
 	}
 
@@ -117,7 +117,7 @@ export class DefragmentRun {
 		if (this.#phase === 'copying') {
 			this.#phase = 'interrupted';
 			this.#copy.abandon();
-			removeInBackground(this.#options.directory, this.#options.logger);
+			void removeInBackground(this.#options.directory, this.#options.logger);
 		}
 	}
 
@@ -188,21 +188,11 @@ export class DefragmentRun {
 		const { executor, logger, now } = this.#options;
 		const path = this.#currentFile.pathOf(this.#former.number);
 		runJob(executor, async () => {
-			await rm(path, { recursive: true, force: true }).catch((error: unknown) =>
-				logger.log('warn', 'failed to remove an obsolete store file', { path, error: String(error) }),
-			);
+			await removeInBackground(path, logger);
 			const took = `${Math.round(now() - this.#began)}ms`;
-			logger.log('info', 'finished defragmenting', { 'former-db-size-bytes': this.#sizesBefore.fileBytes, took });
+			logger.log('info', 'finished defragmenting', { 'former-db-size-bytes': this.#formerFileBytes, took });
 			executor.run(() => this.#retired?.());
 		});
-	}
-
-	#logProgress(): void {
-		const { now, logger } = this.#options;
-		if (now() - this.#loggedAt >= PROGRESS_MILLISECONDS) {
-			this.#loggedAt = now();
-			logger.log('info', 'still defragmenting', { 'copied-bytes': this.#copy.copiedBytes, 'db-size-in-use-bytes': this.#sizesBefore.usedBytes });
-		}
 	}
 }
 

@@ -12,13 +12,10 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { assert, must } from '../../base/assert.ts';
-import type { Index, Term } from '../../base/brand.ts';
 import type { Engine } from '../../base/engine.ts';
 import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
@@ -26,10 +23,9 @@ import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
 import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
-import type { VisitRecord } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
 import { DefragmentRun } from './defragment-run.ts';
-import { type GenerationOptions, StoreGeneration } from './generation.ts';
+import { type GenerationOptions, NOTHING_APPLIED, StoreGeneration, type StoreSettings } from './generation.ts';
 import { runJob, runOnExecutor } from './jobs.ts';
 import { CheckpointMetrics, engineMetrics } from './metrics.ts';
 import { loadSnapshot } from './snapshot-install.ts';
@@ -37,30 +33,17 @@ import { runSnapshotJob } from './snapshot-job.ts';
 import { type RunSnapshotJob, SnapshotSpool } from './snapshot-spool.ts';
 import { BACKUP_FOLDER, VERIFY_FOLDER } from './work-folders.ts';
 
-export interface StoreDirectoryOptions {
+export interface StoreDirectoryOptions extends StoreSettings {
 	readonly dataDirectory: string;
-	readonly trees: readonly string[];
-	readonly mapBytes: number;
 	/** A missing or incomplete store may be replaced by an empty one only if the log is empty too. */
 	readonly isLogEmpty: boolean;
-	/** Verifies each record that is read at startup. By default, records are not verified. */
-	readonly checkRecord?: VisitRecord;
-	/** Batches writes in an open transaction (lmdb/engine.ts), so other threads see them only after the LMDB commit. False by default. */
-	readonly defersCommits?: boolean;
-	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). False by default. */
-	readonly locksInMemory?: boolean;
 }
 
-export interface StoreDirectoryPorts {
-	readonly executor: Executor;
-	/** Monotonic milliseconds. */
-	readonly now: () => number;
-	readonly logger: Logger;
+export interface StoreDirectoryPorts extends Pick<GenerationOptions, 'executor' | 'now' | 'logger'> {
 	/** Runs the job on a background thread. By default, it runs on the caller's thread. */
 	readonly offload?: RunSnapshotJob;
 }
 
-const NOTHING_APPLIED: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 const SPOOL_SUFFIX = '.spool';
 
 export class StoreDirectory implements StoreEnvironment, Defragmenter {
@@ -288,7 +271,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		// A defragmentation deletes its former generation itself, once recovery no longer needs it.
 		const kept = this.#defragment?.formerNumber ?? null;
 		for (const generation of this.#currentFile.list().filter((each) => each < this.#generation && each !== kept)) {
-			removeInBackground(this.#currentFile.pathOf(generation), this.#ports.logger);
+			void removeInBackground(this.#currentFile.pathOf(generation), this.#ports.logger);
 		}
 	}
 
@@ -333,18 +316,8 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	}
 
 	#generationOptions(generation: number): GenerationOptions {
-		const { trees, mapBytes, checkRecord, defersCommits = false, locksInMemory = false } = this.#options;
-		return {
-			directory: this.#currentFile.pathOf(generation),
-			trees,
-			mapBytes,
-			defersCommits,
-			locksInMemory,
-			executor: this.#ports.executor,
-			now: this.#ports.now,
-			logger: this.#ports.logger,
-			...(checkRecord === undefined ? {} : { checkRecord }),
-		};
+		const { executor, now, logger } = this.#ports;
+		return { ...this.#options, directory: this.#currentFile.pathOf(generation), executor, now, logger };
 	}
 
 	/** Returns false if the snapshot is unusable or the disk is full. Neither is fatal, because the existing store is untouched. */

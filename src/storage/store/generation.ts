@@ -21,6 +21,7 @@ import {
 	fsyncDirectoryAsync,
 	fsyncFile,
 	isTemporary,
+	removeMatching,
 	renameOver,
 	replaceFile,
 	writeTemporaryAsync,
@@ -33,20 +34,27 @@ import { listTrees, logAnomalies, type VisitRecord } from '../lmdb/walk.ts';
 import { checkStore } from './check.ts';
 import { type Checkpoint, encodeCheckpoint, readCheckpoint } from './checkpoint-file.ts';
 
-export interface GenerationOptions {
-	readonly directory: string;
+/** The settings that all generations of a store share. */
+export interface StoreSettings {
 	readonly trees: readonly string[];
 	readonly mapBytes: number;
-	readonly executor: Executor;
-	/** Monotonic milliseconds. */
-	readonly now: () => number;
-	readonly logger: Logger;
-	/** Batches writes in an open LMDB transaction (lmdb/engine.ts). The daemon enables this; tools that build a store offline do not. */
-	readonly defersCommits: boolean;
+	/**
+	 * Batches writes in an open transaction (lmdb/engine.ts), so other threads see them only after the LMDB commit. False by default. The daemon enables
+	 * this; tools that build a store offline do not.
+	 */
+	readonly defersCommits?: boolean;
 	/** Keeps LMDB's lock table in shared memory (lmdb/lock-table.ts). False by default. */
 	readonly locksInMemory?: boolean;
 	/** Verifies each record that is read at startup. By default, records are not verified. */
 	readonly checkRecord?: VisitRecord;
+}
+
+export interface GenerationOptions extends StoreSettings {
+	readonly directory: string;
+	readonly executor: Executor;
+	/** Monotonic milliseconds. */
+	readonly now: () => number;
+	readonly logger: Logger;
 }
 
 /**
@@ -63,7 +71,7 @@ const CHECKPOINT_MILLISECONDS_DEFERRED = 150;
 const CHECKPOINT_MILLISECONDS_MIN = 40;
 const BEYOND_CHECKPOINT_BYTES_MAX = 256 * 2 ** 20;
 
-const EMPTY: AppliedPoint = { index: 0 as Index, term: 0 as Term };
+export const NOTHING_APPLIED: AppliedPoint = { index: 0 as Index, term: 0 as Term };
 const DATA_FILE = 'data.mdb';
 const SIDE_FILE = 'checkpoint';
 
@@ -127,9 +135,7 @@ export class StoreGeneration {
 		// If the process was killed, the side file's rename may not be durable yet. Fsync it before LMDB reuses the previous checkpoint's pages.
 		fsyncFile(sideFile);
 		fsyncDirectory(directory);
-		for (const name of fs.readdirSync(directory).filter(isTemporary)) {
-			fs.rmSync(path.join(directory, name));
-		}
+		removeMatching(directory, isTemporary);
 		removeLockTable(directory);
 		const dataFile = path.join(directory, DATA_FILE);
 		if (!fs.existsSync(dataFile)) {
@@ -147,7 +153,7 @@ export class StoreGeneration {
 	}
 
 	get checkpointed(): AppliedPoint {
-		return this.#durable?.checkpoint.point ?? EMPTY;
+		return this.#durable?.checkpoint.point ?? NOTHING_APPLIED;
 	}
 
 	get isCheckpointing(): boolean {
@@ -168,7 +174,7 @@ export class StoreGeneration {
 		}
 		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
 		const elapsed = this.#options.now() - this.#begunAt;
-		const mayGrow = this.#options.defersCommits && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
+		const mayGrow = this.#options.defersCommits === true && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
 		const interval = dirtied >= (mayGrow ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES) ? CHECKPOINT_MILLISECONDS_MIN : CHECKPOINT_MILLISECONDS;
 		return dirtied > 0 && elapsed >= interval;
 	}

@@ -11,6 +11,7 @@ import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { pauseAfter } from '../../base/pacing.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { BackgroundCheck } from '../../state/mvcc/background-check.ts';
+import { oncePerInterval } from '../fs/snapshot-progress.ts';
 import { readNewerMetaPage } from '../lmdb/meta-page.ts';
 import { listTrees } from '../lmdb/walk.ts';
 import { StoreCurrent } from './current.ts';
@@ -28,13 +29,8 @@ export async function scanStore(dataDirectory: string, report: Report, progressM
 	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
 	const check = new BackgroundCheck();
 	let records = 0;
-	let reportedAt = performance.now();
-	const progress = (inTree: number): void => {
-		if (performance.now() - reportedAt >= progressMilliseconds) {
-			reportedAt = performance.now();
-			report({ scanned: records + inTree });
-		}
-	};
+	const reportScanned = (inTree: number): void => report({ scanned: records + inTree });
+	const progress = oncePerInterval(reportScanned, () => performance.now(), progressMilliseconds);
 	for (const [tree, name] of STORE_TREE_NAMES.entries()) {
 		// The check of `latest` reads the history in random order. With readahead, each uncached record would evict hundreds of KiB of the page cache.
 		const store = openLiveStore(current.pathOf(current.read() ?? 1), { isOtherProcess: true, noReadAhead: tree === TREE.latest });

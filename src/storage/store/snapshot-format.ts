@@ -124,7 +124,3 @@ export function encodeTrailer(trailer: SnapshotTrailer): Buffer {
 	bytes.writeUInt32LE(crc32(bytes.subarray(0, 16)), 16);
 	return bytes;
 }
-
-export function isTrailer(bytes: Buffer, trailer: SnapshotTrailer): boolean {
-	return bytes.equals(encodeTrailer(trailer));
-}

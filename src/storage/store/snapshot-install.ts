@@ -13,8 +13,8 @@ import {
 	CHUNK_BYTES_MAX,
 	CHUNK_HEAD_BYTES,
 	decodeHeader,
+	encodeTrailer,
 	HEADER_BYTES_MAX,
-	isTrailer,
 	readRecords,
 	TRAILER_BYTES,
 } from './snapshot-format.ts';
@@ -104,7 +104,7 @@ export async function loadSnapshot(
 			}
 			if (payload === 'end') {
 				const trailer = readExactly(file, progress.at, TRAILER_BYTES);
-				const isWhole = trailer !== null && isTrailer(trailer, progress) && size === progress.at + TRAILER_BYTES;
+				const isWhole = trailer?.equals(encodeTrailer(progress)) === true && size === progress.at + TRAILER_BYTES;
 				return isWhole ? header.point : null;
 			}
 			if (!(await runOnExecutor(executor, () => engine.write((view) => putRecords(view, payload, toTree, progress))))) {

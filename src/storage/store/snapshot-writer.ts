@@ -34,7 +34,7 @@ export async function writeSnapshot(path: string, view: ReadView, header: Snapsh
 	let isComplete = false;
 	try {
 		const file = openSync(path, 'wx', 0o600);
-		isComplete = await writeChunks(file, header, new ChunkReader(view, header.trees, hooks.check), hooks).finally(() => closeSync(file));
+		isComplete = await writeChunks(file, header, view, hooks).finally(() => closeSync(file));
 	} finally {
 		if (!isComplete) {
 			await rm(path, { force: true });
@@ -47,12 +47,16 @@ export async function writeSnapshot(path: string, view: ReadView, header: Snapsh
  * The file need not be durable. It is fsynced only to limit its dirty pages. Writes are synchronous, because on busy CPUs each round trip to the
  * thread pool waits for the kernel's scheduler twice.
  */
-async function writeChunks(file: number, header: SnapshotHeader, chunks: ChunkReader, { wrote }: SnapshotHooks): Promise<boolean> {
+async function writeChunks(file: number, header: SnapshotHeader, view: ReadView, { check, wrote }: SnapshotHooks): Promise<boolean> {
 	const fsyncs = new PeriodicFsync(() => fdatasyncAsync(file));
 	try {
 		writeFileSync(file, encodeHeader(header));
-		let [bytes, payloadsCrc] = [0, 0];
-		for (let payload = chunks.next(); payload.length > 0; payload = chunks.next()) {
+		let [bytes, records, payloadsCrc] = [0, 0, 0];
+		const payloads = payloadsOf(view, header.trees, (tree, key, value) => {
+			check(tree, key, value);
+			records++;
+		});
+		for (const payload of payloads) {
 			payloadsCrc = crc32(payload, payloadsCrc);
 			writeFileSync(file, encodeChunkHead(payload));
 			writeFileSync(file, payload);
@@ -62,57 +66,43 @@ async function writeChunks(file: number, header: SnapshotHeader, chunks: ChunkRe
 				return false;
 			}
 		}
-		writeFileSync(file, encodeTrailer({ records: chunks.records, payloadsCrc }));
+		writeFileSync(file, encodeTrailer({ records, payloadsCrc }));
 		return true;
 	} finally {
 		await fsyncs.settle();
 	}
 }
 
-class ChunkReader {
-	records = 0;
-	readonly #view: ReadView;
-	readonly #trees: readonly string[];
-	readonly #check: VisitRecord;
-	/** Where the next chunk starts: a tree, and the first key in that tree that has not been read yet. */
-	#tree: Tree = 0;
-	#from: Uint8Array = EMPTY_BYTES;
-	#chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-
-	constructor(view: ReadView, trees: readonly string[], check: VisitRecord) {
-		this.#view = view;
-		this.#trees = trees;
-		this.#check = check;
-	}
-
-	/** Returns the payload of the next chunk, which is valid until the next call. It is empty if no records are left. */
-	next(): Buffer {
-		let filled = 0;
-		let isFull = false;
-		while (this.#tree < this.#trees.length) {
-			const tree = this.#tree;
-			skim(this.#view, tree, this.#from, null, (key, value) => {
-				const size = recordBytes(key, value);
-				isFull = filled > 0 && filled + size > CHUNK_BYTES;
-				if (isFull) {
-					this.#from = copyBytes(key);
-					return false;
-				}
-				if (size > this.#chunk.length) {
-					assert(size <= CHUNK_BYTES_MAX, () => `record of ${size} bytes is too large for a snapshot chunk`);
-					this.#chunk = Buffer.allocUnsafe(size);
-				}
-				this.#check(this.#trees[tree] as string, key, value);
-				filled = writeRecord(this.#chunk, filled, tree, key, value);
-				this.records++;
-				return true;
-			});
-			if (isFull) {
-				break;
+/** Yields the payload of each chunk, which is valid until the next one is requested. `visit` is called for each record. */
+function* payloadsOf(view: ReadView, trees: readonly string[], visit: VisitRecord): Generator<Buffer> {
+	let chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+	let filled = 0;
+	/** Returns the first key that did not fit in the chunk, or null at the end of the tree. */
+	const fill = (tree: Tree, from: Uint8Array): Uint8Array | null => {
+		let next: Uint8Array | null = null;
+		skim(view, tree, from, null, (key, value) => {
+			const size = recordBytes(key, value);
+			if (filled > 0 && filled + size > CHUNK_BYTES) {
+				next = copyBytes(key);
+				return false;
 			}
-			this.#tree++;
-			this.#from = EMPTY_BYTES;
+			if (size > chunk.length) {
+				assert(size <= CHUNK_BYTES_MAX, () => `record of ${size} bytes is too large for a snapshot chunk`);
+				chunk = Buffer.allocUnsafe(size);
+			}
+			visit(trees[tree] as string, key, value);
+			filled = writeRecord(chunk, filled, tree, key, value);
+			return true;
+		});
+		return next;
+	};
+	for (const tree of trees.keys()) {
+		for (let next = fill(tree, EMPTY_BYTES); next !== null; next = fill(tree, next)) {
+			yield chunk.subarray(0, filled);
+			filled = 0;
 		}
-		return this.#chunk.subarray(0, filled);
+	}
+	if (filled > 0) {
+		yield chunk.subarray(0, filled);
 	}
 }

@@ -49,7 +49,7 @@ export class EngineLogStore implements LogStore {
 		this.#engine = engine;
 		this.#checksum = checksum;
 		const recovered = engine.read((view) => recoverLog(view, checksum, survey));
-		this.#state = new LogState({ ...recovered, terms: recovered.runs.list() });
+		this.#state = new LogState(recovered);
 		this.#walMark = recovered.walMark;
 		this.#hasStale = recovered.hasStale;
 		if (recovered.isNew) {
@@ -67,13 +67,8 @@ export class EngineLogStore implements LogStore {
 	}
 
 	append(batches: readonly LogBatch[]): true {
-		this.#write((view) => {
-			let count = 0;
-			for (const batch of batches) {
-				count += this.#applyBatch(view, batch, SKIP_NONE);
-			}
-			this.#endWrite(view, count);
-		});
+		const steps = batches.map((batch): WalStep => ({ kind: 'batch', batch, entriesAt: 0 }));
+		this.#write((view) => this.#applySteps(view, steps, SKIP_NONE));
 		return true;
 	}
 
@@ -86,16 +81,7 @@ export class EngineLogStore implements LogStore {
 		const commit = steps.reduce((highest, step) => (step.kind === 'batch' ? Math.max(highest, step.batch.hardState.commit) : highest), 0);
 		const skipUpTo = Math.min(compactedTo, commit) as Index;
 		this.#write((view) => {
-			let count = 0;
-			for (const step of steps) {
-				if (step.kind === 'compact') {
-					this.#applyCompaction(view, step.upTo);
-				} else {
-					count += this.#applyBatch(view, step.batch, skipUpTo);
-				}
-			}
-			this.#applyCompaction(view, skipUpTo);
-			this.#endWrite(view, count);
+			this.#applySteps(view, steps, skipUpTo);
 			this.#putMeta(view, META.journal, [mark.salt, mark.sequence, mark.chain, mark.stepsDone, mark.entriesDone]);
 		});
 		this.#walMark = mark;
@@ -190,10 +176,19 @@ export class EngineLogStore implements LogStore {
 		}
 	}
 
-	#endWrite(view: WriteView, entriesCount: number): void {
+	#applySteps(view: WriteView, steps: readonly WalStep[], skipUpTo: Index): void {
+		let count = 0;
+		for (const step of steps) {
+			if (step.kind === 'compact') {
+				this.#applyCompaction(view, step.upTo);
+			} else {
+				count += this.#applyBatch(view, step.batch, skipUpTo);
+			}
+		}
+		this.#applyCompaction(view, skipUpTo);
 		this.#putHardState(view);
 		if (this.#hasStale) {
-			this.#sweepIn(view, Math.min(Math.max(2 * entriesCount, SWEPT_WITH_APPEND_MIN), SWEPT_WITH_APPEND_MAX));
+			this.#sweepIn(view, Math.min(Math.max(2 * count, SWEPT_WITH_APPEND_MIN), SWEPT_WITH_APPEND_MAX));
 		}
 	}
 

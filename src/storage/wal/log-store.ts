@@ -3,7 +3,7 @@
  * (engine-log-store.ts) into which full WAL segments are migrated (copied).
  */
 import type { Index, Term } from '../../base/brand.ts';
-import type { EntryId, EntryKind, HardState } from '../../raft/state.ts';
+import type { EntryId, EntryKind, HardState, LogSummary } from '../../raft/state.ts';
 
 /** Entries as parallel arrays, where element i belongs to index first + i. Matches EntryColumns in protocol/messages.ts. */
 export interface LogColumns {
@@ -27,14 +27,7 @@ export interface LogBatch {
 	readonly mark: EntryId | null;
 }
 
-export interface LogContents {
-	readonly hardState: HardState;
-	/** The entry just before the first retained one, or (0, 0) if nothing was compacted. */
-	readonly before: EntryId;
-	/** Equals before.index if there are no entries. */
-	readonly last: Index;
-	/** Run-length encoded terms: each run starts at its index and ends before the next. */
-	readonly terms: readonly EntryId[];
+export interface LogContents extends LogSummary {
 	readonly mark: EntryId | null;
 }
 

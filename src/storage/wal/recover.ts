@@ -9,17 +9,12 @@ import type { EntryId, HardState } from '../../raft/state.ts';
 import { damaged } from './damage.ts';
 import { EntrySurvey } from './entry-survey.ts';
 import { type Checksum, decodeMeta, entryKey, indexOfKey, LOG_FORMAT, LOG_TREE, META, type MetaRow, metaKey, verifyEntry } from './layout.ts';
+import type { LogContents } from './log-store.ts';
 import type { WalMark } from './segments/mark.ts';
-import { TermRuns } from './term-runs.ts';
 
-export interface RecoveredLog {
+export interface RecoveredLog extends LogContents {
 	/** True if nothing was ever written, not even the format record. */
 	readonly isNew: boolean;
-	readonly hardState: HardState;
-	readonly before: EntryId;
-	readonly last: Index;
-	readonly runs: TermRuns;
-	readonly mark: EntryId | null;
 	/** The position up to which the WAL was copied into LMDB, or null if there has never been a WAL. */
 	readonly walMark: WalMark | null;
 	/** True if compacted entries are waiting to be deleted. */
@@ -33,12 +28,12 @@ export function recoverLog(view: ReadView, checksum: Checksum, survey: EntrySurv
 	const isNew = checkFormat(view, checksum);
 	const before = readPoint(view, META.before, checksum) ?? { index: 0 as Index, term: 0 as Term };
 	const entries = survey ?? surveyEntries(view, before, checksum);
-	const { last, runs } = checkEntries(entries, before);
+	const { last, terms } = checkEntries(entries, before);
 	const hardState = readHardState(view, last, checksum);
-	const lastTerm = last === before.index ? before.term : runs.termAt(last);
+	const lastTerm = (terms.at(-1) ?? before).term;
 	checkHardState(hardState, { before, last, lastTerm });
 	const mark = readPoint(view, META.mark, checksum);
-	return { isNew, hardState, before, last, runs, mark, walMark: readWalMark(view, checksum), hasStale: hasStale(view, before) };
+	return { isNew, hardState, before, last, terms, mark, walMark: readWalMark(view, checksum), hasStale: hasStale(view, before) };
 }
 
 /** Returns true if the log is new. Throws if its format is unsupported, or if it has records but no format record. */
@@ -71,8 +66,8 @@ function surveyEntries(view: ReadView, before: EntryId, checksum: Checksum): Ent
 }
 
 /** Checks that the retained entries have no gaps and that their terms never decrease. */
-function checkEntries(survey: EntrySurvey, before: EntryId): { last: Index; runs: TermRuns } {
-	const runs = new TermRuns();
+function checkEntries(survey: EntrySurvey, before: EntryId): Pick<LogContents, 'last' | 'terms'> {
+	const terms: EntryId[] = [];
 	let last: number = before.index;
 	let lastTerm: number = before.term;
 	for (const run of survey.runsFrom((before.index + 1) as Index)) {
@@ -83,12 +78,12 @@ function checkEntries(survey: EntrySurvey, before: EntryId): { last: Index; runs
 			throw damaged(`entry ${run.first}`, `term ${run.term} must be at least 1 and not below the previous entry's term ${lastTerm}`);
 		}
 		if (run.term !== lastTerm || run.first === before.index + 1) {
-			runs.add(run.first, run.term);
+			terms.push({ index: run.first, term: run.term });
 		}
 		last = run.last;
 		lastTerm = run.term;
 	}
-	return { last: last as Index, runs };
+	return { last: last as Index, terms };
 }
 
 /** Every write preserves these relations between the hard state and the entries, so a violation means corruption. */

@@ -53,10 +53,7 @@ const LEASE_TAG = { id: 0x08, ttl: 0x10, remaining: 0x18 } as const;
 const ALARM_TAG = { memberId: 0x08, kind: 0x10 } as const;
 
 const writer = new ProtoWriter();
-const scratch = {
-	plain: encodeRevision({ main: 0, sub: 0, tombstone: false }),
-	tombstone: encodeRevision({ main: 0, sub: 0, tombstone: true }),
-};
+const scratch = { plain: new Uint8Array(REVISION_BYTES), tombstone: new Uint8Array(REVISION_BYTES + 1).fill(TOMBSTONE_MARK, REVISION_BYTES) };
 
 /** Returns the minor number of a version such as 3.5.0, or 0 if the text is not a 3.x version. */
 export function minorOf(version: string): number {
@@ -64,22 +61,15 @@ export function minorOf(version: string): number {
 }
 
 export function encodeRevision({ main, sub, tombstone }: EtcdRevision): Uint8Array {
-	const bytes = new Uint8Array(tombstone ? REVISION_BYTES + 1 : REVISION_BYTES);
-	const view = viewOf(bytes);
-	view.setBigUint64(0, BigInt(main));
-	bytes[8] = UNDERSCORE;
-	view.setBigUint64(9, BigInt(sub));
-	if (tombstone) {
-		bytes[REVISION_BYTES] = TOMBSTONE_MARK;
-	}
-	return bytes;
+	return revisionOf(main, sub, tombstone).slice();
 }
 
-/** Like encodeRevision, but does not allocate. The result is valid until the next call. */
+/** Like encodeRevision, but does not allocate. The result is valid until the next call of either function. */
 export function revisionOf(main: number, sub: number, tombstone: boolean): Uint8Array {
 	const bytes = tombstone ? scratch.tombstone : scratch.plain;
 	writeUint32(bytes, 0, Math.floor(main / 2 ** 32));
 	writeUint32(bytes, 4, main);
+	bytes[8] = UNDERSCORE;
 	writeUint32(bytes, 13, sub);
 	return bytes;
 }

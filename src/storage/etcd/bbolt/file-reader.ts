@@ -33,18 +33,12 @@ export interface Entry {
 	readonly page: number;
 }
 
-interface LeafElement {
+interface LeafElement extends Entry {
 	readonly flags: number;
-	readonly key: Uint8Array;
-	readonly value: Uint8Array;
 }
 
 interface BranchElement {
 	readonly key: Uint8Array;
-	readonly page: number;
-}
-
-interface LocatedElement extends LeafElement {
 	readonly page: number;
 }
 
@@ -58,7 +52,7 @@ const decoder = new TextDecoder();
 export class BboltFileReader {
 	readonly #source: PageSource;
 	readonly #meta: Meta;
-	readonly #buckets = new Map<string, LocatedElement>();
+	readonly #buckets = new Map<string, LeafElement>();
 
 	/** Reads the meta pages and the bucket list. The constructor and every traversal throw snapshot_unusable for a corrupt file. */
 	constructor(source: PageSource) {
@@ -101,7 +95,7 @@ export class BboltFileReader {
 		}
 	}
 
-	*#walk(root: number): Generator<LocatedElement> {
+	*#walk(root: number): Generator<LeafElement> {
 		const visited = new Uint8Array(Math.ceil(this.#meta.pages / 8));
 		const stack: { readonly page: Page; next: number; readonly hi: Uint8Array | null }[] = [];
 		const enter = (id: number, lo: Uint8Array | null, hi: Uint8Array | null): void => {
@@ -123,7 +117,9 @@ export class BboltFileReader {
 			} else {
 				const child = page.branch(top.next++);
 				const after = top.next < page.count ? page.branch(top.next).key : hi;
-				checkOrder(page, top.next - 1, child.key, after);
+				if (!isBelow(child.key, after)) {
+					throw damagedPage(page.id, `child ${top.next - 1} is out of order`);
+				}
 				enter(child.page, child.key, after);
 			}
 		}
@@ -160,7 +156,7 @@ export class BboltFileReader {
 }
 
 /** `hi` is the exclusive upper bound of the keys, or null if there is none. */
-function* leafElements(page: Page, hi: Uint8Array | null): Generator<LocatedElement> {
+function* leafElements(page: Page, hi: Uint8Array | null): Generator<LeafElement> {
 	let before: Uint8Array | null = null;
 	for (let i = 0; i < page.count; i++) {
 		const element = page.leaf(i);
@@ -168,7 +164,7 @@ function* leafElements(page: Page, hi: Uint8Array | null): Generator<LocatedElem
 			throw damagedPage(page.id, `key ${i} is out of order`);
 		}
 		before = element.key;
-		yield { ...element, page: page.id };
+		yield element;
 	}
 }
 
@@ -178,12 +174,6 @@ function checkFirstKey(page: Page, lo: Uint8Array | null): void {
 		if (compareBytes(first.key, lo) < 0) {
 			throw damagedPage(page.id, 'the first key sorts before the separator key in the parent page');
 		}
-	}
-}
-
-function checkOrder(page: Page, index: number, key: Uint8Array, after: Uint8Array | null): void {
-	if (!isBelow(key, after)) {
-		throw damagedPage(page.id, `child ${index} is out of order`);
 	}
 }
 
@@ -253,7 +243,7 @@ class Page {
 		const keyBytes = this.#view.getUint32(at + 8, true);
 		const key = this.#slice(keyAt, keyBytes, index);
 		const value = this.#slice(keyAt + keyBytes, this.#view.getUint32(at + 12, true), index);
-		return { flags: this.#view.getUint32(at, true), key, value };
+		return { flags: this.#view.getUint32(at, true), key, value, page: this.id };
 	}
 
 	branch(index: number): BranchElement {

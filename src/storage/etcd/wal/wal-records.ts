@@ -32,8 +32,8 @@ const TYPE = 1;
 const CRC = 2;
 const DATA = 3;
 
-/** Yields each record and returns the running checksum. `previousChecksum` is the final checksum of the previous file, or null if there is none. */
-export function* readWalFile({ name, bytes, isLast }: WalFile, previousChecksum: number | null): Generator<WalRecord, number> {
+/** Visits each record and returns the running checksum. `previousChecksum` is the final checksum of the previous file, or null if there is none. */
+export function readWalFile({ name, bytes, isLast }: WalFile, previousChecksum: number | null, visit: (record: WalRecord) => void): number {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	let chain = previousChecksum;
 	let at = 0;
@@ -56,7 +56,7 @@ export function* readWalFile({ name, bytes, isLast }: WalFile, previousChecksum:
 			throw damagedWal(`${name}, byte ${at}`, 'record checksum mismatch');
 		}
 		chain = next;
-		yield record;
+		visit(record);
 		at = end;
 	}
 	return chain ?? 0;

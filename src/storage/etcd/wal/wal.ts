@@ -59,14 +59,7 @@ export class EtcdWal {
 	}
 
 	add(file: WalFile): void {
-		const records = readWalFile(file, this.#checksum);
-		for (let step = records.next(); ; step = records.next()) {
-			if (step.done === true) {
-				this.#checksum = step.value;
-				return;
-			}
-			this.#applyRecord(step.value.type, step.value.data, file.name);
-		}
+		this.#checksum = readWalFile(file, this.#checksum, ({ type, data }) => this.#applyRecord(type, data, file.name));
 	}
 
 	/** Returns null if the index is outside the log. */

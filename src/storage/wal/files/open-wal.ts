@@ -1,5 +1,6 @@
 /** Opens a member's log: the WAL segments (location.ts), and the LMDB environment in `log/` into which full segments are copied. */
 
+import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import {
@@ -20,11 +21,15 @@ import { openLmdbEngine } from '../../lmdb/engine.ts';
 import { logAnomalies } from '../../lmdb/walk.ts';
 import { EngineLogStore } from '../engine-log-store.ts';
 import { LOG_TREE_NAMES } from '../layout.ts';
+import type { LogBatch } from '../log-store.ts';
+import { partEnd, partOf } from '../segments/migration.ts';
 import { WalLogStore, type WalOptions } from '../segments/wal-log-store.ts';
 import { WalFiles, type WalSyscalls } from './files.ts';
 import { walDirectoryOf } from './location.ts';
 import { checkLogFile } from './log-check.ts';
 import type { WalMeter } from './metrics.ts';
+
+const PART_LIMITS = { entries: 1_000, bytes: 4 * 2 ** 20 };
 
 /**
  * Creates the WAL if the data directory has none. `salt` is 32 random bits that seed the checksums of a new WAL. `executor` runs callbacks in the log
@@ -52,6 +57,26 @@ export function openWal(
 		engine.close();
 		throw error;
 	}
+}
+
+/** Runs `work` on the log of a stopped member, and then closes the log. */
+export function withWal<T>(dataDirectory: string, work: (log: WalLogStore) => T): T {
+	const log = openWal(dataDirectory, randomInt(2 ** 32));
+	try {
+		return work(log);
+	} finally {
+		log.close();
+	}
+}
+
+/** Appends a batch of any size, with one WAL record for each part. */
+export function appendInParts(log: WalLogStore, batch: LogBatch): void {
+	let from = 0;
+	do {
+		const to = partEnd(batch, from, PART_LIMITS);
+		log.append([partOf(batch, from, to)]);
+		from = to;
+	} while (from < batch.entries.terms.length);
 }
 
 export function walOptions(salt: number): WalOptions {

@@ -6,7 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Index, Term } from '../../../base/brand.ts';
 import type { EntryKind } from '../../../raft/state.ts';
-import { type Checksum, type DecodedEntry, decodeEntry, ENTRY_HEADER_BYTES } from '../layout.ts';
+import { type Checksum, decodeEntry, ENTRY_HEADER_BYTES } from '../layout.ts';
 import type { LogBatch, LogColumns } from '../log-store.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { ENTRY_EXTRA_BYTES, ENTRY_LENGTH_BYTES } from './steps.ts';
@@ -105,7 +105,13 @@ export class WalEntries {
 			if (run.count === 0) {
 				break;
 			}
-			for (const entry of this.#readRun(next as Index, run)) {
+			const start = this.#locationOf(next as Index);
+			const bytes = new Uint8Array(run.bytes);
+			this.#files.read(start.segment, start.at, bytes);
+			for (let index = next as Index; index < next + run.count; index++) {
+				const location = this.#locationOf(index);
+				const at = location.at - start.at;
+				const entry = decodeEntry(index, bytes.subarray(at, at + location.bytes), this.#checksum);
 				terms.push(entry.term);
 				kinds.push(entry.kind);
 				payloads.push(entry.payload);
@@ -160,20 +166,6 @@ export class WalEntries {
 			count++;
 		}
 		return { count, bytes: Math.max(0, bytes - ENTRY_LENGTH_BYTES) };
-	}
-
-	#readRun(first: Index, run: Run): DecodedEntry[] {
-		const start = this.#locationOf(first);
-		const bytes = new Uint8Array(run.bytes);
-		this.#files.read(start.segment, start.at, bytes);
-		const entries: DecodedEntry[] = [];
-		for (let i = 0; i < run.count; i++) {
-			const index = (first + i) as Index;
-			const location = this.#locationOf(index);
-			const at = location.at - start.at;
-			entries.push(decodeEntry(index, bytes.subarray(at, at + location.bytes), this.#checksum));
-		}
-		return entries;
 	}
 
 	#locationOf(index: Index): EntryLocation {

@@ -74,7 +74,8 @@ export class Migration {
 		let entriesLeft = limits.entries;
 		let bytesLeft = limits.bytes;
 		while (this.#at < segment.end && entriesLeft > 0 && bytesLeft > 0) {
-			const record = this.#open(segment);
+			this.#record ??= this.#read(segment);
+			const record = this.#record;
 			const step = record.steps[this.#mark.stepsDone];
 			if (step === undefined) {
 				this.#finish(record);
@@ -120,13 +121,6 @@ export class Migration {
 		this.#record = null;
 	}
 
-	#open(segment: UsedSegment): OpenRecord {
-		if (this.#record === null) {
-			this.#record = this.#read(segment);
-		}
-		return this.#record;
-	}
-
 	#read(segment: UsedSegment): OpenRecord {
 		const { files, checksum } = this.#ports;
 		const sequence = this.#mark.sequence + 1;
@@ -146,7 +140,7 @@ export class Migration {
 }
 
 /** Returns the position in the batch at which a part that starts at `from` must end. The part has at least one entry, if any remain. */
-function partEnd({ entries }: LogBatch, from: number, limits: SliceLimits): number {
+export function partEnd({ entries }: LogBatch, from: number, limits: SliceLimits): number {
 	const end = Math.min(entries.payloads.length, from + limits.entries);
 	let bytes = 0;
 	let to = from;

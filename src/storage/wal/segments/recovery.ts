@@ -12,13 +12,12 @@ import { damaged } from '../damage.ts';
 import type { Checksum } from '../layout.ts';
 import type { WalMark } from './mark.ts';
 import { bodyOf, isIntact, RECORD_ALIGNMENT, RECORD_HEADER_BYTES, type RecordHeader, readHeader, spanOf } from './record.ts';
-import type { Segment } from './segment-files.ts';
+import type { Segment, SegmentFiles } from './segment-files.ts';
 import { decodeSteps, type WalStep } from './steps.ts';
 
 export interface RecoveryInput {
 	readonly segments: readonly Segment[];
-	/** Fills `into` with a segment's bytes, starting at offset `at`. */
-	readonly read: (id: number, at: number, into: Uint8Array) => void;
+	readonly files: Pick<SegmentFiles, 'read'>;
 	readonly mark: WalMark;
 	readonly checksum: Checksum;
 }
@@ -95,13 +94,13 @@ class Recovery {
 
 	#readFirstRecord(segment: Segment): void {
 		const start = this.#buffer.subarray(0, RECORD_HEADER_BYTES);
-		this.#input.read(segment.id, 0, start);
+		this.#input.files.read(segment.id, 0, start);
 		const end = RECORD_HEADER_BYTES + readUint32(start, 0);
 		if (end > segment.bytes) {
 			return;
 		}
 		const record = this.#buffer.subarray(0, end);
-		this.#input.read(segment.id, 0, record);
+		this.#input.files.read(segment.id, 0, record);
 		const header = this.#intactAt(record, 0);
 		if (header !== null) {
 			const other = this.#begun.get(header.sequence);
@@ -209,7 +208,7 @@ class Recovery {
 
 	#load(segment: Segment): Uint8Array {
 		const bytes = this.#buffer.subarray(0, segment.bytes);
-		this.#input.read(segment.id, 0, bytes);
+		this.#input.files.read(segment.id, 0, bytes);
 		return bytes;
 	}
 

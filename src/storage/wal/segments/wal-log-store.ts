@@ -85,8 +85,7 @@ export class WalLogStore implements LogStore {
 		const contents = engineLog.contents();
 		this.#state = new LogState(contents);
 		this.#entries = new WalEntries(files, checksum, (contents.last + 1) as Index);
-		const read = (id: number, at: number, into: Uint8Array): void => files.read(id, at, into);
-		const found = recoverWal({ segments, read, mark, checksum }, (record) => this.#replay(record, mark));
+		const found = recoverWal({ segments, files, mark, checksum }, (record) => this.#replay(record, mark));
 		this.#sequence = found.tail?.header.sequence ?? mark.sequence;
 		this.#chain = found.tail?.header.crc ?? mark.chain;
 		this.#ring = new SegmentRing(options, files, { ...found, spares: [...found.spares, ...created] });
