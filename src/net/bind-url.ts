@@ -118,12 +118,7 @@ export function urlsByAddress(urls: readonly string[]): readonly (readonly [stri
 	const found = new Map<string, [string, ...string[]]>();
 	for (const url of urls) {
 		const address = UNIX.test(url) ? url.replace(UNIX, '') : `${new URL(url).hostname}:${portOf(new URL(url))}`;
-		const others = found.get(address);
-		if (others === undefined) {
-			found.set(address, [url]);
-		} else {
-			others.push(url);
-		}
+		found.set(address, [...(found.get(address) ?? []), url]);
 	}
 	return [...found.values()];
 }

@@ -64,10 +64,13 @@ export class ConnectionGate {
 
 	/** Rejects connections before Node creates their sockets. Creating a socket costs as much CPU time as serving a request. */
 	get blockList(): BlockList {
-		return new DynamicBlockList((address) => {
-			const network = networkOf(address);
+		// The list has no entries. Only its `check` method is used.
+		const list = new BlockList();
+		list.check = (address: string | SocketAddress): boolean => {
+			const network = networkOf(typeof address === 'string' ? address : address.address);
 			return this.#isRefused(network) || this.#isCrowded(network);
-		});
+		};
+		return list;
 	}
 
 	/** Counts a silent connection. The returned function must be called once the protocol is known or the connection has closed. */
@@ -165,20 +168,6 @@ export class ConnectionGate {
 			});
 			this.#dropped = 0;
 		}
-	}
-}
-
-/** A BlockList without entries that delegates each check to a callback. */
-class DynamicBlockList extends BlockList {
-	readonly #isRefused: (address: string) => boolean;
-
-	constructor(isRefused: (address: string) => boolean) {
-		super();
-		this.#isRefused = isRefused;
-	}
-
-	override check(address: string | SocketAddress): boolean {
-		return this.#isRefused(typeof address === 'string' ? address : address.address);
 	}
 }
 

@@ -9,6 +9,7 @@
 import dns from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { promisify } from 'node:util';
+import { BoundedMap } from '../base/bounded-map.ts';
 import type { LookupMessage } from '../protocol/thread-messages.ts';
 import { Broadcast } from '../runtime/threads/broadcast.ts';
 import type { Lookups } from './tls/certificate-rules.ts';
@@ -25,7 +26,7 @@ const ANNOUNCED_MILLISECONDS = 60_000;
 const RESULTS_MAX = 1_024;
 
 /** The last successful result of each query, or its last error if it has never succeeded. */
-const known = new Map<string, Result>();
+const known = new BoundedMap<string, Result>(RESULTS_MAX);
 const announced = new Map<string, { readonly address: string; readonly until: number }>();
 const pending = new Map<string, { readonly done: Promise<Result>; readonly overdue: Promise<void> }>();
 
@@ -89,12 +90,7 @@ async function run(key: string, query: () => Promise<readonly string[]>): Promis
 }
 
 function remember(key: string, result: Result): Result {
-	known.delete(key);
 	known.set(key, result);
-	const [oldest] = known.keys();
-	if (known.size > RESULTS_MAX && oldest !== undefined) {
-		known.delete(oldest);
-	}
 	return result;
 }
 

@@ -3,6 +3,7 @@
  * connections of an API worker share one writer, but only one connection uses it at a time.
  */
 import { assert } from '../../base/assert.ts';
+import { writeUint32 } from '../../base/uint48.ts';
 import { FRAME, FRAME_HEAD_BYTES } from './frames.ts';
 
 const SLAB_BYTES = 64 * 2 ** 10;
@@ -68,13 +69,8 @@ export class FrameWriter {
 
 	uint32(value: number): void {
 		this.#reserve(4);
-		const slab = this.#slab;
-		const at = this.#hi;
-		slab[at] = value >>> 24;
-		slab[at + 1] = value >>> 16;
-		slab[at + 2] = value >>> 8;
-		slab[at + 3] = value;
-		this.#hi = at + 4;
+		writeUint32(this.#slab, this.#hi, value);
+		this.#hi += 4;
 	}
 
 	bytes(bytes: Uint8Array, lo = 0, hi = bytes.length): void {

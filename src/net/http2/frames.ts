@@ -38,7 +38,6 @@ export const H2_ERROR = {
 	protocol: 1,
 	internal: 2,
 	flowControl: 3,
-	settingsTimeout: 4,
 	streamClosed: 5,
 	frameSize: 6,
 	refusedStream: 7,

@@ -11,8 +11,6 @@ import { decodeHuffman } from './huffman.ts';
 
 /** Maximum number of continuation bytes in an integer. No valid length or index reaches 2^28. */
 const INTEGER_BYTES_MAX = 4;
-/** Limits the number of arguments in one call of `String.fromCharCode`. */
-const TEXT_BYTES_MAX = 4_096;
 
 export class HpackDecoder {
 	readonly #tables: HpackTables;
@@ -142,11 +140,7 @@ export class HpackDecoder {
 }
 
 function decodeLatin1(bytes: Uint8Array, lo: number, hi: number): string {
-	let text = '';
-	for (let at = lo; at < hi; at += TEXT_BYTES_MAX) {
-		text += String.fromCharCode(...bytes.subarray(at, Math.min(at + TEXT_BYTES_MAX, hi)));
-	}
-	return text;
+	return Buffer.from(bytes.buffer, bytes.byteOffset + lo, hi - lo).toString('latin1');
 }
 
 function compressionError(what: string): H2ConnectionError {

@@ -2,6 +2,8 @@
  * Decodes the header blocks of one connection into request heads (validated header fields). Once its HPACK dynamic table is warm, a client sends the
  * same few bytes for every call of a method. The results for recent blocks are therefore cached, unless the block changed the table.
  */
+
+import { compareWithin } from '../../base/bytes.ts';
 import type { HeaderField } from './header-field.ts';
 import { HpackDecoder } from './hpack-decoder.ts';
 import { type RequestHead, readRequestHead } from './request-head.ts';
@@ -35,7 +37,7 @@ export class RequestHeads {
 	read(bytes: Uint8Array, lo: number, hi: number): HeadOutcome {
 		const version = this.#decoder.version;
 		for (const cached of this.#cache) {
-			if (cached.version === version && isSame(cached.bytes, bytes, lo, hi)) {
+			if (cached.version === version && cached.bytes.length === hi - lo && compareWithin(bytes, lo, hi, cached.bytes) === 0) {
 				return cached.head;
 			}
 		}
@@ -54,16 +56,4 @@ export class RequestHeads {
 	readFields(bytes: Uint8Array, lo: number, hi: number): readonly HeaderField[] | null {
 		return this.#decoder.decode(bytes, lo, hi);
 	}
-}
-
-function isSame(cached: Uint8Array, bytes: Uint8Array, lo: number, hi: number): boolean {
-	if (cached.length !== hi - lo) {
-		return false;
-	}
-	for (let i = 0; i < cached.length; i++) {
-		if (cached[i] !== bytes[lo + i]) {
-			return false;
-		}
-	}
-	return true;
 }

@@ -3,6 +3,7 @@
  * the caller takes ownership of the socket after an HTTP upgrade.
  */
 import type { Duplex, Readable } from 'node:stream';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { buildConnector, Client, type Dispatcher, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
@@ -97,22 +98,10 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 /** POSTs a streamed body of known length. Returns null if the status is 200. A large chunk is fully written before the next is requested. */
 export async function postStream(request: PeerRequest, body: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<PeerRefusal | null> {
 	const client = openClient(request);
-	try {
-		const response = await client.request({
-			path: request.path,
-			method: 'POST',
-			headers: { ...request.headers },
-			// undici accepts an async iterable, although its typings do not. A Readable would read ahead.
-			body: body as Readable,
-			signal,
-		});
-		const text = await response.body.text();
-		return response.statusCode === 200 ? null : { ok: false, status: response.statusCode, reason: firstLine(text) };
-	} catch (error) {
-		return { ok: false, status: null, reason: describe(error) };
-	} finally {
-		client.destroy().catch(() => {});
-	}
+	// undici accepts an async iterable, although its typings do not. A Readable would read ahead.
+	const response = await exchange(client, request, 'POST', body as Readable, signal).catch(noResponse);
+	client.destroy().catch(() => {});
+	return response.ok ? null : response;
 }
 
 export type PeerResponse = { readonly ok: true; readonly body: string; readonly headers: Readonly<Record<string, unknown>> } | PeerRefusal;
@@ -124,7 +113,7 @@ export async function fetchText(request: PeerRequest, method: 'GET' | 'POST' = '
 		client = openClient(request);
 		return await exchange(client, request, method, body);
 	} catch (error) {
-		return { ok: false, status: null, reason: describe(error) };
+		return noResponse(error);
 	} finally {
 		client?.destroy().catch(() => {});
 	}
@@ -141,7 +130,7 @@ export class ConnectionPool {
 		try {
 			return await exchange(this.#pool(request), request, 'POST', body);
 		} catch (error) {
-			return { ok: false, status: null, reason: describe(error) };
+			return noResponse(error);
 		}
 	}
 
@@ -154,31 +143,31 @@ export class ConnectionPool {
 
 	#pool(request: PeerRequest): Pool {
 		const { origin } = endpointOf(request.url);
-		const key = request.url;
-		let pool = this.#pools.get(key);
-		if (pool === undefined) {
+		return getOrInsert(this.#pools, request.url, () => {
 			if (this.#pools.size >= POOLED_ORIGINS_MAX) {
 				this.close();
 			}
-			pool = new Pool(origin, { ...clientOptions(request), connections: POOLED_CONNECTIONS });
-			this.#pools.set(key, pool);
-		}
-		return pool;
+			return new Pool(origin, { ...clientOptions(request), connections: POOLED_CONNECTIONS });
+		});
 	}
 }
 
-async function exchange(client: Dispatcher, request: PeerRequest, method: 'GET' | 'POST', body: string): Promise<PeerResponse> {
-	const response = await client.request({
-		path: request.path,
-		method,
-		headers: { ...request.headers },
-		body,
-		signal: AbortSignal.timeout(request.timeoutMilliseconds),
-	});
+async function exchange(
+	client: Dispatcher,
+	request: PeerRequest,
+	method: 'GET' | 'POST',
+	body: string | Readable,
+	signal = AbortSignal.timeout(request.timeoutMilliseconds),
+): Promise<PeerResponse> {
+	const response = await client.request({ path: request.path, method, headers: { ...request.headers }, body, signal });
 	const text = await response.body.text();
 	return response.statusCode === 200
 		? { ok: true, body: text, headers: response.headers }
 		: { ok: false, status: response.statusCode, reason: firstLine(text) };
+}
+
+function noResponse(error: unknown): PeerRefusal {
+	return { ok: false, status: null, reason: describe(error) };
 }
 
 function openClient(request: PeerRequest): Client {

@@ -378,10 +378,7 @@ class UndiciPeerLinks implements PeerLinks {
 			request: (address, path, attempt) => this.#request(address, path, attempt),
 			traffic: this.#traffic.of(member.id),
 			removed: () => this.#onRemovalConfirmed(),
-			connected: (slot, takesPromises) => executor.run(() => this.#isClosed || this.events.linkUp(slot, takesPromises)),
-			lost: (slot) => executor.run(() => this.#isClosed || this.events.linkDown(slot)),
-			unreachable: (slot) => executor.run(() => this.#isClosed || this.events.unreachable(slot)),
-			measured: (slot, milliseconds) => executor.run(() => this.#isClosed || this.events.rttMeasured(slot, milliseconds)),
+			notify: (report) => executor.run(() => this.#isClosed || report(this.events)),
 		});
 	}
 

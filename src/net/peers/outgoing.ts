@@ -1,8 +1,7 @@
 /** The two outgoing links to one member (control and bulk), with their RTT statistics. Reports disconnects and logs changes of link state. */
-import type { Slot } from '../../base/brand.ts';
 import type { Random } from '../../base/random.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
+import type { PeerAddress, PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { LatencyStats, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import type { PeerRequest } from './http-client.ts';
@@ -21,12 +20,8 @@ export interface OutgoingPeerPorts {
 	readonly request: (address: PeerAddress, path: string, attempt: number) => PeerRequest;
 	/** Called when the peer reports that this member has been removed from the cluster. */
 	readonly removed: () => void;
-	/** Called when an established connection is lost. Not called again until one of the two links has reconnected. */
-	readonly lost: (member: Slot) => void;
-	/** These three are called for the control link only. */
-	readonly connected: (member: Slot, takesPromises: boolean) => void;
-	readonly unreachable: (member: Slot) => void;
-	readonly measured: (member: Slot, milliseconds: number) => void;
+	/** Reports an event to the peer actor. All events but `linkDown` are for the control link only. */
+	readonly notify: (report: (events: PeerEvents) => void) => void;
 	readonly traffic: Traffic;
 }
 
@@ -42,6 +37,7 @@ export class OutgoingPeer {
 	readonly #ports: OutgoingPeerPorts;
 	readonly #control: PeerLink;
 	readonly #bulk: PeerLink;
+	/** A lost connection is not reported again until one of the two links has reconnected. */
 	#isLossReported = false;
 	#losses = 0;
 	/** The last logged failure per channel, so that repeats are not logged. */
@@ -140,12 +136,12 @@ export class OutgoingPeer {
 					this.#hour.note(rtt);
 					this.#hourHistory.note(rtt);
 					this.#dayHistory.note(rtt);
-					this.#ports.measured(this.address.slot, milliseconds);
+					this.#ports.notify((events) => events.rttMeasured(this.address.slot, milliseconds));
 				}
 			},
 			removed: () => this.#ports.removed(),
 			down: (wasUp, reason) => this.#down(channel, wasUp, reason),
-			unreachable: () => channel === CHANNEL.control && this.#ports.unreachable(this.address.slot),
+			unreachable: () => channel === CHANNEL.control && this.#ports.notify((events) => events.unreachable(this.address.slot)),
 			dropped: (frames) => this.#log('debug', 'dropped frames to a peer', channel, { frames }),
 		});
 	}
@@ -157,7 +153,7 @@ export class OutgoingPeer {
 		if (channel === CHANNEL.control) {
 			// This message is copied from etcd, because start scripts take it as proof that the member still belongs to its cluster.
 			this.#log('info', 'established TCP streaming connection with remote peer', channel, { 'remote-peer-id': this.address.id });
-			this.#ports.connected(this.address.slot, takesPromises);
+			this.#ports.notify((events) => events.linkUp(this.address.slot, takesPromises));
 		}
 	}
 
@@ -182,7 +178,7 @@ export class OutgoingPeer {
 		if (!this.#isLossReported) {
 			this.#isLossReported = true;
 			this.#losses += 1;
-			this.#ports.lost(this.address.slot);
+			this.#ports.notify((events) => events.linkDown(this.address.slot));
 		}
 	}
 

@@ -3,6 +3,7 @@
  * A frame that the sender marks as replaceable (a heartbeat) overwrites any replaceable frame that is still queued.
  */
 import { assert } from '../../base/assert.ts';
+import { Fifo } from '../../raft/fifo.ts';
 
 interface QueuedFrame {
 	/** The header and the body, in one buffer or two. */
@@ -12,9 +13,7 @@ interface QueuedFrame {
 
 export class PeerQueue {
 	readonly #bytesMax: number;
-	#frames: QueuedFrame[] = [];
-	/** Index of the first queued frame. The array is compacted when half of it has been consumed. */
-	#head = 0;
+	readonly #frames = new Fifo<QueuedFrame>();
 	#bytes = 0;
 	#replaceable: QueuedFrame | null = null;
 
@@ -24,7 +23,7 @@ export class PeerQueue {
 	}
 
 	get length(): number {
-		return this.#frames.length - this.#head;
+		return this.#frames.length;
 	}
 
 	get bytes(): number {
@@ -59,8 +58,8 @@ export class PeerQueue {
 		const taken: Uint8Array[] = [];
 		let bytes = 0;
 		while (this.length > 0) {
-			const next = this.#frames[this.#head];
-			assert(next !== undefined, 'the queue is shorter than its length');
+			const next = this.#frames.peek();
+			assert(next !== null, 'the queue is shorter than its length');
 			if (taken.length > 0 && bytes + next.size > bytesMax) {
 				break;
 			}
@@ -72,16 +71,11 @@ export class PeerQueue {
 	}
 
 	#shift(): void {
-		const frame = this.#frames[this.#head];
-		assert(frame !== undefined, 'cannot remove a frame from an empty queue');
-		this.#head += 1;
+		const frame = this.#frames.shift();
+		assert(frame !== null, 'cannot remove a frame from an empty queue');
 		this.#bytes -= frame.size;
 		if (frame === this.#replaceable) {
 			this.#replaceable = null;
-		}
-		if (this.#head * 2 >= this.#frames.length) {
-			this.#frames = this.#frames.slice(this.#head);
-			this.#head = 0;
 		}
 		assert(this.#bytes >= 0, 'negative byte count in the queue');
 	}

@@ -36,6 +36,8 @@ const URLS_MAX = 16;
 const PEER_SCHEMES = ['http:', 'https:', 'unix:', 'unixs:'];
 
 export class PeerRoster {
+	readonly selfId: string;
+	readonly restoredState: string | undefined;
 	readonly #options: RosterOptions;
 	/** Called when a guest is admitted. May be called again for the same guest, possibly with new URLs. */
 	readonly #onGuest: (guest: PeerAddress) => void;
@@ -50,22 +52,16 @@ export class PeerRoster {
 	#removed: ReadonlySet<string> = new Set();
 
 	constructor(options: RosterOptions, onGuest: (guest: PeerAddress) => void, onOutvoted: (reason: string) => void = () => {}) {
+		this.selfId = options.selfId;
+		this.restoredState = options.restoredState;
 		this.#options = options;
 		this.#clusterId = options.clusterId;
 		this.#onGuest = onGuest;
 		this.#onOutvoted = onOutvoted;
 	}
 
-	get selfId(): string {
-		return this.#options.selfId;
-	}
-
 	get clusterId(): string | null {
 		return this.#clusterId;
-	}
-
-	get restoredState(): string | undefined {
-		return this.#options.restoredState;
 	}
 
 	get members(): readonly PeerAddress[] {

@@ -210,6 +210,9 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 	},
 };
 
+/** The RPCs that server.ts serves. */
+export const PEER_RPCS = [PROGRESS, HASH, COMPACTION_HASH, TRANSFER, LEASES, STATE, BACKUPS, RTT_HISTORY, VERSIONS, DISK, MIGRATION_KEY];
+
 /** Earlier releases send no witness. */
 function readWitness(value: unknown): LeaseRequest['witness'] {
 	const { member, term } = (value ?? {}) as Readonly<Record<string, unknown>>;

@@ -59,14 +59,8 @@ export class RttHistoryRecorder {
 	}
 
 	#median(): number | null {
-		return this.#samples.length === 0
-			? null
-			: round(
-					quantile(
-						this.#samples.toSorted((a, b) => a - b),
-						0.5,
-					),
-				);
+		const sorted = this.#samples.toSorted((a, b) => a - b);
+		return sorted.length === 0 ? null : round(quantile(sorted, 0.5));
 	}
 
 	#highest(): number | null {

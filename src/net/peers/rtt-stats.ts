@@ -1,6 +1,7 @@
 /** RTT statistics for one peer over the last minute and the last hour. The totals since startup are in meters.ts. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
 import { quantile } from '../../base/quantile.ts';
 import type { HourRttStats, LatencyStats, RecentRttStats } from '../../protocol/messages.ts';
@@ -120,14 +121,8 @@ export class HourRtts {
 
 	#minuteAt(at: number): Minute {
 		const number = Math.floor(at / MILLISECONDS_PER_MINUTE);
-		const known = this.#minutes.get(number);
-		if (known !== undefined) {
-			return known;
-		}
-		const fresh: Minute = { counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 };
-		this.#minutes.set(number, fresh);
 		this.#dropThrough(number - MINUTES);
-		return fresh;
+		return getOrInsert(this.#minutes, number, () => ({ counts: new Uint16Array(BUCKETS), maximum: 0, late: 0, lost: 0 }));
 	}
 
 	/** Drops the minute `newest` and all earlier ones. */

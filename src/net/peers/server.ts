@@ -12,25 +12,12 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
+import { readBounded } from '../http1/client.ts';
 import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
-import {
-	BACKUPS,
-	COMPACTION_HASH,
-	DISK,
-	HASH,
-	LEASES,
-	type MemberFiles,
-	MIGRATION_KEY,
-	type PeerRpc,
-	PROGRESS,
-	RTT_HISTORY,
-	STATE,
-	TRANSFER,
-	VERSIONS,
-} from './rpcs.ts';
+import { type MemberFiles, PEER_RPCS, type PeerRpc } from './rpcs.ts';
 
 export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.control]: '/raft/stream/control',
@@ -108,17 +95,7 @@ const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 	[`POST ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
 	[`GET ${SNAPSHOT_OFFSET_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
 	[`POST ${RENEWAL_PATH}`, (ports, _from, request, response) => void serveRenewal(ports, request, response)],
-	rpcRoute(PROGRESS),
-	rpcRoute(HASH),
-	rpcRoute(COMPACTION_HASH),
-	rpcRoute(TRANSFER),
-	rpcRoute(LEASES),
-	rpcRoute(STATE),
-	rpcRoute(BACKUPS),
-	rpcRoute(RTT_HISTORY),
-	rpcRoute(VERSIONS),
-	rpcRoute(DISK),
-	rpcRoute(MIGRATION_KEY),
+	...PEER_RPCS.map((rpc) => rpcRoute(rpc as PeerRpc<unknown, unknown>)),
 ]);
 
 function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read, handle }: PeerRpc<Input, Output>): [string, Handler] {
@@ -160,20 +137,8 @@ async function serveRenewal(ports: PeerServerPorts, request: IncomingMessage, re
 
 /** Returns null if the body is too large or truncated. */
 async function readBody(request: AsyncIterable<Uint8Array>): Promise<string | null> {
-	const chunks: Uint8Array[] = [];
-	let size = 0;
-	try {
-		for await (const chunk of request) {
-			size += chunk.length;
-			if (size > REQUEST_BYTES_MAX) {
-				return null;
-			}
-			chunks.push(chunk);
-		}
-	} catch {
-		return null;
-	}
-	return Buffer.concat(chunks).toString('utf8');
+	const body = await readBounded(request, { bytesMax: REQUEST_BYTES_MAX }).catch(() => null);
+	return body?.toString('utf8') ?? null;
 }
 
 function route(ports: PeerServerPorts, request: IncomingMessage, response: ServerResponse): void {

@@ -14,7 +14,6 @@ import {
 	type SecureContext,
 	type SecureContextOptions,
 } from 'node:tls';
-import { must } from '../../base/assert.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -55,20 +54,17 @@ export class TlsMaterial {
 	readonly settings: TlsSettings;
 	readonly #readRevoked: ReadRevoked;
 	readonly #logger: Logger;
-	#stamp = '';
-	#loaded: LoadedTls | null = null;
+	#stamp: string;
+	#loaded: LoadedTls;
 
 	/** Throws FatalError if the files cannot be used. */
 	static async open(settings: TlsSettings, logger: Logger): Promise<TlsMaterial> {
 		const readRevoked = settings.crlFile === '' ? NO_REVOCATIONS : (await import('./x509-library.ts')).readRevokedSerials;
-		const material = new TlsMaterial(settings, readRevoked, logger);
 		try {
-			material.#stamp = stampOf(settings);
-			material.#loaded = loadTls(settings, readRevoked);
+			return new TlsMaterial(settings, readRevoked, logger);
 		} catch (error) {
 			throw error instanceof TlsFileError ? new FatalError('bad_config', error.message, { cause: error }) : error;
 		}
-		return material;
 	}
 
 	/** Returns null if no certificate is configured. */
@@ -80,6 +76,8 @@ export class TlsMaterial {
 		this.settings = settings;
 		this.#readRevoked = readRevoked;
 		this.#logger = logger;
+		this.#stamp = stampOf(settings);
+		this.#loaded = loadTls(settings, readRevoked);
 	}
 
 	/** Returns the same object until a file changes. */
@@ -89,7 +87,7 @@ export class TlsMaterial {
 			this.#stamp = stamp;
 			this.#reload();
 		}
-		return must(this.#loaded, 'the TLS files loaded at startup');
+		return this.#loaded;
 	}
 
 	#reload(): void {
@@ -132,8 +130,9 @@ export function warnOfExpiry(material: TlsMaterial, now: number, logger: Logger)
 }
 
 /** Returns a string that changes whenever any of the TLS files changes. */
-function stampOf(settings: TlsSettings): string {
-	return pathsOf(settings).map(stampOfFile).join(' ');
+function stampOf({ certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile }: TlsSettings): string {
+	const paths = [certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile].filter((path) => path !== '');
+	return paths.map(stampOfFile).join(' ');
 }
 
 /** Throws TlsFileError if any file is invalid or the files do not match each other. */
@@ -237,10 +236,6 @@ function withFileContext<T>(option: string, path: string, work: () => T): T {
 		}
 		throw new TlsFileError(`${option}: cannot use ${path}: ${reasonOf(error)}`, { cause: error });
 	}
-}
-
-function pathsOf({ certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile }: TlsSettings): readonly string[] {
-	return [certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile].filter((path) => path !== '');
 }
 
 function stampOfFile(path: string): string {

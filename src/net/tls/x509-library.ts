@@ -36,39 +36,18 @@ const PURPOSES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.Extend
 const CRL_BLOCK = /-----BEGIN (?:X509 )?CRL-----([\s\S]*?)-----END (?:X509 )?CRL-----/g;
 
 /** Creates a self-signed root CA. */
-export async function makeAuthority(commonName: string, validity: Validity): Promise<CertifiedKey> {
-	const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-	const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-		...validity,
-		serialNumber: newSerial(),
-		name: nameOf(commonName),
-		keys,
-		signingAlgorithm: ALGORITHM,
-		extensions: [
-			new x509.BasicConstraintsExtension(true, 0, true),
-			new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-			await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-		],
-	});
-	return { certificate: `${certificate.toString('pem')}\n`, key: await keyPem(keys.privateKey) };
+export function makeAuthority(commonName: string, validity: Validity): Promise<CertifiedKey> {
+	return certifyNewKey(null, { ...validity, commonName }, async (publicKey) => [
+		new x509.BasicConstraintsExtension(true, 0, true),
+		new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+		await x509.SubjectKeyIdentifierExtension.create(publicKey),
+	]);
 }
 
 /** Generates a key and a certificate for it, signed by the CA. */
 export async function issueCertificate(authority: CertifiedKey, request: CertificateRequest): Promise<CertifiedKey> {
-	const issuer = new x509.X509Certificate(authority.certificate);
-	const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-	const certificate = await x509.X509CertificateGenerator.create({
-		notBefore: request.notBefore,
-		notAfter: request.notAfter,
-		serialNumber: newSerial(),
-		subject: nameOf(request.commonName),
-		issuer: issuer.subjectName,
-		publicKey: keys.publicKey,
-		signingKey: await readKey(authority.key),
-		signingAlgorithm: ALGORITHM,
-		extensions: [...leafExtensions(request), await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)],
-	});
-	return { certificate: `${certificate.toString('pem')}\n`, key: await keyPem(keys.privateKey) };
+	const { publicKey } = new x509.X509Certificate(authority.certificate);
+	return certifyNewKey(authority, request, async () => [...leafExtensions(request), await x509.AuthorityKeyIdentifierExtension.create(publicKey)]);
 }
 
 /** Reissues a certificate with the same subject, purposes and key. `hosts`, if given, replaces the subject alternative names. */
@@ -77,45 +56,30 @@ export async function renewCertificate(
 	certificate: string,
 	{ hosts, ...validity }: Validity & { readonly hosts?: readonly string[] },
 ): Promise<string> {
-	const issuer = new x509.X509Certificate(authority.certificate);
 	const old = new x509.X509Certificate(certificate);
 	const kept = old.extensions.filter((extension) => !(extension instanceof x509.SubjectAlternativeNameExtension && hosts !== undefined));
 	const made = await x509.X509CertificateGenerator.create({
 		...validity,
 		serialNumber: newSerial(),
 		subject: old.subjectName,
-		issuer: issuer.subjectName,
 		publicKey: old.publicKey,
-		signingKey: await readKey(authority.key),
-		signingAlgorithm: ALGORITHM,
+		...(await signerOf(authority)),
 		extensions: [...kept, ...alternativeNames(hosts ?? [])],
 	});
 	return `${made.toString('pem')}\n`;
 }
 
-export async function makeSelfSigned(request: CertificateRequest): Promise<CertifiedKey> {
-	const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-	const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-		notBefore: request.notBefore,
-		notAfter: request.notAfter,
-		serialNumber: newSerial(),
-		name: nameOf(request.commonName),
-		keys,
-		signingAlgorithm: ALGORITHM,
-		extensions: leafExtensions(request),
-	});
-	return { certificate: `${certificate.toString('pem')}\n`, key: await keyPem(keys.privateKey) };
+export function makeSelfSigned(request: CertificateRequest): Promise<CertifiedKey> {
+	return certifyNewKey(null, request, async () => leafExtensions(request));
 }
 
 /** Creates a CRL, signed by the CA, that revokes the given hex serial numbers. */
 export async function makeRevocationList(authority: CertifiedKey, serials: Iterable<string>, validity: Validity): Promise<string> {
 	const list = await x509.X509CrlGenerator.create({
-		issuer: new x509.X509Certificate(authority.certificate).subjectName,
+		...(await signerOf(authority)),
 		thisUpdate: validity.notBefore,
 		nextUpdate: validity.notAfter,
 		entries: [...serials].map((serialNumber) => ({ serialNumber, revocationDate: validity.notBefore })),
-		signingAlgorithm: ALGORITHM,
-		signingKey: await readKey(authority.key),
 	});
 	// OpenSSL and Go do not accept the PEM label that the library writes.
 	return blockOf('X509 CRL', Buffer.from(list.rawData).toString('base64')).text;
@@ -127,6 +91,20 @@ export function readRevokedSerials(file: Uint8Array): ReadonlySet<string> {
 	const blocks = [...text.matchAll(CRL_BLOCK)].map(([, base64]) => Buffer.from(base64 ?? '', 'base64'));
 	const lists = (blocks.length > 0 ? blocks : [file]).map((bytes) => new x509.X509Crl(Uint8Array.from(bytes)));
 	return new Set(lists.flatMap((list) => list.entries.map(({ serialNumber }) => normalizeSerial(serialNumber))));
+}
+
+/** The certificate is self-signed if `authority` is null. */
+async function certifyNewKey(
+	authority: CertifiedKey | null,
+	{ commonName, notBefore, notAfter }: Validity & { readonly commonName: string },
+	extensionsFor: (publicKey: webcrypto.CryptoKey) => Promise<x509.Extension[]>,
+): Promise<CertifiedKey> {
+	const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+	const subject = nameOf(commonName);
+	const signer = authority === null ? { issuer: subject, signingKey: privateKey, signingAlgorithm: ALGORITHM } : await signerOf(authority);
+	const content = { notBefore, notAfter, serialNumber: newSerial(), subject, publicKey, extensions: await extensionsFor(publicKey) };
+	const certificate = await x509.X509CertificateGenerator.create({ ...content, ...signer });
+	return { certificate: `${certificate.toString('pem')}\n`, key: await keyPem(privateKey) };
 }
 
 function leafExtensions({ hosts, purposes }: CertificateRequest): x509.Extension[] {
@@ -160,7 +138,9 @@ async function keyPem(key: webcrypto.CryptoKey): Promise<string> {
 	return createPrivateKey({ key: der, format: 'der', type: 'pkcs8' }).export({ format: 'pem', type: 'pkcs8' }).toString();
 }
 
-function readKey(pem: string): Promise<webcrypto.CryptoKey> {
-	const der = createPrivateKey(pem).export({ format: 'der', type: 'pkcs8' });
-	return crypto.subtle.importKey('pkcs8', Uint8Array.from(der), ALGORITHM, false, ['sign']);
+async function signerOf({ certificate, key }: CertifiedKey) {
+	const issuer = new x509.X509Certificate(certificate).subjectName;
+	const der = createPrivateKey(key).export({ format: 'der', type: 'pkcs8' });
+	const signingKey = await crypto.subtle.importKey('pkcs8', Uint8Array.from(der), ALGORITHM, false, ['sign']);
+	return { issuer, signingKey, signingAlgorithm: ALGORITHM };
 }
