@@ -32,6 +32,13 @@ export interface V3Discovery {
 const DOMAIN = /^[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?$/;
 const DOMAIN_CHARACTERS_MAX = 200;
 
+const CHECKS: Readonly<Partial<Record<OptionName, (values: Values) => BrokenRule | null>>> = {
+	discovery: brokenV2,
+	'discovery-token': brokenV3,
+	'discovery-endpoints': brokenV3,
+	'discovery-srv': brokenSrv,
+};
+
 /** Returns the first violated rule, or null. */
 export function brokenDiscovery(values: Values): BrokenRule | null {
 	const methods = methodsOf(values);
@@ -42,17 +49,7 @@ export function brokenDiscovery(values: Values): BrokenRule | null {
 	if (method !== undefined && method !== 'initial-cluster' && method !== 'discovery-srv' && values['initial-cluster-state'] === 'existing') {
 		return { option: method, rule: 'applies only to new clusters: with --initial-cluster-state=existing, use --initial-cluster' };
 	}
-	switch (method) {
-		case 'discovery':
-			return brokenV2(values);
-		case 'discovery-token':
-		case 'discovery-endpoints':
-			return brokenV3(values);
-		case 'discovery-srv':
-			return brokenSrv(values);
-		default:
-			return null;
-	}
+	return method === undefined ? null : (CHECKS[method]?.(values) ?? null);
 }
 
 /** `values` must already be validated. */
@@ -73,14 +70,10 @@ export function discoveryOf(values: Values): Discovery {
 	}
 }
 
+/** The two options of v3 discovery count as one method. */
 function methodsOf(values: Values): readonly OptionName[] {
-	const v3 = (['discovery-token', 'discovery-endpoints'] as const).find((name) => values[name] !== '');
-	return [
-		...(values['initial-cluster'].length > 0 ? (['initial-cluster'] as const) : []),
-		...(values.discovery !== '' ? (['discovery'] as const) : []),
-		...(v3 === undefined ? [] : [v3]),
-		...(values['discovery-srv'] !== '' ? (['discovery-srv'] as const) : []),
-	];
+	const v3 = values['discovery-token'] === '' ? 'discovery-endpoints' : 'discovery-token';
+	return (['initial-cluster', 'discovery', v3, 'discovery-srv'] as const).filter((name) => values[name].length > 0);
 }
 
 function brokenV2(values: Values): BrokenRule | null {

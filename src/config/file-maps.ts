@@ -1,37 +1,29 @@
 /** Translates the nested maps of etcd's configuration file (TLS, sockets and discovery) into options. */
 import type { OptionName } from './options/table.ts';
+import { NAMES } from './security-check.ts';
 import { badConfig, good, type Result, type Setting } from './setting.ts';
 
 type Settings = Result<readonly Setting[]>;
 
-/** Maps the keys of client-transport-security to options. Keys that map to null are accepted and ignored. */
-const CLIENT: Readonly<Record<string, OptionName | null>> = {
-	'cert-file': 'cert-file',
-	'key-file': 'key-file',
-	'client-cert-file': 'client-cert-file',
-	'client-key-file': 'client-key-file',
-	'client-cert-auth': 'client-cert-auth',
-	'trusted-ca-file': 'trusted-ca-file',
-	'ca-file': 'trusted-ca-file',
-	'auto-tls': 'auto-tls',
-	'allowed-cn': 'client-cert-allowed-cn',
-	'allowed-hostname': 'client-cert-allowed-hostname',
-	// A member never checks a client's address against its certificate.
-	'skip-client-san-verification': null,
-};
-const PEER: Readonly<Record<string, OptionName | null>> = {
-	'cert-file': 'peer-cert-file',
-	'key-file': 'peer-key-file',
-	'client-cert-file': 'peer-client-cert-file',
-	'client-key-file': 'peer-client-key-file',
-	'client-cert-auth': 'peer-client-cert-auth',
-	'trusted-ca-file': 'peer-trusted-ca-file',
-	'ca-file': 'peer-trusted-ca-file',
-	'auto-tls': 'peer-auto-tls',
-	'allowed-cn': 'peer-cert-allowed-cn',
-	'allowed-hostname': 'peer-cert-allowed-hostname',
-	'skip-client-san-verification': 'peer-skip-client-san-verification',
-};
+/** Maps the keys of client-transport-security or peer-transport-security to options. Keys that map to null are accepted and ignored. */
+function transportKeys(use: keyof typeof NAMES): Readonly<Record<string, OptionName | null>> {
+	const options = NAMES[use];
+	return {
+		'cert-file': options.cert,
+		'key-file': options.key,
+		'client-cert-file': options.dialCert,
+		'client-key-file': options.dialKey,
+		'client-cert-auth': options.auth,
+		'trusted-ca-file': options.ca,
+		'ca-file': options.ca,
+		'auto-tls': options.auto,
+		'allowed-cn': options.names,
+		'allowed-hostname': options.hosts,
+		// A member never checks a client's address against its certificate.
+		'skip-client-san-verification': use === 'client' ? null : 'peer-skip-client-san-verification',
+	};
+}
+
 /**
  * Commonly misspelled keys. Each is used if the correct key is absent. For example, guides copied peer-client-cert-auth from the sample file of etcd
  * 3.3 and earlier. etcd silently ignores these keys, which leaves a port open that the operator believes is secured.
@@ -51,8 +43,8 @@ const MISSPELLED: Readonly<Record<string, Readonly<Record<string, OptionName>>>>
 /** reuse-address is ignored, because SO_REUSEADDR is always set. */
 const SOCKET: Readonly<Record<string, OptionName | null>> = { 'reuse-port': 'socket-reuse-port', 'reuse-address': null };
 const MAPS: ReadonlyMap<string, Readonly<Record<string, OptionName | null>>> = new Map([
-	['client-transport-security', CLIENT],
-	['peer-transport-security', PEER],
+	['client-transport-security', transportKeys('client')],
+	['peer-transport-security', transportKeys('peer')],
 	['socket-options', SOCKET],
 ]);
 

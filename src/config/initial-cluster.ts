@@ -1,5 +1,5 @@
 /** Parses --initial-cluster: name=url,name=url. A member with several URLs is listed once per URL. Extra commas are ignored. */
-import { byBytes, parseUrls } from './urls.ts';
+import { parseUrls } from './urls.ts';
 
 export interface ClusterMember {
 	readonly name: string;
@@ -36,6 +36,6 @@ export function parseInitialCluster(text: string): ParsedCluster {
 			urlsByName.set(name, [...(urlsByName.get(name) ?? []), url]);
 		}
 	}
-	const members = [...urlsByName].map(([name, urls]) => ({ name, urls: urls.sort(byBytes) }));
-	return { ok: true, members: members.sort((a, b) => byBytes(a.name, b.name)) };
+	const members = [...urlsByName].map(([name, urls]) => ({ name, urls: urls.sort() }));
+	return { ok: true, members: members.sort((a, b) => (a.name < b.name ? -1 : 1)) };
 }

@@ -9,15 +9,10 @@ export type { Environment };
 const OPTION_BY_VARIABLE: ReadonlyMap<string, OptionName> = new Map([
 	...OPTION_NAMES.filter((name) => optionSpec(name).flagOnly !== true).map((name) => [environmentName(name), name] as const),
 	...[...ALIASES].map(([alias, name]) => [environmentName(name, alias), name] as const),
-	...FORMERLY_ETCD.map((name) => [variableOf(name), name] as const),
+	...FORMERLY_ETCD.map((name) => [variableName('ETCD_', name), name] as const),
 ]);
 /** ETCD_CONFIG_FILE is read by loadConfig. ETCD_UNSUPPORTED_ARCH is an etcd startup switch with no meaning here. */
 const NOT_OPTIONS: ReadonlySet<string> = new Set(['ETCD_CONFIG_FILE', 'ETCD_UNSUPPORTED_ARCH']);
-
-/** Returns the environment variable name for an option of etcd. */
-function variableOf(name: string): string {
-	return variableName('ETCD_', name);
-}
 
 export function readEnvironment(environment: Environment): Settings {
 	const own: Setting[] = [];
@@ -33,7 +28,7 @@ export function readEnvironment(environment: Environment): Settings {
 			own.push({ name, text, label: variable });
 			continue;
 		}
-		const foreignMatch = foreignOption(foreignOptionNames().find((each) => variableOf(each) === variable) ?? '');
+		const foreignMatch = foreignOption(foreignOptionNames().find((each) => variableName('ETCD_', each) === variable) ?? '');
 		if (foreignMatch === null) {
 			unknown.push(variable);
 		} else {

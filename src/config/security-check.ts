@@ -9,7 +9,7 @@ type Rule = (values: Values) => BrokenRule | null;
 type Use = 'client' | 'peer';
 
 /** The corresponding options of the client port and the peer port. */
-const NAMES = {
+export const NAMES = {
 	client: {
 		cert: 'cert-file',
 		key: 'key-file',

@@ -17,7 +17,7 @@ export function parseUrls(text: string, use: UrlUse): { ok: true; urls: readonly
 			return { ok: false, rule: urls.length === 1 ? rule : `${rule} (${url})` };
 		}
 	}
-	return { ok: true, urls: [...new Set(urls)].sort(byBytes) };
+	return { ok: true, urls: [...new Set(urls)].sort() };
 }
 
 /**
@@ -74,9 +74,4 @@ function isAddress(host: string): boolean {
 function isIpv4(host: string): boolean {
 	const parts = host.split('.');
 	return parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && Number(part) <= 255);
-}
-
-/** Compares two strings in byte order. They must be ASCII. */
-export function byBytes(a: string, b: string): number {
-	return a < b ? -1 : Number(a > b);
 }
