@@ -12,11 +12,12 @@ import { assert } from '../../base/assert.ts';
 import { equalBytes } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { LongCall } from '../grpc/long-call.ts';
-import { type Failure, failed } from './failure.ts';
-import type { LocalKv } from './local-kv.ts';
-import type { QueueEntry, WaitQueue } from './wait-queue.ts';
+import type { LocalCall, LocalKv } from './local-kv.ts';
+import { type QueueEntry, WaitQueue } from './wait-queue.ts';
 
 export interface CandidacyOptions {
+	/** The name of the lock or election. */
+	readonly name: Uint8Array;
 	/** The lease to attach the key to. If it is 0, a new lease is granted and never renewed. */
 	readonly lease: bigint;
 	readonly value: Uint8Array;
@@ -29,10 +30,10 @@ export interface CandidacyOptions {
 export interface CandidacyEvents {
 	/** `entry.header` comes from the transaction that queued the key. `revision` is as in `WaitRequest.encodeResponse`. */
 	won(entry: QueueEntry, revision: number | null): void;
-	failed(failure: Failure): void;
+	failed(status: number, text: string): void;
 }
 
-export class Candidacy {
+export class Candidacy implements LocalCall {
 	readonly #keys: LocalKv;
 	readonly #queue: WaitQueue;
 	readonly #options: CandidacyOptions;
@@ -41,36 +42,42 @@ export class Candidacy {
 	#isOver = false;
 	#stopWaiting = (): void => {};
 
-	constructor(keys: LocalKv, queue: WaitQueue, options: CandidacyOptions, events: CandidacyEvents) {
-		this.#keys = keys;
-		this.#queue = queue;
+	constructor(keys: LocalKv, options: CandidacyOptions, events: CandidacyEvents) {
+		this.#keys = keys.withCall(this);
+		this.#queue = new WaitQueue(options.name, this.#keys);
 		this.#options = options;
 		this.#events = events;
 	}
 
+	get isOver(): boolean {
+		return this.#isOver;
+	}
+
 	begin(): void {
-		this.#keys.session(this.#options.lease, (outcome) => {
-			if (!outcome.ok) {
-				this.#fail(outcome.failure);
-			} else if (!this.#isOver) {
-				this.#join(outcome.value);
+		this.#keys.session(this.#options.lease, (lease) => {
+			if (!this.#isOver) {
+				this.#join(lease);
 			}
 		});
 	}
 
 	#join(lease: bigint): void {
-		this.#queue.join(lease, this.#options.value, (outcome) => {
-			if (!outcome.ok) {
-				this.#fail(outcome.failure);
-				return;
-			}
-			this.#entry = outcome.value;
+		this.#queue.join(lease, this.#options.value, (entry) => {
+			this.#entry = entry;
 			if (!this.#isOver) {
-				this.#joined(outcome.value);
-			} else if (outcome.value.isNew) {
-				this.#queue.cleanUpLate(outcome.value);
+				this.#joined(entry);
+			} else if (entry.isNew) {
+				this.#queue.cleanUpLate(entry);
 			}
 		});
+	}
+
+	fail(status: number, text: string): void {
+		if (!this.#isOver) {
+			this.#isOver = true;
+			this.#events.failed(status, text);
+			this.#leave();
+		}
 	}
 
 	/** Called when the client cancels the call. */
@@ -88,15 +95,10 @@ export class Candidacy {
 			this.#wait(entry);
 			return;
 		}
-		this.#queue.proclaim(entry, entry.lease, value, (outcome) => {
-			if (this.#isOver) {
-				return;
-			}
-			if (!outcome.ok) {
-				this.#failAndLeave(outcome.failure);
-			} else if (outcome.value === null) {
-				this.#failAndLeave(failed(lostText).failure);
-			} else {
+		this.#queue.proclaim(entry, entry.lease, value, (header) => {
+			if (header === null) {
+				this.#keys.fail(lostText);
+			} else if (!this.#isOver) {
 				this.#wait(entry);
 			}
 		});
@@ -107,29 +109,17 @@ export class Candidacy {
 			this.#win(entry, null);
 			return;
 		}
-		this.#stopWaiting = this.#queue.waitUntilFirst(entry, (outcome) => {
-			if (this.#isOver) {
-				return;
-			}
-			if (outcome.ok) {
-				this.#check(entry);
-			} else {
-				this.#failAndLeave(outcome.failure);
-			}
-		});
+		this.#stopWaiting = this.#queue.waitUntilFirst(entry, () => this.#check(entry));
 	}
 
 	#check(entry: QueueEntry): void {
-		this.#queue.check(entry, (outcome) => {
-			if (this.#isOver) {
-				return;
-			}
-			if (!outcome.ok) {
-				this.#failAndLeave(outcome.failure);
-			} else if (outcome.value === null) {
-				this.#fail(failed(this.#options.lostText).failure);
-			} else {
-				this.#win(entry, outcome.value);
+		this.#queue.check(entry, (revision) => {
+			if (revision === null) {
+				// The key is already gone, so there is nothing to delete.
+				this.#entry = null;
+				this.#keys.fail(this.#options.lostText);
+			} else if (!this.#isOver) {
+				this.#win(entry, revision);
 			}
 		});
 	}
@@ -138,18 +128,6 @@ export class Candidacy {
 		assert(!this.#isOver, 'call was already completed');
 		this.#isOver = true;
 		this.#events.won(entry, revision);
-	}
-
-	#failAndLeave(failure: Failure): void {
-		this.#fail(failure);
-		this.#leave();
-	}
-
-	#fail(failure: Failure): void {
-		if (!this.#isOver) {
-			this.#isOver = true;
-			this.#events.failed(failure);
-		}
 	}
 
 	#leave(): void {
@@ -161,7 +139,6 @@ export class Candidacy {
 
 interface WaitRequest extends CandidacyOptions {
 	readonly keys: LocalKv;
-	readonly queue: WaitQueue;
 	/** Encodes the success response. `revision` is the revision at which the key was rechecked after the wait, or null if there was no wait. */
 	readonly encodeResponse: (entry: QueueEntry, revision: number | null) => Uint8Array;
 }
@@ -177,18 +154,18 @@ export class Waiters {
 	}
 
 	/** Starts a candidacy for `call`. Returns a function that must be called if the client cancels. */
-	enqueue(call: LongCall, { keys, queue, encodeResponse, ...options }: WaitRequest): () => void {
+	enqueue(call: LongCall, { keys, encodeResponse, ...options }: WaitRequest): () => void {
 		if (this.#count >= this.#max) {
 			call.fail(CODES.too_many_requests.grpc, CODES.too_many_requests.text);
 			return NOTHING;
 		}
 		this.#count += 1;
-		const candidacy = new Candidacy(keys, queue, options, {
+		const candidacy = new Candidacy(keys, options, {
 			won: (entry, revision) => {
 				this.#count -= 1;
 				call.succeed(encodeResponse(entry, revision));
 			},
-			failed: ({ status, text }) => {
+			failed: (status, text) => {
 				this.#count -= 1;
 				call.fail(status, text);
 			},

@@ -4,40 +4,63 @@
  */
 
 import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { CODES } from '../../base/error-codes.ts';
+import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeDeleteRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeLeaseGrant } from '../../protocol/etcdpb/lease-codec.ts';
 import { checkDelete, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
+import type { Watches } from '../../protocol/interfaces/watches.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import { type RangeOperation, type RangeResult, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import type { Caller } from '../auth/gate.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
-import { type Done, ok, refusedWith } from './failure.ts';
 
 const { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } = etcdserverpb;
 
 /** etcd's default session TTL, used when the caller supplies no lease. */
 const SESSION_SECONDS = 60;
 
+/** The call on whose behalf operations run. Its writes are not retried once it is over. */
+export interface LocalCall extends ClientCall {
+	fail(status: number, text: string): void;
+}
+
+/** Called only on success. An operation that fails calls `LocalCall.fail` instead. */
+export type Done<T> = (value: T) => void;
+
 export class LocalKv {
 	readonly #context: ServiceContext;
 	readonly #caller: Caller;
-	readonly #call: ClientCall | undefined;
+	readonly #call: LocalCall;
 
 	/** Operations run with the permissions of `caller`, whose credentials are checked again for every read and write. Writes end with `call`. */
-	constructor(context: ServiceContext, caller: Caller, call?: ClientCall) {
+	constructor(context: ServiceContext, caller: Caller, call: LocalCall) {
 		this.#context = context;
 		this.#caller = caller;
 		this.#call = call;
 	}
 
-	/** Returns a client for the same caller, whose writes end with another call. */
-	withCall(call: ClientCall): LocalKv {
+	get watches(): Watches {
+		return this.#context.worker.watches;
+	}
+
+	/** Returns a client for the same caller, whose writes end with another call, and whose errors go to that call. */
+	withCall(call: LocalCall): LocalKv {
 		return new LocalKv(this.#context, this.#caller, call);
+	}
+
+	/** Fails the call with gRPC status Unknown. etcd reports every error of these services as Unknown, with the original text. */
+	fail(text: string): void {
+		this.#call.fail(GRPC.unknown, text);
+	}
+
+	/** Like `fail`, but the "stopped" error keeps its gRPC status, because a stopping etcd member drops the connection instead of returning Unknown. */
+	refuse(code: number): void {
+		const row = codeRow(code) ?? CODES.timeout;
+		this.#call.fail(code === CODES.stopped.code ? row.grpc : GRPC.unknown, row.text);
 	}
 
 	txn(request: etcdserverpb.TxnRequest.$Properties, done: Done<ReturnType<typeof TxnResponse.decode>>): void {
@@ -57,7 +80,7 @@ export class LocalKv {
 	/** Passes `lease` to `done`. If `lease` is 0, grants a new lease instead and never renews it, as etcd does. */
 	session(lease: bigint, done: Done<bigint>): void {
 		if (lease !== 0n) {
-			done(ok(lease));
+			done(lease);
 			return;
 		}
 		const id = this.#context.randomId();
@@ -78,26 +101,30 @@ export class LocalKv {
 		const { worker, tables } = this.#context;
 		const identity = refusal === CODES.ok.code ? this.#caller.identify() : refusal;
 		if (typeof identity === 'number') {
-			done(refusedWith(identity));
+			this.refuse(identity);
 			return;
 		}
 		const result = worker.reader.read((view) => {
 			const code = checkRange(tables.of(view), identity, operation);
 			return code === CODES.ok.code ? readRange(view, operation) : { kind: 'refusal' as const, code };
 		});
-		done(result.kind === 'refusal' ? refusedWith(result.code) : ok(result));
+		if (result.kind === 'refusal') {
+			this.refuse(result.code);
+		} else {
+			done(result);
+		}
 	}
 
 	#propose<T>(kind: CommandKind, body: Uint8Array, refusal: number, decode: (response: Uint8Array) => T, done: Done<T>): void {
 		const identity = this.#caller.identify();
 		if (refusal !== CODES.ok.code) {
-			done(refusedWith(refusal));
+			this.refuse(refusal);
 		} else if (typeof identity === 'number') {
-			done(refusedWith(identity));
+			this.refuse(identity);
 		} else if (body.length > this.#context.options.maxRequestBytes) {
-			done(refusedWith(CODES.request_too_large.code));
+			this.refuse(CODES.request_too_large.code);
 		} else {
-			const respond = (code: number, response: Uint8Array): void => done(code === CODES.ok.code ? ok(decode(response)) : refusedWith(code));
+			const respond = (code: number, response: Uint8Array): void => (code === CODES.ok.code ? done(decode(response)) : this.refuse(code));
 			this.#context.worker.propose(kind, body, forCall(this.#call, respond), identity);
 		}
 	}

@@ -5,11 +5,11 @@
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { etcdserverpb, mvccpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import type { Watches, WatchStream } from '../../protocol/interfaces/watches.ts';
+import type { WatchStream } from '../../protocol/interfaces/watches.ts';
 import { COMPARE_RESULT, COMPARE_TARGET, type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
-import { type Done, failed, ok, refusedWith } from './failure.ts';
-import { type LocalKv, rangeOf } from './local-kv.ts';
+import { WATCH_DEFAULTS } from '../grpc/watch-requests.ts';
+import { type Done, type LocalKv, rangeOf } from './local-kv.ts';
 
 type Header = etcdserverpb.ResponseHeader.$Properties;
 type Compare = etcdserverpb.Compare.$Properties;
@@ -40,13 +40,11 @@ export class WaitQueue {
 	readonly prefix: Uint8Array;
 	readonly rangeEnd: Uint8Array;
 	readonly #keys: LocalKv;
-	readonly #watches: Watches;
 
-	constructor(name: Uint8Array, keys: LocalKv, watches: Watches) {
+	constructor(name: Uint8Array, keys: LocalKv) {
 		this.prefix = concatBytes([name, SLASH]);
 		this.rangeEnd = concatBytes([name, AFTER_SLASH]);
 		this.#keys = keys;
-		this.#watches = watches;
 	}
 
 	/** Creates the session's key or finds its existing one, and reads the head of the queue in the same transaction. */
@@ -55,46 +53,30 @@ export class WaitQueue {
 		const oldest = { request_range: toRequest(this.#oldest()) };
 		const put = { request_put: { key, value, lease: longFromBigint(lease) } };
 		const request = { compare: [createdAt({ key, revision: 0 })], success: [put, oldest], failure: [{ request_range: { key } }, oldest] };
-		this.#keys.txn(request, (outcome) => {
-			if (!outcome.ok) {
-				done(outcome);
-				return;
-			}
-			const { header, succeeded, responses } = outcome.value;
+		this.#keys.txn(request, ({ header, succeeded, responses }) => {
 			const own = succeeded ? null : responses[0]?.response_range?.kvs?.[0];
 			const revision = (own ? own.create_revision : header?.revision)?.toNumber() ?? 0;
 			const first = responses[1]?.response_range?.kvs?.[0];
 			const isFirst = first?.create_revision?.toNumber() === revision;
-			done(ok({ key, lease, revision, header: header ?? {}, isNew: succeeded, isFirst, value: own?.value ?? value }));
+			done({ key, lease, revision, header: header ?? {}, isNew: succeeded, isFirst, value: own?.value ?? value });
 		});
 	}
 
 	/** Calls `done` once all older keys are deleted. The returned function cancels the wait without calling `done`. */
-	waitUntilFirst(entry: QueueKey, done: Done<null>): () => void {
+	waitUntilFirst(entry: QueueKey, done: () => void): () => void {
 		let stop = (): void => {};
 		let isStopped = false;
 		const checkPredecessor = (): void => {
 			// A local read suffices: this member has applied the transaction that created `entry`, so it also has all older keys.
-			this.#keys.local(this.#newestBefore(entry.revision), (outcome) => {
+			this.#keys.local(this.#newestBefore(entry.revision), ({ kvs: [before], revision }) => {
 				if (isStopped) {
 					return;
 				}
-				if (!outcome.ok) {
-					done(outcome);
-					return;
-				}
-				const [before] = outcome.value.kvs;
 				if (before === undefined) {
-					done(ok(null));
-					return;
+					done();
+				} else {
+					stop = watchDeletion(this.#keys, decodeKeyValue(before).key, revision + 1, checkPredecessor);
 				}
-				stop = watchDeletion(this.#watches, decodeKeyValue(before).key, outcome.value.revision + 1, (result) => {
-					if (result.ok) {
-						checkPredecessor();
-					} else {
-						done(result);
-					}
-				});
 			});
 		};
 		checkPredecessor();
@@ -106,40 +88,28 @@ export class WaitQueue {
 
 	/** Passes `done` the current revision, or null if the key is gone. Its lease may have expired during the wait (etcd-io/etcd#11456). */
 	check({ key, revision }: QueueKey, done: Done<number | null>): void {
-		this.#keys.linearizable(rangeOf(key, EMPTY_BYTES), (outcome) => {
-			if (!outcome.ok) {
-				done(outcome);
-				return;
-			}
-			const [found] = outcome.value.kvs;
+		this.#keys.linearizable(rangeOf(key, EMPTY_BYTES), (range) => {
+			const [found] = range.kvs;
 			const exists = found !== undefined && decodeKeyValue(found).createRevision === revision;
-			done(ok(exists ? outcome.value.revision : null));
+			done(exists ? range.revision : null);
 		});
 	}
 
 	/** Replaces the key's value. Passes null to `done` if the key no longer exists. */
 	proclaim(entry: QueueKey, lease: bigint, value: Uint8Array, done: Done<Header | null>): void {
 		const put = { request_put: { key: entry.key, value, lease: longFromBigint(lease) } };
-		this.#keys.txn({ compare: [createdAt(entry)], success: [put] }, (outcome) => {
-			done(outcome.ok ? ok(outcome.value.succeeded ? (outcome.value.header ?? {}) : null) : outcome);
-		});
+		this.#keys.txn({ compare: [createdAt(entry)], success: [put] }, ({ succeeded, header }) => done(succeeded ? (header ?? {}) : null));
 	}
 
 	/** Deletes the key if it still exists. */
 	leave(entry: QueueKey, done: Done<Header>): void {
-		this.#keys.txn(removalOf(entry), (outcome) => {
-			done(outcome.ok ? ok(outcome.value.header ?? {}) : outcome);
-		});
+		this.#keys.txn(removalOf(entry), ({ header }) => done(header ?? {}));
 	}
 
 	/** Deletes the key of a call that has just ended. A key that is not deleted expires with its lease. */
 	cleanUp(entry: QueueKey): void {
-		const firstAttempt = { isOver: false };
-		this.#keys.withCall(firstAttempt).txn(removalOf(entry), (outcome) => {
-			if (!outcome.ok) {
-				this.cleanUpLate(entry);
-			}
-		});
+		const firstAttempt = { isOver: false, fail: () => this.cleanUpLate(entry) };
+		this.#keys.withCall(firstAttempt).txn(removalOf(entry), () => {});
 		firstAttempt.isOver = true;
 	}
 
@@ -147,18 +117,13 @@ export class WaitQueue {
 	cleanUpLate(entry: QueueKey): void {
 		const all = { key: this.prefix, range_end: this.rangeEnd, target: COMPARE_TARGET.create };
 		const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
-		this.#keys.withCall({ isOver: false }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
+		this.#keys.withCall({ isOver: false, fail: () => {} }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
 	}
 
 	/** Passes `done` the oldest key (null if the queue is empty) and the revision of the read. */
 	first(done: Done<{ readonly revision: number; readonly kv: mvccpb.KeyValue.$Properties | null }>): void {
-		this.#keys.linearizable(this.#oldest(), (outcome) => {
-			if (!outcome.ok) {
-				done(outcome);
-				return;
-			}
-			const { revision, kvs } = outcome.value;
-			done(ok({ revision, kv: kvs[0] === undefined ? null : mvccpb.KeyValue.decode(kvs[0]) }));
+		this.#keys.linearizable(this.#oldest(), ({ revision, kvs }) => {
+			done({ revision, kv: kvs[0] === undefined ? null : mvccpb.KeyValue.decode(kvs[0]) });
 		});
 	}
 
@@ -184,56 +149,40 @@ function toRequest({ key, rangeEnd, limit, sortOrder, sortTarget }: RangeOperati
 	return { key, range_end: rangeEnd, limit: longFromNumber(limit), sort_order: sortOrder, sort_target: sortTarget };
 }
 
-type DeletionResult = 'deleted' | 'unknown';
-
 /**
- * Calls `done` once: with "deleted" if the key is deleted at or after `startRevision`, or with "unknown" if that history was compacted and the caller
- * must read again. The returned function cancels the watch without calling `done`.
+ * Calls `done` once, when the key is deleted at or after `startRevision`, or if that history was compacted. In both cases the caller must read again.
+ * The returned function cancels the watch without calling `done`.
  */
-function watchDeletion(watches: Watches, key: Uint8Array, startRevision: number, done: Done<DeletionResult>): () => void {
+function watchDeletion(keys: LocalKv, key: Uint8Array, startRevision: number, done: () => void): () => void {
 	let stream: WatchStream | null = null;
 	let isOver = false;
 	const stop = (): void => {
 		isOver = true;
 		stream?.close();
 	};
-	const finish: Done<DeletionResult> = (outcome) => {
+	const finish = (report: () => void): void => {
 		if (!isOver) {
 			stop();
-			done(outcome);
+			report();
 		}
 	};
-	const opened = watches.open({
+	const opened = keys.watches.open({
 		response: (bytes) => {
-			onWatchResponse(bytes, finish);
+			const { events, canceled, compact_revision, cancel_reason } = etcdserverpb.WatchResponse.decode(bytes);
+			if (events.length > 0) {
+				finish(done);
+			} else if (canceled) {
+				finish(compact_revision.isZero() ? () => keys.fail(cancel_reason) : done);
+			}
 			return true;
 		},
-		ended: (code) => finish(refusedWith(code)),
+		ended: (code) => finish(() => keys.refuse(code)),
 	});
 	if (typeof opened === 'number') {
-		finish(refusedWith(opened));
+		keys.refuse(opened);
 		return stop;
 	}
 	stream = opened;
-	stream.create({
-		watchId: 0n,
-		key,
-		rangeEnd: EMPTY_BYTES,
-		startRevision,
-		noPut: true,
-		noDelete: false,
-		prevKv: false,
-		fragment: false,
-		progressNotify: false,
-	});
+	stream.create({ ...WATCH_DEFAULTS, key, rangeEnd: EMPTY_BYTES, startRevision, noPut: true });
 	return stop;
-}
-
-function onWatchResponse(bytes: Uint8Array, finish: Done<DeletionResult>): void {
-	const { events, canceled, compact_revision, cancel_reason } = etcdserverpb.WatchResponse.decode(bytes);
-	if (events.length > 0) {
-		finish(ok('deleted'));
-	} else if (canceled) {
-		finish(compact_revision.isZero() ? failed(cancel_reason) : ok('unknown'));
-	}
 }

@@ -17,50 +17,33 @@ import type { Access } from '../auth/access.ts';
 import { isTooLongToHash } from '../auth/credentials.ts';
 import type { Served, ServedMethod } from '../auth/gate.ts';
 import type { AuthView } from '../auth/tokens.ts';
-import { Login } from './login.ts';
-import { decodeFor, failMalformed, failWithCode, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
+import { type AuthContext, authenticate } from './login.ts';
+import { failMalformed, failWithCode, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
+import { unaryMethod } from './unary-method.ts';
 
-const {
-	AuthRoleGetRequest,
-	AuthRoleGetResponse,
-	AuthRoleListResponse,
-	AuthStatusResponse,
-	AuthUserAddRequest,
-	AuthUserChangePasswordRequest,
-	AuthUserGetRequest,
-	AuthUserGetResponse,
-	AuthUserListResponse,
-} = etcdserverpb;
+const { AuthRoleGetResponse, AuthRoleListResponse, AuthStatusResponse, AuthUserGetResponse, AuthUserListResponse } = etcdserverpb;
 
 /** The error text of Go's bcrypt. */
 const PASSWORD_TOO_LONG = 'bcrypt: password length exceeds 72 bytes';
 /** The implicit permission of the root role. */
 const ROOT_PERMISSION: Permission = { type: PERMISSION.readWrite, key: new Uint8Array(0), rangeEnd: new Uint8Array(1) };
 
-interface AuthContext extends ServiceContext {
-	readonly access: Access;
-}
-
 export function authMethods(ports: ServiceContext, access: Access): Served<'etcdserverpb.Auth'> {
 	const context: AuthContext = { ...ports, access };
-	const login = new Login(ports, access);
 	return {
 		'/etcdserverpb.Auth/AuthEnable': change(context, COMMAND_KIND.auth_enable, codec.decodeEnable),
 		'/etcdserverpb.Auth/AuthDisable': change(context, COMMAND_KIND.auth_disable, codec.decodeDisable),
 		'/etcdserverpb.Auth/AuthStatus': { shape: 'unary', handle: (_request, call) => status(context, call) },
-		'/etcdserverpb.Auth/Authenticate': { shape: 'unary', handle: (request, call) => login.authenticate(request, call) },
-		'/etcdserverpb.Auth/UserAdd': { shape: 'unary', handle: (request, call, identity) => userAdd(context, request, call, identity) },
-		'/etcdserverpb.Auth/UserGet': { shape: 'unary', handle: (request, call, identity) => userGet(context, request, call, identity) },
+		'/etcdserverpb.Auth/Authenticate': unaryMethod(context, etcdserverpb.AuthenticateRequest, authenticate),
+		'/etcdserverpb.Auth/UserAdd': unaryMethod(context, etcdserverpb.AuthUserAddRequest, userAdd),
+		'/etcdserverpb.Auth/UserGet': unaryMethod(context, etcdserverpb.AuthUserGetRequest, userGet),
 		'/etcdserverpb.Auth/UserList': { shape: 'unary', handle: (_request, call) => userList(context, call) },
 		'/etcdserverpb.Auth/UserDelete': change(context, COMMAND_KIND.auth_user_delete, codec.decodeUserDelete),
-		'/etcdserverpb.Auth/UserChangePassword': {
-			shape: 'unary',
-			handle: (request, call, identity) => changePassword(context, request, call, identity),
-		},
+		'/etcdserverpb.Auth/UserChangePassword': unaryMethod(context, etcdserverpb.AuthUserChangePasswordRequest, changePassword),
 		'/etcdserverpb.Auth/UserGrantRole': change(context, COMMAND_KIND.auth_user_grant_role, codec.decodeGrantRole),
 		'/etcdserverpb.Auth/UserRevokeRole': change(context, COMMAND_KIND.auth_user_revoke_role, codec.decodeRevokeRole),
 		'/etcdserverpb.Auth/RoleAdd': change(context, COMMAND_KIND.auth_role_add, codec.decodeRoleAdd),
-		'/etcdserverpb.Auth/RoleGet': { shape: 'unary', handle: (request, call, identity) => roleGet(context, request, call, identity) },
+		'/etcdserverpb.Auth/RoleGet': unaryMethod(context, etcdserverpb.AuthRoleGetRequest, roleGet),
 		'/etcdserverpb.Auth/RoleList': { shape: 'unary', handle: (_request, call) => roleList(context, call) },
 		'/etcdserverpb.Auth/RoleDelete': change(context, COMMAND_KIND.auth_role_delete, codec.decodeRoleDelete),
 		'/etcdserverpb.Auth/RoleGrantPermission': change(context, COMMAND_KIND.auth_role_grant_permission, codec.decodeGrantPermission),
@@ -96,28 +79,23 @@ function propose({ worker, options }: AuthContext, { kind, body, identity }: Cha
 	worker.propose(kind, body, responderFor(call), identity);
 }
 
-function userAdd(context: AuthContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const parsed = decodeFor(call, () => AuthUserAddRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
-	const { name, password } = parsed;
+function userAdd(context: AuthContext, { name, password, options }: etcdserverpb.AuthUserAddRequest, call: RpcCall, identity: Identity): void {
 	const add = (hashedPassword: string, noPassword: boolean): void => {
 		propose(context, { kind: COMMAND_KIND.auth_user_add, body: codec.encodeUserAdd({ name, hashedPassword, noPassword }), identity }, call);
 	};
-	if (parsed.options?.no_password === true) {
+	if (options?.no_password === true) {
 		add('', true);
 	} else {
 		hash(context, password, call, (hashed) => add(hashed, false));
 	}
 }
 
-function changePassword(context: AuthContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const parsed = decodeFor(call, () => AuthUserChangePasswordRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
-	const { name, password } = parsed;
+function changePassword(
+	context: AuthContext,
+	{ name, password }: etcdserverpb.AuthUserChangePasswordRequest,
+	call: RpcCall,
+	identity: Identity,
+): void {
 	hash(context, password, call, (hashedPassword) => {
 		const body = codec.encodeChangePassword({ name, hashedPassword });
 		propose(context, { kind: COMMAND_KIND.auth_user_change_password, body, identity }, call);
@@ -165,11 +143,7 @@ function status(context: AuthContext, call: RpcCall): void {
 	});
 }
 
-function userGet(context: AuthContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const parsed = decodeFor(call, () => AuthUserGetRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
+function userGet(context: AuthContext, parsed: etcdserverpb.AuthUserGetRequest, call: RpcCall, identity: Identity): void {
 	read(context, call, (auth) => {
 		const code = checkRoot(auth.table, identity);
 		if (code !== CODES.ok.code && parsed.name !== identity.user) {
@@ -188,11 +162,7 @@ function userList(context: AuthContext, call: RpcCall): void {
 	});
 }
 
-function roleGet(context: AuthContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
-	const parsed = decodeFor(call, () => AuthRoleGetRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
+function roleGet(context: AuthContext, parsed: etcdserverpb.AuthRoleGetRequest, call: RpcCall, identity: Identity): void {
 	read(context, call, (auth) => {
 		const code = checkRoot(auth.table, identity);
 		if (code !== CODES.ok.code && auth.table.user(identity.user)?.roles.includes(parsed.role) !== true) {

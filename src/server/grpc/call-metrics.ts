@@ -1,5 +1,6 @@
 /** Exports the per-method gRPC meters as Prometheus metrics, under the names that go-grpc-prometheus and etcd use. */
 import type { CallMeter } from '../../base/call-meter.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { counter, histogram, type Labels, type Metric, type Sample } from '../../base/metric.ts';
 import { sampleName } from '../../base/metric-page.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
@@ -11,43 +12,25 @@ export interface MeteredMethod {
 	readonly meter: CallMeter;
 }
 
+type CountName = 'started' | 'messagesReceived' | 'messagesSent' | 'bytesReceived' | 'bytesSent';
+
 export function meteredMethod(path: RpcPath, meter: CallMeter): MeteredMethod {
 	const [, grpc_service = '', grpc_method = ''] = path.split('/');
 	return { path, labels: { grpc_type: RPCS[path].shape, grpc_service, grpc_method }, meter };
 }
 
 export function callMetrics(methods: readonly MeteredMethod[]): readonly Metric[] {
-	const each = (read: (meter: CallMeter) => number): readonly Sample[] => methods.map(({ labels, meter }) => ({ labels, value: read(meter) }));
-	const sum = (read: (meter: CallMeter) => number): number => methods.reduce((total, { meter }) => total + read(meter), 0);
+	const each = (name: CountName): readonly Sample[] => methods.map(({ labels, meter }) => ({ labels, value: meter[name] }));
+	const sum = (name: CountName): number => methods.reduce((total, { meter }) => total + meter[name], 0);
 	const timed = methods.filter(({ meter }) => meter.seconds.sum > 0).map(({ labels, meter }) => [labels, meter.seconds] as const);
 	return [
-		counter(
-			'grpc_server_started_total',
-			'gRPC calls started.',
-			each(({ started }) => started),
-		),
+		counter('grpc_server_started_total', 'gRPC calls started.', each('started')),
 		handledCalls(methods),
-		counter(
-			'grpc_server_msg_received_total',
-			'Request messages received.',
-			each(({ messagesReceived }) => messagesReceived),
-		),
-		counter(
-			'grpc_server_msg_sent_total',
-			'Response messages sent.',
-			each(({ messagesSent }) => messagesSent),
-		),
+		counter('grpc_server_msg_received_total', 'Request messages received.', each('messagesReceived')),
+		counter('grpc_server_msg_sent_total', 'Response messages sent.', each('messagesSent')),
 		histogram('grpc_server_handling_seconds', 'Duration of gRPC calls.', timed),
-		counter(
-			'etcd_network_client_grpc_received_bytes_total',
-			'Bytes received from gRPC clients.',
-			sum(({ bytesReceived }) => bytesReceived),
-		),
-		counter(
-			'etcd_network_client_grpc_sent_bytes_total',
-			'Bytes sent to gRPC clients.',
-			sum(({ bytesSent }) => bytesSent),
-		),
+		counter('etcd_network_client_grpc_received_bytes_total', 'Bytes received from gRPC clients.', sum('bytesReceived')),
+		counter('etcd_network_client_grpc_sent_bytes_total', 'Bytes sent to gRPC clients.', sum('bytesSent')),
 		counter('etcd_server_client_requests_total', 'gRPC calls, by client API version.', versionsOf(methods)),
 	];
 }
@@ -70,7 +53,7 @@ function handledCalls(methods: readonly MeteredMethod[]): Metric {
 	const values: Sample[] = [];
 	let zeros = '';
 	for (const row of methods) {
-		const lines = zeroLinesOf(row);
+		const lines = getOrInsert(ZERO_LINES, row, () => zeroLinesOf(row));
 		if (row.meter.handled.every((calls) => calls === 0)) {
 			zeros += lines.all;
 			continue;
@@ -100,14 +83,8 @@ const REPORTED_ZEROS = new WeakMap<readonly MeteredMethod[], string>();
 const ZERO_LINES = new WeakMap<MeteredMethod, ZeroLines>();
 
 function zeroLinesOf(row: MeteredMethod): ZeroLines {
-	const known = ZERO_LINES.get(row);
-	if (known !== undefined) {
-		return known;
-	}
 	const each = CODE_NAMES.map((grpc_code) => `${sampleName('grpc_server_handled_total', { ...row.labels, grpc_code })} 0\n`);
-	const lines = { all: each.join(''), each };
-	ZERO_LINES.set(row, lines);
-	return lines;
+	return { all: each.join(''), each };
 }
 
 function versionsOf(methods: readonly MeteredMethod[]): readonly Sample[] {

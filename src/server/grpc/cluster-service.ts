@@ -10,74 +10,48 @@ import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import type { Served } from '../auth/gate.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
-import { decodeFor, failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
+import { failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
+import { unaryMethod } from './unary-method.ts';
 
 const { MemberAddRequest, MemberAddResponse, MemberListRequest, MemberListResponse, MemberPromoteRequest, MemberRemoveRequest, MemberUpdateRequest } =
 	etcdserverpb;
 
-export function clusterMethods(context: ServiceContext, changes: MemberChanges): Served<'etcdserverpb.Cluster'> {
+interface ClusterContext extends ServiceContext {
+	readonly changes: MemberChanges;
+}
+
+export function clusterMethods(ports: ServiceContext, changes: MemberChanges): Served<'etcdserverpb.Cluster'> {
+	const context: ClusterContext = { ...ports, changes };
 	const respond = (call: RpcCall) => forCall(call, (code: number) => respondWithMembers(context, code, call));
 	return {
-		'/etcdserverpb.Cluster/MemberList': { shape: 'unary', handle: (request, call) => memberList(context, request, call) },
-		'/etcdserverpb.Cluster/MemberAdd': {
-			shape: 'unary',
-			handle: (request, call, identity) => memberAdd(context, changes, { request, identity }, call),
-		},
-		'/etcdserverpb.Cluster/MemberRemove': {
-			shape: 'unary',
-			handle: (request, call, identity) => {
-				const id = decodeFor(call, () => hexFromLong(MemberRemoveRequest.decode(request).ID));
-				if (id !== null) {
-					changes.remove(id, respond(call), identity);
-				}
-			},
-		},
-		'/etcdserverpb.Cluster/MemberUpdate': {
-			shape: 'unary',
-			handle: (request, call, identity) => {
-				const parsed = decodeFor(call, () => MemberUpdateRequest.decode(request));
-				if (parsed !== null) {
-					changes.update(hexFromLong(parsed.ID), parsed.peerURLs, respond(call), identity);
-				}
-			},
-		},
-		'/etcdserverpb.Cluster/MemberPromote': {
-			shape: 'unary',
-			handle: (request, call, identity) => {
-				const parsed = decodeFor(call, () => MemberPromoteRequest.decode(request));
-				if (parsed === null) {
-					return;
-				}
-				const promotes = hexFromLong(parsed.ID);
-				if (parsed.replaces.isZero()) {
-					changes.promote(promotes, respond(call), identity);
-				} else {
-					changes.replace({ incoming: { promotes }, replaces: hexFromLong(parsed.replaces) }, respond(call), identity);
-				}
-			},
-		},
+		'/etcdserverpb.Cluster/MemberList': unaryMethod(context, MemberListRequest, memberList),
+		'/etcdserverpb.Cluster/MemberAdd': unaryMethod(context, MemberAddRequest, memberAdd),
+		'/etcdserverpb.Cluster/MemberRemove': unaryMethod(context, MemberRemoveRequest, (_context, { ID }, call, identity) => {
+			changes.remove(hexFromLong(ID), respond(call), identity);
+		}),
+		'/etcdserverpb.Cluster/MemberUpdate': unaryMethod(context, MemberUpdateRequest, (_context, { ID, peerURLs }, call, identity) => {
+			changes.update(hexFromLong(ID), peerURLs, respond(call), identity);
+		}),
+		'/etcdserverpb.Cluster/MemberPromote': unaryMethod(context, MemberPromoteRequest, (_context, { ID, replaces }, call, identity) => {
+			const promotes = hexFromLong(ID);
+			if (replaces.isZero()) {
+				changes.promote(promotes, respond(call), identity);
+			} else {
+				changes.replace({ incoming: { promotes }, replaces: hexFromLong(replaces) }, respond(call), identity);
+			}
+		}),
 	};
 }
 
-function memberList(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
-	const parsed = decodeFor(call, () => MemberListRequest.decode(request));
-	if (parsed?.linearizable === true) {
+function memberList(context: ServiceContext, { linearizable }: etcdserverpb.MemberListRequest, call: RpcCall): void {
+	if (linearizable) {
 		context.worker.awaitLinearizable((code) => respondWithMembers(context, code, call));
-	} else if (parsed !== null) {
+	} else {
 		respondWithMembers(context, 0, call);
 	}
 }
 
-interface IdentifiedRequest {
-	readonly request: Uint8Array;
-	readonly identity: Identity;
-}
-
-function memberAdd(context: ServiceContext, changes: MemberChanges, { request, identity }: IdentifiedRequest, call: RpcCall): void {
-	const parsed = decodeFor(call, () => MemberAddRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
+function memberAdd(context: ClusterContext, parsed: etcdserverpb.MemberAddRequest, call: RpcCall, identity: Identity): void {
 	const respond = (code: number, id: string): void => {
 		if (code !== 0) {
 			failWithCode(call, code);
@@ -88,7 +62,7 @@ function memberAdd(context: ServiceContext, changes: MemberChanges, { request, i
 		const response = { header: headerMessage(context, 0), member: member === undefined ? null : toMessage(member), members: members.map(toMessage) };
 		call.succeed(MemberAddResponse.encode(response).finish());
 	};
-	changes.add({ peerUrls: parsed.peerURLs, learner: parsed.isLearner }, forCall(call, respond), identity);
+	context.changes.add({ peerUrls: parsed.peerURLs, learner: parsed.isLearner }, forCall(call, respond), identity);
 }
 
 /** Serves every method but MemberAdd, because their responses share one wire format: the header is field 1 and the members are field 2. */

@@ -16,7 +16,7 @@ import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { encodeDowngrade } from '../../state/members/version-commands.ts';
 import { clusterVersions } from '../../state/members/versions.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import { decodeFor, failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
+import { failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
 
 const { DowngradeRequest, DowngradeResponse } = etcdserverpb;
 const { VALIDATE, ENABLE, CANCEL } = DowngradeRequest.DowngradeAction;
@@ -28,12 +28,7 @@ const TARGETS = Array.from({ length: PROTOCOL_VERSION - 2 }, (_, i) => i + 2);
 /** An uncompressed value takes more space than its size, because a large record is stored in whole pages. */
 const PAGE_OVERHEAD = 1.25;
 
-export function downgrade(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
-	const parsed = decodeFor(call, () => DowngradeRequest.decode(request));
-	if (parsed === null) {
-		return;
-	}
-	const { action, version } = parsed;
+export function downgrade(context: ServiceContext, { action, version }: etcdserverpb.DowngradeRequest, call: RpcCall): void {
 	const { worker } = context;
 	const target = TARGETS.find((each) => minorOf(releaseOf(each)) === minorOf(version));
 	if (action === CANCEL) {

@@ -10,6 +10,7 @@ import type { Caller, ServedStream } from '../auth/gate.ts';
 import { LocalKv } from '../concurrency/local-kv.ts';
 import { WaitQueue } from '../concurrency/wait-queue.ts';
 import { decoded, endWithCode, headerMessage, refuseStream, type ServiceContext, UNREADABLE_MESSAGE } from './service-context.ts';
+import { WATCH_DEFAULTS } from './watch-requests.ts';
 
 const { LeaderRequest, LeaderResponse } = v3electionpb;
 const CLOSED_EARLY = 'election: observe closed early';
@@ -43,7 +44,7 @@ class Observation implements RpcStreamEvents {
 
 	constructor(context: ServiceContext, { stream, caller }: { readonly stream: RpcStream; readonly caller: Caller }, onClosed: () => void) {
 		this.#context = context;
-		this.#keys = new LocalKv(context, caller);
+		this.#keys = new LocalKv(context, caller, { isOver: false, fail: (_status, text) => this.#readFailed(text) });
 		this.#stream = stream;
 		this.#caller = caller;
 		this.#onClosed = onClosed;
@@ -55,7 +56,7 @@ class Observation implements RpcStreamEvents {
 			this.#end(GRPC.internal, UNREADABLE_MESSAGE);
 		} else if (this.#queue === null) {
 			this.#request = bytes;
-			this.#queue = new WaitQueue(request.name, this.#keys, this.#context.worker.watches);
+			this.#queue = new WaitQueue(request.name, this.#keys);
 			this.#readLeader(this.#queue);
 		}
 	}
@@ -77,16 +78,11 @@ class Observation implements RpcStreamEvents {
 	#readLeader(queue: WaitQueue): void {
 		this.#watch?.close();
 		this.#watch = null;
-		queue.first((outcome) => {
+		queue.first(({ revision, kv }) => {
 			if (this.#isOver) {
 				return;
 			}
-			this.#caller.audit(this.#request, outcome.ok ? '' : outcome.failure.text);
-			if (!outcome.ok) {
-				this.#end(GRPC.unknown, CLOSED_EARLY);
-				return;
-			}
-			const { revision, kv } = outcome.value;
+			this.#caller.audit(this.#request, '');
 			if (kv === null) {
 				this.#awaitLeader(queue, revision + 1);
 			} else {
@@ -94,6 +90,13 @@ class Observation implements RpcStreamEvents {
 				this.#follow(queue, kv.key ?? ONE_KEY, revision + 1);
 			}
 		});
+	}
+
+	#readFailed(text: string): void {
+		if (!this.#isOver) {
+			this.#caller.audit(this.#request, text);
+			this.#end(GRPC.unknown, CLOSED_EARLY);
+		}
 	}
 
 	/** With no leader, the first key created under the prefix becomes the leader. */
@@ -154,7 +157,7 @@ class Observation implements RpcStreamEvents {
 			return;
 		}
 		this.#watch = watch;
-		watch.create({ watchId: 0n, noPut: false, prevKv: false, fragment: false, progressNotify: false, ...request });
+		watch.create({ ...WATCH_DEFAULTS, ...request });
 	}
 
 	#send(kv: mvccpb.KeyValue.$Properties, revision: number): boolean {

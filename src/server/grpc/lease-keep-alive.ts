@@ -20,17 +20,7 @@ interface Renewal {
 	response: Uint8Array | null;
 }
 
-export function openKeepAlive(context: ServiceContext, stream: RpcStream, caller: Caller): RpcStreamEvents {
-	const keepAlive = new KeepAliveStream(context, stream, caller);
-	return {
-		message: (bytes) => keepAlive.renew(bytes),
-		halfClosed: () => keepAlive.halfClosed(),
-		drained: () => keepAlive.drained(),
-		canceled: () => keepAlive.canceled(),
-	};
-}
-
-class KeepAliveStream {
+export class KeepAliveStream implements RpcStreamEvents {
 	readonly #context: ServiceContext;
 	readonly #stream: RpcStream;
 	readonly #caller: Caller;
@@ -48,7 +38,7 @@ class KeepAliveStream {
 		this.#caller = caller;
 	}
 
-	renew(bytes: Uint8Array): void {
+	message(bytes: Uint8Array): void {
 		if (this.#isOver) {
 			return;
 		}

@@ -24,7 +24,7 @@ import { currentRevision } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/gate.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
-import { openKeepAlive } from './lease-keep-alive.ts';
+import { KeepAliveStream } from './lease-keep-alive.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { failMalformed, failWithCode, headerAt, type LimitedContext, responderFor } from './service-context.ts';
 import { proposeWrite, whenApplied } from './visibility.ts';
@@ -39,7 +39,7 @@ export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'
 	return {
 		'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', handle: (request, call, identity) => grant(context, request, call, identity) },
 		'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', handle: (request, call, identity) => revoke(context, request, call, identity) },
-		'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'stream', open: (stream, caller) => openKeepAlive(context, stream, caller) },
+		'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'stream', open: (stream, caller) => new KeepAliveStream(context, stream, caller) },
 		'/etcdserverpb.Lease/LeaseTimeToLive': { shape: 'unary', handle: (request, call, identity) => timeToLive(context, request, call, identity) },
 		'/etcdserverpb.Lease/LeaseLeases': {
 			shape: 'unary',

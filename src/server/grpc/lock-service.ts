@@ -8,12 +8,11 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { type Caller, callerOf, type Served } from '../auth/gate.ts';
 import { Waiters } from '../concurrency/candidacy.ts';
 import { LocalKv } from '../concurrency/local-kv.ts';
-import { WaitQueue } from '../concurrency/wait-queue.ts';
 import { type LongCall, longMethod } from './long-call.ts';
-import { decodeFor, headerMessage, type ServiceContext } from './service-context.ts';
+import { headerMessage, type ServiceContext } from './service-context.ts';
+import { unaryMethod } from './unary-method.ts';
 
 const { LockRequest, LockResponse, UnlockRequest, UnlockResponse } = v3lockpb;
-const NOTHING = (): void => {};
 const NO_VALUE = new Uint8Array(0);
 
 interface LockContext extends ServiceContext {
@@ -23,20 +22,16 @@ interface LockContext extends ServiceContext {
 export function lockMethods(ports: ServiceContext): Served<'v3lockpb.Lock'> {
 	const context: LockContext = { ...ports, waiters: new Waiters(CONCURRENCY_WAITERS_MAX) };
 	return {
-		'/v3lockpb.Lock/Lock': longMethod((request, call, caller) => lock(context, request, call, caller)),
-		'/v3lockpb.Lock/Unlock': { shape: 'unary', handle: (request, call, identity) => unlock(context, request, call, identity) },
+		'/v3lockpb.Lock/Lock': longMethod(LockRequest, (request, call, caller) => lock(context, request, call, caller)),
+		'/v3lockpb.Lock/Unlock': unaryMethod(context, UnlockRequest, unlock),
 	};
 }
 
-function lock(context: LockContext, bytes: Uint8Array, call: LongCall, caller: Caller): () => void {
-	const request = decodeFor(call, () => LockRequest.decode(bytes));
-	if (request === null) {
-		return NOTHING;
-	}
+function lock(context: LockContext, request: v3lockpb.LockRequest, call: LongCall, caller: Caller): () => void {
 	const keys = new LocalKv(context, caller, call);
 	return context.waiters.enqueue(call, {
 		keys,
-		queue: new WaitQueue(request.name, keys, context.worker.watches),
+		name: request.name,
 		lease: bigintFromLong(request.lease),
 		value: NO_VALUE,
 		renewsValue: false,
@@ -48,16 +43,8 @@ function lock(context: LockContext, bytes: Uint8Array, call: LongCall, caller: C
 }
 
 /** Deletes the key without checking who owns it or whether it exists. */
-function unlock(context: LockContext, bytes: Uint8Array, call: RpcCall, identity: Identity): void {
-	const request = decodeFor(call, () => UnlockRequest.decode(bytes));
-	if (request === null) {
-		return;
-	}
-	new LocalKv(context, callerOf(identity), call).delete(request.key, (outcome) => {
-		if (outcome.ok) {
-			call.succeed(UnlockResponse.encode({ header: outcome.value.header ?? null }).finish());
-		} else {
-			call.fail(outcome.failure.status, outcome.failure.text);
-		}
+function unlock(context: LockContext, request: v3lockpb.UnlockRequest, call: RpcCall, identity: Identity): void {
+	new LocalKv(context, callerOf(identity), call).delete(request.key, ({ header }) => {
+		call.succeed(UnlockResponse.encode({ header: header ?? null }).finish());
 	});
 }

@@ -8,6 +8,8 @@ import { GRPC } from '../../base/error-codes.ts';
 import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Caller, ServedStream } from '../auth/gate.ts';
+import { decodeFor } from './service-context.ts';
+import type { RequestType } from './unary-method.ts';
 
 /** Call exactly one of these methods, once. */
 export interface LongCall extends ClientCall {
@@ -16,13 +18,13 @@ export interface LongCall extends ClientCall {
 }
 
 /** Returns a function that is called if the client cancels the call before the response is sent. */
-export type HandleLong = (request: Uint8Array, call: LongCall, caller: Caller) => () => void;
+export type HandleLong<Request> = (request: Request, call: LongCall, caller: Caller) => () => void;
 
-export function longMethod(handle: HandleLong): ServedStream {
-	return { shape: 'stream', open: (stream, caller) => openLong(stream, caller, handle) };
+export function longMethod<Request>(type: RequestType<Request>, handle: HandleLong<Request>): ServedStream {
+	return { shape: 'stream', open: (stream, caller) => openLong(stream, caller, type, handle) };
 }
 
-function openLong(stream: RpcStream, caller: Caller, handle: HandleLong): RpcStreamEvents {
+function openLong<Request>(stream: RpcStream, caller: Caller, type: RequestType<Request>, handle: HandleLong<Request>): RpcStreamEvents {
 	let request: Uint8Array | null = null;
 	let abandon: (() => void) | null = null;
 	let isCanceled = false;
@@ -52,7 +54,9 @@ function openLong(stream: RpcStream, caller: Caller, handle: HandleLong): RpcStr
 			if (request === null) {
 				stream.end(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
 			} else {
-				abandon = handle(request, call, caller);
+				const bytes = request;
+				const parsed = decodeFor(call, () => type.decode(bytes));
+				abandon = parsed === null ? null : handle(parsed, call, caller);
 			}
 		},
 		drained: () => {},

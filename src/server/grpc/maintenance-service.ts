@@ -23,21 +23,22 @@ import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { Served } from '../auth/gate.ts';
 import { downgrade, downgradeInfo } from './downgrade-call.ts';
-import { decodeFor, failMalformed, failWithCode, headerAt, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
+import { failMalformed, failWithCode, headerAt, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
 import { SnapshotCall } from './snapshot-service.ts';
+import { unaryMethod } from './unary-method.ts';
 import { whenApplied } from './visibility.ts';
 
-const { MoveLeaderRequest, StatusResponse } = etcdserverpb;
+const { DowngradeRequest, HashKVRequest, HashResponse, MoveLeaderRequest, StatusResponse } = etcdserverpb;
 
 export function maintenanceMethods(context: ServiceContext, snapshots: SnapshotExports): Served<'etcdserverpb.Maintenance'> {
 	return {
 		'/etcdserverpb.Maintenance/Status': { shape: 'unary', handle: (_request, call) => status(context, call) },
 		'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', handle: (request, call, identity) => alarm(context, request, call, identity) },
-		'/etcdserverpb.Maintenance/Downgrade': { shape: 'unary', handle: (request, call) => downgrade(context, request, call) },
+		'/etcdserverpb.Maintenance/Downgrade': unaryMethod(context, DowngradeRequest, downgrade),
 		'/etcdserverpb.Maintenance/Hash': { shape: 'unary', handle: (_request, call) => whenApplied(context, call, () => hash(context, call)) },
-		'/etcdserverpb.Maintenance/HashKV': { shape: 'unary', handle: (request, call) => hashKv(context, request, call) },
+		'/etcdserverpb.Maintenance/HashKV': unaryMethod(context, HashKVRequest, hashKv),
 		'/etcdserverpb.Maintenance/Defragment': { shape: 'unary', handle: (_request, call) => defragment(context, call) },
-		'/etcdserverpb.Maintenance/MoveLeader': { shape: 'unary', handle: (request, call) => moveLeader(context, request, call) },
+		'/etcdserverpb.Maintenance/MoveLeader': unaryMethod(context, MoveLeaderRequest, moveLeader),
 		'/etcdserverpb.Maintenance/Snapshot': { shape: 'stream', open: (stream) => new SnapshotCall(afterApplied(context, snapshots), stream) },
 	};
 }
@@ -122,17 +123,12 @@ function alarm(context: ServiceContext, request: Uint8Array, call: RpcCall, iden
 }
 
 /** This member must be the leader, and the target must be a voter. The response is empty and has no header. */
-function moveLeader(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
-	const target = decodeFor(call, () => hexFromLong(MoveLeaderRequest.decode(request).targetID));
-	const { worker } = context;
-	if (target === null) {
-		return;
-	}
+function moveLeader({ worker }: ServiceContext, { targetID }: etcdserverpb.MoveLeaderRequest, call: RpcCall): void {
 	if (worker.leaderView.leader !== worker.selfSlot) {
 		failWithCode(call, CODES.not_leader.code);
 		return;
 	}
-	const member = worker.reader.read(list).find((each) => each.id === target);
+	const member = worker.reader.read(list).find((each) => each.id === hexFromLong(targetID));
 	if (member === undefined || member.learner) {
 		failWithCode(call, CODES.bad_transferee.code);
 		return;
@@ -140,16 +136,11 @@ function moveLeader(context: ServiceContext, request: Uint8Array, call: RpcCall)
 	worker.moveLeader(member.slot, 'manual', (code) => (code === 0 ? call.succeed(EMPTY_BYTES) : failWithCode(call, code)));
 }
 
-const { HashKVRequest, HashResponse } = etcdserverpb;
-
 /** The number of records hashed in one step. A step takes a few milliseconds. */
 const PAGE_RECORDS = 1_000;
 
-function hashKv(context: ServiceContext, request: Uint8Array, call: RpcCall): void {
-	const revision = decodeFor(call, () => HashKVRequest.decode(request).revision.toNumber());
-	if (revision !== null) {
-		whenApplied(context, call, () => hashKvAt(context, revision, call));
-	}
+function hashKv(context: ServiceContext, { revision }: etcdserverpb.HashKVRequest, call: RpcCall): void {
+	whenApplied(context, call, () => hashKvAt(context, revision.toNumber(), call));
 }
 
 function hashKvAt(context: ServiceContext, revision: number, call: RpcCall): void {

@@ -5,31 +5,25 @@ import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { Served, ServedUnary } from '../auth/gate.ts';
 import type { MigrationControl, MigrationResult, MigrationStatus } from './migration-control.ts';
-import { decodeFor, failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
+import { failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
+import { type RequestType, unaryMethod } from './unary-method.ts';
 
 const { MigrationAbortRequest, MigrationCutoverRequest, MigrationStartRequest, MigrationStatusRequest, MigrationStatusResponse } = quoratepb;
 
 export function migrationMethods({ migration }: ServiceContext): Served<'quoratepb.Migration'> {
 	function method<Request, Value>(
-		type: { decode(bytes: Uint8Array): Request },
+		type: RequestType<Request>,
 		run: (control: MigrationControl, request: Request) => Promise<MigrationResult<Value>>,
 		encode: (value: Value) => Uint8Array = () => EMPTY_BYTES,
 	): ServedUnary {
-		return {
-			shape: 'unary',
-			handle: (bytes, call) => {
-				if (migration === undefined) {
-					failWithCode(call, CODES.migration_refused.code);
-					return;
-				}
-				const request = decodeFor(call, () => type.decode(bytes));
-				if (request !== null) {
-					void run(migration, request).then(({ code, detail, value }) =>
-						code === CODES.ok.code ? call.succeed(value === null ? EMPTY_BYTES : encode(value)) : failWithDetail(call, code, detail),
-					);
-				}
-			},
-		};
+		if (migration === undefined) {
+			return { shape: 'unary', handle: (_request, call) => failWithCode(call, CODES.migration_refused.code) };
+		}
+		return unaryMethod(migration, type, (control, request, call) => {
+			void run(control, request).then(({ code, detail, value }) =>
+				code === CODES.ok.code ? call.succeed(value === null ? EMPTY_BYTES : encode(value)) : failWithDetail(call, code, detail),
+			);
+		});
 	}
 	return {
 		'/quoratepb.Migration/Start': method(

@@ -14,6 +14,7 @@ function typeOf(path: RpcPath): string | null {
 }
 
 interface DedicatedHistogram {
+	readonly path: RpcPath;
 	readonly name: string;
 	readonly help: string;
 	readonly bounds: readonly number[];
@@ -22,44 +23,36 @@ interface DedicatedHistogram {
 const HASH_BOUNDS = exponentialBounds(0.01, 2, 15);
 
 /** Methods with a dedicated, unlabeled histogram. */
-const DEDICATED: ReadonlyMap<RpcPath, DedicatedHistogram> = new Map([
-	[
-		'/etcdserverpb.Maintenance/Hash',
-		{
-			name: 'etcd_mvcc_hash_duration_seconds',
-			help: 'Time to hash the whole store, including pauses to serve other requests.',
-			bounds: HASH_BOUNDS,
-		},
-	],
-	[
-		'/etcdserverpb.Maintenance/HashKV',
-		{
-			name: 'etcd_mvcc_hash_rev_duration_seconds',
-			help: 'Time to hash the v3 keys, including pauses to serve other requests.',
-			bounds: HASH_BOUNDS,
-		},
-	],
-	[
-		'/etcdserverpb.Maintenance/Snapshot',
-		{
-			name: 'etcd_disk_backend_snapshot_duration_seconds',
-			help: 'Time to create a snapshot and stream it to a client.',
-			bounds: exponentialBounds(0.01, 2, 17),
-		},
-	],
-	[
-		'/etcdserverpb.Maintenance/Defragment',
-		{
-			name: 'etcd_disk_backend_defrag_duration_seconds',
-			help: 'Duration of defragment requests.',
-			bounds: exponentialBounds(0.1, 2, 13),
-		},
-	],
-]);
+const DEDICATED: readonly DedicatedHistogram[] = [
+	{
+		path: '/etcdserverpb.Maintenance/Hash',
+		name: 'etcd_mvcc_hash_duration_seconds',
+		help: 'Time to hash the whole store, including pauses to serve other requests.',
+		bounds: HASH_BOUNDS,
+	},
+	{
+		path: '/etcdserverpb.Maintenance/HashKV',
+		name: 'etcd_mvcc_hash_rev_duration_seconds',
+		help: 'Time to hash the v3 keys, including pauses to serve other requests.',
+		bounds: HASH_BOUNDS,
+	},
+	{
+		path: '/etcdserverpb.Maintenance/Snapshot',
+		name: 'etcd_disk_backend_snapshot_duration_seconds',
+		help: 'Time to create a snapshot and stream it to a client.',
+		bounds: exponentialBounds(0.01, 2, 17),
+	},
+	{
+		path: '/etcdserverpb.Maintenance/Defragment',
+		name: 'etcd_disk_backend_defrag_duration_seconds',
+		help: 'Duration of defragment requests.',
+		bounds: exponentialBounds(0.1, 2, 13),
+	},
+];
 
 /** Creates the histograms that record one method's durations. `requestMetrics` depends on their order. */
 export function timesOf(path: RpcPath): readonly OutcomeTimes[] {
-	const dedicated = DEDICATED.get(path);
+	const dedicated = DEDICATED.find((row) => row.path === path);
 	return [
 		...(typeOf(path) === null ? [] : [new OutcomeTimes(BUCKETS.from1msTo8s)]),
 		...(path === RANGE ? [new OutcomeTimes(BUCKETS.from100usTo52s)] : []),
@@ -73,7 +66,7 @@ export function requestMetrics(methods: readonly MeteredMethod[]): readonly Metr
 		return type === null ? [] : (meter.times[0]?.labelled({ type }) ?? []);
 	});
 	const meterOf = (path: RpcPath): CallMeter | undefined => methods.find((row) => row.path === path)?.meter;
-	const dedicated = [...DEDICATED].map(([path, { name, help, bounds }]) =>
+	const dedicated = DEDICATED.map(({ path, name, help, bounds }) =>
 		histogram(name, help, meterOf(path)?.times[0]?.succeeded ?? new Histogram(bounds)),
 	);
 	const defragment = meterOf('/etcdserverpb.Maintenance/Defragment');

@@ -8,37 +8,30 @@ import type { TenantRequests } from '../../protocol/thread-messages.ts';
 import { encodeTenant, encodeTenantName, type Tenant, validateTenant } from '../../state/tenants/tenant.ts';
 import type { Served } from '../auth/gate.ts';
 import type { TenantState } from '../tenants/tenant-gate.ts';
-import { decodeFor, failWithCode, type LimitedContext, responderFor } from './service-context.ts';
+import { failWithCode, type LimitedContext, responderFor } from './service-context.ts';
+import { unaryMethod } from './unary-method.ts';
 
 const { TenantSetRequest, TenantRemoveRequest, TenantListResponse } = quoratepb;
 
 export function tenantMethods(context: LimitedContext): Served<'quoratepb.Tenants'> {
 	const { worker, tenants } = context;
 	return {
-		'/quoratepb.Tenants/Set': {
-			shape: 'unary',
-			handle: (request, call, identity) => {
-				const parsed = decodeFor(call, () => TenantSetRequest.decode(request).tenant ?? {});
-				const tenant = parsed === null ? null : fromMessage(parsed);
-				const problem = tenant === null ? null : validateTenant(tenant);
-				if (problem !== null) {
-					call.fail(GRPC.invalidArgument, `etcdserver: tenant: ${problem}`);
-				} else if (tenant !== null) {
-					worker.propose(COMMAND_KIND.tenant, encodeTenant(tenant), responderFor(call), identity);
-				}
-			},
-		},
-		'/quoratepb.Tenants/Remove': {
-			shape: 'unary',
-			handle: (request, call, identity) => {
-				const name = decodeFor(call, () => TenantRemoveRequest.decode(request).name);
-				if (name === '') {
-					failWithCode(call, CODES.tenant_not_found.code);
-				} else if (name !== null) {
-					worker.propose(COMMAND_KIND.tenant, encodeTenantName(name), responderFor(call), identity);
-				}
-			},
-		},
+		'/quoratepb.Tenants/Set': unaryMethod(context, TenantSetRequest, (_context, request, call, identity) => {
+			const tenant = fromMessage(request.tenant ?? {});
+			const problem = validateTenant(tenant);
+			if (problem === null) {
+				worker.propose(COMMAND_KIND.tenant, encodeTenant(tenant), responderFor(call), identity);
+			} else {
+				call.fail(GRPC.invalidArgument, `etcdserver: tenant: ${problem}`);
+			}
+		}),
+		'/quoratepb.Tenants/Remove': unaryMethod(context, TenantRemoveRequest, (_context, { name }, call, identity) => {
+			if (name === '') {
+				failWithCode(call, CODES.tenant_not_found.code);
+			} else {
+				worker.propose(COMMAND_KIND.tenant, encodeTenantName(name), responderFor(call), identity);
+			}
+		}),
 		'/quoratepb.Tenants/List': {
 			shape: 'unary',
 			handle: (_request, call) =>

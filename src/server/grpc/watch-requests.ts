@@ -6,6 +6,9 @@ import type { WatchRequest } from '../../protocol/interfaces/watches.ts';
 
 const FILTER = { noPut: 0, noDelete: 1 } as const;
 
+/** The options of a create request that sets none. */
+export const WATCH_DEFAULTS = { watchId: 0n, noPut: false, noDelete: false, prevKv: false, fragment: false, progressNotify: false } as const;
+
 export type WatchClientMessage =
 	| { readonly kind: 'create'; readonly request: WatchRequest }
 	| { readonly kind: 'cancel'; readonly watchId: bigint }

@@ -12,6 +12,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { callerOf } from '../auth/gate.ts';
 import { LocalKv, rangeOf } from '../concurrency/local-kv.ts';
 import { rangeOfPrefix } from '../dashboard/key-queries.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
@@ -33,8 +34,9 @@ export interface JoinPorts {
 }
 
 export function joinRoute(context: ServiceContext, ports: JoinPorts): HttpRoute {
-	const keys = new LocalKv(context, { identify: () => MEMBER_IDENTITY, audit: () => {} });
 	return methodRoute(['GET', 'POST'], JOIN_PATH, (request, response) => {
+		const call = { isOver: false, fail: (_status: number, text: string) => sendText(response, 503, `${text}\n`) };
+		const keys = new LocalKv(context, callerOf(MEMBER_IDENTITY), call);
 		const id = pathOf(request.url ?? '').slice(JOIN_PATH.length);
 		if (!HASH.test(id)) {
 			request.resume();
@@ -55,13 +57,8 @@ export function hasInvitations({ worker }: Pick<ServiceContext, 'worker'>): bool
 }
 
 function sendAuthority(keys: LocalKv, id: string, response: ServerResponse): void {
-	keys.linearizable(rangeOf(keyOf(id)), (outcome) => {
-		if (outcome.ok) {
-			const [found] = outcome.value.kvs;
-			respond(response, found === undefined ? null : decodeKeyValue(found).value, ({ authority }) => ({ authority }));
-		} else {
-			sendText(response, 503, `${outcome.failure.text}\n`);
-		}
+	keys.linearizable(rangeOf(keyOf(id)), ({ kvs: [found] }) => {
+		respond(response, found === undefined ? null : decodeKeyValue(found).value, ({ authority }) => ({ authority }));
 	});
 }
 
@@ -83,16 +80,12 @@ function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, respo
 			sendText(response, 503, 'this member cannot read its CA files or revocation lists: see its log\n');
 			return;
 		}
-		keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, (outcome) => {
-			if (outcome.ok) {
-				const [taken] = outcome.value.responses?.[0]?.response_delete_range?.prev_kvs ?? [];
-				logger.log('info', taken === undefined ? 'rejected a used or expired join token' : 'a join token was used', {
-					'remote-addr': addressOf(request.socket),
-				});
-				respond(response, taken?.value ?? null, (invitation) => ({ ...invitation, ...settings }));
-			} else {
-				sendText(response, 503, `${outcome.failure.text}\n`);
-			}
+		keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, ({ responses }) => {
+			const [taken] = responses?.[0]?.response_delete_range?.prev_kvs ?? [];
+			logger.log('info', taken === undefined ? 'rejected a used or expired join token' : 'a join token was used', {
+				'remote-addr': addressOf(request.socket),
+			});
+			respond(response, taken?.value ?? null, (invitation) => ({ ...invitation, ...settings }));
 		});
 	});
 }

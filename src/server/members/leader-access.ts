@@ -31,8 +31,16 @@ export class LeaderAccess {
 	}
 
 	/** The result is null if no leader responded after several attempts. */
-	fetchProgress(done: (progress: readonly MemberProgress[] | null) => void): void {
-		this.#fetchWithRetries(ATTEMPTS_MAX, done);
+	fetchProgress(done: (progress: readonly MemberProgress[] | null) => void, attempts = ATTEMPTS_MAX): void {
+		this.#fetchFromLeader((progress) => {
+			if (progress !== null && progress.length > 0) {
+				done(progress);
+			} else if (attempts <= 1) {
+				done(null);
+			} else {
+				this.#ports.later(PAUSE_MILLISECONDS, () => this.fetchProgress(done, attempts - 1));
+			}
+		});
 	}
 
 	/**
@@ -63,18 +71,6 @@ export class LeaderAccess {
 		} else {
 			this.#ports.later(POLL_INTERVAL_MS, () => this.#pollLeader(pollsLeft - 1, former, next));
 		}
-	}
-
-	#fetchWithRetries(attempts: number, done: (progress: readonly MemberProgress[] | null) => void): void {
-		this.#fetchFromLeader((progress) => {
-			if (progress !== null && progress.length > 0) {
-				done(progress);
-			} else if (attempts <= 1) {
-				done(null);
-			} else {
-				this.#ports.later(PAUSE_MILLISECONDS, () => this.#fetchWithRetries(attempts - 1, done));
-			}
-		});
 	}
 
 	#fetchFromLeader(done: (progress: readonly MemberProgress[] | null) => void): void {

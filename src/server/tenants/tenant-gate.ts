@@ -141,7 +141,8 @@ export class TenantGate {
 		if (refusal !== null) {
 			return { kind: 'refused', refusal };
 		}
-		return { kind: 'admitted', release: reserve(growths) };
+		reserve(growths, 1);
+		return { kind: 'admitted', release: () => reserve(growths, -1) };
 	}
 
 	/** Returns a lease ID for this caller, derived from `random`. Returns a refusal if a tenant has reached its lease limit. */
@@ -181,28 +182,15 @@ export class TenantGate {
 		if (states.length === 0) {
 			return [];
 		}
-		const each = (read: (state: TenantState) => number) => states.map((state) => ({ labels: { tenant: state.use.tenant.name }, value: read(state) }));
+		const each = (name: 'keys' | 'bytes') => states.map((state) => ({ labels: { tenant: state.use.tenant.name }, value: state[name] }));
+		const admitted = states.map(({ use }) => ({ labels: { tenant: use.tenant.name }, value: use.requests }));
 		const refused = states.flatMap(({ use }) =>
 			LIMIT_NAMES.map((limit) => ({ labels: { tenant: use.tenant.name, limit }, value: use.refused[limit] })),
 		);
 		return [
-			gauge(
-				'quorate_tenant_keys',
-				'Number of keys, by tenant.',
-				each(({ keys }) => keys),
-				'max',
-			),
-			gauge(
-				'quorate_tenant_bytes',
-				"Size of a tenant's keys and values, in bytes.",
-				each(({ bytes }) => bytes),
-				'max',
-			),
-			counter(
-				'quorate_tenant_requests_total',
-				'Requests admitted by this member, by tenant.',
-				each(({ use }) => use.requests),
-			),
+			gauge('quorate_tenant_keys', 'Number of keys, by tenant.', each('keys'), 'max'),
+			gauge('quorate_tenant_bytes', "Size of a tenant's keys and values, in bytes.", each('bytes'), 'max'),
+			counter('quorate_tenant_requests_total', 'Requests admitted by this member, by tenant.', admitted),
 			counter('quorate_tenant_refused_total', 'Requests rejected by this member, by tenant and limit.', refused),
 		];
 	}
@@ -308,17 +296,12 @@ function requestsOf({ requests, refused }: TenantUsage) {
 	return { requests, refused: Object.values(refused).reduce((sum, count) => sum + count, 0) };
 }
 
-function reserve(growths: ReadonlyMap<TenantUsage, Growth>): () => void {
+/** A `sign` of -1 releases the reservation. */
+function reserve(growths: ReadonlyMap<TenantUsage, Growth>, sign: 1 | -1): void {
 	for (const [use, { keys, bytes }] of growths) {
-		use.pendingKeys += keys;
-		use.pendingBytes += bytes;
+		use.pendingKeys += sign * keys;
+		use.pendingBytes += sign * bytes;
 	}
-	return () => {
-		for (const [use, { keys, bytes }] of growths) {
-			use.pendingKeys -= keys;
-			use.pendingBytes -= bytes;
-		}
-	};
 }
 
 /** Counts a tenant's leases, stopping at `max`. */

@@ -1,4 +1,6 @@
 /** An index for finding a request's tenants by key prefix, user or role. The index is rebuilt whenever the tenants change. */
+
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { StoredTenant } from '../../state/tenants/tenant.ts';
@@ -14,12 +16,12 @@ export class TenantIndex<T extends { readonly tenant: StoredTenant }> {
 	constructor(all: readonly T[]) {
 		for (const each of all) {
 			const { prefix, user, role } = each.tenant;
-			add(this.#byPrefix, textOf(prefix, prefix.length), each);
+			getOrInsert(this.#byPrefix, textOf(prefix, prefix.length), (): T[] => []).push(each);
 			if (user !== '') {
-				add(this.#byUser, user, each);
+				getOrInsert(this.#byUser, user, (): T[] => []).push(each);
 			}
 			if (role !== '') {
-				add(this.#byRole, role, each);
+				getOrInsert(this.#byRole, role, (): T[] => []).push(each);
 			}
 		}
 		this.#lengths = [...new Set(all.map(({ tenant }) => tenant.prefix.length))].sort((a, b) => a - b);
@@ -44,15 +46,6 @@ export class TenantIndex<T extends { readonly tenant: StoredTenant }> {
 		}
 		const roles = this.#byRole.size === 0 ? [] : (auth.user(user)?.roles ?? []);
 		return [...(this.#byUser.get(user) ?? []), ...roles.flatMap((role) => this.#byRole.get(role) ?? [])];
-	}
-}
-
-function add<T>(map: Map<string, T[]>, name: string, one: T): void {
-	const known = map.get(name);
-	if (known === undefined) {
-		map.set(name, [one]);
-	} else {
-		known.push(one);
 	}
 }
 

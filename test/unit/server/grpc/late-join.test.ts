@@ -17,10 +17,10 @@ async function keysAfterLateJoin(t, queued: readonly string[]): Promise<string[]
 	}
 	const pending = [];
 	const txn = (request, done) =>
-		pending.push(harness.kv('Txn', pb.TxnRequest, request).then(({ response }) => done({ ok: true, value: pb.TxnResponse.decode(response) })));
-	const keys = { txn, session: (lease, done) => done({ ok: true, value: lease }), withCall: () => keys };
-	const options = { lease: 2n, value: Buffer.alloc(0), renewsValue: false, lostText: '' };
-	const candidacy = new Candidacy(keys, new WaitQueue(Buffer.from('l'), keys, null), options, { won: assert.fail, failed: assert.fail });
+		pending.push(harness.kv('Txn', pb.TxnRequest, request).then(({ response }) => done(pb.TxnResponse.decode(response))));
+	const keys = { txn, session: (lease, done) => done(lease), withCall: () => keys };
+	const options = { name: Buffer.from('l'), lease: 2n, value: Buffer.alloc(0), renewsValue: false, lostText: '' };
+	const candidacy = new Candidacy(keys, options, { won: assert.fail, failed: assert.fail });
 	candidacy.begin();
 	candidacy.abandon();
 	while (pending.length > 0) {
@@ -44,7 +44,7 @@ test('grpc: lock: a late join removes its new key from behind the holder', async
 test('grpc: lock: a wait that is canceled during its read opens no watch', () => {
 	const reads = [];
 	const watches = new Proxy({}, { get: () => assert.fail('a watch was opened') });
-	const queue = new WaitQueue(Buffer.from('l'), { local: (_range, done) => reads.push(done) }, watches);
+	const queue = new WaitQueue(Buffer.from('l'), { local: (_range, done) => reads.push(done), watches });
 	queue.waitUntilFirst({ key: Buffer.from('l/2'), revision: 3 }, assert.fail)();
-	reads[0]({ ok: true, value: { revision: 3, kvs: [mvccpb.KeyValue.encode({ key: Buffer.from('l/1') }).finish()] } });
+	reads[0]({ revision: 3, kvs: [mvccpb.KeyValue.encode({ key: Buffer.from('l/1') }).finish()] });
 });
