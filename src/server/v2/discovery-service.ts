@@ -80,30 +80,23 @@ function makeToken({ request, response, worker, writer, path, size, user }: NewT
 	const common = { ...V2_DEFAULTS, operation: V2_OPERATION.create, now, user };
 	const token = { ...common, path: encoder.encode(path), directory: true, expiration: now + TOKEN_MILLISECONDS };
 	const config = { ...common, path: encoder.encode(`${path}/_config/size`), value: encoder.encode(size), expiration: 0 };
-	create(writer, token, (problem) => {
-		if (problem !== null) {
-			sendText(response, 503, `${problem}\n`);
-			return;
-		}
+	create(writer, token, response, () => {
 		// A token is unusable without its size, so respond only after both are stored.
-		create(writer, config, (sizeProblem) => {
-			if (sizeProblem === null) {
-				send(response, 200, { 'Content-Type': TEXT_TYPE }, `${baseUrl(request, worker)}/v2/keys${path}`);
-			} else {
-				sendText(response, 503, `${sizeProblem}\n`);
-			}
-		});
+		create(writer, config, response, () => send(response, 200, { 'Content-Type': TEXT_TYPE }, `${baseUrl(request, worker)}/v2/keys${path}`));
 	});
 }
 
-/** Calls `done` with null or an error message. */
-function create(writer: V2Writer, request: V2Request, done: (problem: string | null) => void): void {
+/** Calls `next` once the node is created. Otherwise responds with 503. */
+function create(writer: V2Writer, request: V2Request, response: ServerResponse, next: () => void): void {
+	const refuse = (problem: string): void => sendText(response, 503, `${problem}\n`);
 	writer.propose(COMMAND_KIND.v2, encodeV2Request(request), (code, result) => {
-		if (code !== CODES.ok.code) {
-			done(codeRow(code)?.text ?? `etcdserver: error ${code}`);
+		const created = code === CODES.ok.code ? decodeV2Response(result) : null;
+		if (created === null) {
+			refuse(codeRow(code)?.text ?? `etcdserver: error ${code}`);
+		} else if (created.status === 201) {
+			next();
 		} else {
-			const { status, body } = decodeV2Response(result);
-			done(status === 201 ? null : `failed to create the token: ${new TextDecoder().decode(body).trim()}`);
+			refuse(`failed to create the token: ${new TextDecoder().decode(created.body).trim()}`);
 		}
 	});
 }

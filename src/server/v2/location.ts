@@ -9,7 +9,6 @@ export type Location =
 	/** The path has a malformed escape. Go rejects this before any handler runs. */
 	| { readonly kind: 'malformed' };
 
-/** Percent-decodes like Go's net/url, producing byte strings (JS strings of characters 0 to 255). */
 type Unescaped = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly cause: string };
 
 const ESCAPE = /%([0-9a-fA-F]{2})?/g;
@@ -55,8 +54,7 @@ function escapePath(path: string): string {
 	return path.replace(NEEDS_ESCAPE, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
 }
 
-/**
- */
+/** Percent-decodes like Go's net/url, producing byte strings (JS strings of characters 0 to 255). */
 export function unescapeUrl(text: string, options: { readonly plusIsSpace: boolean }): Unescaped {
 	let bad: string | null = null;
 	const spaced = options.plusIsSpace ? text.replaceAll('+', ' ') : text;

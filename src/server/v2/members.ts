@@ -136,7 +136,7 @@ function postMember(exchange: Change): void {
 function sendAdded(exchange: Change, code: number, id: string): void {
 	const member = code === CODES.ok.code ? exchange.worker.reader.read(list).find((each) => each.id === id) : undefined;
 	if (member === undefined) {
-		refuse(exchange, code, id);
+		sendMessage(exchange, ...refusalOf(code, id));
 	} else {
 		sendJson(exchange, memberJson(member), 201);
 	}
@@ -170,7 +170,13 @@ function deleteMember(exchange: Change): void {
 }
 
 function responderFor(exchange: Change, id: string): (code: number) => void {
-	return forResponse(exchange.response, (code: number) => sendResult(exchange, code, id));
+	return forResponse(exchange.response, (code: number) => {
+		if (code === CODES.ok.code) {
+			send(exchange.response, 204, { 'X-Etcd-Cluster-Id': exchange.clusterId }, '');
+		} else {
+			sendMessage(exchange, ...refusalOf(code, id));
+		}
+	});
 }
 
 function withId(exchange: Change, work: (id: string) => void): void {
@@ -201,20 +207,7 @@ function readRequest(exchange: Change, work: (parsed: Exclude<MemberRequest, { k
 	});
 }
 
-function sendResult(exchange: Change, code: number, id: string): void {
-	if (code === CODES.ok.code) {
-		send(exchange.response, 204, { 'X-Etcd-Cluster-Id': exchange.clusterId }, '');
-	} else {
-		refuse(exchange, code, id);
-	}
-}
-
 /** Errors that etcd does not map to an HTTP status, including timeouts, are reported as 500. */
-function refuse(exchange: Change, code: number, id: string): void {
-	const [status, message] = refusalOf(code, id);
-	sendMessage(exchange, status, message);
-}
-
 function refusalOf(code: number, id: string): readonly [status: number, message: string] {
 	switch (code) {
 		case CODES.member_exists.code:

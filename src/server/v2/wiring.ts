@@ -2,7 +2,7 @@
 
 import { requestMillisecondsOf } from '../../config/ticks.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
-import { ExposureWarning } from '../auth/v2-exposure.ts';
+import { isV2Exposed } from '../auth/v2-exposure.ts';
 import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
 import type { V2RoutesPorts } from './routes.ts';
@@ -23,9 +23,17 @@ export function openV2({ config, worker, workers, readers }: ApiContext, ports: 
 	return v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota }, options);
 }
 
+/** Polls, because API workers are not notified when auth is enabled. */
 export function watchV2Exposure(context: ApiContext): void {
 	if (context.config.enableV2 && context.config.auth.v2AnonymousAccess) {
-		const warning = new ExposureWarning(context.worker, context.logger);
-		repeat(context, () => warning.check());
+		let wasExposed = false;
+		repeat(context, () => {
+			const isExposed = context.worker.reader.read(isV2Exposed);
+			if (isExposed && !wasExposed) {
+				const fields = { open: 'v2 keys, locks, leaders, members, statistics, discovery tokens', 'closed-by': '--v2-anonymous-access=false' };
+				context.logger.log('warn', 'auth is enabled for v3 only: the v2 API still serves unauthenticated requests', fields);
+			}
+			wasExposed = isExposed;
+		});
 	}
 }

@@ -19,6 +19,8 @@ export function goJsonEscape(bytes: Uint8Array): string {
 
 // Unlike JSON.stringify, Go escapes these characters. The Go version of etcd 3.4 also writes \b and \f as \u0008 and \u000c.
 const GO_ESCAPES: Readonly<Record<string, string>> = {
+	'\\b': '\\u0008',
+	'\\f': '\\u000c',
 	'<': '\\u003c',
 	'>': '\\u003e',
 	'&': '\\u0026',
@@ -33,20 +35,10 @@ function escapeText(text: string): string {
 	if (NEEDS_NO_ESCAPE.test(text)) {
 		return text;
 	}
-	const escaped = JSON.stringify(text)
+	// An escaped backslash is matched too, so that a "b" after it is left alone.
+	return JSON.stringify(text)
 		.slice(1, -1)
-		.replace(/[<>&\u2028\u2029]/g, (character) => GO_ESCAPES[character] as string);
-	return escaped.includes('\\b') || escaped.includes('\\f') ? expandShortEscapes(escaped) : escaped;
-}
-
-/** Matches whole escapes, so that a "b" after an escaped backslash is left alone. */
-function expandShortEscapes(escaped: string): string {
-	return escaped.replace(/\\(.)/g, (whole, letter: string) => {
-		if (letter === 'b') {
-			return '\\u0008';
-		}
-		return letter === 'f' ? '\\u000c' : whole;
-	});
+		.replace(/\\[\\bf]|[<>&\u2028\u2029]/g, (match) => GO_ESCAPES[match] ?? match);
 }
 
 /** Escapes the runs of valid characters between invalid bytes. */

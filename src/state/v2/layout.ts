@@ -47,9 +47,7 @@ export function childKey(container: number, name: Uint8Array): Uint8Array {
 export function segmentKey(container: number, name: Uint8Array): Uint8Array {
 	assert(container >= ROOT_CONTAINER, () => `invalid container ${container}`);
 	assert(name.length > CHUNK_BYTES, () => `name of ${name.length} bytes is too short for a segment`);
-	const key = new Uint8Array(CONTAINER_BYTES + CHUNK_BYTES + 1);
-	writeUint48(key, 0, container);
-	key.set(name.subarray(0, CHUNK_BYTES), CONTAINER_BYTES);
+	const key = keyOf(container, name.subarray(0, CHUNK_BYTES + 1));
 	key[key.length - 1] = SLASH;
 	return key;
 }

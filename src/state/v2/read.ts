@@ -132,13 +132,16 @@ function* readParts(view: ReadView, top: ListingRoot): Generator<ListingPart, vo
 	yield { before: '', escapedPath, node: face, hasTail: isFile };
 	const open: OpenDirectory[] = isFile ? [] : [{ escapedPath, face, children: childrenOf(view, top.node), shown: 0 }];
 	for (let current = open.at(-1); current !== undefined; current = open.at(-1)) {
-		const child = nextVisible(current.children);
-		const part = child === null ? endOf(current) : partOf(current, child, top.recursive);
-		yield part;
-		if (child === null) {
+		const child = current.children.next();
+		if (child.done) {
+			yield endOf(current);
 			open.pop();
-		} else if (part.node !== null && !part.hasTail) {
-			open.push({ escapedPath: part.escapedPath, face: part.node, children: childrenOf(view, child.node), shown: 0 });
+		} else if (!isHidden(child.value.name)) {
+			const part = partOf(current, child.value, top.recursive);
+			yield part;
+			if (part.node !== null && !part.hasTail) {
+				open.push({ escapedPath: part.escapedPath, face: part.node, children: childrenOf(view, child.value.node), shown: 0 });
+			}
 		}
 	}
 }
@@ -157,13 +160,4 @@ function endOf({ shown, face }: OpenDirectory): ListingPart {
 
 function bytesOf({ escapedPath, node }: ListingPart): number {
 	return NODE_BYTES + escapedPath.length + (node?.value?.length ?? 0);
-}
-
-function nextVisible(children: Generator<Child, void, void>): Child | null {
-	for (let step = children.next(); !step.done; step = children.next()) {
-		if (!isHidden(step.value.name)) {
-			return step.value;
-		}
-	}
-	return null;
 }

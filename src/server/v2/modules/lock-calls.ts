@@ -3,11 +3,10 @@ import { CODES } from '../../../base/error-codes.ts';
 import type { V2Failure } from '../../../state/v2/event.ts';
 import type { V2Response } from '../../../state/v2/response-codec.ts';
 import { sendText } from '../../http/router.ts';
-import type { V2Writer } from '../quota-share.ts';
 import { forResponse, send, sendKeyError, sendRaftError, TEXT_TYPE } from '../reply.ts';
 import { acceptOrRedirect, type Routed } from '../write-routing.ts';
 import { Acquisition } from './acquisition.ts';
-import { type ChangeCallback, findByValue, type LockEntry, LockQueue, type QueueView } from './lock-queue.ts';
+import { type ChangeCallback, findByValue, type LockEntry, type LockQueue, type QueueView } from './lock-queue.ts';
 
 const INDEX = /^[0-9]{1,20}$/;
 /** A timeout that is absent or negative means that the request waits indefinitely, as in etcd 0.4. */
@@ -15,11 +14,7 @@ const NO_TIMEOUT = /^(-[0-9]+)?$/;
 
 /** A request to the lock or leader module, and helpers for its response. Errors are those of etcd 0.4, in the v2 error format. */
 export interface ModuleCall extends Routed {
-	readonly writer: V2Writer;
-	/** The user on whose behalf the lock's keys are changed. */
-	readonly user: Uint8Array;
-	/** The lock's name, as a byte string (JS characters 0 to 255). */
-	readonly name: string;
+	readonly queue: LockQueue;
 	/** The parameters, as byte strings. */
 	readonly values: ReadonlyMap<string, string>;
 }
@@ -39,7 +34,7 @@ export function acquire(call: ModuleCall): void {
 		sendKeyError(call, { error: 'ttl_not_a_number', cause: 'Acquire' });
 	} else if (acceptOrRedirect(call)) {
 		const value = Buffer.from(values.get('value') ?? '', 'latin1');
-		const acquisition = new Acquisition(worker, new LockQueue(call.writer, call.name, call.user), { value, ttlSeconds, timeoutSeconds }, (end) => {
+		const acquisition = new Acquisition(worker, call.queue, { value, ttlSeconds, timeoutSeconds }, (end) => {
 			if (end.kind === 'won') {
 				sendModuleText(call, String(end.index), end.at);
 			} else if (end.kind === 'refused') {
@@ -47,7 +42,7 @@ export function acquire(call: ModuleCall): void {
 			} else if (end.kind === 'store_error') {
 				sendChangeResult(call, 0, end.response);
 			} else {
-				sendAcquireFailure(call);
+				sendText(response, 500, 'failed to acquire lock\n', { 'X-Etcd-Cluster-Id': call.clusterId });
 			}
 		});
 		response.once('close', () => acquisition.abandon());
@@ -65,11 +60,11 @@ export function renew(call: ModuleCall): void {
 	} else if (index === '' && value === '') {
 		sendKeyError(call, { error: 'index_or_value_required', cause: 'Renew' });
 	} else if (acceptOrRedirect(call)) {
-		withEntry(call, { index, value, cause: 'Renew' }, (queue, path) => {
+		withEntry(call, { index, value, cause: 'Renew' }, (path) => {
 			if (index !== '' && value !== '') {
-				queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, responderFor(call));
+				call.queue.rewrite(path, Buffer.from(value, 'latin1'), ttlSeconds, responderFor(call));
 			} else {
-				queue.refresh(path, ttlSeconds, responderFor(call));
+				call.queue.refresh(path, ttlSeconds, responderFor(call));
 			}
 		});
 	}
@@ -84,7 +79,7 @@ export function release(call: ModuleCall): void {
 	} else if (index !== '' && value !== '') {
 		sendKeyError(call, { error: 'index_and_value', cause: 'Release' });
 	} else if (acceptOrRedirect(call)) {
-		withEntry(call, { index, value, cause: 'Release' }, (queue, path) => queue.leave(path, 0, responderFor(call)));
+		withEntry(call, { index, value, cause: 'Release' }, (path) => call.queue.leave(path, 0, responderFor(call)));
 	}
 }
 
@@ -117,11 +112,10 @@ interface EntrySelector {
 }
 
 /** Finds the entry that the request names by index or by value. An index is not looked up here: the later write fails if the entry is missing. */
-function withEntry(call: ModuleCall, { index, value, cause }: EntrySelector, work: (queue: LockQueue, path: Uint8Array) => void): void {
-	const queue = new LockQueue(call.writer, call.name, call.user);
+function withEntry(call: ModuleCall, { index, value, cause }: EntrySelector, work: (path: Uint8Array) => void): void {
 	if (index !== '') {
 		if (INDEX.test(index) && Number.isSafeInteger(Number(index))) {
-			work(queue, queue.pathOf(Number(index)));
+			work(call.queue.pathOf(Number(index)));
 		} else {
 			sendKeyError(call, { error: 'key_not_found', cause });
 		}
@@ -132,7 +126,7 @@ function withEntry(call: ModuleCall, { index, value, cause }: EntrySelector, wor
 		if (entry === null) {
 			sendKeyError(call, { error: 'key_not_found', cause });
 		} else {
-			work(queue, entry.path);
+			work(entry.path);
 		}
 	});
 }
@@ -144,7 +138,7 @@ function readQueue(call: ModuleCall, work: (view: QueueView) => void): void {
 			sendRaftError(call, code);
 			return;
 		}
-		const view = new LockQueue(call.writer, call.name, call.user).read();
+		const view = call.queue.read();
 		if ('ok' in view) {
 			sendTreeFailure(call, view);
 		} else {
@@ -184,14 +178,9 @@ function withValues(call: ModuleCall, values: Readonly<Record<string, string>>):
 	return { ...call, values: new Map(Object.entries(values)) };
 }
 
-/** `at` is the v2 index for the X-Etcd-Index header, or null to omit the header. */
-function sendModuleText({ response, clusterId }: ModuleCall, text: string | Uint8Array, at: number | null): void {
-	const index = at === null ? null : { 'X-Etcd-Index': String(at) };
-	send(response, 200, { 'Content-Type': TEXT_TYPE, 'X-Etcd-Cluster-Id': clusterId, ...index }, text);
-}
-
-function sendAcquireFailure({ response, clusterId }: ModuleCall): void {
-	sendText(response, 500, 'failed to acquire lock\n', { 'X-Etcd-Cluster-Id': clusterId });
+/** `at` is the v2 index for the X-Etcd-Index header. */
+function sendModuleText({ response, clusterId }: ModuleCall, text: string | Uint8Array, at: number): void {
+	send(response, 200, { 'Content-Type': TEXT_TYPE, 'X-Etcd-Cluster-Id': clusterId, 'X-Etcd-Index': String(at) }, text);
 }
 
 function sendTreeFailure(call: ModuleCall, { error, cause, index }: V2Failure): void {

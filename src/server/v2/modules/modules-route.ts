@@ -11,28 +11,13 @@ import { readForm } from '../form.ts';
 import { locate } from '../location.ts';
 import { refuseKeys, sendKeyError } from '../reply.ts';
 import { acquire, campaign, getHolder, leaderName, type ModuleCall, release, renew, resign } from './lock-calls.ts';
-import { directoryOf } from './lock-queue.ts';
+import { directoryOf, LockQueue } from './lock-queue.ts';
 
 type Verb = (call: ModuleCall) => void;
 
 const MODULES: ReadonlyMap<string, ReadonlyMap<string, Verb>> = new Map([
-	[
-		'lock',
-		new Map<string, Verb>([
-			['GET', getHolder],
-			['POST', acquire],
-			['PUT', renew],
-			['DELETE', release],
-		]),
-	],
-	[
-		'leader',
-		new Map<string, Verb>([
-			['GET', leaderName],
-			['PUT', campaign],
-			['DELETE', resign],
-		]),
-	],
+	['lock', new Map(Object.entries({ GET: getHolder, POST: acquire, PUT: renew, DELETE: release }))],
+	['leader', new Map(Object.entries({ GET: leaderName, PUT: campaign, DELETE: resign }))],
 ]);
 
 const PATH = /^\/mod\/(?:v2\/)?(lock|leader)\/(.*?)\/?$/s;
@@ -70,17 +55,8 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 		}
 		authorizer.admit(request, response, { path: directoryOf(name), recursive: true, write: method !== 'GET' }, (admission) => {
 			if (admission.ok) {
-				verb({
-					request,
-					response,
-					worker,
-					writer: authorizer.writer(worker),
-					clusterId,
-					routing: authorizer.routing(routing),
-					name,
-					values: form.values,
-					user: admission.user,
-				});
+				const queue = new LockQueue(authorizer.writer(worker), name, admission.user);
+				verb({ request, response, worker, clusterId, routing: authorizer.routing(routing), queue, values: form.values });
 			} else {
 				refuseKeys({ response, clusterId }, admission);
 			}

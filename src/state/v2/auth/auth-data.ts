@@ -41,15 +41,22 @@ export const GUEST_ROLE: V2Role = { ...ROOT_ROLE, role: GUEST_NAME };
 
 const encoder = new TextEncoder();
 
-/** An error response of the v2 auth API, with etcd's status code and message. */
-export class V2AuthError {
+export interface AuthResponse {
 	readonly status: number;
-	readonly message: Uint8Array;
+	/** Ends with a newline, except in empty responses and errors. */
+	readonly json: string;
+}
+
+/** An error response of the v2 auth API, with etcd's status code and message. */
+export class V2AuthError implements AuthResponse {
+	readonly status: number;
+	readonly json: string;
 
 	/** `name` is passed separately from the surrounding text, because its bytes need not be valid UTF-8. */
 	constructor(status: number, before: string, name: Uint8Array | string = '', after = '') {
 		this.status = status;
-		this.message = concatBytes([encoder.encode(`auth: ${before}`), typeof name === 'string' ? encoder.encode(name) : name, encoder.encode(after)]);
+		const message = concatBytes([encoder.encode(`auth: ${before}`), typeof name === 'string' ? encoder.encode(name) : name, encoder.encode(after)]);
+		this.json = `{"message":${goJsonString(message)}}`;
 	}
 }
 
@@ -89,8 +96,4 @@ function printPatterns({ read, write }: KeyPatterns): string {
 
 function printNames(names: Names): string {
 	return names === null ? 'null' : `[${names.map(printString).join(',')}]`;
-}
-
-export function printMessage(message: Uint8Array): string {
-	return `{"message":${goJsonString(message)}}`;
 }

@@ -3,18 +3,18 @@
  * the write, so concurrent changes cannot race. Their order and messages match etcd's. A malformed body never causes an exception.
  */
 import { unreachable } from '../../../base/assert.ts';
-import { byBytes } from '../../../base/bytes.ts';
+import { byBytes, equalBytes } from '../../../base/bytes.ts';
 import type { WriteView } from '../../../base/engine.ts';
 import { V2_AUTH_NAME_BYTES_MAX } from '../../../base/limits.ts';
 import { readState } from '../nodes.ts';
 import { encodeResponse, type V2Context } from '../response-codec.ts';
 import {
+	type AuthResponse,
 	GUEST_NAME,
 	GUEST_ROLE,
 	isEmptyPatterns,
 	type KeyPatterns,
 	type Names,
-	printMessage,
 	printRole,
 	printUser,
 	ROOT_NAME,
@@ -26,7 +26,6 @@ import {
 import { isV2AuthEnabled, prepare, readRole, readUser, remove, writeEnabled, writeRole, writeUser } from './auth-tree.ts';
 import { decodeV2AuthCommand, type PutRole, type PutUser, type V2AuthChange } from './changes.ts';
 import { mayAdminister } from './permissions.ts';
-import type { AuthResponse } from './queries.ts';
 
 const EMPTY_OK: AuthResponse = { status: 200, json: '' };
 const UNAUTHORIZED: AuthResponse = { status: 401, json: '{"message":"Insufficient credentials"}' };
@@ -39,16 +38,12 @@ export function executeV2Auth(view: WriteView, body: Uint8Array, context: V2Cont
 	const command = decodeV2AuthCommand(body);
 	let response = INTERNAL_ERROR;
 	if (command !== null) {
-		response = mayAdminister(view, bytesOf(command.by)) ? responseOf(change(view, command.change)) : UNAUTHORIZED;
+		response = mayAdminister(view, bytesOf(command.by)) ? change(view, command.change) : UNAUTHORIZED;
 	}
 	return encodeResponse({ ...response, index: readState(view).index, context });
 }
 
-function responseOf(result: AuthResponse | V2AuthError): AuthResponse {
-	return result instanceof V2AuthError ? { status: result.status, json: printMessage(result.message) } : result;
-}
-
-function change(view: WriteView, request: V2AuthChange): AuthResponse | V2AuthError {
+function change(view: WriteView, request: V2AuthChange): AuthResponse {
 	switch (request.kind) {
 		case 'enable':
 			return enable(view);
@@ -67,7 +62,7 @@ function change(view: WriteView, request: V2AuthChange): AuthResponse | V2AuthEr
 	}
 }
 
-function enable(view: WriteView): AuthResponse | V2AuthError {
+function enable(view: WriteView): AuthResponse {
 	if (isV2AuthEnabled(view)) {
 		return new V2AuthError(409, 'already enabled');
 	}
@@ -81,7 +76,7 @@ function enable(view: WriteView): AuthResponse | V2AuthError {
 	return EMPTY_OK;
 }
 
-function disable(view: WriteView): AuthResponse | V2AuthError {
+function disable(view: WriteView): AuthResponse {
 	if (!isV2AuthEnabled(view)) {
 		return new V2AuthError(409, 'already disabled');
 	}
@@ -90,7 +85,7 @@ function disable(view: WriteView): AuthResponse | V2AuthError {
 }
 
 /** A request with `roles` creates the user. A request with `grant` or `revoke` updates the user. Any other request is an upsert. */
-function putUser(view: WriteView, request: PutUser): AuthResponse | V2AuthError {
+function putUser(view: WriteView, request: PutUser): AuthResponse {
 	const name = encoder.encode(request.user);
 	if (name.length > V2_AUTH_NAME_BYTES_MAX) {
 		return new V2AuthError(400, `user name must be at most ${V2_AUTH_NAME_BYTES_MAX} bytes`);
@@ -115,11 +110,7 @@ function putUser(view: WriteView, request: PutUser): AuthResponse | V2AuthError 
 	return { status: 200, json: `${printUser(user)}\n` };
 }
 
-function createUser(
-	view: WriteView,
-	request: PutUser,
-	{ old, status }: { readonly old: V2User | null; readonly status: number },
-): AuthResponse | V2AuthError {
+function createUser(view: WriteView, request: PutUser, { old, status }: { readonly old: V2User | null; readonly status: number }): AuthResponse {
 	if (request.hash === '') {
 		return new V2AuthError(400, 'Cannot create user ', request.user, ' with an empty password');
 	}
@@ -132,14 +123,14 @@ function createUser(
 	return { status, json: `${printUser(user)}\n` };
 }
 
-function deleteUser(view: WriteView, name: Uint8Array): AuthResponse | V2AuthError {
-	if (isV2AuthEnabled(view) && isNamed(name, ROOT_NAME)) {
+function deleteUser(view: WriteView, name: Uint8Array): AuthResponse {
+	if (isV2AuthEnabled(view) && equalBytes(name, bytesOf(ROOT_NAME))) {
 		return new V2AuthError(403, 'Cannot delete root user while auth is enabled.');
 	}
 	return remove(view, 'users', name) ? EMPTY_OK : new V2AuthError(404, 'User ', name, ' does not exist');
 }
 
-function putRole(view: WriteView, request: PutRole): AuthResponse | V2AuthError {
+function putRole(view: WriteView, request: PutRole): AuthResponse {
 	const name = encoder.encode(request.role);
 	if (request.role === ROOT_NAME) {
 		return rootRoleRefusal(name);
@@ -171,8 +162,8 @@ function putRole(view: WriteView, request: PutRole): AuthResponse | V2AuthError 
 	return { status: 200, json: `${printRole(role)}\n` };
 }
 
-function deleteRole(view: WriteView, name: Uint8Array): AuthResponse | V2AuthError {
-	if (isNamed(name, ROOT_NAME)) {
+function deleteRole(view: WriteView, name: Uint8Array): AuthResponse {
+	if (equalBytes(name, bytesOf(ROOT_NAME))) {
 		return rootRoleRefusal(name);
 	}
 	return remove(view, 'roles', name) ? EMPTY_OK : new V2AuthError(404, 'Role ', name, " doesn't exist.");
@@ -184,10 +175,6 @@ function rootRoleRefusal(name: Uint8Array): V2AuthError {
 
 function isNonEmpty(names: readonly string[] | null): boolean {
 	return names !== null && names.length > 0;
-}
-
-function isNamed(name: Uint8Array, text: string): boolean {
-	return name.length === text.length && name.every((byte, i) => byte === text.charCodeAt(i));
 }
 
 /** Converts a byte string to bytes. */

@@ -3,14 +3,8 @@
 import { byBytes } from '../../../base/bytes.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { decodeExactly } from '../../../base/text-encoding.ts';
-import { printMessage, printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, V2AuthError, type V2Role } from './auth-data.ts';
+import { type AuthResponse, printRole, printUserWithRoles, ROOT_NAME, ROOT_ROLE, V2AuthError, type V2Role } from './auth-data.ts';
 import { isV2AuthEnabled, listNames, readRole, readUser } from './auth-tree.ts';
-
-export interface AuthResponse {
-	readonly status: number;
-	/** Ends with a newline, except in empty responses and errors. */
-	readonly json: string;
-}
 
 const encoder = new TextEncoder();
 
@@ -41,13 +35,13 @@ export function listRoles(view: ReadView): AuthResponse {
 export function getUser(view: ReadView, name: Uint8Array): AuthResponse {
 	const user = readUser(view, name);
 	if (user === null) {
-		return refused(new V2AuthError(404, 'User ', name, ' does not exist.'));
+		return new V2AuthError(404, 'User ', name, ' does not exist.');
 	}
 	const roles: V2Role[] = [];
 	for (const each of user.roles ?? []) {
 		const role = findRole(view, each);
 		if (role === null) {
-			return refused(new V2AuthError(404, 'Role ', each, ' does not exist.'));
+			return new V2AuthError(404, 'Role ', each, ' does not exist.');
 		}
 		roles.push(role);
 	}
@@ -56,13 +50,9 @@ export function getUser(view: ReadView, name: Uint8Array): AuthResponse {
 
 export function getRole(view: ReadView, name: Uint8Array): AuthResponse {
 	const role = decodeExactly(name) === ROOT_NAME ? ROOT_ROLE : readRole(view, name);
-	return role === null ? refused(new V2AuthError(404, 'Role ', name, ' does not exist.')) : { status: 200, json: `${printRole(role)}\n` };
+	return role === null ? new V2AuthError(404, 'Role ', name, ' does not exist.') : { status: 200, json: `${printRole(role)}\n` };
 }
 
 function findRole(view: ReadView, name: string): V2Role | null {
 	return name === ROOT_NAME ? ROOT_ROLE : readRole(view, encoder.encode(name));
-}
-
-function refused({ status, message }: V2AuthError): AuthResponse {
-	return { status, json: printMessage(message) };
 }

@@ -97,7 +97,7 @@ export class WatchTree<W extends TreeWatcher> {
 				node.exists = true;
 			}
 			if (lastHidden < depth) {
-				collectRecursive(node, event, found);
+				collect(node, event, found, true);
 			}
 			const child = node.children.get(keyText(names[depth] as Name));
 			if (child === undefined) {
@@ -109,17 +109,9 @@ export class WatchTree<W extends TreeWatcher> {
 	}
 }
 
-function collect<W extends TreeWatcher>(node: WatchNode<W>, event: V2Event, found: W[]): void {
+function collect<W extends TreeWatcher>(node: WatchNode<W>, event: V2Event, found: W[], isAncestor = false): void {
 	for (const watcher of node.watchers) {
-		if (watcher.next <= event.index) {
-			found.push(watcher);
-		}
-	}
-}
-
-function collectRecursive<W extends TreeWatcher>(node: WatchNode<W>, event: V2Event, found: W[]): void {
-	for (const watcher of node.watchers) {
-		if (watcher.recursive && watcher.next <= event.index) {
+		if ((watcher.recursive || !isAncestor) && watcher.next <= event.index) {
 			found.push(watcher);
 		}
 	}
