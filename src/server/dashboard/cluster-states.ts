@@ -46,8 +46,8 @@ export class ClusterStates {
 	readonly #ports: ClusterStatePorts;
 	readonly #listeners = new Set<Listener>();
 	readonly #reports = new Map<string, Report>();
-	readonly #causes = new SlowCauses();
-	readonly #floods = new Floods();
+	#causes = new SlowCauses();
+	#floods = new Floods();
 	/** Members with a request in flight. There is at most one request per member. */
 	readonly #inFlight = new Set<string>();
 	/** Members whose last request failed. */
@@ -119,8 +119,8 @@ export class ClusterStates {
 			this.#latest = null;
 			this.#reports.clear();
 			this.#failed.clear();
-			this.#causes.forget();
-			this.#floods.forget();
+			this.#causes = new SlowCauses();
+			this.#floods = new Floods();
 		}
 	}
 

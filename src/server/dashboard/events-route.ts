@@ -12,7 +12,7 @@ import { checkRange } from '../../state/auth/check.ts';
 import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import { allowOnly, type HttpRoute, parametersOf, sendText } from '../http/router.ts';
+import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import { CLIENT_FLOOD } from './alerts.ts';
 import type { ClusterStates } from './cluster-states.ts';
 import { rangeOfPrefix } from './key-queries.ts';
@@ -49,9 +49,6 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStr
 		return new KeyTail(range, start, { worker, authorize, send: sendTail, reconnect: () => response.end() });
 	};
 	const handle = (request: IncomingMessage, response: ServerResponse, identity: Identity = ANONYMOUS): void => {
-		if (!allowOnly('GET', request, response)) {
-			return;
-		}
 		if (pages.size >= PAGES_MAX) {
 			sendText(response, 503, `too many open dashboards on this member (limit ${PAGES_MAX})\n`);
 			return;
@@ -80,7 +77,7 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStr
 			page.end();
 		}
 	};
-	return { route: { path: '/dashboard/events', handle }, close };
+	return { route: methodRoute('GET', '/dashboard/events', handle), close };
 }
 
 function redact(state: ClusterState): ClusterState {

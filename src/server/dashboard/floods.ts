@@ -62,11 +62,6 @@ export class Floods {
 		this.#samples.set(id, [...known, { at, busy, pending, waited }]);
 	}
 
-	forget(): void {
-		this.#samples.clear();
-		this.#flooded = new Set();
-	}
-
 	find(members: readonly MemberRow[]): readonly Flood[] {
 		const floods = members.flatMap(({ id, ageMs, state }): readonly Flood[] => {
 			const [first] = state?.callers ?? [];

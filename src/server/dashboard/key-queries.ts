@@ -2,16 +2,16 @@
  * Read-only queries for the dashboard's key browser: one level of the v3 key tree, folder totals, search, and the versions of a key. Each query reads
  * a bounded amount of this member's store.
  */
-import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { concatBytes, copyBytes, idToHex } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import type { KeyHistory, KeyListing, KeyRow, KeySearch, KeyTotals } from '../../protocol/interfaces/dashboard-state.ts';
 import { endOfPrefix } from '../../state/mvcc/key-range.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
-import { type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { readBodyAt } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { decodeKeyValue, type KeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { rangeOf } from '../concurrency/local-kv.ts';
 
 const ROWS_MAX = 200;
 /** The maximum number of keys and tombstones that one request scans. A scan of this size takes a few milliseconds. */
@@ -141,7 +141,7 @@ export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
 	let bytesLeft = VALUES_BYTES_MAX;
 	let isWhole = false;
 	while (versions.length < VERSIONS_MAX && at > 0 && at >= compactRevision) {
-		const found = readRange(view, rangeAt(key, at));
+		const found = readRange(view, { ...rangeOf(key), revision: at, limit: 1 });
 		const body = found.kind === 'range' ? found.kvs[0] : undefined;
 		if (body === undefined) {
 			break;
@@ -158,12 +158,6 @@ export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
 	return { revision, compactRevision, versions, isWhole, valueBytesMax: VALUE_BYTES_MAX };
 }
 
-function rangeAt(key: Uint8Array, revision: number): RangeOperation {
-	const order = { limit: 1, sortOrder: SORT_ORDER.none, sortTarget: SORT_TARGET.key };
-	const bounds = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
-	return { kind: 'range', key, rangeEnd: EMPTY_BYTES, revision, serializable: true, keysOnly: false, countOnly: false, ...order, ...bounds };
-}
-
 function toRow({ key, createRevision, modRevision, version, lease, value }: KeyValue, bytesLeft: number): KeyRow {
 	const isShown = value.length <= Math.min(bytesLeft, VALUE_BYTES_MAX);
 	return {
@@ -171,7 +165,7 @@ function toRow({ key, createRevision, modRevision, version, lease, value }: KeyV
 		createRevision,
 		modRevision,
 		version,
-		lease: lease === 0n ? '' : BigInt.asUintN(64, lease).toString(16),
+		lease: lease === 0n ? '' : idToHex(lease),
 		value: isShown ? toBase64(value) : null,
 		valueBytes: value.length,
 	};

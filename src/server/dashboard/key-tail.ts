@@ -7,6 +7,7 @@ import { etcdserverpb, mvccpb } from '../../protocol/etcdpb/generated/messages.j
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { TailBatch, TailRow } from '../../protocol/interfaces/key-tail.ts';
 import type { WatchStream } from '../../protocol/interfaces/watches.ts';
+import { WATCH_DEFAULTS } from '../grpc/watch-requests.ts';
 
 const { WatchResponse } = etcdserverpb;
 const { EventType } = mvccpb.Event;
@@ -71,8 +72,7 @@ export class KeyTail {
 			return;
 		}
 		this.#watch = watch;
-		const options = { noPut: false, noDelete: false, prevKv: false, fragment: false, progressNotify: false };
-		watch.create({ watchId: 0n, ...range, startRevision: start.revision, ...options });
+		watch.create({ ...WATCH_DEFAULTS, ...range, startRevision: start.revision });
 	}
 
 	close(): void {

@@ -17,7 +17,7 @@ import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readBody } from '../http/body.ts';
-import { allowOnly, type HttpRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
+import { type HttpRoute, methodRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
 import { type KeyRange, listKeys, rangeOfPrefix, readHistory, searchKeys, totalKeys } from './key-queries.ts';
 
 const { TxnRequest, TxnResponse, Compare } = etcdserverpb;
@@ -43,12 +43,8 @@ type MayRead = (view: ReadView, key: Uint8Array, rangeEnd: Uint8Array) => boolea
 
 export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions): readonly HttpRoute[] {
 	const tables = new AuthTableCache();
-	const readRoute = (path: string, read: (parameters: URLSearchParams, mayRead: MayRead) => object | null): HttpRoute => ({
-		path,
-		handle: (request, response, identity = ANONYMOUS) => {
-			if (!allowOnly('GET', request, response)) {
-				return;
-			}
+	const readRoute = (path: string, read: (parameters: URLSearchParams, mayRead: MayRead) => object | null): HttpRoute =>
+		methodRoute('GET', path, (request, response, identity = ANONYMOUS) => {
 			const mayRead: MayRead = (view, key, rangeEnd) => checkRange(tables.of(view), identity, { key, rangeEnd }) === CODES.ok.code;
 			worker.awaitApplied((code) => {
 				const found = code === CODES.ok.code ? read(parametersOf(request.url ?? '/'), mayRead) : null;
@@ -60,8 +56,7 @@ export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions): readonly
 					sendText(response, 503, `${(codeRow(code) ?? CODES.timeout).text}\n`);
 				}
 			});
-		},
-	});
+		});
 	/** Builds a route that reads the keys under ?prefix=, resuming at ?after=. */
 	const prefixRoute = (path: string, read: (view: ReadView, range: KeyRange, query: URLSearchParams) => object): HttpRoute =>
 		readRoute(path, (query, mayRead) => {
@@ -81,35 +76,26 @@ export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions): readonly
 				? { error: CODES.empty_key.text }
 				: worker.reader.read((view) => (mayRead(view, key, EMPTY_BYTES) ? readHistory(view, key) : null));
 		}),
-		...(options.writes ? [{ path: '/dashboard/write', handle: writeHandler(worker, options) }] : []),
+		...(options.writes ? [methodRoute('POST', '/dashboard/write', writeHandler(worker, options))] : []),
 	];
 }
 
 function writeHandler(worker: ApiWorker, { maxRequestBytes }: KeyRouteOptions): HttpRoute['handle'] {
 	return (request, response, identity = ANONYMOUS) => {
-		if (request.method !== 'POST') {
-			allowOnly('POST', request, response);
-			return;
-		}
 		readBody(request, maxRequestBytes * BODY_FACTOR, (body) => {
 			const write = body === null ? null : parseWrite(body.toString('utf8'));
 			if (write === null) {
 				sendJson(response, 400, JSON.stringify({ error: 'the write request is malformed or too large' }));
 			} else {
-				propose(worker, { txn: encodeWrite(write), identity, isNew: write.modRevision === 0 }, maxRequestBytes, response);
+				propose(worker, write, identity, maxRequestBytes, response);
 			}
 		});
 	};
 }
 
-interface Proposed {
-	readonly txn: Uint8Array;
-	readonly identity: Identity;
-	/** True if the key must not exist yet. */
-	readonly isNew: boolean;
-}
-
-function propose(worker: ApiWorker, { txn, identity, isNew }: Proposed, maxRequestBytes: number, response: ServerResponse): void {
+function propose(worker: ApiWorker, write: Write, identity: Identity, maxRequestBytes: number, response: ServerResponse): void {
+	const txn = encodeWrite(write);
+	const isNew = write.modRevision === 0;
 	const operation = decodeTxn(txn);
 	const code = operation === null || txn.length > maxRequestBytes ? CODES.request_too_large.code : checkTxn(operation, OPS_MAX);
 	const refuse = (refusal: number): void => sendJson(response, 409, JSON.stringify({ error: codeRow(refusal)?.text ?? CODES.timeout.text }));

@@ -11,7 +11,7 @@ import type { ElectionState, LinkState, MemberState, MigrationState, PlacementSt
 import type { LatencyStats, PeerStats, RaftStatus } from '../../protocol/messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import type { Activity } from '../../protocol/thread-messages.ts';
-import { ALARM, listAlarms } from '../../state/alarms/table.ts';
+import { ALARM_NAMES, listAlarms } from '../../state/alarms/table.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 import { blockersOf, type Migration, readMigration } from '../../state/migration/record.ts';
@@ -80,7 +80,6 @@ const LATE_RTT_FACTOR = 3;
 const LATE_MILLISECONDS = 300;
 const LATE_RTT_FACTOR_FAR = 1.5;
 const SLOW_MAX = 10;
-const ALARM_NAMES = { [ALARM.noSpace]: 'NOSPACE', [ALARM.corrupt]: 'CORRUPT' } as const;
 
 interface MigrationInputs {
 	readonly lag: number | null;

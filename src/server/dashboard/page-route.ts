@@ -20,11 +20,12 @@ export function pageRoutes(files: ReadonlyMap<string, PageFile>): readonly HttpR
 	return ['/mod/dashboard/', '/dashboard/'].map((path) => ({
 		path,
 		handle: (request, response) => {
+			if (request.method !== 'HEAD' && !allowOnly('GET', request, response)) {
+				return;
+			}
 			const requested = pathOf(request.url ?? '/');
 			if (requested === path.slice(0, -1)) {
-				if (allowGet(request, response)) {
-					response.writeHead(302, { Location: path, 'Content-Length': 0 }).end();
-				}
+				response.writeHead(302, { Location: path, 'Content-Length': 0 }).end();
 			} else {
 				const name = requested.slice(path.length);
 				sendFile(request, response, files.get(name === '' ? 'page.html' : name), files.size > 0);
@@ -34,9 +35,6 @@ export function pageRoutes(files: ReadonlyMap<string, PageFile>): readonly HttpR
 }
 
 function sendFile(request: IncomingMessage, response: ServerResponse, file: PageFile | undefined, isBuilt: boolean): void {
-	if (!allowGet(request, response)) {
-		return;
-	}
 	if (file === undefined) {
 		sendText(response, isBuilt ? 404 : 503, isBuilt ? '404 page not found\n' : 'the dashboard is not built: run npm run build\n');
 		return;
@@ -58,8 +56,4 @@ function sendFile(request: IncomingMessage, response: ServerResponse, file: Page
 	const body = acceptsGzip ? file.gzipped : file.bytes;
 	response.writeHead(200, { ...headers, ...(acceptsGzip ? { 'Content-Encoding': 'gzip' } : {}), 'Content-Length': body.length });
 	response.end(request.method === 'HEAD' ? undefined : body);
-}
-
-function allowGet(request: IncomingMessage, response: ServerResponse): boolean {
-	return request.method === 'HEAD' || allowOnly('GET', request, response);
 }

@@ -5,7 +5,7 @@ import type { ElectionState } from '../../protocol/interfaces/dashboard-state.ts
 import type { RttHistory } from '../../protocol/messages.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
-import { allowOnly, type HttpRoute, sendJson } from '../http/router.ts';
+import { type HttpRoute, methodRoute, sendJson } from '../http/router.ts';
 import { leaderRttHistory } from './rtt-history.ts';
 
 export interface RttHistoryPorts {
@@ -23,19 +23,13 @@ const CACHE_MILLISECONDS = 5_000;
 export function rttHistoryRoute(ports: RttHistoryPorts): HttpRoute {
 	let shared: Promise<string> | null = null;
 	let fetchedAt = Number.NEGATIVE_INFINITY;
-	return {
-		path: '/dashboard/past',
-		handle: (request, response) => {
-			if (!allowOnly('GET', request, response)) {
-				return;
-			}
-			if (shared === null || performance.now() - fetchedAt > CACHE_MILLISECONDS) {
-				fetchedAt = performance.now();
-				shared = gather(ports);
-			}
-			void shared.then((json) => sendJson(response, 200, json));
-		},
-	};
+	return methodRoute('GET', '/dashboard/past', (_request, response) => {
+		if (shared === null || performance.now() - fetchedAt > CACHE_MILLISECONDS) {
+			fetchedAt = performance.now();
+			shared = gather(ports);
+		}
+		void shared.then((json) => sendJson(response, 200, json));
+	});
 }
 
 async function gather({ worker, memberId, fetchRttHistory, elections }: RttHistoryPorts): Promise<string> {

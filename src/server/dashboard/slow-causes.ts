@@ -43,10 +43,6 @@ export class SlowCauses {
 		this.#fsyncs.set(id, [...before.slice(Math.max(0, first)), sample]);
 	}
 
-	forget(): void {
-		this.#fsyncs.clear();
-	}
-
 	/** Returns the causes, worst first. */
 	find(members: readonly MemberRow[]): readonly SlowCause[] {
 		const leader = members.filter(({ isStale, state }) => !isStale && state?.role === 'leader').toSorted((a, b) => termOf(b) - termOf(a))[0];

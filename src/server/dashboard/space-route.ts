@@ -11,7 +11,7 @@ import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import { ANONYMOUS } from '../../state/auth/identity.ts';
 import { listFolders } from '../../state/usage/folder-totals.ts';
-import { allowOnly, type HttpRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
+import { type HttpRoute, methodRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
 import { rangeOfPrefix } from './key-queries.ts';
 
 export interface SpaceWorker extends Pick<ApiWorker, 'reader'> {
@@ -22,26 +22,20 @@ const FOLDERS_MAX = 500;
 
 export function spaceRoute(worker: SpaceWorker): HttpRoute {
 	const tables = new AuthTableCache();
-	return {
-		path: '/dashboard/space',
-		handle: (request, response, identity = ANONYMOUS) => {
-			if (!allowOnly('GET', request, response)) {
-				return;
+	return methodRoute('GET', '/dashboard/space', (request, response, identity = ANONYMOUS) => {
+		const prefix = new Uint8Array(Buffer.from(parametersOf(request.url ?? '/').get('prefix') ?? '', 'base64'));
+		if (worker.reader.read((view) => checkRange(tables.of(view), identity, rangeOfPrefix(prefix))) !== CODES.ok.code) {
+			sendText(response, 403, `${CODES.permission_denied.text}\n`);
+			return;
+		}
+		worker.fetchSpaceUsage((space) => {
+			if (space === null) {
+				sendJson(response, 503, JSON.stringify({ error: CODES.timeout.text }));
+			} else {
+				sendJson(response, 200, JSON.stringify(listingOf(space, prefix)));
 			}
-			const prefix = new Uint8Array(Buffer.from(parametersOf(request.url ?? '/').get('prefix') ?? '', 'base64'));
-			if (worker.reader.read((view) => checkRange(tables.of(view), identity, rangeOfPrefix(prefix))) !== CODES.ok.code) {
-				sendText(response, 403, `${CODES.permission_denied.text}\n`);
-				return;
-			}
-			worker.fetchSpaceUsage((space) => {
-				if (space === null) {
-					sendJson(response, 503, JSON.stringify({ error: CODES.timeout.text }));
-				} else {
-					sendJson(response, 200, JSON.stringify(listingOf(space, prefix)));
-				}
-			});
-		},
-	};
+		});
+	});
 }
 
 function listingOf({ revision, isWhole, folders }: SpaceStats, prefix: Uint8Array): SpaceListing {

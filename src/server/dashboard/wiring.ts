@@ -1,4 +1,4 @@
-/** Connects the dashboard to an API worker. */
+/** Assembles the dashboard routes that an API worker serves on the client port. */
 
 import { RTT_HISTORY, STATE } from '../../net/peers/rpcs.ts';
 import { STATE_MILLISECONDS } from '../../net/peers/wiring.ts';
@@ -8,27 +8,54 @@ import { addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { hasFixedAddon } from '../../storage/lmdb/library.ts';
 import { readDashboardFiles } from '../transport/dashboard-files.ts';
 import type { ApiContext } from '../wiring.ts';
-import { openDashboard } from './routes.ts';
+import { ClusterStates, type PolledMember } from './cluster-states.ts';
+import { eventStreams } from './events-route.ts';
+import { keyRoutes } from './keys-route.ts';
+import { OwnState } from './member-state.ts';
+import { makePace } from './pace.ts';
+import { pageRoutes } from './page-route.ts';
+import { rttHistoryRoute } from './rtt-history-route.ts';
+import { spaceRoute } from './space-route.ts';
 
 export async function openWorkerDashboard({ config, self, worker, workers, readers, peers, scrape }: ApiContext, activity: () => Activity) {
+	const { memberId } = self;
+	const { dashboardWrites: writes, maxRequestBytes } = config;
 	const options = {
-		memberId: self.memberId,
+		memberId,
 		heartbeatMs: config.heartbeatInterval,
 		electionMs: config.electionTimeout,
 		quotaBytes: config.quotaBackendBytes,
 		v2AnonymousAccess: config.enableV2 && config.auth.v2AnonymousAccess,
-		writes: config.dashboardWrites,
-		maxRequestBytes: config.maxRequestBytes,
 	};
-	return openDashboard(options, {
+	const pace = makePace();
+	const own = new OwnState(options, {
 		worker,
+		pace,
 		scrape,
 		throttledSeconds,
 		storeSizes: () => readers.sizes(),
 		activity: workers.query('activity', activity),
 		addonRemedy: hasFixedAddon() ? null : addonRemedy(),
-		files: await readDashboardFiles(),
-		fetchReport: (member) => peers.call(member, STATE, {}, STATE_MILLISECONDS),
-		fetchRttHistory: (member) => peers.call(member, RTT_HISTORY, {}),
 	});
+	const fetchReport = (member: PolledMember) => peers.call(member, STATE, {}, STATE_MILLISECONDS);
+	const states = new ClusterStates({ worker, own, pace, fetchReport, memberId, writes });
+	const streams = eventStreams(states, worker);
+	const history = rttHistoryRoute({
+		worker,
+		memberId,
+		fetchRttHistory: (member) => peers.call(member, RTT_HISTORY, {}),
+		elections: () => [...own.elections(), ...states.elections],
+	});
+	const pages = pageRoutes(await readDashboardFiles());
+	return {
+		routes: [streams.route, history, ...keyRoutes(worker, { writes, maxRequestBytes }), spaceRoute(worker), ...pages],
+		/** Returns this member's report as JSON for another member's dashboard, or an empty string if it is unavailable. */
+		describe: (done: (json: string) => void): void => {
+			void own.report().then(async (state) => {
+				await pace();
+				done(state === null ? '' : JSON.stringify(state));
+			});
+		},
+		close: streams.close,
+	};
 }

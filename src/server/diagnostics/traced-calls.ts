@@ -1,5 +1,5 @@
 /** Reports each sampled unary call as a tracing span. Replaces each method's call observer, and forwards every call to the replaced observer. */
-import type { CallMeter, CallObserver, EndedCall } from '../../base/call-meter.ts';
+import type { CallObserver } from '../../base/call-meter.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { parseTraceparent } from '../../base/traceparent.ts';
 import type { CallTraces } from '../../protocol/interfaces/call-traces.ts';
@@ -15,35 +15,17 @@ export interface TracedCallPorts {
 	readonly wallClock: () => number;
 }
 
-export class TracedCalls implements CallObserver {
-	/** Zero, so that every call is observed. Calls are sampled by trace context or at random, regardless of latency. */
-	readonly floorSeconds = 0;
-	readonly samples = 1;
-	readonly #ports: TracedCallPorts;
-	readonly #paths = new Map<CallMeter, string>();
-	readonly #others = new Map<CallMeter, CallObserver | null>();
-
-	constructor(ports: TracedCallPorts) {
-		this.#ports = ports;
-	}
-
-	watch(methods: readonly MeteredMethod[]): void {
-		for (const { path, meter } of methods) {
-			this.#paths.set(meter, path);
-			this.#others.set(meter, meter.watch);
-			meter.watch = this;
-		}
-	}
-
-	ended(meter: CallMeter, request: Uint8Array, call: EndedCall): void {
-		const { traces, stages, clock, wallClock } = this.#ports;
+export function traceCalls(methods: readonly MeteredMethod[], { traces, stages, clock, wallClock }: TracedCallPorts): void {
+	const replaced = new Map(methods.map(({ path, meter }) => [meter, { path, observer: meter.watch }]));
+	const onEnded: CallObserver['ended'] = (meter, request, call) => {
 		// Read `settling` before the other observers run. It is the last log index of the batch of writes being answered, or null.
 		const { settling } = stages;
-		this.#others.get(meter)?.ended(meter, request, call);
+		const method = replaced.get(meter);
+		method?.observer?.ended(meter, request, call);
 		const { seconds, status, responseBytes, remoteAddress } = call;
 		const now = wallClock();
 		const done = traces.begin({
-			path: this.#paths.get(meter) ?? '',
+			path: method?.path ?? '',
 			parent: parseTraceparent(call.metadata('traceparent')),
 			began: now - seconds * MILLISECONDS_PER_SECOND,
 			ended: now,
@@ -61,5 +43,10 @@ export class TracedCalls implements CallObserver {
 			const ended = clock();
 			stages.query({ began: ended - seconds, ended, upTo: settling }, done);
 		}
+	};
+	// The floor is zero, so that every call is observed. Calls are sampled by trace context or at random, regardless of latency.
+	const observer = { floorSeconds: 0, samples: 1, ended: onEnded };
+	for (const { meter } of methods) {
+		meter.watch = observer;
 	}
 }

@@ -15,7 +15,7 @@ import type { ApiContext } from '../wiring.ts';
 import { repeat } from '../wiring.ts';
 import { BusyPrefixes } from './busy-prefixes.ts';
 import { mergeSlowLists, SlowCalls } from './slow-calls.ts';
-import { TracedCalls } from './traced-calls.ts';
+import { traceCalls } from './traced-calls.ts';
 
 export async function openDiagnostics(context: ApiContext) {
 	const { config, self, workerId, worker, workers, logger } = context;
@@ -30,7 +30,6 @@ export async function openDiagnostics(context: ApiContext) {
 	const lists = workers.query('slow calls', () => slow.lists());
 	// The OpenTelemetry packages are loaded only if tracing is enabled.
 	const traces = config.tracing && (await import('../tracing/open-telemetry.ts')).openTraces(config.tracing, { version: QUORATE_VERSION, logger });
-	const traced = traces && new TracedCalls({ ...ports, traces });
 	const isLeader = () => worker.leaderView.role === 'leader';
 	const vars = varsRoute({ memberId: self.memberId, describe: describeProcess, queryStatus: (done) => worker.queryStatus(done), isLeader });
 	const profiles = config.enablePprof ? [pprofRoute(requestProfile)] : [];
@@ -39,7 +38,9 @@ export async function openDiagnostics(context: ApiContext) {
 		activity: () => ({ slow: slow.lists(), prefixes: [busy.counts()] }),
 		watch: (methods: readonly MeteredMethod[]): void => {
 			slow.watch(methods);
-			traced?.watch(methods);
+			if (traces !== null) {
+				traceCalls(methods, { ...ports, traces });
+			}
 			busy.watch(methods);
 		},
 		close: () => new Promise<void>((closed) => (traces === null ? closed() : traces.close(closed))),

@@ -10,8 +10,7 @@ import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../proto
 import { type BytesEncoding, messageFromJson } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
 import type { GatewayPeer } from './peer.ts';
-import { type PartSink, writePieces } from './pieces-writer.ts';
-import type { Sink } from './sinks.ts';
+import type { PartSink, Sink } from './sinks.ts';
 import { messageToJson, PiecewiseJson } from './to-json.ts';
 
 export interface CallOptions {
@@ -230,4 +229,19 @@ export class GatewayCall implements RpcCall, RpcStream {
 /** grpc-go's error text. */
 export function tooLarge(bytes: number, bytesMax: number): string {
 	return `grpc: received message larger than max (${bytes} vs. ${bytesMax})`;
+}
+
+/**
+ * Streams a large response as JSON, with backpressure, so that its full text is never held in memory. `left` holds the chunks of the protobuf
+ * response in reverse order. Each is removed once it is written.
+ */
+function writePieces(left: Uint8Array[], json: PiecewiseJson, sink: PartSink): void {
+	for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
+		const text = json.push(piece);
+		if (text !== '' && !sink.part(text, false)) {
+			sink.onDrain(() => writePieces(left, json, sink));
+			return;
+		}
+	}
+	sink.part(json.end(), true);
 }

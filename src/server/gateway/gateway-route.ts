@@ -15,8 +15,7 @@ import { GatewayCall, tooLarge } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, PREFIXES } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
-import type { PartSink } from './pieces-writer.ts';
-import { BodySink, LinesSink, type Sink, sendFailure } from './sinks.ts';
+import { BodySink, LinesSink, type PartSink, type Sink, sendFailure } from './sinks.ts';
 import { type AwaitRevision, openWatchEvents, watchOfParameters } from './watch-events.ts';
 import { type UpgradeHandler, webSocketBridge } from './websocket-bridge.ts';
 
@@ -45,8 +44,10 @@ function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptio
 				const exchange = { request, response, method, handler, encoding, load: loadOf(request.socket), options };
 				if (wantsEvents) {
 					openEvents(exchange, awaitRevision);
+				} else if (method.shape === 'bidi_stream') {
+					openBidi(exchange);
 				} else {
-					open(exchange);
+					openSingleRequest(exchange);
 				}
 			}
 		}
@@ -57,14 +58,6 @@ function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptio
 function refuse(request: IncomingMessage, response: ServerResponse, httpStatus: number, status: number, message: string): void {
 	request.resume();
 	sendFailure(response, httpStatus, { status, message });
-}
-
-function open(exchange: Exchange): void {
-	if (exchange.method.shape === 'bidi_stream') {
-		openBidi(exchange);
-	} else {
-		openSingleRequest(exchange);
-	}
 }
 
 function withBody({ request, response, options }: Exchange, done: (json: string) => void): void {
@@ -81,16 +74,12 @@ function withBody({ request, response, options }: Exchange, done: (json: string)
 /** Starts a call that takes a single request message. The HTTP body is that message. */
 function openSingleRequest(exchange: Exchange): void {
 	withBody(exchange, (json) => {
-		const call = exchange.method.shape === 'unary' ? unaryCall(exchange) : makeCall(exchange, new LinesSink(exchange.response), null);
+		const body = exchange.method.shape === 'unary' ? new BodySink(exchange.response) : null;
+		const call = makeCall(exchange, body ?? new LinesSink(exchange.response), body);
 		call.begin(exchange.handler);
 		call.message(json);
 		call.halfClosed();
 	});
-}
-
-function unaryCall(exchange: Exchange): GatewayCall {
-	const sink = new BodySink(exchange.response);
-	return makeCall(exchange, sink, sink);
 }
 
 function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {

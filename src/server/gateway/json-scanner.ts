@@ -68,12 +68,10 @@ export class JsonScanner {
 
 	/** Returns the number's source text, or null if no number comes next. */
 	number(): string | null {
-		this.peek();
 		return this.#match(NUMBER);
 	}
 
 	literal(): string | null {
-		this.peek();
 		return this.#match(LITERAL);
 	}
 
@@ -129,6 +127,7 @@ export class JsonScanner {
 	}
 
 	#match(pattern: RegExp): string | null {
+		this.peek();
 		pattern.lastIndex = this.#at;
 		const found = pattern.exec(this.#text);
 		if (found === null) {

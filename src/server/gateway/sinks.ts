@@ -2,13 +2,19 @@
 import type { ServerResponse } from 'node:http';
 import { GRPC } from '../../base/error-codes.ts';
 import { type Failure, failureBody, failureHeaders, failureLine, httpStatusOf } from './failures.ts';
-import type { PartSink } from './pieces-writer.ts';
 
 export interface Sink {
 	/** Writes one response message, which is passed both as JSON and as protobuf bytes. Returns false to signal backpressure. */
 	message(json: string, bytes: Uint8Array): boolean;
 	/** Ends the response. The sink must not be used afterwards. */
 	end(failure: Failure): void;
+}
+
+/** Writes one message in parts. */
+export interface PartSink {
+	/** Returns false if the caller must wait for `onDrain`. */
+	part(text: string, isLast: boolean): boolean;
+	onDrain(listener: () => void): void;
 }
 
 export const JSON_TYPE: Readonly<Record<string, string>> = { 'Content-Type': 'application/json', 'X-Content-Type-Options': 'nosniff' };

@@ -14,8 +14,7 @@ import { GatewayCall } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, type GatewayMethod } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
-import type { PartSink } from './pieces-writer.ts';
-import { type Sink, sendFailure } from './sinks.ts';
+import { type PartSink, type Sink, sendFailure } from './sinks.ts';
 
 /** Either sends an HTTP response, or detaches the socket and takes it over. `head` holds the bytes received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, response: ServerResponse, head: Buffer) => void;
