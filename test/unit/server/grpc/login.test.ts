@@ -3,9 +3,7 @@ import { test } from 'node:test';
 import { CODES, GRPC } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import type { RpcCall } from '../../../../src/protocol/interfaces/rpc-engine.ts';
-import type { Access } from '../../../../src/server/auth/access.ts';
-import { Login } from '../../../../src/server/grpc/login.ts';
-import type { ServiceContext } from '../../../../src/server/grpc/service-context.ts';
+import { type AuthContext, authenticate } from '../../../../src/server/grpc/login.ts';
 
 const USER = { passwordHash: Buffer.from('hash'), noPassword: false };
 
@@ -28,8 +26,8 @@ function logIn(
 	};
 	const context = { worker: { awaitLinearizable: (done: (code: number) => void) => done(CODES.ok.code) } };
 	const call = { isOver: false, remoteAddress: '127.0.0.1', fail: (status: number, message: string) => ends.push([status, message]) };
-	const login = new Login(context as unknown as ServiceContext, access as unknown as Access);
-	login.authenticate(etcdserverpb.AuthenticateRequest.encode(request).finish(), call as unknown as RpcCall);
+	const decoded = etcdserverpb.AuthenticateRequest.decode(etcdserverpb.AuthenticateRequest.encode(request).finish());
+	authenticate({ ...context, access } as unknown as AuthContext, decoded, call as unknown as RpcCall);
 	return { attempts, ends };
 }
 
