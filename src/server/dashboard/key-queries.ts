@@ -2,7 +2,7 @@
  * Read-only queries for the dashboard's key browser: one level of the v3 key tree, folder totals, search, and the versions of a key. Each query reads
  * a bounded amount of this member's store.
  */
-import { concatBytes, copyBytes, idToHex } from '../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, idToHex } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import type { KeyHistory, KeyListing, KeyRow, KeySearch, KeyTotals } from '../../protocol/interfaces/dashboard-state.ts';
 import { endOfPrefix } from '../../state/mvcc/key-range.ts';
@@ -46,7 +46,7 @@ function listLevel(view: ReadView, prefix: Uint8Array, after: Uint8Array | null)
 	const folders: { readonly prefix: string }[] = [];
 	const keys: KeyRow[] = [];
 	const hi = endOfPrefix(prefix);
-	let lo: Uint8Array | null = after ?? (prefix.length === 0 ? ZERO : prefix);
+	let lo: Uint8Array | null = startOf({ prefix, after });
 	let passed = 0;
 	while (lo !== null && passed < SCANNED_MAX && folders.length + keys.length < ROWS_MAX) {
 		let next: Uint8Array | null = null;
@@ -99,6 +99,12 @@ export interface KeyRange {
 	readonly after: Uint8Array | null;
 }
 
+/** Ignores a cursor below the prefix, because the cursor comes from the client, and permissions are checked only for the prefix. */
+function startOf({ prefix, after }: KeyRange): Uint8Array {
+	const { key } = rangeOfPrefix(prefix);
+	return after !== null && compareBytes(after, key) > 0 ? after : key;
+}
+
 interface Scan extends KeyRange {
 	readonly scannedMax: number;
 	readonly isWanted?: (key: Uint8Array) => boolean;
@@ -116,20 +122,16 @@ function scanKeys(view: ReadView, { prefix, after, scannedMax, isWanted }: Scan,
 	let left = scannedMax;
 	let passed = 0;
 	let next: string | null = null;
-	LATEST.scan(
-		view,
-		{ lo: after ?? (prefix.length === 0 ? ZERO : prefix), hi: endOfPrefix(prefix), single: false },
-		(key, { tombstone, main, sub }) => {
-			left -= 1;
-			let continues = left > 0;
-			if (!tombstone) {
-				passed += 1;
-				continues = (isWanted?.(key) === false || visit(key, decodeKeyValue(readBodyAt(view, main, sub)))) && continues;
-			}
-			next = continues ? null : toBase64(concatBytes([key, ZERO]));
-			return continues;
-		},
-	);
+	LATEST.scan(view, { lo: startOf({ prefix, after }), hi: endOfPrefix(prefix), single: false }, (key, { tombstone, main, sub }) => {
+		left -= 1;
+		let continues = left > 0;
+		if (!tombstone) {
+			passed += 1;
+			continues = (isWanted?.(key) === false || visit(key, decodeKeyValue(readBodyAt(view, main, sub)))) && continues;
+		}
+		next = continues ? null : toBase64(concatBytes([key, ZERO]));
+		return continues;
+	});
 	return { passed, next };
 }
 
