@@ -2,16 +2,16 @@
  * Read-only queries for the dashboard's key browser: one level of the v3 key tree, folder totals, search, and the versions of a key. Each query reads
  * a bounded amount of this member's store.
  */
-import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { compareBytes, concatBytes, copyBytes, idToHex } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import type { KeyHistory, KeyListing, KeyRow, KeySearch, KeyTotals } from '../../protocol/interfaces/dashboard-state.ts';
 import { endOfPrefix } from '../../state/mvcc/key-range.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
-import { type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { readBodyAt } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { decodeKeyValue, type KeyValue } from '../../state/mvcc/stored-key-value.ts';
+import { rangeOf } from '../concurrency/local-kv.ts';
 
 const ROWS_MAX = 200;
 /** The maximum number of keys and tombstones that one request scans. A scan of this size takes a few milliseconds. */
@@ -46,7 +46,7 @@ function listLevel(view: ReadView, prefix: Uint8Array, after: Uint8Array | null)
 	const folders: { readonly prefix: string }[] = [];
 	const keys: KeyRow[] = [];
 	const hi = endOfPrefix(prefix);
-	let lo: Uint8Array | null = after ?? (prefix.length === 0 ? ZERO : prefix);
+	let lo: Uint8Array | null = startOf({ prefix, after });
 	let passed = 0;
 	while (lo !== null && passed < SCANNED_MAX && folders.length + keys.length < ROWS_MAX) {
 		let next: Uint8Array | null = null;
@@ -99,6 +99,12 @@ export interface KeyRange {
 	readonly after: Uint8Array | null;
 }
 
+/** Ignores a cursor below the prefix, because the cursor comes from the client, and permissions are checked only for the prefix. */
+function startOf({ prefix, after }: KeyRange): Uint8Array {
+	const { key } = rangeOfPrefix(prefix);
+	return after !== null && compareBytes(after, key) > 0 ? after : key;
+}
+
 interface Scan extends KeyRange {
 	readonly scannedMax: number;
 	readonly isWanted?: (key: Uint8Array) => boolean;
@@ -116,20 +122,16 @@ function scanKeys(view: ReadView, { prefix, after, scannedMax, isWanted }: Scan,
 	let left = scannedMax;
 	let passed = 0;
 	let next: string | null = null;
-	LATEST.scan(
-		view,
-		{ lo: after ?? (prefix.length === 0 ? ZERO : prefix), hi: endOfPrefix(prefix), single: false },
-		(key, { tombstone, main, sub }) => {
-			left -= 1;
-			let continues = left > 0;
-			if (!tombstone) {
-				passed += 1;
-				continues = (isWanted?.(key) === false || visit(key, decodeKeyValue(readBodyAt(view, main, sub)))) && continues;
-			}
-			next = continues ? null : toBase64(concatBytes([key, ZERO]));
-			return continues;
-		},
-	);
+	LATEST.scan(view, { lo: startOf({ prefix, after }), hi: endOfPrefix(prefix), single: false }, (key, { tombstone, main, sub }) => {
+		left -= 1;
+		let continues = left > 0;
+		if (!tombstone) {
+			passed += 1;
+			continues = (isWanted?.(key) === false || visit(key, decodeKeyValue(readBodyAt(view, main, sub)))) && continues;
+		}
+		next = continues ? null : toBase64(concatBytes([key, ZERO]));
+		return continues;
+	});
 	return { passed, next };
 }
 
@@ -141,7 +143,7 @@ export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
 	let bytesLeft = VALUES_BYTES_MAX;
 	let isWhole = false;
 	while (versions.length < VERSIONS_MAX && at > 0 && at >= compactRevision) {
-		const found = readRange(view, rangeAt(key, at));
+		const found = readRange(view, { ...rangeOf(key), revision: at, limit: 1 });
 		const body = found.kind === 'range' ? found.kvs[0] : undefined;
 		if (body === undefined) {
 			break;
@@ -158,12 +160,6 @@ export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
 	return { revision, compactRevision, versions, isWhole, valueBytesMax: VALUE_BYTES_MAX };
 }
 
-function rangeAt(key: Uint8Array, revision: number): RangeOperation {
-	const order = { limit: 1, sortOrder: SORT_ORDER.none, sortTarget: SORT_TARGET.key };
-	const bounds = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
-	return { kind: 'range', key, rangeEnd: EMPTY_BYTES, revision, serializable: true, keysOnly: false, countOnly: false, ...order, ...bounds };
-}
-
 function toRow({ key, createRevision, modRevision, version, lease, value }: KeyValue, bytesLeft: number): KeyRow {
 	const isShown = value.length <= Math.min(bytesLeft, VALUE_BYTES_MAX);
 	return {
@@ -171,7 +167,7 @@ function toRow({ key, createRevision, modRevision, version, lease, value }: KeyV
 		createRevision,
 		modRevision,
 		version,
-		lease: lease === 0n ? '' : BigInt.asUintN(64, lease).toString(16),
+		lease: lease === 0n ? '' : idToHex(lease),
 		value: isShown ? toBase64(value) : null,
 		valueBytes: value.length,
 	};
