@@ -63,10 +63,10 @@ function sendHttp(member, path: string, init: RequestInit, clients: number): Pro
 }
 
 /** Sends all but the last byte of each body, like clients on slow links. */
-async function uploadSlowly(member): Promise<void> {
+async function uploadSlowly(member, path: string): Promise<void> {
 	const options = { method: 'POST', agent: false, headers: { 'Content-Length': MEGABYTE.length + 1 } };
-	const body = Buffer.from(MEGABYTE);
-	const requests = Array.from({ length: 500 }, () => httpRequest(`${member.clientUrl}/v3/kv/put`, options).on('error', () => {}));
+	const body = Buffer.from(`{${MEGABYTE.slice(1)}`);
+	const requests = Array.from({ length: 500 }, () => httpRequest(member.clientUrl + path, options).on('error', () => {}));
 	for (const request of requests) {
 		request.write(body);
 	}
@@ -135,7 +135,8 @@ const LOADS = {
 		sendWithoutReading(member, 'KV/Txn', pb.TxnRequest.encode({ success: [{ request_range: { ...ALL, limit: 1_000 } }] }).finish(), 20),
 	'large JSON puts': (member) => sendHttp(member, '/v3/kv/put', { method: 'POST', body: JSON.stringify({ key: 'anNvbg==', value: MEGABYTE }) }, 500),
 	'large v2 puts': (member) => sendHttp(member, '/v2/keys/large?noValueOnSuccess=true', V2_PUT, 500),
-	'slow uploads': uploadSlowly,
+	'slow uploads': (member) => uploadSlowly(member, '/v3/kv/put'),
+	'slow uploads to JSON streams': (member) => uploadSlowly(member, '/v3/watch'),
 	'JSON lists': (member) => sendHttp(member, '/v3/kv/range', { method: 'POST', body: JSON_LIST }, 4),
 	'a list over a WebSocket': listOverWebSocket,
 	'v2 listings': listV2,

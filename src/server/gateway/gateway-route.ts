@@ -3,10 +3,11 @@
  * Requests from untrusted origins have already been rejected (server/http/origin-guard.ts).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { GRPC } from '../../base/error-codes.ts';
+import { CODES, GRPC } from '../../base/error-codes.ts';
 import { H2_SOCKET_BYTES_PAUSE } from '../../base/limits.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import { readBody } from '../http/body.ts';
+import { collectIfDue } from '../../runtime/garbage.ts';
+import { hold, readBody } from '../http/body.ts';
 import { wantsEventStream } from '../http/event-stream.ts';
 import { cleanTarget, redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf } from '../http/router.ts';
@@ -104,13 +105,20 @@ function openBidi(exchange: Exchange): void {
 	const call = makeCall(exchange, new LinesSink(response), null);
 	const messages = new JsonMessages(textBytesMax(options));
 	call.begin(exchange.handler);
-	request.on('data', (chunk: Buffer) => {
+	response.once('close', () => {
+		messages.discard();
+		hold(request, 0);
+	});
+	request.on('data', collectIfDue).on('data', (chunk: Buffer) => {
 		if (!call.isOver) {
 			feed(call, messages, chunk);
+			if (!hold(request, messages.bytes)) {
+				call.abort(GRPC.resourceExhausted, CODES.too_many_requests.text);
+			}
 		}
 	});
 	request.on('end', () => {
-		if (messages.isIncomplete) {
+		if (messages.bytes > 0) {
 			call.abort(GRPC.invalidArgument, 'unexpected EOF');
 		} else {
 			call.halfClosed();

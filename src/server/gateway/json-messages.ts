@@ -21,9 +21,15 @@ export class JsonMessages {
 		this.#bytesMax = bytesMax;
 	}
 
-	/** True if the input so far ends inside an object. */
-	get isIncomplete(): boolean {
-		return this.#depth > 0;
+	/** The size of the incomplete object, or 0 if the input so far ends between objects. */
+	get bytes(): number {
+		return this.#bytes;
+	}
+
+	/** Frees the incomplete object. */
+	discard(): void {
+		this.#parts = [];
+		this.#bytes = 0;
 	}
 
 	/** Yields the objects that this chunk completes. Must not be called again after it has yielded an error. */
@@ -80,8 +86,7 @@ export class JsonMessages {
 
 	#take(last: Buffer): string {
 		const whole = this.#parts.length === 0 ? last : Buffer.concat([...this.#parts, last]);
-		this.#parts = [];
-		this.#bytes = 0;
+		this.discard();
 		return whole.toString('utf8');
 	}
 }

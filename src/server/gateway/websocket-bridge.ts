@@ -5,8 +5,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { GRPC } from '../../base/error-codes.ts';
+import { CODES, GRPC } from '../../base/error-codes.ts';
 import { H2_SOCKET_BYTES_PAUSE, WEBSOCKET_TOKEN_CHARACTERS_MAX } from '../../base/limits.ts';
+import { collectIfDue } from '../../runtime/garbage.ts';
+import { hold } from '../http/body.ts';
 import { pathOf } from '../http/router.ts';
 import { encodingOf, feed, type GatewayOptions, type GatewayPorts, textBytesMax } from './exchange.ts';
 import { type Failure, failureBody, failureLine } from './failures.ts';
@@ -24,6 +26,8 @@ const PING_MILLISECONDS = 30_000;
 const CLOSED_NORMALLY = 1_000;
 /** The maximum number of fragments per WebSocket message. It is low because each fragment has a large memory overhead. */
 const FRAGMENTS_MAX = 64;
+/** The header and mask of a client's ping or pong (RFC 6455, 5.2). */
+const CONTROL_HEAD_BYTES = 6;
 
 export function webSocketBridge({ services, loadOf }: GatewayPorts, options: GatewayOptions): UpgradeHandler {
 	let server: WebSocketServer | null = null;
@@ -67,7 +71,7 @@ export function webSocketBridge({ services, loadOf }: GatewayPorts, options: Gat
 						output: webSocket,
 					},
 				);
-				connect(call, { webSocket, socket, method, options });
+				connect(call, { webSocket, request, method, options });
 				call.begin(handler);
 			});
 		}
@@ -85,12 +89,12 @@ function tokenOf({ headers }: IncomingMessage): string | null | 'too long' {
 
 interface Connection {
 	readonly webSocket: WebSocket;
-	readonly socket: Socket;
+	readonly request: IncomingMessage;
 	readonly method: GatewayMethod;
 	readonly options: GatewayOptions;
 }
 
-function connect(call: GatewayCall, { webSocket, socket, method, options }: Connection): void {
+function connect(call: GatewayCall, { webSocket, request, method, options }: Connection): void {
 	const messages = new JsonMessages(textBytesMax(options));
 	let isRequested = false;
 	webSocket.on('message', (data: Buffer) => {
@@ -107,11 +111,33 @@ function connect(call: GatewayCall, { webSocket, socket, method, options }: Conn
 	});
 	// ws closes the connection itself after an error, such as a message larger than maxPayload.
 	webSocket.on('error', () => call.disconnected());
-	socket.on('drain', () => call.drained());
+	request.socket.on('drain', () => call.drained());
+	limitInput(call, webSocket, request, messages);
 	const timer = keepAlive(webSocket);
 	webSocket.once('close', () => {
 		clearInterval(timer);
 		call.disconnected();
+	});
+}
+
+/** Counts incomplete messages against the memory budget. ws does not report what it buffers, so the bytes since the last message are counted. */
+function limitInput(call: GatewayCall, webSocket: WebSocket, request: IncomingMessage, messages: JsonMessages): void {
+	let buffered = 0;
+	const add = (bytes: number): void => {
+		buffered = Math.max(0, buffered + bytes);
+	};
+	const control = ({ length }: Buffer): void => add(-CONTROL_HEAD_BYTES - length);
+	webSocket.on('message', () => add(-buffered));
+	webSocket.on('ping', control).on('pong', control);
+	webSocket.once('close', () => hold(request, 0));
+	// These listeners run before and after the one with which ws parses the chunk.
+	request.socket.prependListener('data', ({ length }: Buffer) => add(length));
+	request.socket.on('data', collectIfDue).on('data', () => {
+		if (!hold(request, buffered + messages.bytes)) {
+			call.abort(GRPC.resourceExhausted, CODES.too_many_requests.text);
+			// During the closing handshake, ws would go on buffering the message.
+			webSocket.terminate();
+		}
 	});
 }
 

@@ -12,14 +12,25 @@ const UNREFUSED_BYTES = 16 * 2 ** 10;
 const { text } = CODES.too_many_requests;
 const REFUSAL = JSON.stringify({ error: text, code: GRPC.resourceExhausted, message: text });
 
-const budgets = new WeakMap<IncomingMessage, { readonly response: ServerResponse; readonly change: ChangeArrivingBytes }>();
+const budgets = new WeakMap<IncomingMessage, { readonly response: ServerResponse; readonly change: ChangeArrivingBytes; held: number }>();
 
-/** Makes `readBody` count this request against a budget. If the body does not fit, it responds with status 429, and does not call `done`. */
+/** Makes `hold` count this request against a budget. If a body does not fit, `readBody` responds with status 429, and does not call `done`. */
 export function budgetBody(response: ServerResponse, change: ChangeArrivingBytes): void {
 	const { headers } = response.req;
-	if (headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > UNREFUSED_BYTES) {
-		budgets.set(response.req, { response, change });
+	if (headers['transfer-encoding'] !== undefined || headers.upgrade !== undefined || Number(headers['content-length']) > UNREFUSED_BYTES) {
+		budgets.set(response.req, { response, change, held: 0 });
 	}
+}
+
+/** Sets the size of the request's incomplete input, which must finally be set to 0. Returns false if the request must be refused. */
+export function hold(request: IncomingMessage, bytes: number): boolean {
+	const budget = budgets.get(request);
+	if (budget === undefined) {
+		return true;
+	}
+	const more = bytes - budget.held;
+	budget.held = bytes;
+	return budget.change(more) || bytes <= UNREFUSED_BYTES;
 }
 
 /**
@@ -33,18 +44,16 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 	let bytes = 0;
 	const stop = (): void => {
 		request.off('data', receive).off('end', end);
-		budget?.change(-bytes);
+		hold(request, 0);
 		chunks.length = 0;
-		bytes = 0;
 	};
 	const receive = (chunk: Buffer): void => {
 		chunks.push(chunk);
 		bytes += chunk.length;
-		const isOverBudget = budget !== undefined && !budget.change(chunk.length);
 		if (bytes > bytesMax) {
 			stop();
 			done(null);
-		} else if (isOverBudget && bytes > UNREFUSED_BYTES) {
+		} else if (budget !== undefined && !hold(request, bytes)) {
 			stop();
 			sendJson(budget.response, 429, REFUSAL);
 		}

@@ -68,7 +68,9 @@ export class ClientHttp1 {
 			if (this.#closing || scheduler.isBusy(socket)) {
 				socket.destroy();
 			} else {
-				options.handleUpgrade?.(request, responseFor(request), head);
+				const response = responseFor(request);
+				budgetBody(response, changeArriving);
+				options.handleUpgrade?.(request, response, head);
 			}
 		});
 		// This server is handed its sockets and never listens. Emit the event anyway, because node:http enforces timeouts only after it.

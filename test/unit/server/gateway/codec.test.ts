@@ -125,7 +125,7 @@ describe('api: gateway codec', () => {
 				const edges = [0, ...cuts.sort((a, b) => a - b), whole.length];
 				const texts = edges.slice(1).flatMap((hi, i) => [...messages.push(whole.subarray(edges[i], hi))].map(({ text }) => text));
 				assert.deepEqual(texts, ['{"a":"}\\"{"}', '{"b":{"c":"é"}}', '{}']);
-				assert.equal(messages.isIncomplete, false);
+				assert.equal(messages.bytes, 0);
 			}),
 		);
 	});

@@ -78,6 +78,36 @@ test('memory budget: an incomplete HTTP body holds its memory until the client d
 	await eventually(async () => (await post(large)) === 200, { what: 'a large body to be accepted again' });
 });
 
+const UPGRADE = { Connection: 'Upgrade', Upgrade: 'websocket', 'Sec-WebSocket-Version': 13, 'Sec-WebSocket-Key': btoa('0123456789abcdef') };
+/** Each opens a watch, and returns the stream that takes the rest of its first message, and a promise of the first response. */
+const STREAMS = {
+	'JSON stream': async (url: string) => {
+		const input = request(url, { method: 'POST' }).on('error', () => {});
+		input.write('{');
+		return { input, reply: new Promise((resolve) => input.once('response', (response) => response.once('data', resolve))) };
+	},
+	WebSocket: async (url: string) => {
+		const [, input] = await once(request(url, { headers: UPGRADE }).end(), 'upgrade');
+		// The header of a text frame of 65,535 bytes.
+		input.on('error', () => {}).write(Buffer.of(0x81, 0xfe, 0xff, 0xff, 0, 0, 0, 0));
+		return { input, reply: new Promise((resolve) => input.once('data', resolve)) };
+	},
+};
+
+for (const [name, begin] of Object.entries(STREAMS)) {
+	test(`memory budget: an incomplete message of a ${name} holds its memory until it is refused`, async (t) => {
+		const { harness, post } = await open(t, { arriving: 50_000 });
+		const large = '{"key":"eA=="}'.padEnd(40_000);
+		const { input, reply } = await begin(`${harness.url}/v3/watch`);
+		input.write(' '.repeat(16_000));
+		await eventually(async () => (await post(large)) === 429, { what: 'a large body to be refused' });
+		input.write(' '.repeat(40_000));
+		assert.match(String(await reply), /too many requests/);
+		await eventually(async () => (await post(large)) === 200, { what: 'a large body to be accepted again' });
+		input.destroy();
+	});
+}
+
 test('memory budget: above the limit on unsent bytes, only a connection with a backlog is backed up', async (t) => {
 	const seen: boolean[] = [];
 	const handle = (_request, call): void => {
