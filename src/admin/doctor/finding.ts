@@ -47,8 +47,8 @@ export function exitCodeOf({ findings, unseen }: Diagnosis): number {
 
 export const PASSED: Checked = { findings: [], unseen: [] };
 
-export function checked(findings: readonly Finding[]): Checked {
-	return { findings, unseen: [] };
+export function checked(findings: Iterable<Finding>): Checked {
+	return { findings: [...findings], unseen: [] };
 }
 
 export function notChecked(where: string, why: string): Checked {

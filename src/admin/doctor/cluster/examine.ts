@@ -1,5 +1,6 @@
 /** Runs `doctor` against a running cluster: collects the cluster state and each member's facts (member/facts.ts), and compares store hashes. */
 import { reasonOf } from '../../../base/reason.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import type { ClusterEvent, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked } from '../finding.ts';
 import { judgeAddon } from '../member/addon.ts';
@@ -7,7 +8,7 @@ import { FACTS_PATH, readFacts } from '../member/facts.ts';
 import { judgeMember, uncheckedMachine } from '../member/rules.ts';
 import { judgeAlerts, MEMBER_DOWN } from './reachability.ts';
 import { awaitReports, type Reports } from './reports.ts';
-import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, titleOf, uncheckedOptions, uncheckedStatus } from './rules.ts';
+import { type FactsReport, judgeCluster, judgeDifferences, judgeFsyncLatency, uncheckedOptions, uncheckedStatus } from './rules.ts';
 import { judgeSecurity, uncheckedSecurity } from './security.ts';
 import { compareStores, type Hash } from './stores.ts';
 
@@ -35,7 +36,7 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 	const given = atEndpoints.flatMap(({ report }) => report ?? []);
 	const state = withNames(reported, given);
 	const { members } = state;
-	const results = await Promise.all(members.map((member) => queryEvenIfDown(member, { state, given }, ports)));
+	const results = await Promise.all(members.map((member) => queryEvenIfDown(member, state, given, ports)));
 	const reports = results.flatMap((each) => each.report ?? []);
 	const facts = reports.map((each) => each.facts);
 	const responding = members.filter((_, i) => results[i]?.responds === true);
@@ -55,8 +56,8 @@ export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
 			...results,
 			checked(facts.flatMap((each) => judgeMember(each, Date.now()))),
 			...facts.map(({ name, machine }) => uncheckedMachine(name, machine)),
-			{ findings: judgeSecurity(facts), unseen: uncheckedSecurity(facts) },
-			{ findings: judgeDifferences(reports), unseen: uncheckedOptions(facts) },
+			{ findings: [...judgeSecurity(facts)], unseen: uncheckedSecurity(facts) },
+			{ findings: [...judgeDifferences(reports)], unseen: uncheckedOptions(facts) },
 			await compareStores({ state, samples }, new Map(urls), ports.hash),
 		),
 	};
@@ -88,23 +89,13 @@ function withNames(state: ClusterState, given: readonly FactsReport[]): ClusterS
 	};
 }
 
-interface Known {
-	readonly state: ClusterState;
-	/** The facts fetched from --endpoints. */
-	readonly given: readonly FactsReport[];
-}
-
 /** A member with a stale report may be only busy. It is down if its peers also cannot reach it. */
 export function isReportedDown({ id, isStale }: MemberRow, { alerts }: ClusterState): boolean {
 	return isStale && alerts.some(({ name, member }) => name === MEMBER_DOWN && member === id);
 }
 
-/** Queries a member even if its peers report it as down, because it may still be running. */
-async function queryEvenIfDown(
-	member: MemberRow,
-	{ state, given }: Known,
-	ports: ClusterPorts,
-): Promise<MemberResult & { readonly own?: MemberRow }> {
+/** Queries a member even if its peers report it as down, because it may still be running. `given` holds the facts fetched from --endpoints. */
+async function queryEvenIfDown(member: MemberRow, state: ClusterState, given: readonly FactsReport[], ports: ClusterPorts): Promise<MemberResult> {
 	const result = await queryMember(member, given, ports);
 	if (!isReportedDown(member, state)) {
 		return result;
@@ -135,15 +126,14 @@ interface MemberResult extends Checked {
 	readonly report: FactsReport | null;
 	/** True if a server responds at the client URL and is not known to be a different member. */
 	readonly responds: boolean;
+	/** The member's own view of its status, if its peers report it as down. */
+	readonly own?: MemberRow;
 }
 
 const NOTHING: MemberResult = { report: null, responds: false, findings: [], unseen: [] };
 
 /** Fetches a member's facts. `report` is null if the response contains no facts. Rejects if there is no response. */
-async function fetchFacts(
-	url: string,
-	{ page }: Pick<ClusterPorts, 'page'>,
-): Promise<{ readonly status: number; readonly report: FactsReport | null }> {
+async function fetchFacts(url: string, { page }: ClusterPorts): Promise<{ readonly status: number; readonly report: FactsReport | null }> {
 	const sentAt = Date.now();
 	const { status, text } = await page(url, FACTS_PATH);
 	const facts = status === OK ? readFacts(text) : null;

@@ -3,7 +3,8 @@ import { listOf } from '../finding.ts';
 
 export interface MemberValue {
 	readonly name: string;
-	readonly value: string;
+	/** Undefined if the member does not report the setting. Such a member is in no group. */
+	readonly value: string | undefined;
 }
 
 export interface Group {
@@ -13,7 +14,7 @@ export interface Group {
 
 /** Sorted by size, largest group first. */
 export function groupsOf(members: readonly MemberValue[]): readonly Group[] {
-	const values = [...new Set(members.map(({ value }) => value))];
+	const values = [...new Set(members.flatMap(({ value }) => value ?? []))];
 	const groups = values.map((value) => ({ value, names: members.filter((each) => each.value === value).map(({ name }) => name) }));
 	return groups.sort((a, b) => b.names.length - a.names.length);
 }

@@ -2,10 +2,12 @@
  * Distinguishes members that are down from members that still serve clients but cannot be reached by their peers. The dashboard's alerts report both
  * kinds as down, because the alerts are based only on peer connections.
  */
+
+import { titleOf } from '../../../clients/status/member-title.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Finding, listOf } from '../finding.ts';
 import { isAddonAlert } from '../member/addon.ts';
-import { alertToFinding, connectionRemedy, refusalAt, titleOf } from './rules.ts';
+import { alertToFinding, connectionRemedy, refusalAt } from './rules.ts';
 
 export const MEMBER_DOWN = 'etcdMembersDown';
 const TOO_FEW = 'etcdInsufficientMembers';

@@ -2,6 +2,7 @@
 
 import { ELECTION_MARGIN, FSYNCS_PER_ELECTION } from '../../../base/election-factors.ts';
 import { showMs } from '../../../clients/status/format.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
 import { placementOf } from '../../../clients/status/placement.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
@@ -27,10 +28,6 @@ const CLOCKS_MILLISECONDS = 2_000;
 const ENTRIES_BEHIND_MAX = 10_000;
 const LOOPBACK = /^(localhost|127\.|\[?::1\]?$)/;
 const NO_HOST = /^(0\.0\.0\.0|\[::\])$/;
-
-export function titleOf({ name, id }: Pick<MemberRow, 'name' | 'id'>): string {
-	return name === '' ? id : name;
-}
 
 export function alertToFinding({ name, severity, member, what, cause, remedy }: Alert, members: readonly MemberRow[]): Finding {
 	const about = members.find(({ id }) => id === member);
@@ -64,100 +61,83 @@ export function judgeCluster(state: ClusterState): readonly Finding[] {
 	];
 }
 
-function zeroPriorities(state: ClusterState): readonly Finding[] {
+function* zeroPriorities(state: ClusterState): Iterable<Finding> {
 	const voters = placementOf(state)?.members.filter(({ isLearner }) => !isLearner) ?? [];
-	if (voters.length < 2 || voters.some(({ priority }) => priority !== 0)) {
-		return [];
-	}
-	return [
-		{
+	if (voters.length > 1 && voters.every(({ priority }) => priority === 0)) {
+		yield {
 			name: 'prioritiesZero',
 			severity: 'warning',
 			where: '',
 			what: 'Every voter has --leader-priority 0',
 			why: 'Priority 0 keeps leadership away from a member only if another voter has a higher priority, so any of these members can lead.',
 			remedy: 'raise --leader-priority on the members that should lead, and restart them one at a time',
-		},
-	];
+		};
+	}
 }
 
-function twoVoters(members: readonly MemberRow[]): readonly Finding[] {
-	if (members.filter(({ learner }) => !learner).length !== 2) {
-		return [];
-	}
-	return [
-		{
+function* twoVoters(members: readonly MemberRow[]): Iterable<Finding> {
+	if (members.filter(({ learner }) => !learner).length === 2) {
+		yield {
 			name: 'noReserve',
 			severity: 'warning',
 			where: '',
 			what: 'The cluster has two voting members',
 			why: 'If either fails, the cluster cannot accept writes. Two voters are less available than one.',
 			remedy: 'add a third member: quorate ctl member add NAME --peer-urls URL',
-		},
-	];
+		};
+	}
 }
 
-function versions(members: readonly MemberRow[]): readonly Finding[] {
-	const values = members.flatMap((member) => (member.state === null ? [] : [{ name: titleOf(member), value: member.state.version }]));
-	const groups = groupsOf(values);
-	if (groups.length < 2) {
-		return [];
-	}
-	return [
-		{
+function* versions(members: readonly MemberRow[]): Iterable<Finding> {
+	const groups = groupsOf(members.map((member) => ({ name: titleOf(member), value: member.state?.version })));
+	if (groups.length > 1) {
+		yield {
 			name: 'versionsDiffer',
 			severity: 'warning',
 			where: '',
 			what: 'The members run different versions',
 			why: `${describeGroups(groups)}. They are compatible, but features of the newer version may be unavailable.`,
 			remedy: 'finish the upgrade, one member at a time',
-		},
-	];
+		};
+	}
 }
 
 /** Finds broken peer connections. Skips members that are down or that the leader cannot reach, because they already have an alert. */
-function brokenLinks(members: readonly MemberRow[], reached: readonly MemberRow[]): readonly Finding[] {
+function* brokenLinks(members: readonly MemberRow[], reached: readonly MemberRow[]): Iterable<Finding> {
 	const fresh = members.filter(({ isStale, state }) => !isStale && state !== null);
-	return fresh.flatMap((from) => {
-		const cut = (from.state?.links ?? []).filter(({ id, isUp }) => !isUp && reached.some((member) => member.id === id));
-		return cut.flatMap(({ id, lastError }) => {
+	for (const from of fresh.filter(({ state }) => state?.role !== 'leader')) {
+		for (const { id, isUp, lastError } of from.state?.links ?? []) {
 			const to = fresh.find((member) => member.id === id);
-			if (to === undefined || from.state?.role === 'leader') {
-				return [];
-			}
-			return [
-				{
+			if (!isUp && to !== undefined && reached.includes(to)) {
+				yield {
 					name: 'oneWay',
 					severity: 'warning',
 					where: titleOf(from),
 					what: `${titleOf(from)} cannot reach ${titleOf(to)} at ${listOf(to.peerUrls)}`,
 					why: `Both are running, but if one becomes the leader, the other may be unable to follow it.${lastError ? ` Last error: ${lastError}.` : ''}${refusalAt(to)}`,
 					remedy: connectionRemedy(to),
-				} as const,
-			];
-		});
-	});
+				};
+			}
+		}
+	}
 }
 
-function laggingMembers(members: readonly MemberRow[]): readonly Finding[] {
+function* laggingMembers(members: readonly MemberRow[]): Iterable<Finding> {
 	const leader = members.find(({ state, isStale }) => !isStale && state?.role === 'leader')?.state;
-	return (leader?.progress ?? []).flatMap(({ id, match, isActive }) => {
+	for (const { id, match, isActive } of leader?.progress ?? []) {
 		const member = members.find((each) => each.id === id);
 		const entries = (leader?.lastIndex ?? 0) - match;
-		if (member === undefined || !isActive || entries <= ENTRIES_BEHIND_MAX) {
-			return [];
-		}
-		return [
-			{
+		if (member !== undefined && isActive && entries > ENTRIES_BEHIND_MAX) {
+			yield {
 				name: 'behind',
 				severity: 'warning',
 				where: titleOf(member),
 				what: `${titleOf(member)} is ${entries} entries behind the leader`,
 				why: 'Until it catches up, it does not count toward the quorum for new writes, and its serializable reads are stale.',
 				remedy: 'wait and run doctor again; if the lag does not shrink, check the disk and network of that member',
-			} as const,
-		];
-	});
+			};
+		}
+	}
 }
 
 /** Most alerts and rules need the member's status report. A stale report has an alert of its own. */
@@ -204,24 +184,21 @@ export function judgeFsyncLatency({ members, alerts }: ClusterState, samples: Re
 }
 
 /** Loopback URLs are a problem only if the members run on more than one machine. */
-function addresses(members: readonly MemberRow[]): readonly Finding[] {
+function* addresses(members: readonly MemberRow[]): Iterable<Finding> {
 	const isSpread = members.some(({ peerUrls }) => peerUrls.some((url) => !LOOPBACK.test(hostOf(url))));
-	return members.flatMap((member) => {
+	for (const member of members) {
 		const wrong = member.clientUrls.filter((url) => NO_HOST.test(hostOf(url)) || (isSpread && LOOPBACK.test(hostOf(url))));
-		if (wrong.length === 0 || wrong.length < member.clientUrls.length) {
-			return [];
-		}
-		return [
-			{
+		if (wrong.length > 0 && wrong.length === member.clientUrls.length) {
+			yield {
 				name: 'advertisedAddress',
 				severity: 'warning',
 				where: titleOf(member),
 				what: `${titleOf(member)} advertises ${listOf(wrong)} to clients`,
 				why: 'Clients on other machines cannot reach the member at that address when they discover endpoints from the member list.',
 				remedy: 'set --advertise-client-urls on that member to an address that clients can reach, and restart it',
-			} as const,
-		];
-	});
+			};
+		}
+	}
 }
 
 /** Returns an empty string for a Unix socket. */
@@ -229,31 +206,23 @@ function hostOf(url: string): string {
 	return URL.canParse(url) ? new URL(url).hostname : '';
 }
 
-export function judgeDifferences(reports: readonly FactsReport[]): readonly Finding[] {
-	const names = [...new Set(reports.flatMap(({ facts }) => Object.keys(facts.options)))];
-	const options = names.flatMap((name): readonly Finding[] => {
-		const values = reports.flatMap(({ facts }) => {
-			const value = facts.options[name] ?? UNREPORTED[name];
-			return value === undefined ? [] : [{ name: facts.name, value }];
-		});
-		const groups = groupsOf(values);
+export function* judgeDifferences(reports: readonly FactsReport[]): Iterable<Finding> {
+	for (const name of new Set(reports.flatMap(({ facts }) => Object.keys(facts.options)))) {
+		const groups = groupsOf(reports.map(({ facts }) => ({ name: facts.name, value: facts.options[name] ?? UNREPORTED[name] })));
 		const meaning = effectOfMismatch(name);
-		if (groups.length < 2 || meaning === null) {
-			return [];
-		}
-		const { option, effect } = meaning;
-		return [
-			{
+		if (groups.length > 1 && meaning !== null) {
+			const { option, effect } = meaning;
+			yield {
 				name: 'optionsDiffer',
 				severity: 'warning',
 				where: '',
 				what: `--${option} differs between members`,
 				why: `${describeGroups(groups)}: ${effect}.`,
 				remedy: `set the same --${option} on all members, and restart them one at a time`,
-			},
-		];
-	});
-	return [...options, ...judgeClocks(reports)];
+			};
+		}
+	}
+	yield* judgeClocks(reports);
 }
 
 /** Lists the options that `judgeDifferences` cannot compare: those that version 0.1.0 does not report, and those that only a later version knows. */
@@ -270,21 +239,18 @@ export function uncheckedOptions(members: readonly MemberFacts[]): readonly Unch
 }
 
 /** Each member read its clock between `sentAt` and `receivedAt`. These two times bound the member's offset from the local clock. */
-function judgeClocks(reports: readonly FactsReport[]): readonly Finding[] {
+function* judgeClocks(reports: readonly FactsReport[]): Iterable<Finding> {
 	const clocks = reports.map(({ facts, sentAt, receivedAt }) => ({ name: facts.name, least: facts.now - receivedAt, most: facts.now - sentAt }));
 	const [slowest] = clocks.toSorted((a, b) => a.most - b.most);
 	const [fastest] = clocks.toSorted((a, b) => b.least - a.least);
-	if (slowest === undefined || fastest === undefined || fastest.least - slowest.most <= CLOCKS_MILLISECONDS) {
-		return [];
-	}
-	return [
-		{
+	if (slowest !== undefined && fastest !== undefined && fastest.least - slowest.most > CLOCKS_MILLISECONDS) {
+		yield {
 			name: 'clocksDiffer',
 			severity: 'warning',
 			where: '',
 			what: `The clocks of ${slowest.name} and ${fastest.name} differ by ${((fastest.least - slowest.most) / 1_000).toFixed(0)} s`,
 			why: 'The expiry of certificates, tokens and v2 keys depends on the clock, and log timestamps cannot be compared.',
 			remedy: 'enable NTP on both machines: timedatectl set-ntp true',
-		},
-	];
+		};
+	}
 }

@@ -10,16 +10,17 @@ const PORTS = {
 type Port = keyof typeof PORTS;
 type Read = Extract<PortSecurity, { kind: 'read' }> & { readonly name: string };
 
-export function judgeSecurity(members: readonly MemberFacts[]): readonly Finding[] {
-	const ofPorts = (['client', 'peer'] as const).flatMap((port) => {
+export function* judgeSecurity(members: readonly MemberFacts[]): Iterable<Finding> {
+	for (const port of ['client', 'peer'] as const) {
 		// A port without TLS, or with unusable files, is reported separately.
 		const read = members.flatMap(({ name, security }) => {
 			const facts = security?.[port];
 			return facts?.kind === 'read' ? [{ ...facts, name }] : [];
 		});
-		return [...revocations(port, read), ...authorities(port, read)];
-	});
-	return [...ofPorts, ...tokenKeys(members)];
+		yield* revocations(port, read);
+		yield* authorities(port, read);
+	}
+	yield* tokenKeys(members);
 }
 
 /** Lists the members whose token key is unreadable, and those that use TLS but run version 0.1.0, which does not report CAs and revocation lists. */
@@ -34,26 +35,23 @@ export function uncheckedSecurity(members: readonly Pick<MemberFacts, 'name' | '
 	});
 }
 
-function revocations(port: Port, members: readonly Read[]): readonly Finding[] {
+function* revocations(port: Port, members: readonly Read[]): Iterable<Finding> {
 	const groups = groupsOf(members.map(({ name, revocations: list }) => ({ name, value: describeList(list) })));
-	if (groups.length < 2) {
-		return [];
-	}
-	const { crl } = PORTS[port];
-	const files = members.flatMap(({ name, revocations: list }) => (list === null ? [] : [`${list.file} on ${name}`]));
-	const without = members.filter(({ revocations: list }) => list === null).map(({ name }) => name);
-	const isRevoking = members.some(({ revocations: list }) => (list?.count ?? 0) > 0);
-	const effect = isRevoking ? 'a revoked certificate is still accepted by some members' : 'future revocations will not reach every member';
-	return [
-		{
+	if (groups.length > 1) {
+		const { crl } = PORTS[port];
+		const files = members.flatMap(({ name, revocations: list }) => (list === null ? [] : [`${list.file} on ${name}`]));
+		const without = members.filter(({ revocations: list }) => list === null).map(({ name }) => name);
+		const isRevoking = members.some(({ revocations: list }) => (list?.count ?? 0) > 0);
+		const effect = isRevoking ? 'a revoked certificate is still accepted by some members' : 'future revocations will not reach every member';
+		yield {
 			name: 'revocationsDiffer',
 			severity: isRevoking ? 'critical' : 'warning',
 			where: '',
 			what: `The members have different revocation lists for the ${port} port`,
 			why: `${describeGroups(groups)}: ${effect}.`,
 			remedy: `copy the current list to ${listOf(files)}${without.length === 0 ? '' : `, and restart ${listOf(without)} with ${crl}`}`,
-		},
-	];
+		};
+	}
 }
 
 function describeList(list: Read['revocations']): string {
@@ -63,36 +61,30 @@ function describeList(list: Read['revocations']): string {
 	return list.count === 0 ? 'an empty list' : `${list.count} revoked ${list.count === 1 ? 'certificate' : 'certificates'} (digest ${list.digest})`;
 }
 
-function authorities(port: Port, members: readonly Read[]): readonly Finding[] {
+function* authorities(port: Port, members: readonly Read[]): Iterable<Finding> {
 	const groups = groupsOf(members.map(({ name, authorities: all }) => ({ name, value: all === null ? 'no CA file' : listOf(all) })));
-	if (groups.length < 2) {
-		return [];
-	}
-	return [
-		{
+	if (groups.length > 1) {
+		yield {
 			name: 'authoritiesDiffer',
 			severity: 'warning',
 			where: '',
 			what: `The members trust different CAs on the ${port} port`,
 			why: `${describeGroups(groups)}: a certificate that one member rejects is accepted by another.`,
 			remedy: `put the same CAs in ${PORTS[port].ca} on all members; if you are rotating the CA, finish the current step on all of them`,
-		},
-	];
+		};
+	}
 }
 
-function tokenKeys(members: readonly MemberFacts[]): readonly Finding[] {
+function* tokenKeys(members: readonly MemberFacts[]): Iterable<Finding> {
 	const groups = groupsOf(members.flatMap(({ name, security }) => (security?.tokenKey ? [{ name, value: security.tokenKey }] : [])));
-	if (groups.length < 2) {
-		return [];
-	}
-	return [
-		{
+	if (groups.length > 1) {
+		yield {
 			name: 'optionsDiffer',
 			severity: 'warning',
 			where: '',
 			what: 'The --auth-token key differs between members',
 			why: `${describeGroups(groups)}: a token issued by one member is rejected by another.`,
 			remedy: 'set the same signing method and key in --auth-token on all members, and restart them one at a time',
-		},
-	];
+		};
+	}
 }

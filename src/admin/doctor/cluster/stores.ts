@@ -1,11 +1,11 @@
 /** Compares the members' stores by their hashes. */
 import { reasonOf } from '../../../base/reason.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import { samplesOf } from '../../../clients/status/metric-lines.ts';
 import { leaderOf } from '../../../clients/status/stream-state.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Checked, type Finding, notChecked, PASSED } from '../finding.ts';
 import type { Reports } from './reports.ts';
-import { titleOf } from './rules.ts';
 
 /** HashKV of the whole keyspace at a revision. Rejects if there is no response. */
 export type Hash = (url: string, revision: number) => Promise<{ readonly hash: number; readonly compactRevision: string }>;

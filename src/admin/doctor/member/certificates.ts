@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { orNull } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
 import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
@@ -23,9 +24,9 @@ function factsOf(use: 'client' | 'peer', settings: TlsSettings, urls: readonly s
 	const hosts = urls.filter((url) => url.startsWith('https:')).map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
 	const dials = use === 'peer' && dialCertFile === '';
 	return [
-		...readCertificate(certFile, { use, isSelfSigned, hosts, dials }),
-		...(use === 'peer' && dialCertFile !== '' ? readCertificate(dialCertFile, { use, isSelfSigned, hosts: [], dials: true }) : []),
-	];
+		readCertificate(certFile, { use, isSelfSigned, hosts, dials }),
+		use === 'peer' && dialCertFile !== '' ? readCertificate(dialCertFile, { use, isSelfSigned, hosts: [], dials: true }) : null,
+	].filter((facts) => facts !== null);
 }
 
 interface Requirements extends Pick<CertificateFacts, 'use' | 'isSelfSigned'> {
@@ -33,25 +34,21 @@ interface Requirements extends Pick<CertificateFacts, 'use' | 'isSelfSigned'> {
 	readonly dials: boolean;
 }
 
-function readCertificate(file: string, { use, isSelfSigned, hosts, dials }: Requirements): readonly CertificateFacts[] {
-	try {
+function readCertificate(file: string, { use, isSelfSigned, hosts, dials }: Requirements): CertificateFacts | null {
+	return orNull(() => {
 		const block = readPem(readFileSync(file)).find(({ label }) => label === 'CERTIFICATE');
 		const certificate = new X509Certificate(block?.text ?? '');
 		const namesHost = (host: string): boolean =>
 			(isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)) !== undefined;
 		const usages = certificate.keyUsage as readonly string[] | undefined;
-		return [
-			{
-				use,
-				file,
-				notBefore: Date.parse(certificate.validFrom),
-				notAfter: Date.parse(certificate.validTo),
-				isSelfSigned,
-				unnamedHosts: isSelfSigned ? [] : hosts.filter((host) => !namesHost(host)),
-				isForClients: !dials || usages === undefined || usages.includes(CLIENT_USAGE),
-			},
-		];
-	} catch {
-		return [];
-	}
+		return {
+			use,
+			file,
+			notBefore: Date.parse(certificate.validFrom),
+			notAfter: Date.parse(certificate.validTo),
+			isSelfSigned,
+			unnamedHosts: isSelfSigned ? [] : hosts.filter((host) => !namesHost(host)),
+			isForClients: !dials || usages === undefined || usages.includes(CLIENT_USAGE),
+		};
+	});
 }

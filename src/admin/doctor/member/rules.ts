@@ -36,32 +36,28 @@ export function judgeMember({ name, flushes: fsyncs, machine, certificates, secu
 	];
 }
 
-export function judgeTlsFiles(where: string, { client, peer }: SecurityFacts): readonly Finding[] {
+export function* judgeTlsFiles(where: string, { client, peer }: SecurityFacts): Iterable<Finding> {
 	const ports = [client, peer].filter((port) => port !== null);
-	const unusable = ports.flatMap((port) => (port.kind === 'unusable' ? [port.problem] : []));
-	const revoked = new Set(ports.flatMap((port) => (port.kind === 'read' ? port.revokedOwn : [])));
-	return [
-		...unusable.map(
-			(problem): Finding => ({
-				name: 'tlsFilesUnusable',
-				severity: 'critical',
-				where,
-				what: 'A TLS file has changed and cannot be used',
-				why: `${problem}. The member still uses the previous certificates and revocation lists, but would fail to restart.`,
-				remedy: 'repair the file on that member; no restart is needed',
-			}),
-		),
-		...[...revoked].map(
-			(file): Finding => ({
-				name: 'certificateRevoked',
-				severity: 'critical',
-				where,
-				what: `The certificate ${file} is revoked`,
-				why: 'Members and clients that have the revocation list reject new connections to this member.',
-				remedy: 'issue a new key and certificate: quorate pki issue member NAME --san ADDRESSES; no restart is needed',
-			}),
-		),
-	];
+	for (const { problem } of ports.filter((port) => port.kind === 'unusable')) {
+		yield {
+			name: 'tlsFilesUnusable',
+			severity: 'critical',
+			where,
+			what: 'A TLS file has changed and cannot be used',
+			why: `${problem}. The member still uses the previous certificates and revocation lists, but would fail to restart.`,
+			remedy: 'repair the file on that member; no restart is needed',
+		};
+	}
+	for (const file of new Set(ports.flatMap((port) => (port.kind === 'read' ? port.revokedOwn : [])))) {
+		yield {
+			name: 'certificateRevoked',
+			severity: 'critical',
+			where,
+			what: `The certificate ${file} is revoked`,
+			why: 'Members and clients that have the revocation list reject new connections to this member.',
+			remedy: 'issue a new key and certificate: quorate pki issue member NAME --san ADDRESSES; no restart is needed',
+		};
+	}
 }
 
 export function fsyncDisabledFinding(where: string): Finding {
@@ -91,46 +87,41 @@ export function uncheckedMachine(where: string, { descriptors, memory, disk, wal
 	return missing.length === 0 ? PASSED : notChecked(where, `not checked, because its operating system did not report them: ${listOf(missing)}`);
 }
 
-function judgeDescriptors(where: string, descriptors: MachineFacts['descriptors']): readonly Finding[] {
-	if (descriptors === null || (descriptors.limit >= DESCRIPTORS_MIN && descriptors.open < DESCRIPTORS_SHARE * descriptors.limit)) {
-		return [];
-	}
-	const { open, limit } = descriptors;
-	return [
-		{
+function* judgeDescriptors(where: string, descriptors: MachineFacts['descriptors']): Iterable<Finding> {
+	if (descriptors !== null && (descriptors.limit < DESCRIPTORS_MIN || descriptors.open >= DESCRIPTORS_SHARE * descriptors.limit)) {
+		const { open, limit } = descriptors;
+		yield {
 			name: 'fewDescriptors',
 			severity: open < DESCRIPTORS_SHARE * limit ? 'warning' : 'critical',
 			where,
 			what: `The open file limit is only ${limit}`,
 			why: `${open} file descriptors are in use. Each client connection needs one, and new clients are rejected when none is left.`,
 			remedy: 'set LimitNOFILE=65536 in the systemd unit, or run ulimit -n 65536 before starting the member, and restart it',
-		},
-	];
+		};
+	}
 }
 
-function judgeMemory(where: string, memory: MachineFacts['memory']): readonly Finding[] {
-	const found: Finding[] = [];
+function* judgeMemory(where: string, memory: MachineFacts['memory']): Iterable<Finding> {
 	if (memory !== null && memory.residentBytes > MEMORY_SHARE * memory.limitBytes) {
-		found.push({
+		yield {
 			name: 'littleMemory',
 			severity: 'critical',
 			where,
 			what: 'The process is close to its memory limit',
 			why: `It uses ${showBytes(memory.residentBytes)} of ${showBytes(memory.limitBytes)}. The kernel kills it if it exceeds the limit.`,
 			remedy: 'raise the memory limit of the container, or add memory to the machine',
-		});
+		};
 	}
 	if (memory !== null && memory.swappedBytes > SWAPPED_BYTES) {
-		found.push({
+		yield {
 			name: 'swapped',
 			severity: 'warning',
 			where,
 			what: `${showBytes(memory.swappedBytes)} of the process's memory is swapped out`,
 			why: 'A member that stalls on swap misses heartbeats, which causes leader elections.',
 			remedy: 'free memory on that machine and disable swap: run swapoff -a, or set MemorySwapMax=0 in the systemd unit',
-		});
+		};
 	}
-	return found;
 }
 
 function judgeDisk(where: string, disk: DiskFacts): readonly Finding[] {
@@ -178,74 +169,50 @@ function judgeFreeSpace(where: string, { path, roomBytes: freeBytes, quotaBytes 
 	return [{ ...about, severity: 'warning', what: `The disk of ${path} has less free space than the quota allows for`, why }];
 }
 
-export function judgeCertificates(where: string, certificates: readonly CertificateFacts[], now: number): readonly Finding[] {
-	return certificates.flatMap((certificate) => [
-		...judgeValidity(where, certificate, now),
-		...judgeNames(where, certificate),
-		...judgeUsage(where, certificate),
-	]);
-}
-
-function judgeValidity(where: string, { use, file, notBefore, notAfter, isSelfSigned }: CertificateFacts, now: number): readonly Finding[] {
-	const audience = use === 'client' ? 'clients' : 'peers';
-	const until = `${file} is valid until ${new Date(notAfter).toISOString()}.`;
-	const days = Math.floor((notAfter - now) / MILLISECONDS_PER_DAY);
-	if (notBefore > now) {
-		return [
-			{
+export function* judgeCertificates(where: string, certificates: readonly CertificateFacts[], now: number): Iterable<Finding> {
+	for (const { use, file, notBefore, notAfter, isSelfSigned, unnamedHosts, isForClients } of certificates) {
+		const audience = use === 'client' ? 'clients' : 'peers';
+		const days = Math.floor((notAfter - now) / MILLISECONDS_PER_DAY);
+		if (notBefore > now) {
+			yield {
 				name: 'certificateNotValidYet',
 				severity: 'critical',
 				where,
 				what: `The certificate for ${audience} is not valid yet`,
 				why: `${file} is valid from ${new Date(notBefore).toISOString()}.`,
 				remedy: 'check the clock of that machine; if it is correct, issue a new certificate',
-			},
-		];
+			};
+		} else if (days < CERTIFICATE_DAYS) {
+			const until = `${file} is valid until ${new Date(notAfter).toISOString()}.`;
+			const isExpired = notAfter <= now;
+			yield {
+				name: 'certificateExpires',
+				severity: days < CERTIFICATE_DAYS_CRITICAL && !isSelfSigned ? 'critical' : 'warning',
+				where,
+				what: isExpired ? `The certificate for ${audience} has expired` : `The certificate for ${audience} expires in ${days} days`,
+				why: `${until} After that, ${audience} reject the connection.`,
+				remedy: isSelfSigned ? 'restart the member, which generates a new certificate' : 'renew it: quorate pki renew NAME; no restart is needed',
+			};
+		}
+		if (unnamedHosts.length > 0) {
+			yield {
+				name: 'certificateNames',
+				severity: 'critical',
+				where,
+				what: `The certificate for ${audience} is not valid for ${listOf(unnamedHosts)}`,
+				why: `The member advertises that address, so TLS clients that connect to it reject ${file}.`,
+				remedy: `reissue the certificate with that address added: quorate pki renew NAME --san ${unnamedHosts.join(',')},...`,
+			};
+		}
+		if (!isForClients) {
+			yield {
+				name: 'certificateUsage',
+				severity: 'critical',
+				where,
+				what: 'The certificate for peers is valid only for server authentication',
+				why: `This member also presents ${file} when it connects to its peers, and they reject it.`,
+				remedy: 'issue a certificate that also has the extended key usage clientAuth, as quorate pki issue member does',
+			};
+		}
 	}
-	if (days >= CERTIFICATE_DAYS) {
-		return [];
-	}
-	const isExpired = notAfter <= now;
-	return [
-		{
-			name: 'certificateExpires',
-			severity: days < CERTIFICATE_DAYS_CRITICAL && !isSelfSigned ? 'critical' : 'warning',
-			where,
-			what: isExpired ? `The certificate for ${audience} has expired` : `The certificate for ${audience} expires in ${days} days`,
-			why: `${until} After that, ${audience} reject the connection.`,
-			remedy: isSelfSigned ? 'restart the member, which generates a new certificate' : 'renew it: quorate pki renew NAME; no restart is needed',
-		},
-	];
-}
-
-function judgeNames(where: string, { use, file, unnamedHosts }: CertificateFacts): readonly Finding[] {
-	if (unnamedHosts.length === 0) {
-		return [];
-	}
-	const hosts = listOf(unnamedHosts);
-	return [
-		{
-			name: 'certificateNames',
-			severity: 'critical',
-			where,
-			what: `The certificate for ${use === 'client' ? 'clients' : 'peers'} is not valid for ${hosts}`,
-			why: `The member advertises that address, so TLS clients that connect to it reject ${file}.`,
-			remedy: `reissue the certificate with that address added: quorate pki renew NAME --san ${unnamedHosts.join(',')},...`,
-		},
-	];
-}
-
-function judgeUsage(where: string, { file, isForClients }: CertificateFacts): readonly Finding[] {
-	return isForClients
-		? []
-		: [
-				{
-					name: 'certificateUsage',
-					severity: 'critical',
-					where,
-					what: 'The certificate for peers is valid only for server authentication',
-					why: `This member also presents ${file} when it connects to its peers, and they reject it.`,
-					remedy: 'issue a certificate that also has the extended key usage clientAuth, as quorate pki issue member does',
-				},
-			];
 }

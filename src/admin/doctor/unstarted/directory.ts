@@ -55,24 +55,14 @@ export async function examineDirectory(member: MemberDirectory): Promise<Directo
 	}
 	const skipped = notChecked(name, `the disk and the data in ${dataDir} were not checked`);
 	let inspected: DirectoryInspection | null = null;
-	const refusals = await findingsOf(name, () => {
+	let busy: readonly Finding[] = [];
+	const refusals = await findingsOf(name, async () => {
 		inspected = inspectDirectory({ ...member, path: dataDir, takesOver: true });
-	});
-	if (refusals.length > 0) {
-		return { inspected, isHeld: false, isVerified: false, ...combined(checked(refusals), foreignFiles(name, path), skipped) };
-	}
-	let busy: Finding | null = null;
-	const lock = await findingsOf(name, async () => {
 		const { isHeld, holder } = await findLockHolder(path, { pid: process.pid, name: 'quorate doctor', host: hostname() });
-		busy = isHeld ? running(name, dataDir, describeHolder(holder)) : null;
+		busy = isHeld ? [running(name, dataDir, describeHolder(holder))] : [];
 	});
-	if (busy !== null || lock.length > 0) {
-		return {
-			inspected,
-			isHeld: busy !== null,
-			isVerified: false,
-			...combined(checked(busy === null ? lock : [busy]), foreignFiles(name, path), skipped),
-		};
+	if (refusals.length > 0 || busy.length > 0) {
+		return { inspected, isHeld: busy.length > 0, isVerified: false, ...combined(checked([...refusals, ...busy]), foreignFiles(name, path), skipped) };
 	}
 	const results = [
 		foreignFiles(name, path),
@@ -106,26 +96,23 @@ function foreignFiles(name: string, path: string): Checked {
 }
 
 /** Finds files that were created while the member ran as another user, such as root. The member's usual user cannot write to these files. */
-function findForeignFiles(name: string, path: string): readonly Finding[] {
+function* findForeignFiles(name: string, path: string): Iterable<Finding> {
 	const directory = statSync(path);
 	// A group-writable volume (Kubernetes' fsGroup) is owned by root. In that case, take the expected owner from the identity file.
 	const identity = (directory.mode & OTHERS_WRITE) === 0 ? undefined : statSync(join(path, IDENTITY_FILE), { throwIfNoEntry: false });
 	const { uid } = identity ?? directory;
 	const reference = identity === undefined ? path : join(path, IDENTITY_FILE);
 	const foreign = filesBelow(path).filter((file) => statSync(join(path, file), { throwIfNoEntry: false })?.uid !== uid);
-	if (foreign.length === 0) {
-		return [];
-	}
-	return [
-		{
+	if (foreign.length > 0) {
+		yield {
 			name: 'foreignFiles',
 			severity: 'critical',
 			where: name,
 			what: `Files in ${path} have a different owner than ${identity === undefined ? 'the directory' : IDENTITY_FILE}`,
 			why: `${foreign.slice(0, FILES_SHOWN).join(', ')}${foreign.length > FILES_SHOWN ? ', ...' : ''}: the member was once started as another user, often root. Its usual user cannot write them.`,
 			remedy: `restore the ownership: chown -R --reference=${reference} ${path}`,
-		},
-	];
+		};
+	}
 }
 
 /** Lists the top two directory levels, which cover all of quorate's files. */

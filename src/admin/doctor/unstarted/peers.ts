@@ -1,6 +1,7 @@
 /** Queries the peers of a stopped member. Checks that they are up, that they still list the member, and that they can reach its peer port. */
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
@@ -72,27 +73,24 @@ async function queryPeers(query: PeerQuery, urls: readonly string[]): Promise<re
 		identity === null || views.length === 0 ? responses : responses.filter((response) => 'members' in response.cluster || current.has(response.url));
 	const silent = judgeUnresponsive(config.name, expected, views.length);
 	if (views.length === 0) {
-		return silent;
+		return [...silent];
 	}
 	return [...silent, ...(identity === null ? await judgeFirstBoot(config, views) : await judgeMembership(config, identity, views))];
 }
 
-function judgeUnresponsive(where: string, responses: readonly PeerResponse[], respondedCount: number): readonly Finding[] {
+function* judgeUnresponsive(where: string, responses: readonly PeerResponse[], respondedCount: number): Iterable<Finding> {
 	const silent = responses.flatMap(({ url, cluster }) => ('reason' in cluster ? [`${url}: ${cluster.reason}`] : []));
-	if (silent.length === 0) {
-		return [];
-	}
-	const needed = Math.floor((responses.length + 1) / 2);
-	return [
-		{
+	if (silent.length > 0) {
+		const needed = Math.floor((responses.length + 1) / 2);
+		yield {
 			name: 'neighboursSilent',
 			severity: respondedCount < needed ? 'critical' : 'warning',
 			where,
 			what: respondedCount === 0 ? 'None of the other members responds' : 'Some of the other members do not respond',
 			why: `${silent.join('; ')}.${respondedCount < needed ? ` ${needed} of them must be running before this member can serve requests.` : ''}`,
 			remedy: 'start those members, or check the network and the firewall between the machines',
-		},
-	];
+		};
+	}
 }
 
 /** Applies the same rules as cli/join.ts. */
@@ -142,25 +140,17 @@ async function judgeMembership(config: Config, identity: MemberIdentity, views: 
 
 /** Briefly binds the peer port as the member would, and waits for one of the peers' periodic dials. */
 async function isDialed({ listenPeerUrls, socketReusePort }: Config): Promise<boolean> {
-	let arrived = (): void => {};
-	const arrival = new Promise<boolean>((resolve) => {
-		arrived = () => resolve(true);
-	});
+	const arrival = new AbortController();
 	const urls = listenPeerUrls.filter((url) => !url.startsWith('unix'));
 	const servers = await bindUrls({ option: '--listen-peer-urls', urls, reusePort: socketReusePort }, () =>
 		createServer((socket) => {
 			socket.destroy();
-			arrived();
+			arrival.abort();
 		}),
 	);
-	let timer: NodeJS.Timeout | undefined;
-	const timeout = new Promise<boolean>((resolve) => {
-		timer = setTimeout(() => resolve(false), DIALED_MILLISECONDS);
-	});
-	const outcome = await Promise.race([arrival, timeout]);
-	clearTimeout(timer);
+	await pause(DIALED_MILLISECONDS, undefined, { signal: arrival.signal }).catch(() => {});
 	await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-	return outcome;
+	return arrival.signal.aborted;
 }
 
 function undialed(name: string, known: readonly string[]): Finding {

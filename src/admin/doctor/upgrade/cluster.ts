@@ -1,11 +1,12 @@
 /** `upgrade --check` for a running cluster: checks the members' versions and flags, and whether the cluster tolerates a rolling restart. */
-import { reasonOf } from '../../../base/reason.ts';
+import { orNull, reasonOf } from '../../../base/reason.ts';
 import { PROTOCOL_VERSION, QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import { readFlags } from '../../../config/read-flags.ts';
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
 import { type ClusterPorts, explainStatus, isReportedDown, watch } from '../cluster/examine.ts';
-import { alertToFinding, titleOf, uncheckedStatus } from '../cluster/rules.ts';
+import { alertToFinding, uncheckedStatus } from '../cluster/rules.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, notChecked, PASSED } from '../finding.ts';
 import { isAddonAlert, judgeAddon, judgeInstallation } from '../member/addon.ts';
 import { compareVersions, judgePause, judgeVersions, ROLLBACK_NOTE, upgradeSteps } from './rules.ts';
@@ -122,13 +123,11 @@ async function checkFlags(member: MemberRow, ports: UpgradePorts): Promise<Check
 
 /** Returns the ID and the flags of the member that responded, or null if the page lacks them. */
 function readVars(text: string): { readonly id: string; readonly args: readonly string[] } | null {
-	try {
+	return orNull(() => {
 		const { cmdline = [], 'raft.status': status } = JSON.parse(text) as { cmdline?: readonly string[]; 'raft.status'?: { id: string } | null };
 		const program = cmdline.findIndex((arg) => PROGRAM.test(arg));
 		return program === -1 || status == null ? null : { id: status.id, args: cmdline.slice(program + 1) };
-	} catch {
-		return null;
-	}
+	});
 }
 
 function rejectedFlagFinding(where: string, line: string): Finding {

@@ -1,8 +1,8 @@
 /** The `upgrade --check` rules: version compatibility, write availability during restarts, and the upgrade order. */
 import { QUORATE_VERSION, releaseOf } from '../../../base/version.ts';
+import { titleOf } from '../../../clients/status/member-title.ts';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { COMPRESSION_VERSION } from '../../../protocol/versions/data-format.ts';
-import { titleOf } from '../cluster/rules.ts';
 import { type Finding, listOf } from '../finding.ts';
 
 /** The oldest version that can exchange messages and snapshots with this one. */
@@ -43,21 +43,18 @@ export function judgeVersions({ members }: ClusterState, own = QUORATE_VERSION):
 }
 
 /** An upgrade takes each member down for a few seconds. A cluster with one or two voters has no quorum during that time. */
-export function judgePause({ members }: ClusterState): readonly Finding[] {
+export function* judgePause({ members }: ClusterState): Iterable<Finding> {
 	const voters = members.filter(({ learner }) => !learner).length;
-	if (voters > 2) {
-		return [];
-	}
-	return [
-		{
+	if (voters <= 2) {
+		yield {
 			name: 'writesPause',
 			severity: 'warning',
 			where: '',
 			what: `With ${voters === 1 ? 'one voting member' : 'two voting members'} the cluster cannot accept writes during a restart`,
 			why: 'A cluster with three or more voters stays available during an upgrade.',
 			remedy: 'upgrade during a maintenance window, or add members first',
-		},
-	];
+		};
+	}
 }
 
 /** Upgrades the leader last, because each leader change briefly stalls clients. A member that reported no version is assumed to need the upgrade. */

@@ -64,8 +64,8 @@ test('doctor: rules: reports a peer certificate that is valid only for servers',
 		unnamedHosts: [],
 		isForClients: false,
 	} as const;
-	assert.deepEqual(foundIn({ findings: judgeCertificates('m', [certificate], 1) }), ['critical certificateUsage m']);
-	assert.deepEqual(foundIn({ findings: judgeCertificates('m', [{ ...certificate, isForClients: true }], 1) }), []);
+	assert.deepEqual(foundIn({ findings: [...judgeCertificates('m', [certificate], 1)] }), ['critical certificateUsage m']);
+	assert.deepEqual(foundIn({ findings: [...judgeCertificates('m', [{ ...certificate, isForClients: true }], 1)] }), []);
 });
 
 test('doctor: format: no findings print one line, and unchecked items are listed with their own exit code', () => {
@@ -88,7 +88,7 @@ test('doctor: rules: reports that every voter has priority 0, whatever the prior
 test('doctor: rules: a member that does not report --leader-placement counts as off', () => {
 	const found = (value: string): readonly string[] => {
 		const reports = [{ 'leader-placement': value }, {}].map((options) => ({ facts: { name: 'm', now: 0, options }, sentAt: 0, receivedAt: 0 }));
-		return judgeDifferences(reports as never).map(({ what }) => what);
+		return [...judgeDifferences(reports as never)].map(({ what }) => what);
 	};
 	assert.deepEqual([found('auto'), found('off')], [['--leader-placement differs between members'], []]);
 });

@@ -85,7 +85,7 @@ test("doctor: security: reports a corrupt revocation list, and one that revokes 
 	const found = async (file: string) => {
 		const { security } = await factsOf('m', { 'client-crl-file': file });
 		assert.ok(security !== undefined);
-		return foundIn({ findings: judgeTlsFiles('m', security) });
+		return foundIn({ findings: [...judgeTlsFiles('m', security)] });
 	};
 	assert.deepEqual(await found(damaged), ['critical tlsFilesUnusable m']);
 	assert.deepEqual(await found(await listOf('own.pem', own)), ['critical certificateRevoked m']);

@@ -64,8 +64,8 @@ test('upgrade: members that are too old or too new are reported, and the leader 
 	assert.deepEqual([judge('0.0.9'), judge('0.1.0'), judge('1.0.1')], [['critical memberTooOld m1'], [], ['warning olderThanMember m1']]);
 	const cluster = clusterOf({ m1: '0.1.0', m2: '0.1.0', m3: '1.0.0' });
 	assert.match(upgradeSteps(cluster, '1.0.0')[1] ?? '', /^upgrade m2 and m1, one at a time/);
-	assert.deepEqual(judgePause(cluster), []);
-	assert.deepEqual(foundIn({ findings: judgePause(clusterOf({ m1: '0.1.0' })) }), ['warning writesPause']);
+	assert.deepEqual([...judgePause(cluster)], []);
+	assert.deepEqual(foundIn({ findings: [...judgePause(clusterOf({ m1: '0.1.0' }))] }), ['warning writesPause']);
 });
 
 test('upgrade: a member that reports no version counts as old only if another member is old', () => {
