@@ -4,7 +4,7 @@ import { BACKUP_COMMANDS } from './backup/commands.ts';
 import type { Command } from './command.ts';
 import { CONCURRENCY_COMMANDS } from './concurrency/commands.ts';
 import { DOCTOR_COMMANDS } from './doctor/commands.ts';
-import { completionCommands, EXTRA_COMMANDS } from './extras/commands.ts';
+import { COMPLETION_COMMANDS, EXTRA_COMMANDS } from './extras/commands.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
 import { KV_COMMANDS } from './kv/commands.ts';
 import { MAINTENANCE_COMMANDS } from './maintenance/commands.ts';
@@ -27,6 +27,6 @@ export const ROOT: Command = {
 		...BACKUP_COMMANDS,
 		...TENANT_COMMANDS,
 		...MIGRATE_COMMANDS,
-		...completionCommands(() => ROOT),
+		...COMPLETION_COMMANDS,
 	],
 };

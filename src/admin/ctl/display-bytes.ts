@@ -1,23 +1,17 @@
 /** Formats bytes for terminals and JSON, and fits text to a width. Escapes control characters, so that data cannot move the cursor or hide text. */
-import { orNull } from '../../base/reason.ts';
+import { decodeUtf8 } from '../../base/text-encoding.ts';
 
 /** Text, or base64 if the bytes are not valid UTF-8. The JSON gateway uses the same form with ?encoding=utf8. */
 export type JsonBytes = string | { readonly base64: string };
 
-const STRICT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** Control characters, Unicode line separators and bidirectional marks. */
 const CONTROLS = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/gu;
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\0': '\\0' };
 const WIDE = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}\u3000-\u303f\uff01-\uff60]/u;
 const ZERO_WIDTH = /\p{M}|\u200d/u;
 
-/** Returns null if the bytes are not valid UTF-8. */
-export function textOf(bytes: Uint8Array): string | null {
-	return orNull(() => STRICT.decode(bytes));
-}
-
 export function showBytes(bytes: Uint8Array): string {
-	const text = textOf(bytes);
+	const text = decodeUtf8(bytes);
 	if (text !== null) {
 		return escapeControls(text);
 	}
@@ -33,7 +27,7 @@ export function escapeControls(text: string): string {
 }
 
 export function toJsonBytes(bytes: Uint8Array): JsonBytes {
-	return textOf(bytes) ?? { base64: Buffer.from(bytes).toString('base64') };
+	return decodeUtf8(bytes) ?? { base64: Buffer.from(bytes).toString('base64') };
 }
 
 /** The display width in terminal columns. Wide characters take two. */

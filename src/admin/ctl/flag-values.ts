@@ -7,7 +7,23 @@ type Value = boolean | string | bigint | number | readonly string[];
 /** The largest int64. Revisions, lease IDs and TTLs all have this type. */
 export const INT_MAX = 2n ** 63n - 1n;
 const UINT_MAX = 2n ** 64n - 1n;
-const EMPTY = { bool: 'false', string: '', strings: '', int: '0', uint: '0', duration: '0' } as const;
+
+interface ValueType {
+	/** The default of a flag that defines none. */
+	readonly empty: string;
+	readonly parse: (text: string) => Value | null;
+	/** The error message if `parse` returns null. */
+	readonly rule: string;
+}
+
+const TYPES: Readonly<Record<Flag['type'], ValueType>> = {
+	bool: { empty: 'false', parse: parseBoolean, rule: 'must be true or false' },
+	string: { empty: '', parse: (text) => text, rule: '' },
+	strings: { empty: '', parse: parseList, rule: '' },
+	int: { empty: '0', parse: (text) => parseInteger(text, -INT_MAX - 1n, INT_MAX), rule: 'must be an integer' },
+	uint: { empty: '0', parse: (text) => parseInteger(text, 0n, UINT_MAX), rule: 'must be a non-negative integer' },
+	duration: { empty: '0', parse: parseSignedDuration, rule: 'must be a duration such as 5s, 1m30s or 100ms' },
+};
 
 export class FlagValues {
 	readonly all: readonly Flag[];
@@ -17,7 +33,7 @@ export class FlagValues {
 	constructor(flags: readonly Flag[]) {
 		this.all = flags;
 		for (const flag of flags) {
-			const value = parseValue(flag, flag.default ?? EMPTY[flag.type]);
+			const value = TYPES[flag.type].parse(flag.default ?? TYPES[flag.type].empty);
 			if (value === null) {
 				throw new TypeError(`--${flag.name}: the default ${flag.default} is not a valid ${flag.type}`);
 			}
@@ -27,9 +43,9 @@ export class FlagValues {
 
 	/** Parses `text` and stores the value. Returns null on success, or an error message such as "must be an integer". */
 	set(flag: Flag, text: string): string | null {
-		const value = parseValue(flag, text);
+		const value = TYPES[flag.type].parse(text);
 		if (value === null) {
-			return RULES[flag.type];
+			return TYPES[flag.type].rule;
 		}
 		const before = this.#given.has(flag.name) ? this.#values.get(flag.name) : undefined;
 		this.#values.set(flag.name, Array.isArray(value) && Array.isArray(before) ? [...before, ...value] : value);
@@ -77,32 +93,6 @@ export class FlagValues {
 			throw new TypeError(`this command has no flag --${name} of type ${type}`);
 		}
 		return value as Value;
-	}
-}
-
-const RULES = {
-	bool: 'must be true or false',
-	string: '',
-	strings: '',
-	int: 'must be an integer',
-	uint: 'must be a non-negative integer',
-	duration: 'must be a duration such as 5s, 1m30s or 100ms',
-} as const;
-
-function parseValue({ type }: Flag, text: string): Value | null {
-	switch (type) {
-		case 'bool':
-			return parseBoolean(text);
-		case 'string':
-			return text;
-		case 'strings':
-			return parseList(text);
-		case 'int':
-			return parseInteger(text, -INT_MAX - 1n, INT_MAX);
-		case 'uint':
-			return parseInteger(text, 0n, UINT_MAX);
-		case 'duration':
-			return parseSignedDuration(text);
 	}
 }
 

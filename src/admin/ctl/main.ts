@@ -2,14 +2,14 @@
 import type { Writable } from 'node:stream';
 import { must } from '../../base/assert.ts';
 import { timerBound } from '../../base/timer-bound.ts';
-import { type Command, EXIT, Failure } from './command.ts';
+import { EXIT, Failure } from './command.ts';
 import { ROOT } from './commands.ts';
 import type { FlagValues } from './flag-values.ts';
 import { channelOptions, readEnvironment, settingsOf } from './global-flags.ts';
 import { helpOf, nameOf } from './help.ts';
 import { Input, type Source } from './input.ts';
 import { Output } from './output.ts';
-import { type Parsed, parse } from './parse.ts';
+import { type ParseResult, parse } from './parse.ts';
 import { Session, textOfError } from './session.ts';
 
 /** The parts of `process` that commands use, so that tests can replace them. */
@@ -24,26 +24,21 @@ const REQUEST_BYTES_MAX = 2 * 2 ** 20;
 /** `argv` holds the arguments after `ctl`, and `name` is the command that the user typed. Returns the exit code once all output has been flushed. */
 export async function runCtl(argv: readonly string[], io: ProcessIo = process, name = ROOT.name): Promise<number> {
 	const out = new Output(io.stdout);
-	const code = await perform({ ...ROOT, name }, argv, out, io);
+	const code = await run(parse({ ...ROOT, name }, argv), out, io);
 	await out.end();
 	return code;
 }
 
-async function perform(root: Command, argv: readonly string[], out: Output, io: ProcessIo): Promise<number> {
-	const parsed = parse(root, argv);
-	switch (parsed.kind) {
-		case 'help':
-			out.write(helpOf(parsed.path));
-			return 0;
-		case 'error':
-			io.stderr.write(`Error: ${parsed.problem}\nRun '${nameOf(parsed.path)} --help' for usage.\n`);
-			return EXIT.error;
-		case 'run':
-			return run(parsed, out, io);
+async function run(parsed: ParseResult, out: Output, io: ProcessIo): Promise<number> {
+	if (parsed.kind === 'error') {
+		io.stderr.write(`Error: ${parsed.problem}\nRun '${nameOf(parsed.path)} --help' for usage.\n`);
+		return EXIT.error;
 	}
-}
-
-async function run({ path, args, argsBeforeDashes, flags }: Parsed, out: Output, io: ProcessIo): Promise<number> {
+	const { kind, path, args, argsBeforeDashes, flags } = parsed;
+	if (kind === 'help') {
+		out.write(helpOf(path));
+		return 0;
+	}
 	const warn = (line: string): void => {
 		out.flush();
 		io.stderr.write(`${line}\n`);

@@ -1,23 +1,27 @@
 /** A one-line progress bar on standard error. It is drawn only on a terminal, and erased when the work is done. */
-import { progressLine } from './bars.ts';
+
+import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { bar } from './bars.ts';
 import { truncateTo } from './display-bytes.ts';
 import { DEFAULT_COLUMNS, type TerminalStream } from './terminal.ts';
 
 const REDRAW_MILLISECONDS = 100;
+const BAR_COLUMNS = 24;
+/** The estimate of the remaining time is shown only after this much time has elapsed, because earlier estimates are unreliable. */
+const ESTIMATED_AFTER_MILLISECONDS = 1_000;
 const CLEAR_LINE = '\r\x1b[K';
 
 export class ProgressBar {
 	/** 0 while the total is unknown. */
 	total = 0;
-	readonly #stream: TerminalStream;
+	readonly #stream: TerminalStream = process.stderr;
 	readonly #show: (value: number) => string;
 	readonly #startedAt = performance.now();
 	#drawnAt = 0;
 	#done = 0;
 
 	/** `show` formats an amount with its unit. */
-	constructor(show: (value: number) => string, stream: TerminalStream = process.stderr) {
-		this.#stream = stream;
+	constructor(show: (value: number) => string) {
 		this.#show = show;
 	}
 
@@ -34,7 +38,7 @@ export class ProgressBar {
 		const now = performance.now();
 		if (this.isShown && now - this.#drawnAt >= REDRAW_MILLISECONDS) {
 			this.#drawnAt = now;
-			const line = progressLine({ done, total: this.total, milliseconds: now - this.#startedAt, show: this.#show });
+			const line = this.total <= 0 ? this.#show(done) : this.#lineAfter(now - this.#startedAt);
 			this.#stream.write(`${CLEAR_LINE}${truncateTo(line, (this.#stream.columns ?? DEFAULT_COLUMNS) - 1)}`);
 		}
 	}
@@ -45,5 +49,12 @@ export class ProgressBar {
 			this.#drawnAt = 0;
 			this.#stream.write(CLEAR_LINE);
 		}
+	}
+
+	#lineAfter(milliseconds: number): string {
+		const share = Math.min(1, this.#done / this.total);
+		const left = share > 0 && milliseconds >= ESTIMATED_AFTER_MILLISECONDS ? (milliseconds * (1 - share)) / share : null;
+		const eta = left === null ? '' : `, ${Math.ceil(left / MILLISECONDS_PER_SECOND)} s left`;
+		return `${bar(share, BAR_COLUMNS)} ${String(Math.floor(share * 100)).padStart(3)} %  ${this.#show(this.#done)} of ${this.#show(this.total)}${eta}`;
 	}
 }

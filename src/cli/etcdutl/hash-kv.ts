@@ -1,7 +1,6 @@
 /** `etcdutl hashkv`: the hash of Maintenance.HashKV, computed from a quorate data directory or from a file in etcd's format. */
-import { statSync } from 'node:fs';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
-import { keyOfRecord, verifyDigest, withPathInErrors } from '../../admin/ctl/maintenance/snapshot.ts';
+import { keyOfRecord, readSnapshotFile, verifyDigest, withPathInErrors } from '../../admin/ctl/maintenance/snapshot.ts';
 import { showList } from '../../admin/ctl/show.ts';
 import { tableOf } from '../../admin/ctl/table.ts';
 import { crc32c } from '../../base/crc32c.ts';
@@ -14,7 +13,6 @@ import { BboltFileReader, type Entry } from '../../storage/etcd/bbolt/file-reade
 import { damagedFile, damagedPage } from '../../storage/etcd/bbolt/format.ts';
 import { find } from '../../storage/etcd/import.ts';
 import { toCompactRevision } from '../../storage/etcd/records.ts';
-import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
 import { findSource, withLock, withStore } from './source.ts';
 
 interface Hashed {
@@ -68,13 +66,8 @@ function hashStore(view: ReadView, wanted: number): Hashed {
 }
 
 function hashFile(path: string, wanted: number): Hashed {
-	verifyDigest(path, statSync(path).size);
-	const file = new EtcdSnapshotFile(path);
-	try {
-		return hashDatabase(new BboltFileReader(file), wanted);
-	} finally {
-		file.close();
-	}
+	verifyDigest(path);
+	return readSnapshotFile(path, (file) => hashDatabase(new BboltFileReader(file), wanted));
 }
 
 /** Applies the rules of state/mvcc/hash-kv.ts to etcd's "key" bucket. An unfinished compaction counts as finished. */

@@ -2,7 +2,7 @@
 import { type Command, type Context, EXIT, Failure, type Run } from '../../admin/ctl/command.ts';
 import { helpOf, nameOf } from '../../admin/ctl/help.ts';
 import { Input } from '../../admin/ctl/input.ts';
-import { RESTORE_FLAGS } from '../../admin/ctl/maintenance/commands.ts';
+import { RESTORE_FLAGS } from '../../admin/ctl/maintenance/flags.ts';
 import { Output } from '../../admin/ctl/output.ts';
 import { parse } from '../../admin/ctl/parse.ts';
 import { help, version } from '../../admin/ctl/utility/help.ts';

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import { orNull } from '../../base/reason.ts';
 import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { lockDirectory } from '../../storage/data-dir/lock.ts';
 import { IDENTITY_FILE } from '../../storage/data-dir/member-identity.ts';
@@ -114,12 +115,7 @@ async function takeLock({ warn }: Context, source: Source): Promise<Lock | null>
 }
 
 export function isWritable(directory: string): boolean {
-	try {
-		accessSync(directory, constants.W_OK);
-		return true;
-	} catch {
-		return false;
-	}
+	return orNull(() => accessSync(directory, constants.W_OK)) !== null;
 }
 
 async function isEncrypted(file: string): Promise<boolean> {

@@ -114,14 +114,11 @@ function permittedText({ key, range_end: rangeEnd }: authpb.Permission.$Properti
 	if (end.length === 0) {
 		return first;
 	}
-	const isPrefix = first.length > 0 && prefixEnd(first).equals(end);
-	return Buffer.concat([
-		Buffer.from('['),
-		first,
-		Buffer.from(', '),
-		...(end.equals(OPEN_END) ? [Buffer.from('<open ended>')] : [end, Buffer.from(')')]),
-		...(isPrefix ? [Buffer.from(' (prefix '), first, Buffer.from(')')] : []),
-	]);
+	// Latin-1 preserves every byte.
+	const start = first.toString('latin1');
+	const upTo = end.equals(OPEN_END) ? '<open ended>' : `${end.toString('latin1')})`;
+	const note = first.length > 0 && prefixEnd(first).equals(end) ? ` (prefix ${start})` : '';
+	return Buffer.from(`[${start}, ${upTo}${note}`, 'latin1');
 }
 
 function roleArgument(context: Context, command: string): string {

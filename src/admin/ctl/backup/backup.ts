@@ -3,7 +3,6 @@ import { createWriteStream } from 'node:fs';
 import { mkdtemp, rename } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { showAge, showBytes } from '../../../clients/status/format.ts';
 import type { BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
@@ -12,9 +11,9 @@ import { futureWarning, isInFuture } from '../../../services/backups/clock.ts';
 import { byState } from '../../../services/backups/restores/lineage.ts';
 import { type ChosenBackup, type Job, type JobResults, type Outcome, runWork, type VerifyJob } from '../../../services/backups/run.ts';
 import type { ScheduleState } from '../../../services/backups/schedule/leader.ts';
-import { EtcdSnapshotFile } from '../../../storage/etcd/snapshot-file.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { type MemberRequest, requestMember } from '../extras/member-routes.ts';
+import { memberJson, requestMember } from '../extras/member-routes.ts';
+import { readSnapshotFile } from '../maintenance/snapshot.ts';
 import { showList } from '../show.ts';
 import { tableOf } from '../table.ts';
 import { TARGET_FLAGS } from './flags.ts';
@@ -30,6 +29,7 @@ const RETRIES = 25;
 const VERIFY_MILLISECONDS = 24 * 3_600_000;
 const NO_BACKUPS =
 	"does not make backups: set --backup-target on the members. If it is a proxy, use a member's endpoint. To read the backup target directly, pass --backup-target or --config-file";
+const ROUTE = { notFoundText: NO_BACKUPS, retries: RETRIES };
 
 export async function status(context: Context): Promise<void> {
 	const state = await requestState(context, 'GET');
@@ -85,7 +85,7 @@ export async function list(context: Context): Promise<void> {
 	const where = targetFlagsOf(context);
 	const { place: target, backups } =
 		where === null
-			? ((await requestJson(context, { path: '/backups/list' })) as JobResults['list'])
+			? await memberJson<JobResults['list']>(context.session, { ...ROUTE, path: '/backups/list' })
 			: resultOf(await runWork<'list'>({ task: 'list', where }));
 	const rows = backups
 		.toSorted((a, b) => a.clusterId.localeCompare(b.clusterId) || byState(a, b))
@@ -97,13 +97,8 @@ export async function list(context: Context): Promise<void> {
 			isEncrypted ? 'yes' : 'no',
 			isAbandoned === true ? 'abandoned' : 'current',
 		]);
-	warnOf(
-		context,
-		backups
-			.filter(({ at }) => isInFuture(at, Date.now()))
-			.slice(-1)
-			.map(({ name }) => futureWarning(name)),
-	);
+	const future = backups.findLast(({ at }) => isInFuture(at, Date.now()));
+	warnOf(context, future === undefined ? [] : [futureWarning(future.name)]);
 	showList(context, {
 		simple: () => {
 			for (const [name, time, revision, size, , history] of rows) {
@@ -126,7 +121,7 @@ export async function verify(context: Context): Promise<void> {
 	const path = `/backups/verify?name=${encodeURIComponent(name)}&restore=${restores}`;
 	const found =
 		where === null
-			? ((await requestJson(context, { path, method: 'POST', idleMilliseconds: VERIFY_MILLISECONDS })) as ChosenBackup)
+			? await memberJson<ChosenBackup>(context.session, { ...ROUTE, path, method: 'POST', idleMilliseconds: VERIFY_MILLISECONDS })
 			: await verifyLocally({ where, name, restores });
 	warnOf(context, found.warnings);
 	out.line(`${found.name} is valid: it was read back and opened${restores ? ', and a test restore produced the same keys' : ''}`);
@@ -159,29 +154,14 @@ export async function get(context: Context): Promise<void> {
 }
 
 async function download(context: Context, name: string, file: string): Promise<void> {
-	const response = await requestBackupRoute(context, {
-		path: `/backups/file?name=${encodeURIComponent(name)}`,
-		idleMilliseconds: VERIFY_MILLISECONDS,
-	});
+	const path = `/backups/file?name=${encodeURIComponent(name)}`;
+	const response = await requestMember(context.session, { ...ROUTE, path, idleMilliseconds: VERIFY_MILLISECONDS });
 	await pipeline(response, createWriteStream(file, { mode: 0o600, flush: true }));
-	const source = new EtcdSnapshotFile(file);
-	try {
-		source.verifyDigest();
-	} finally {
-		source.close();
-	}
+	readSnapshotFile(file, (source) => source.verifyDigest());
 }
 
-async function requestState(context: Context, method: 'GET' | 'POST'): Promise<ReportedState> {
-	return (await requestJson(context, { path: '/backups', method })) as ReportedState;
-}
-
-async function requestJson(context: Context, request: MemberRequest): Promise<unknown> {
-	return json(await requestBackupRoute(context, request));
-}
-
-function requestBackupRoute({ session }: Context, request: MemberRequest) {
-	return requestMember(session, { ...request, notFoundText: NO_BACKUPS, retries: RETRIES });
+function requestState(context: Context, method: 'GET' | 'POST'): Promise<ReportedState> {
+	return memberJson(context.session, { ...ROUTE, path: '/backups', method });
 }
 
 /** Returns the flags that locate the backup target, or null if the request should go to a member. */

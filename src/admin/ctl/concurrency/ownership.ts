@@ -48,7 +48,7 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 		const { message: put } = await session.call(KV.put, { key, value: rawBytes(value), lease: id });
 		const own = put.header?.revision ?? longFromNumber(0);
 		const either = AbortSignal.any([stop, lost.signal]);
-		const revision = await waitForPredecessors(session, { name, own }, either);
+		const revision = await waitForPredecessors(session, name, own, either);
 		if (lost.signal.aborted) {
 			throw new Failure(EXIT.error, 'the lease expired while waiting for the lock or election');
 		}
@@ -77,11 +77,7 @@ async function keepAlive(session: Session, id: Long, released: AbortSignal): Pro
 }
 
 /** Waits until no older key is left and returns that revision, or null if aborted. Watches only the preceding key, to avoid a thundering herd. */
-async function waitForPredecessors(
-	session: Session,
-	{ name, own }: { readonly name: string; readonly own: Long },
-	signal: AbortSignal,
-): Promise<Long | null> {
+async function waitForPredecessors(session: Session, name: string, own: Long, signal: AbortSignal): Promise<Long | null> {
 	const { key, end } = prefixRange(`${name}/`);
 	while (!signal.aborted) {
 		const { message } = await session.call(KV.range, {
@@ -102,23 +98,21 @@ async function waitForPredecessors(
 	return null;
 }
 
-/** Resolves with the first event that satisfies `until`, or null if the watch ends first. `from` is the revision of the caller's read plus 1. */
+/** Resolves at the first event that satisfies `until`, or when the watch ends. `from` is the revision of the caller's read plus 1. */
 export async function waitForEvent(
 	session: Session,
 	{ key, end, from }: { readonly key: Uint8Array; readonly end?: Uint8Array; readonly from: Long },
 	{ signal, until }: { readonly signal: AbortSignal; readonly until: (event: mvccpb.Event.$Properties) => boolean },
-): Promise<mvccpb.Event.$Properties | null> {
+): Promise<void> {
 	const watch = new ResumableWatch(session, { key, range_end: end ?? new Uint8Array(), start_revision: from, followsRead: true });
 	const stop = (): void => watch.end();
 	signal.addEventListener('abort', stop, { once: true });
 	try {
 		for await (const { message } of watch.responses()) {
-			const found = message.events?.find(until);
-			if (found !== undefined) {
-				return found;
+			if (message.events?.some(until)) {
+				return;
 			}
 		}
-		return null;
 	} finally {
 		signal.removeEventListener('abort', stop);
 		stop();

@@ -2,6 +2,7 @@
 import { showMs, showBytes as showSize } from '../../../clients/status/format.ts';
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
+import type { Terminal } from '../terminal.ts';
 import { longestOf, STAGES } from './stages.ts';
 import { shortName, type TopCall } from './top-figures.ts';
 
@@ -33,29 +34,27 @@ const STATUSES = [
 	'unauthenticated',
 ] as const;
 
-export interface CallReport {
-	readonly title: string;
-	readonly stages: readonly { readonly figure: string; readonly picture: string; readonly what: string }[];
-	readonly advice: string;
-}
-
-export function explainCall(call: TopCall): CallReport {
+export function explainCall(call: TopCall, terminal: Terminal): readonly string[] {
 	const { at, milliseconds, method, key, client, member, status, requestBytes, responseBytes, stages } = call;
 	const what = `${shortName(method)}${key === '' ? '' : ` of ${escapeControls(key)}`}`;
 	const sizes = `request ${showSize(requestBytes)}, response ${showSize(responseBytes)}`;
 	const end = `${STATUSES[status] ?? `code ${status}`}, ${sizes}`;
 	const title = `${what} took ${showMs(milliseconds)} ms at ${new Date(at).toLocaleTimeString('en-GB')}: client ${client}, member ${escapeControls(member)} (${end})`;
 	if (stages === null) {
-		return { title, stages: [], advice: adviceWithoutStages(call) };
+		return [terminal.paint('strong', title), adviceWithoutStages(call)];
 	}
 	const longest = longestOf(stages);
-	const rows = STAGES.map(({ name, what: description }) => ({
-		figure: `${showMs(stages[name])} ms`.padStart(FIGURE_COLUMNS + 3),
-		picture: bar(stages[name] / milliseconds, BAR_COLUMNS),
-		what: description,
-	}));
+	const rows = STAGES.map(({ name, what: description }) => {
+		const figure = `${showMs(stages[name])} ms`.padStart(FIGURE_COLUMNS + 3);
+		const picture = terminal.isTty ? `${terminal.paint('title', bar(stages[name] / milliseconds, BAR_COLUMNS))}  ` : '';
+		return `${figure}  ${picture}${description}`;
+	});
 	const isLong = stages[longest.name] >= LONG_MILLISECONDS;
-	return { title, stages: rows, advice: isLong ? longest.advice : 'No stage was slow: this latency is normal for a write in this cluster.' };
+	return [
+		terminal.paint('strong', title),
+		...rows,
+		isLong ? longest.advice : 'No stage was slow: this latency is normal for a write in this cluster.',
+	];
 }
 
 /** Advice for a request without stage timings, which are recorded only for writes. */

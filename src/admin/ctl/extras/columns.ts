@@ -1,15 +1,17 @@
 /** Lays out borderless text tables, with each column as wide as its widest cell. */
 import { columnsOf, padTo } from '../display-bytes.ts';
 
-export interface Column {
+export interface Column<Row> {
 	readonly title: string;
 	readonly isNumber?: boolean;
+	readonly cell: (row: Row, index: number) => string;
 }
 
 const GAP = '  ';
 
 /** Returns the lines of the table, header first. */
-export function tableOf(columns: readonly Column[], rows: readonly (readonly string[])[]): readonly string[] {
+export function tableOf<Row>(columns: readonly Column<Row>[], items: readonly Row[]): readonly string[] {
+	const rows = items.map((item, i) => columns.map(({ cell }) => cell(item, i)));
 	const widths = columns.map(({ title }, i) => Math.max(columnsOf(title), ...rows.map((row) => columnsOf(row[i] ?? ''))));
 	const line = (cells: readonly string[]): string =>
 		columns

@@ -90,22 +90,19 @@ export const EXTRA_COMMANDS: readonly Command[] = [
 	},
 ];
 
-/** Defines the shell completion commands. `root` returns the command tree lazily, because the tree contains these commands. */
-export function completionCommands(root: () => Command): readonly Command[] {
-	return [
-		{
-			name: 'completion',
-			group: 'utility',
-			usage: '<bash|zsh|fish>',
-			short: 'Prints a script that completes commands, flags and keys in bash, zsh or fish',
-			examples: 'source <(quorate ctl completion bash)\nquorate ctl completion fish | source',
-			load: async () => (await import('./shells.ts')).completion,
-		},
-		{
-			// This command has no group, which hides it from the help.
-			name: '__complete',
-			short: 'Lists candidates for the shell completion scripts',
-			load: async () => (await import('./shells.ts')).printCandidates(root),
-		},
-	];
-}
+export const COMPLETION_COMMANDS: readonly Command[] = [
+	{
+		name: 'completion',
+		group: 'utility',
+		usage: '<bash|zsh|fish>',
+		short: 'Prints a script that completes commands, flags and keys in bash, zsh or fish',
+		examples: 'source <(quorate ctl completion bash)\nquorate ctl completion fish | source',
+		load: async () => (await import('./shells.ts')).completion,
+	},
+	{
+		// This command has no group, which hides it from the help.
+		name: '__complete',
+		short: 'Lists candidates for the shell completion scripts',
+		load: async () => (await import('./shells.ts')).printCandidates,
+	},
+];

@@ -43,7 +43,8 @@ export function complete(root: Command, line: string): Completion {
 }
 
 function completeWord(root: Command, words: readonly string[], last: string): Completion {
-	const { path } = parse(root, words);
+	const parsed = parse(root, words);
+	const { path } = parsed;
 	const flags = flagsOf(path);
 	const pendingFlag = flagExpectingValue(flags, words.at(-1) ?? '');
 	if (pendingFlag !== null) {
@@ -70,20 +71,10 @@ function completeWord(root: Command, words: readonly string[], last: string): Co
 			last,
 		);
 	}
-	return completeArgument(command, countArguments(root, words), { words, last });
+	return parsed.kind === 'error' ? NO_CANDIDATES : completeArgument(command, parsed.args.length, words, last);
 }
 
-/** Returns the number of positional arguments, or -1 if the line does not parse. */
-function countArguments(root: Command, words: readonly string[]): number {
-	const parsed = parse(root, words);
-	return parsed.kind === 'error' ? -1 : parsed.args.length;
-}
-
-function completeArgument(
-	command: Command,
-	index: number,
-	{ words, last }: { readonly words: readonly string[]; readonly last: string },
-): Completion {
+function completeArgument(command: Command, index: number, words: readonly string[], last: string): Completion {
 	const names = [...(command.usage ?? '').matchAll(/[<[]([^>\]]+)[>\]]/g)].map(([, name = '']) => name).filter((name) => name !== 'options');
 	const name = names[index] ?? '';
 	if (name.includes('|')) {

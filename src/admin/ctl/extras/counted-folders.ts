@@ -1,9 +1,8 @@
 /** Builds the rows of `du` from a member's usage counters, without scanning keys. The counters cover folders (key prefixes), not individual keys. */
-import { json } from 'node:stream/consumers';
 import type { SpaceFolder, SpaceListing } from '../../../protocol/interfaces/dashboard-state.ts';
 import { Failure } from '../command.ts';
 import type { Session } from '../session.ts';
-import { requestMember } from './member-routes.ts';
+import { memberJson } from './member-routes.ts';
 import type { SizeRow } from './size-tree.ts';
 
 export interface CountedFolders {
@@ -17,8 +16,8 @@ const SLASH = 0x2f;
 /** Fetches the counters for `prefix`. Returns null if they are missing or incomplete, if the server is not quorate, or if the request fails. */
 export async function readCounted(session: Session, prefix: Buffer): Promise<CountedFolders | null> {
 	try {
-		const response = await requestMember(session, { path: `/dashboard/space?${new URLSearchParams({ prefix: prefix.toString('base64') })}` });
-		const { isWhole, revision, folders } = (await json(response)) as SpaceListing;
+		const path = `/dashboard/space?${new URLSearchParams({ prefix: prefix.toString('base64') })}`;
+		const { isWhole, revision, folders } = await memberJson<SpaceListing>(session, { path });
 		return isWhole && folders !== null ? { revision, folders } : null;
 	} catch (error) {
 		if (error instanceof Failure) {
@@ -28,7 +27,7 @@ export async function readCounted(session: Session, prefix: Buffer): Promise<Cou
 	}
 }
 
-/** Changes per second, keyed by the base64-encoded prefix. */
+/** Changes per second, keyed by the base64-encoded prefix. Empty if the rates are unknown. */
 export type Rates = ReadonlyMap<string, number>;
 
 export function ratesOf(counted: CountedFolders | null): Rates {

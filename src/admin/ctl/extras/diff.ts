@@ -1,5 +1,4 @@
 /** The `diff` command: shows the changes under a prefix between two revisions. */
-import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { toJsonBytes } from '../display-bytes.ts';
@@ -10,12 +9,11 @@ import { Terminal } from '../terminal.ts';
 import { numberBetween, optionalArgument, wantsJson } from './arguments.ts';
 import { type KeyChange, showChange } from './change-lines.ts';
 import { changedKeys, type Revisions } from './changed-keys.ts';
-import { newestRevision, readKey } from './keyspace.ts';
+import { isCompacted, newestRevision, readKey } from './keyspace.ts';
 
 /** The number of keys whose values are fetched concurrently. */
 const BATCH_KEYS = 16;
 const EMPTY = new Uint8Array();
-const COMPACTED = 'required revision has been compacted';
 
 export async function diff(context: Context): Promise<void> {
 	const { flags, session, out } = context;
@@ -47,7 +45,7 @@ export async function diff(context: Context): Promise<void> {
 		}
 		await show(batch);
 	} catch (error) {
-		throw error instanceof RpcError && error.message.includes(COMPACTED) ? await compactedFailure(session, range, revisions) : error;
+		throw isCompacted(error) ? await compactedFailure(session, range, revisions) : error;
 	}
 	if (!isJson) {
 		const { added, removed, changed } = totals;

@@ -16,61 +16,29 @@ export async function* differingEntries(
 	after: Pages,
 	isSame: (a: KeyValue, b: KeyValue) => boolean,
 ): AsyncGenerator<{ readonly key: Uint8Array; readonly after: KeyValue | null }, void, undefined> {
-	const [left, right] = [new Cursor(before), new Cursor(after)];
+	const [left, right] = [entriesOf(before), entriesOf(after)];
 	try {
-		for (;;) {
-			const a = left.current ?? (await left.fill());
-			const b = right.current ?? (await right.fill());
-			if (a === null && b === null) {
-				return;
-			}
+		let a = (await left.next()).value;
+		let b = (await right.next()).value;
+		while (a !== null || b !== null) {
 			const order = a === null ? 1 : b === null ? -1 : Buffer.compare(a.key ?? EMPTY, b.key ?? EMPTY);
 			if (order !== 0 || !isSame(a ?? {}, b ?? {})) {
 				yield { key: (order > 0 ? b?.key : a?.key) ?? EMPTY, after: order < 0 ? null : b };
 			}
-			left.step(order <= 0);
-			right.step(order >= 0);
+			a = order <= 0 ? (await left.next()).value : a;
+			b = order >= 0 ? (await right.next()).value : b;
 		}
 	} finally {
-		await Promise.all([left.close(), right.close()]);
+		await Promise.all([left.return(null), right.return(null)]);
 	}
 }
 
 const EMPTY = new Uint8Array();
 
-/** Iterates key by key over a paginated range. */
-class Cursor {
-	readonly #pages: AsyncIterator<readonly KeyValue[]>;
-	#page: readonly KeyValue[] = [];
-	#at = 0;
-
-	constructor(pages: Pages) {
-		this.#pages = pages[Symbol.asyncIterator]();
+/** Iterates key by key over a paginated range. The value after the last key is null. */
+async function* entriesOf(pages: Pages): AsyncGenerator<KeyValue, null, undefined> {
+	for await (const page of pages) {
+		yield* page;
 	}
-
-	/** The current key, or null if `fill` must first fetch the next page. */
-	get current(): KeyValue | null {
-		return this.#page[this.#at] ?? null;
-	}
-
-	/** Fetches pages until there is a current key. Returns null at the end of the stream. */
-	async fill(): Promise<KeyValue | null> {
-		while (this.current === null) {
-			const { done, value } = await this.#pages.next();
-			if (done === true) {
-				return null;
-			}
-			this.#page = value;
-			this.#at = 0;
-		}
-		return this.current;
-	}
-
-	step(shouldAdvance: boolean): void {
-		this.#at += shouldAdvance ? 1 : 0;
-	}
-
-	async close(): Promise<void> {
-		await this.#pages.return?.();
-	}
+	return null;
 }

@@ -13,7 +13,7 @@ import { Terminal } from '../terminal.ts';
 import { numberBetween, optionalArgument, wantsJson } from './arguments.ts';
 import { type Rates, ratesOf, readCounted, rowsOf } from './counted-folders.ts';
 import { countTotal, newestRevision, readKeys } from './keyspace.ts';
-import { type SizeRow, SizeTree } from './size-tree.ts';
+import { type SizeOptions, type SizeRow, SizeTree } from './size-tree.ts';
 
 const SLASH = 0x2f;
 const DEPTH_MAX = 32;
@@ -27,7 +27,7 @@ const CHANGES = 'CHANGES/s';
 const RATE_MIN = 0.05;
 
 export async function du(context: Context): Promise<void> {
-	const { flags, session } = context;
+	const { flags, session, out } = context;
 	const prefix = optionalArgument(context, 'prefix');
 	const isJson = wantsJson(flags);
 	const separator = Buffer.from(flags.text('separator'));
@@ -36,19 +36,29 @@ export async function du(context: Context): Promise<void> {
 	}
 	const depth = numberBetween(flags, 'depth', 0, DEPTH_MAX);
 	const rowsMax = numberBetween(flags, 'rows', 1, ROWS_MAX);
-	const range = prefixRange(prefix);
 	// This read is linearizable, so the command fails on a partitioned member instead of showing stale counters.
-	const newest = await newestRevision(session, range);
+	const newest = await newestRevision(session, prefixRange(prefix));
 	const canUseCounters = separator[0] === SLASH && flags.integer('rev') === 0n;
 	const counted = canUseCounters ? await readCounted(session, rawBytes(prefix)) : null;
 	const rates = ratesOf(counted);
 	const all = counted?.folders[0];
-	if (counted !== null && all !== undefined && (all.keys > READ_KEYS_MAX || all.bytes > READ_BYTES_MAX)) {
-		show(context, { revision: counted.revision, whole: rowsOf(counted, { depth, rowsMax }), rates, isJson });
-		return;
+	const isCounted = counted !== null && all !== undefined && (all.keys > READ_KEYS_MAX || all.bytes > READ_BYTES_MAX);
+	const revision = isCounted ? counted.revision : numberBetween(flags, 'rev', 0, newest) || newest;
+	const options = { separator: separator[0] ?? 0, depth, rowsMax };
+	const whole = isCounted ? rowsOf(counted, options) : await scan(context, prefix, revision, options);
+	if (isJson) {
+		out.line(JSON.stringify({ revision, ...toJson(whole, rates) }));
+	} else {
+		showTree(context, whole, rates);
+		out.line(
+			`${count(whole.keys)} ${whole.keys === 1 ? 'key' : 'keys'} at revision ${revision}. Older revisions also use space until they are compacted.`,
+		);
 	}
-	const revision = numberBetween(flags, 'rev', 0, newest) || newest;
-	const tree = new SizeTree(rawBytes(prefix), { separator: separator[0] ?? 0, depth, rowsMax });
+}
+
+async function scan({ session }: Context, prefix: string, revision: number, options: SizeOptions): Promise<SizeRow> {
+	const range = prefixRange(prefix);
+	const tree = new SizeTree(rawBytes(prefix), options);
 	const progress = new ProgressBar(countFormatter('keys'));
 	void countTotal(session, range, [revision], progress);
 	try {
@@ -61,27 +71,7 @@ export async function du(context: Context): Promise<void> {
 	} finally {
 		progress.end();
 	}
-	show(context, { revision, whole: tree.finish(), rates, isJson });
-}
-
-interface Report {
-	readonly revision: number;
-	readonly whole: SizeRow;
-	/** Empty if the rates are unknown. */
-	readonly rates: Rates;
-	readonly isJson: boolean;
-}
-
-function show(context: Context, { revision, whole, rates, isJson }: Report): void {
-	const { out } = context;
-	if (isJson) {
-		out.line(JSON.stringify({ revision, ...toJson(whole, rates) }));
-	} else {
-		showTree(context, whole, rates);
-		out.line(
-			`${count(whole.keys)} ${whole.keys === 1 ? 'key' : 'keys'} at revision ${revision}. Older revisions also use space until they are compacted.`,
-		);
-	}
+	return tree.finish();
 }
 
 function showTree({ out }: Context, whole: SizeRow, rates: Rates): void {

@@ -1,11 +1,11 @@
 /** The `edit` command: opens a key's value in an editor. The result is saved with compare-and-swap, so concurrent changes are detected. */
 import { createInterface } from 'node:readline/promises';
 import { equalBytes } from '../../../base/bytes.ts';
+import { decodeUtf8 } from '../../../base/text-encoding.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
-import { textOf } from '../display-bytes.ts';
 import { KV } from '../methods.ts';
 import { Output } from '../output.ts';
 import { rawBytes } from '../raw-text.ts';
@@ -33,12 +33,12 @@ export async function edit(context: Context): Promise<void> {
 	const isJson = wantsJson(context.flags);
 	const key = rawBytes(name);
 	const first = versionOf(await readKey(context.session, key));
-	const text = textOf(first.value ?? Buffer.of());
+	const text = decodeUtf8(first.value ?? Buffer.of());
 	if (text === null) {
 		throw new Failure(EXIT.error, `${name}: the value (${first.value?.length} bytes) is not UTF-8 text`);
 	}
 	const draft = new Draft(name.slice(name.lastIndexOf('/') + 1), text);
-	const saved = await editAndSave(context, draft, { key, first });
+	const saved = await editAndSave(context, draft, key, first);
 	draft.remove();
 	const { out } = context;
 	if (isJson) {
@@ -51,11 +51,6 @@ export async function edit(context: Context): Promise<void> {
 	}
 }
 
-interface Edited {
-	readonly key: Uint8Array;
-	readonly first: KeyVersion;
-}
-
 interface Saved {
 	readonly before: Uint8Array | null;
 	readonly after: Uint8Array;
@@ -63,7 +58,7 @@ interface Saved {
 }
 
 /** Returns null if there was nothing to save. On failure, the draft file is kept if it has unsaved changes. */
-async function editAndSave(context: Context, draft: Draft, { key, first }: Edited): Promise<Saved | null> {
+async function editAndSave(context: Context, draft: Draft, key: Uint8Array, first: KeyVersion): Promise<Saved | null> {
 	let base = first;
 	for (;;) {
 		const before = first.value ?? Buffer.of();

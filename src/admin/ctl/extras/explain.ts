@@ -1,15 +1,14 @@
 /** The `explain` command: breaks down the latency of the slowest request, or of one selected by its key or trace ID. */
-import { json } from 'node:stream/consumers';
 import type { ClusterState, SlowLists } from '../../../protocol/interfaces/dashboard-state.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { Terminal } from '../terminal.ts';
 import { optionalArgument, wantsJson } from './arguments.ts';
 import { explainCall } from './call-report.ts';
 import { tableOf } from './columns.ts';
-import { clusterState, requestMember } from './member-routes.ts';
+import { clusterState, memberJson } from './member-routes.ts';
 import { STAGE_LEGEND } from './stages.ts';
-import { criticalOf, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
-import { SLOW_COLUMNS, slowCells } from './top-screen.ts';
+import { failIfCritical, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
+import { SLOW_COLUMNS } from './top-screen.ts';
 
 const OTHERS_MAX = 10;
 /** Matches a trace ID prefix. An argument with fewer than 6 hex digits is matched only against keys. */
@@ -24,7 +23,7 @@ export async function explain(context: Context): Promise<void> {
 		throw new Failure(EXIT.badArguments, '--since must be greater than 0');
 	}
 	// Read /debug/slow first, because it fails if the user lacks permission. The cluster state would just omit the slow requests.
-	const own = await readSlowLists(context);
+	const own = await memberJson<SlowLists>(context.session, { path: '/debug/slow' });
 	const state = await clusterState(context.session);
 	const known = [...slowestOf(state, 'hour'), ...slowestOf(state, 'minute'), ...callsOf(own, state)];
 	const recent = uniqueOf(known).filter(({ at }) => state.at - at <= since);
@@ -33,23 +32,14 @@ export async function explain(context: Context): Promise<void> {
 	if (isJson) {
 		out.line(JSON.stringify({ requests: found, problems }));
 	} else {
-		await show(context, { wanted, found, problems });
+		await show(context, wanted, found, problems);
 	}
 	// Exit with an error if there is a critical alert: a member may be down, and its slow requests would be missing from the output.
-	const critical = criticalOf(state);
-	if (critical.length > 0) {
-		throw new Failure(EXIT.error, critical.join('; '));
-	}
+	failIfCritical(state);
 }
 
-interface Report {
-	readonly wanted: string;
-	/** Slowest first. */
-	readonly found: readonly TopCall[];
-	readonly problems: readonly string[];
-}
-
-async function show({ session, out }: Context, { wanted, found, problems }: Report): Promise<void> {
+/** `found` is sorted slowest first. */
+async function show({ session, out }: Context, wanted: string, found: readonly TopCall[], problems: readonly string[]): Promise<void> {
 	const [first, ...others] = found;
 	if (first === undefined) {
 		const which = wanted === '' ? 'No slow requests' : `No slow requests matching ${wanted}`;
@@ -57,28 +47,17 @@ async function show({ session, out }: Context, { wanted, found, problems }: Repo
 		return;
 	}
 	const terminal = new Terminal(out.stream);
-	const { title, stages, advice } = explainCall(first);
-	out.line(terminal.paint('strong', title));
-	for (const { figure, picture, what } of stages) {
-		out.line(`${figure}  ${terminal.isTty ? `${terminal.paint('title', picture)}  ` : ''}${what}`);
-	}
-	out.line(advice);
+	out.lines(explainCall(first, terminal));
 	out.line(terminal.paint('faint', `trace ${first.trace}`));
 	for (const problem of problems) {
 		out.line(terminal.paint('changed', `Current problem: ${problem}`));
 	}
 	if (others.length > 0) {
-		const [head = '', ...rows] = tableOf(SLOW_COLUMNS, others.slice(0, OTHERS_MAX).map(slowCells));
+		const [head = '', ...rows] = tableOf(SLOW_COLUMNS, others.slice(0, OTHERS_MAX));
 		out.line(`\n${terminal.paint('title', terminal.fit(`Other slow requests (${STAGE_LEGEND})`))}`);
 		out.line(terminal.paint('strong', terminal.fit(head)));
-		for (const row of rows) {
-			out.line(terminal.fit(row));
-		}
+		out.lines(rows.map((row) => terminal.fit(row)));
 	}
-}
-
-async function readSlowLists({ session }: Context): Promise<SlowLists> {
-	return (await json(await requestMember(session, { path: '/debug/slow' }))) as SlowLists;
 }
 
 function callsOf({ minute, hour }: SlowLists, { members }: ClusterState): readonly TopCall[] {

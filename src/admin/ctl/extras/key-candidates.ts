@@ -1,6 +1,7 @@
 /** Completes keys in the shell one path segment (folder) at a time, like file names. Gives up after a short timeout. */
+
+import { decodeUtf8 } from '../../../base/text-encoding.ts';
 import type { Command } from '../command.ts';
-import { textOf } from '../display-bytes.ts';
 import { channelOptions, readEnvironment } from '../global-flags.ts';
 import { isPastEnd, OPEN_END, prefixRange } from '../kv/range.ts';
 import { parse } from '../parse.ts';
@@ -49,7 +50,7 @@ async function collect(session: Session, prefix: string, found: Set<string>): Pr
 		// Read only the first page of keys. If the page ends inside a folder, the next request starts after that folder.
 		for await (const kvs of readKeys(session, { key: from, end }, { revision: 0, keysOnly: true })) {
 			for (const kv of kvs) {
-				const name = textOf(kv.key ?? ZERO);
+				const name = decodeUtf8(kv.key ?? ZERO);
 				const slash = name === null ? -1 : name.indexOf('/', prefix.length);
 				last = name === null ? last : slash === -1 ? name : name.slice(0, slash + 1);
 				if (name !== null && found.size < CANDIDATES_MAX) {

@@ -87,3 +87,7 @@ export async function* readPages(
 		key = more && last ? Buffer.concat([last, ZERO]) : null;
 	}
 }
+
+export function isCompacted(error: unknown): boolean {
+	return error instanceof RpcError && error.message.includes('required revision has been compacted');
+}

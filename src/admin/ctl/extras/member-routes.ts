@@ -1,6 +1,7 @@
 /** An HTTP client for quorate-specific routes, such as the dashboard's event stream. Errors include the server's message. */
 
 import type { Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { reasonOf } from '../../../base/reason.ts';
 import { type HttpResponse, type Page, readPage, sendRequest } from '../../../net/http1/client.ts';
@@ -76,6 +77,10 @@ export async function requestMember(session: Session, request: MemberRequest): P
 		}
 	}
 	throw new Failure(EXIT.badConnection, problems.join('; '));
+}
+
+export async function memberJson<T>(session: Session, request: MemberRequest): Promise<T> {
+	return (await json(await requestMember(session, request))) as T;
 }
 
 /** Sends a GET to the member at `url`. Resolves for any status code, and rejects only if the connection fails or times out. */

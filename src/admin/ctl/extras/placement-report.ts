@@ -16,8 +16,10 @@ import {
 import { bar } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Session } from '../session.ts';
-import { tableOf } from './columns.ts';
+import { type Column, tableOf } from './columns.ts';
 import { clusterState, memberPage } from './member-routes.ts';
+
+type MemberColumn = Column<Placement['members'][number]>;
 
 export type PlacementResult =
 	| { readonly placement: Placement; readonly advice: Advice; readonly problem: null }
@@ -64,23 +66,23 @@ export function placementLines({ placement, advice, problem }: PlacementResult):
 function matrixLines(placement: Placement): readonly string[] {
 	const { members } = placement;
 	const names = columnNames(placement, HEADER_CHARACTERS_MAX);
-	return tableOf(
-		[{ title: 'RTT in ms' }, ...members.map((_, i) => ({ title: names?.[i] ?? `${i + 1}`, isNumber: true }))],
-		members.map(({ id, name, rttMilliseconds }, i) => [
-			names === null ? `${i + 1}. ${name}` : name,
-			...members.map((to) => (to.id === id ? '·' : showRtt(rttMilliseconds[to.id]))),
-		]),
-	);
+	const from: MemberColumn = { title: 'RTT in ms', cell: ({ name }, i) => (names === null ? `${i + 1}. ${name}` : name) };
+	const rtts = members.map<MemberColumn>((to, i) => ({
+		title: names?.[i] ?? `${i + 1}`,
+		isNumber: true,
+		cell: ({ id, rttMilliseconds }) => (to.id === id ? '·' : showRtt(rttMilliseconds[to.id])),
+	}));
+	return tableOf([from, ...rtts], members);
 }
 
 function predictionLines(placement: Placement): readonly string[] {
 	const longest = Math.max(Number.MIN_VALUE, ...placement.members.map(({ predictedMilliseconds }) => predictedMilliseconds ?? 0));
-	return tableOf(
-		[{ title: 'as leader' }, { title: 'predicted write latency', isNumber: true }, { title: 'status' }, { title: 'inputs' }],
-		placement.members.map((member) => {
-			const predicted = member.predictedMilliseconds;
-			const figure = `${predicted === null ? '–' : showRoughly(predicted)} ${bar((predicted ?? 0) / longest, BAR_COLUMNS)}`;
-			return [member.name, figure, statusOf(member, placement), inputsOf(member)];
-		}),
-	);
+	const figure = (ms: number | null): string => `${ms === null ? '–' : showRoughly(ms)} ${bar((ms ?? 0) / longest, BAR_COLUMNS)}`;
+	const columns: readonly MemberColumn[] = [
+		{ title: 'as leader', cell: ({ name }) => name },
+		{ title: 'predicted write latency', isNumber: true, cell: ({ predictedMilliseconds }) => figure(predictedMilliseconds) },
+		{ title: 'status', cell: (member) => statusOf(member, placement) },
+		{ title: 'inputs', cell: (member) => inputsOf(member) },
+	];
+	return tableOf(columns, placement.members);
 }

@@ -14,17 +14,15 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export class Screen {
 	readonly #stream: TerminalStream;
-	readonly #input: NodeJS.ReadStream;
 	readonly #cancelCleanup = beforeExit(SIGNALS, () => this.close());
 	#isOpen = true;
 
 	/** `pressed` is called for each keystroke. Ctrl-C is reported as 'q'. */
-	constructor(stream: TerminalStream, input: NodeJS.ReadStream, pressed: (key: string) => void) {
+	constructor(stream: TerminalStream, pressed: (key: string) => void) {
 		this.#stream = stream;
-		this.#input = input;
-		if (input.isTTY) {
-			input.setRawMode(true);
-			input.setEncoding('utf8').on('data', (text: string) => pressed(text === CONTROL_C ? 'q' : text));
+		if (process.stdin.isTTY) {
+			process.stdin.setRawMode(true);
+			process.stdin.setEncoding('utf8').on('data', (text: string) => pressed(text === CONTROL_C ? 'q' : text));
 		}
 		stream.write(ENTER);
 	}
@@ -46,9 +44,9 @@ export class Screen {
 		}
 		this.#isOpen = false;
 		this.#cancelCleanup();
-		if (this.#input.isTTY) {
-			this.#input.setRawMode(false);
-			this.#input.pause();
+		if (process.stdin.isTTY) {
+			process.stdin.setRawMode(false);
+			process.stdin.pause();
 		}
 		this.#stream.write(LEAVE);
 	}

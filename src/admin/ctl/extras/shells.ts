@@ -1,5 +1,5 @@
 /** The `completion` command, which prints a script for bash, zsh or fish, and the hidden `__complete` command that those scripts call. */
-import { type Command, type Context, EXIT, Failure, type Run } from '../command.ts';
+import { type Context, EXIT, Failure } from '../command.ts';
 import { complete } from './completion.ts';
 
 const BASH = `# source <(quorate ctl completion bash)
@@ -66,20 +66,18 @@ export async function completion({ args, out, root }: Context): Promise<void> {
 }
 
 /** Prints one line per candidate, with a tab between its text and its description. */
-export function printCandidates(root: () => Command): Run {
-	return async ({ args, out }) => {
-		const found = complete(root(), args[0] ?? '');
-		if (found.kind === 'files') {
-			out.line(':files');
-		} else if (found.kind === 'words') {
-			for (const { text, about } of found.candidates) {
-				out.line(`${text}\t${about}`);
-			}
-		} else {
-			const { completeKeys } = await import('./key-candidates.ts');
-			for (const key of await completeKeys(root(), found)) {
-				out.line(`${key}\t`);
-			}
+export async function printCandidates({ args, out, root }: Context): Promise<void> {
+	const found = complete(root, args[0] ?? '');
+	if (found.kind === 'files') {
+		out.line(':files');
+	} else if (found.kind === 'words') {
+		for (const { text, about } of found.candidates) {
+			out.line(`${text}\t${about}`);
 		}
-	};
+	} else {
+		const { completeKeys } = await import('./key-candidates.ts');
+		for (const key of await completeKeys(root, found)) {
+			out.line(`${key}\t`);
+		}
+	}
 }

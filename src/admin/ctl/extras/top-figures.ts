@@ -3,10 +3,11 @@
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { ackLatencies } from '../../../clients/status/acknowledgements.ts';
 import { entriesBehind } from '../../../clients/status/follower-stats.ts';
-import { titleOf } from '../../../clients/status/member-title.ts';
+import { titleIn, titleOf } from '../../../clients/status/member-title.ts';
 import { increases, type MetricSample, quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
 import { leaderOf, type StreamState } from '../../../clients/status/stream-state.ts';
 import type { ClusterState, MemberRow, SlowCall } from '../../../protocol/interfaces/dashboard-state.ts';
+import { EXIT, Failure } from '../failure.ts';
 
 export interface TopMember {
 	readonly name: string;
@@ -148,19 +149,21 @@ export function slowestOf({ members }: ClusterState, span: 'minute' | 'hour'): r
 	return calls.sort((a, b) => b.milliseconds - a.milliseconds);
 }
 
-/** Returns the messages of the critical alerts. Unlike warnings, these alerts make `top` and `explain` exit with an error. */
-export function criticalOf({ alerts }: Pick<ClusterState, 'alerts'>): readonly string[] {
-	return alerts.filter(({ severity }) => severity === 'critical').map(({ what }) => what);
+/** Throws with the messages of the critical alerts. Unlike warnings, these alerts make `top` and `explain` exit with an error. */
+export function failIfCritical({ alerts }: Pick<ClusterState, 'alerts'>): void {
+	const critical = alerts.filter(({ severity }) => severity === 'critical');
+	if (critical.length > 0) {
+		throw new Failure(EXIT.error, critical.map(({ what }) => what).join('; '));
+	}
 }
 
 export function problemsOf({ members, causes, alerts }: ClusterState): readonly string[] {
-	const nameOf = (id: string): string => titleOf(members.find((member) => member.id === id) ?? { id, name: '' });
 	const waits = causes
 		.filter(({ isBypassed }) => isBypassed !== true)
 		.map(({ member, cause, milliseconds }) =>
 			cause === 'disk'
-				? `the disk of ${nameOf(member)} is delaying writes: ${milliseconds.toFixed(0)} ms per fsync`
-				: `the network to ${nameOf(member)} is delaying writes: ${milliseconds.toFixed(0)} ms RTT`,
+				? `the disk of ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms per fsync`
+				: `the network to ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms RTT`,
 		);
 	return [...alerts.map(({ what, remedy, cause }) => `${what}: ${remedy}. ${cause}`.trim()), ...waits];
 }

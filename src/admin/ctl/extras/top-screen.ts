@@ -5,7 +5,16 @@ import { escapeControls } from '../display-bytes.ts';
 import type { Color } from '../terminal.ts';
 import { type Column, tableOf } from './columns.ts';
 import { STAGE_LEGEND, stageBar } from './stages.ts';
-import { type Quantiles, shortName, type TopCall, type TopFigures, type TopMember } from './top-figures.ts';
+import {
+	type Quantiles,
+	shortName,
+	type TopCall,
+	type TopClient,
+	type TopFigures,
+	type TopMember,
+	type TopMethod,
+	type TopPrefix,
+} from './top-figures.ts';
 
 export interface TopView {
 	readonly figures: TopFigures;
@@ -34,8 +43,8 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	const add = (text: string, color: Color | null = null): void => {
 		lines.push(color === null ? fit(text) : paint(color, fit(text)));
 	};
-	const table = (title: string, columns: readonly Column[], cells: readonly (readonly string[])[]): void => {
-		const [head = '', ...body] = tableOf(columns, cells);
+	const table = <Row>(title: string, columns: readonly Column<Row>[], items: readonly Row[]): void => {
+		const [head = '', ...body] = tableOf(columns, items);
 		if (body.length > 0 && lines.length + 3 < rows) {
 			add('');
 			add(`${title}`, 'title');
@@ -51,12 +60,12 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	}
 	add(`writes ${showRate(figures.writesPerSecond).padStart(8)} per second  ${sparkline(writes, HISTORY_COLUMNS)}`);
 	add(`reads  ${showRate(figures.readsPerSecond).padStart(8)} per second  ${sparkline(reads, HISTORY_COLUMNS)}`);
-	table('Members', MEMBER_COLUMNS, figures.members.map(memberCells));
-	table('Requests in the last 10 s', METHOD_COLUMNS, figures.methods.slice(0, METHODS_MAX).map(methodCells));
+	table('Members', MEMBER_COLUMNS, figures.members);
+	table('Requests in the last 10 s', METHOD_COLUMNS, figures.methods.slice(0, METHODS_MAX));
 	const slowRows = Math.min(SLOW_MAX, rows - lines.length - 3);
-	table('Busiest prefixes', PREFIX_COLUMNS, figures.prefixes.slice(0, PREFIXES_MAX).map(prefixCells));
-	table('Busiest clients', CLIENT_COLUMNS, figures.clients.slice(0, CLIENTS_MAX).map(clientCells));
-	table(`Slowest requests in the last minute (${STAGE_LEGEND})`, SLOW_COLUMNS, figures.slow.slice(0, Math.max(0, slowRows)).map(slowCells));
+	table('Busiest prefixes', PREFIX_COLUMNS, figures.prefixes.slice(0, PREFIXES_MAX));
+	table('Busiest clients', CLIENT_COLUMNS, figures.clients.slice(0, CLIENTS_MAX));
+	table(`Slowest requests in the last minute (${STAGE_LEGEND})`, SLOW_COLUMNS, figures.slow.slice(0, Math.max(0, slowRows)));
 	return lines.slice(0, rows);
 }
 
@@ -66,93 +75,55 @@ function headline({ at, cluster, leader, term, members, revision }: TopFigures):
 	return `${time}  cluster ${cluster}  ${members.length} ${members.length === 1 ? 'member' : 'members'}  ${leads}  revision ${revision}`;
 }
 
-const MEMBER_COLUMNS: readonly Column[] = [
-	{ title: 'NAME' },
-	{ title: 'ROLE' },
-	{ title: 'RTT ms', isNumber: true },
-	{ title: 'ACK ms', isNumber: true },
-	{ title: 'FSYNC ms', isNumber: true },
-	{ title: 'LAG', isNumber: true },
-	{ title: 'REQ/s', isNumber: true },
-	{ title: 'CPU', isNumber: true },
-	{ title: 'MEMORY', isNumber: true },
-	{ title: 'DB IN USE', isNumber: true },
+const MEMBER_COLUMNS: readonly Column<TopMember>[] = [
+	{ title: 'NAME', cell: ({ name }) => escapeControls(name) },
+	{ title: 'ROLE', cell: ({ role, isStale }) => (isStale ? `${role}, silent` : role) },
+	{ title: 'RTT ms', isNumber: true, cell: ({ trip }) => showQuantiles(trip) },
+	{ title: 'ACK ms', isNumber: true, cell: ({ acknowledged }) => showQuantiles(acknowledged) },
+	{ title: 'FSYNC ms', isNumber: true, cell: ({ flush }) => showQuantiles(flush) },
+	{ title: 'LAG', isNumber: true, cell: ({ behind }) => (behind === null ? '–' : String(behind)) },
+	{ title: 'REQ/s', isNumber: true, cell: ({ callsPerSecond }) => showRate(callsPerSecond) },
+	{ title: 'CPU', isNumber: true, cell: ({ cpu }) => cpu.toFixed(2) },
+	{ title: 'MEMORY', isNumber: true, cell: ({ memoryBytes }) => showSize(memoryBytes) },
+	{ title: 'DB IN USE', isNumber: true, cell: showStoreSize },
 ];
 
-function memberCells(member: TopMember): readonly string[] {
-	const {
-		name,
-		role,
-		isStale,
-		trip: rtt,
-		acknowledged,
-		flush: fsync,
-		behind: lag,
-		callsPerSecond,
-		cpu,
-		memoryBytes,
-		storeBytes,
-		quotaBytes,
-	} = member;
+function showStoreSize({ storeBytes, quotaBytes }: TopMember): string {
 	const full = quotaBytes > 0 ? ` (${((100 * storeBytes) / quotaBytes).toFixed(0)} %)` : '';
-	return [
-		escapeControls(name),
-		isStale ? `${role}, silent` : role,
-		showQuantiles(rtt),
-		showQuantiles(acknowledged),
-		showQuantiles(fsync),
-		lag === null ? '–' : String(lag),
-		showRate(callsPerSecond),
-		cpu.toFixed(2),
-		showSize(memoryBytes),
-		`${showSize(storeBytes)}${full}`,
-	];
+	return `${showSize(storeBytes)}${full}`;
 }
 
-const METHOD_COLUMNS: readonly Column[] = [
-	{ title: 'METHOD' },
-	{ title: 'REQ/s', isNumber: true },
-	{ title: 'p50 / p99 ms', isNumber: true },
-	{ title: 'FAILED/s', isNumber: true },
+const METHOD_COLUMNS: readonly Column<TopMethod>[] = [
+	{ title: 'METHOD', cell: ({ method }) => method },
+	{ title: 'REQ/s', isNumber: true, cell: ({ perSecond }) => showRate(perSecond) },
+	{ title: 'p50 / p99 ms', isNumber: true, cell: ({ milliseconds }) => showQuantiles(milliseconds) },
+	{ title: 'FAILED/s', isNumber: true, cell: ({ failedPerSecond }) => (failedPerSecond === 0 ? '' : showRate(failedPerSecond)) },
 ];
 
-function methodCells({ method, perSecond, milliseconds, failedPerSecond }: TopFigures['methods'][number]): readonly string[] {
-	return [method, showRate(perSecond), showQuantiles(milliseconds), failedPerSecond === 0 ? '' : showRate(failedPerSecond)];
-}
-
-const PREFIX_COLUMNS: readonly Column[] = [{ title: 'WRITES/s', isNumber: true }, { title: 'READS/s', isNumber: true }, { title: 'PREFIX' }];
-
-function prefixCells({ prefix, reads, writes }: TopFigures['prefixes'][number]): readonly string[] {
-	return [showRate(writes), showRate(reads), escapeControls(prefix)];
-}
-
-const CLIENT_COLUMNS: readonly Column[] = [{ title: 'REQ/s', isNumber: true }, { title: 'ADDRESS' }];
-
-function clientCells({ address, callsPerSecond }: TopFigures['clients'][number]): readonly string[] {
-	return [showRate(callsPerSecond), address];
-}
-
-export const SLOW_COLUMNS: readonly Column[] = [
-	{ title: 'ms', isNumber: true },
-	{ title: 'METHOD' },
-	{ title: 'KEY' },
-	{ title: 'CLIENT' },
-	{ title: 'MEMBER' },
-	{ title: 'STAGES' },
-	{ title: 'TRACE' },
+const PREFIX_COLUMNS: readonly Column<TopPrefix>[] = [
+	{ title: 'WRITES/s', isNumber: true, cell: ({ writes }) => showRate(writes) },
+	{ title: 'READS/s', isNumber: true, cell: ({ reads }) => showRate(reads) },
+	{ title: 'PREFIX', cell: ({ prefix }) => escapeControls(prefix) },
 ];
 
-export function slowCells({ milliseconds, method, key, client, member, stages, trace }: TopCall): readonly string[] {
+const CLIENT_COLUMNS: readonly Column<TopClient>[] = [
+	{ title: 'REQ/s', isNumber: true, cell: ({ callsPerSecond }) => showRate(callsPerSecond) },
+	{ title: 'ADDRESS', cell: ({ address }) => address },
+];
+
+export const SLOW_COLUMNS: readonly Column<TopCall>[] = [
+	{ title: 'ms', isNumber: true, cell: ({ milliseconds }) => showMs(milliseconds) },
+	{ title: 'METHOD', cell: ({ method }) => shortName(method) },
+	{ title: 'KEY', cell: showKey },
+	{ title: 'CLIENT', cell: ({ client }) => client },
+	{ title: 'MEMBER', cell: ({ member }) => escapeControls(member) },
+	{ title: 'STAGES', cell: ({ stages }) => (stages === null ? '' : stageBar(stages, STAGE_BAR_COLUMNS)) },
+	{ title: 'TRACE', cell: ({ trace }) => trace.slice(0, TRACE_CHARACTERS) },
+];
+
+function showKey({ key }: TopCall): string {
 	const shown = escapeControls(key);
-	return [
-		showMs(milliseconds),
-		shortName(method),
-		shown.length > KEY_MAX ? `${shown.slice(0, KEY_MAX)}…` : shown,
-		client,
-		escapeControls(member),
-		stages === null ? '' : stageBar(stages, STAGE_BAR_COLUMNS),
-		trace.slice(0, TRACE_CHARACTERS),
-	];
+	return shown.length > KEY_MAX ? `${shown.slice(0, KEY_MAX)}…` : shown;
 }
 
 /** The number of trace ID characters to show. This many are enough to select a request in `explain`. */

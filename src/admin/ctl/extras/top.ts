@@ -1,4 +1,6 @@
 /** The `top` command: a full-screen view of the cluster, updated every second. If the output is not a terminal, `top` prints one sample. */
+
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EMPTY_STREAM_STATE, type StreamState, withEvent } from '../../../clients/status/stream-state.ts';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
@@ -7,7 +9,7 @@ import { Terminal } from '../terminal.ts';
 import { numberBetween, wantsJson } from './arguments.ts';
 import { clusterEvents } from './member-routes.ts';
 import { Screen } from './screen.ts';
-import { criticalOf, figuresOf, type TopFigures } from './top-figures.ts';
+import { failIfCritical, figuresOf, type TopFigures } from './top-figures.ts';
 import { drawTop, type TopView } from './top-screen.ts';
 
 const HISTORY_MAX = 60;
@@ -42,10 +44,7 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 		out.write(isJson ? `${JSON.stringify(figures)}\n` : `${drawTop(view, unbounded).join('\n')}\n`);
 		await out.ready();
 		if (events - FIRST_SHOWN + 1 >= count) {
-			const critical = criticalOf(event);
-			if (critical.length > 0) {
-				throw new Failure(EXIT.error, critical.join('; '));
-			}
+			failIfCritical(event);
 			return;
 		}
 	}
@@ -54,16 +53,13 @@ async function print({ session, out }: Context, { isJson, count }: { readonly is
 
 /** Runs until the user quits. If the connected member stops, `top` reconnects to the first endpoint that responds. */
 async function showLive({ session, out }: Context, terminal: Terminal): Promise<void> {
-	let quit = (): void => {};
-	const hasQuit = new Promise<void>((resolve) => {
-		quit = resolve;
-	});
+	const quit = new AbortController();
 	// Connect before entering full-screen mode, so that a permission error stays visible.
 	const events = clusterEvents(session);
 	let next = await events.next();
-	const screen = new Screen(out.stream, process.stdin, (key) => {
+	const screen = new Screen(out.stream, (key) => {
 		if (key === 'q') {
-			quit();
+			quit.abort();
 		}
 	});
 	const page = (): Parameters<typeof drawTop>[1] => ({
@@ -94,7 +90,7 @@ async function showLive({ session, out }: Context, terminal: Terminal): Promise<
 		}
 	};
 	try {
-		await Promise.race([hasQuit, follow()]);
+		await Promise.race([once(quit.signal, 'abort'), follow()]);
 	} finally {
 		screen.close();
 	}

@@ -1,8 +1,9 @@
 /** Summarizes how two values differ: by field for JSON, by line for multi-line text, by size for binary data, and otherwise as old → new. */
 
 import { isObject, parseObject } from '../../../base/json.ts';
+import { decodeUtf8 } from '../../../base/text-encoding.ts';
 import { diffLines } from '../../../clients/status/line-diff.ts';
-import { escapeControls, showBytes, textOf } from '../display-bytes.ts';
+import { escapeControls, showBytes } from '../display-bytes.ts';
 
 export interface ChangeLine {
 	readonly kind: 'added' | 'removed' | 'changed' | 'same';
@@ -35,7 +36,7 @@ export function describeChange(before: Uint8Array | null, after: Uint8Array | nu
 	if (before === null || after === null) {
 		return { brief: briefOf(after ?? before ?? new Uint8Array()), lines: [] };
 	}
-	const [left, right] = [textOf(before), textOf(after)];
+	const [left, right] = [decodeUtf8(before), decodeUtf8(after)];
 	if (left === null || right === null) {
 		return { brief: `${briefOf(before)} → ${briefOf(after)}`, lines: [] };
 	}
@@ -54,7 +55,7 @@ export function describeChange(before: Uint8Array | null, after: Uint8Array | nu
 function briefOf(value: Uint8Array): string {
 	// A character has at most 4 bytes in UTF-8.
 	const beginning = value.length > 4 * BRIEF_MAX ? value.subarray(0, 4 * BRIEF_MAX) : value;
-	if (textOf(value) === null) {
+	if (decodeUtf8(value) === null) {
 		return `(${value.length} bytes, binary)`;
 	}
 	const shown = value.length === 0 ? '(empty)' : showBytes(beginning);

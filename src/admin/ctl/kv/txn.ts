@@ -1,7 +1,6 @@
 /** The `txn` command: reads three parts from standard input (conditions, success requests, failure requests). An empty line ends each part. */
 import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
-import { type Command, type Context, EXIT, Failure, noArguments } from '../command.ts';
-import type { Input } from '../input.ts';
+import { type Command, type Context, EXIT, Failure, type Flag, noArguments } from '../command.ts';
 import { objectOf, toJson } from '../json.ts';
 import { KV } from '../methods.ts';
 import { parse } from '../parse.ts';
@@ -17,35 +16,22 @@ import { putRequest, showPut } from './put.ts';
 type Operation = pb.RequestOp.$Properties;
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g;
-const load: NonNullable<Command['load']> = async () => async () => {};
-const REQUESTS: Command = {
-	name: 'txn',
-	short: '',
-	commands: [
-		{ name: 'get', short: '', flags: GET_FLAGS, load },
-		{ name: 'put', short: '', flags: PUT_FLAGS, load },
-		{ name: 'del', short: '', flags: DEL_FLAGS, load },
-	],
-};
+const REQUESTS = lineCommands('txn', { get: GET_FLAGS, put: PUT_FLAGS, del: DEL_FLAGS });
 
 export async function txn(context: Context): Promise<void> {
-	const { flags, session, input, out } = context;
 	noArguments(context, 'txn command does not accept argument');
-	const promptPart = async <T>(title: string, read: (line: string) => T): Promise<T[]> => {
-		if (flags.isOn('interactive')) {
-			out.line(title);
-			out.flush();
-		}
-		return readPart(input, title, read);
-	};
-	const compare = await promptPart('compares:', parseCompare);
-	const success = await promptPart('success requests (get, put, del):', parseOperation);
-	const failure = await promptPart('failure requests (get, put, del):', parseOperation);
-	showTxn(context, await session.call(KV.txn, { compare, success, failure }));
+	const compare = await readPart(context, 'compares:', parseCompare);
+	const success = await readPart(context, 'success requests (get, put, del):', parseOperation);
+	const failure = await readPart(context, 'failure requests (get, put, del):', parseOperation);
+	showTxn(context, await context.session.call(KV.txn, { compare, success, failure }));
 }
 
 /** Reads lines up to an empty line. Fails at end of input, so that truncated input cannot run a partial transaction. */
-async function readPart<T>(input: Input, title: string, read: (line: string) => T): Promise<T[]> {
+async function readPart<T>({ flags, input, out }: Context, title: string, read: (line: string) => T): Promise<T[]> {
+	if (flags.isOn('interactive')) {
+		out.line(title);
+		out.flush();
+	}
 	const items: T[] = [];
 	for (;;) {
 		const line = (await input.line({ partial: false }))?.trim();
@@ -57,6 +43,12 @@ async function readPart<T>(input: Input, title: string, read: (line: string) => 
 		}
 		items.push(read(line));
 	}
+}
+
+/** Builds the command tree for parsing lines of standard input. The caller executes the commands, so they load nothing. */
+export function lineCommands(root: string, flagsByName: Readonly<Record<string, readonly Flag[]>>): Command {
+	const commands = Object.entries(flagsByName).map(([name, flags]) => ({ name, short: '', flags, load: async () => async () => {} }));
+	return { name: root, short: '', commands };
 }
 
 /** Splits a line as a shell does, except that double-quoted strings use Go's escapes. */

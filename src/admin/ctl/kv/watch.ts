@@ -4,17 +4,16 @@ import { once } from 'node:events';
 import { reasonOf } from '../../../base/reason.ts';
 import type { mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../../protocol/etcdpb/long-id.ts';
-import { type Command, type Context, EXIT, Failure } from '../command.ts';
-import type { FlagValues } from '../flag-values.ts';
+import { type Context, EXIT, Failure } from '../command.ts';
 import { objectOf, toJson } from '../json.ts';
-import { parse } from '../parse.ts';
+import { type Parsed, parse } from '../parse.ts';
 import { quoted } from '../quoted.ts';
 import { rawBytes } from '../raw-text.ts';
 import { isDeletion, ResumableWatch, type WatchResponse } from '../resumable-watch.ts';
 import { show, showKeyValue } from '../show.ts';
 import { WATCH_FLAGS } from './flags.ts';
 import { prefixRange } from './range.ts';
-import { tokenize } from './txn.ts';
+import { lineCommands, tokenize } from './txn.ts';
 
 interface WatchSpec {
 	readonly request: pb.WatchCreateRequest.$Properties;
@@ -23,7 +22,7 @@ interface WatchSpec {
 }
 
 const EMPTY = new Uint8Array();
-const LINES: Command = { name: '', short: '', commands: [{ name: 'watch', short: '', flags: WATCH_FLAGS, load: async () => async () => {} }] };
+const LINES = lineCommands('', { watch: WATCH_FLAGS });
 
 export async function watch(context: Context): Promise<void> {
 	const { flags, env } = context;
@@ -69,11 +68,7 @@ async function watchLines(context: Context): Promise<void> {
 	throw new Failure(EXIT.invalidInput, 'error reading watch request line: EOF');
 }
 
-function watchSpecOf(
-	{ env }: Context,
-	given: { readonly args: readonly string[]; readonly argsBeforeDashes: number | null; readonly flags: FlagValues },
-): WatchSpec {
-	const { args, argsBeforeDashes, flags } = given;
+function watchSpecOf({ env }: Context, { args, argsBeforeDashes, flags }: Context | Parsed): WatchSpec {
 	const command = argsBeforeDashes === null ? [] : args.slice(argsBeforeDashes);
 	if (argsBeforeDashes !== null && command.length === 0) {
 		throw new Failure(EXIT.badArguments, 'bad number of arguments (found separator --, but no commands)');
@@ -120,7 +115,7 @@ async function follow(context: Context, watching: ResumableWatch, command: reado
 		showWatchResponse(context, response);
 		await out.ready();
 		for (const event of command.length === 0 ? [] : (events ?? [])) {
-			await runForEvent(context, { command, event, revision: String(header?.revision) });
+			await runForEvent(context, command, event, String(header?.revision));
 		}
 	}
 }
@@ -165,10 +160,7 @@ function typeOf(event: mvccpb.Event.$Properties): 'PUT' | 'DELETE' {
 }
 
 /** Runs the command for one event. Commands run one at a time, in event order. */
-async function runForEvent(
-	{ env, warn }: Context,
-	{ command, event, revision }: { readonly command: readonly string[]; readonly event: mvccpb.Event.$Properties; readonly revision: string },
-): Promise<void> {
+async function runForEvent({ env, warn }: Context, command: readonly string[], event: mvccpb.Event.$Properties, revision: string): Promise<void> {
 	const [program = '', ...args] = command;
 	const child = spawn(program, args, {
 		stdio: ['ignore', 'inherit', 'inherit'],

@@ -1,32 +1,17 @@
 /** The command table for cluster maintenance: alarms, defragmentation, downgrades, endpoints, members and snapshots. */
 import type { Command, Flag } from '../command.ts';
-import { ignoredFlag } from '../flag.ts';
+import { LOCK_TIMEOUT, RESTORE_FLAGS } from './flags.ts';
 
 const CLUSTER: Flag = { name: 'cluster', type: 'bool', help: 'use all members of the cluster instead of only --endpoints' };
 const PEER_URLS: Flag = { name: 'peer-urls', type: 'string', help: 'comma-separated peer URLs of the member' };
 const MEMBER_ID = '<memberID>';
 const FILE = '<filename>';
-const LOCK_TIMEOUT = ignoredFlag('timeout', 'duration', 'the file is read without waiting for a lock');
 
 /** The flags of the commands that create a join token. */
 const INVITATION_FLAGS: readonly Flag[] = [
 	{ name: 'client-urls', type: 'string', help: "client URLs of the new member (default: its peer host, with the other members' scheme and port)" },
 	{ name: 'join-ttl', type: 'duration', default: '1h', help: 'how long the join token is valid' },
 	{ name: 'pki', type: 'string', help: "`quorate pki` directory from which to issue the new member's certificate" },
-];
-
-export const RESTORE_FLAGS: readonly Flag[] = [
-	LOCK_TIMEOUT,
-	ignoredFlag('initial-memory-map-size', 'uint', 'the store grows as needed'),
-	{ name: 'wal-dir', type: 'string', help: 'the directory for the WAL (default: the data directory)' },
-	{ name: 'bump-revision', type: 'uint', help: "increase the snapshot's latest revision by this amount" },
-	{ name: 'data-dir', type: 'string', help: 'the data directory to create (default <name>.quorate, or <name>.etcd as etcdctl or etcdutl)' },
-	{ name: 'initial-advertise-peer-urls', type: 'string', help: 'peer URLs that the restored member advertises' },
-	{ name: 'initial-cluster', type: 'string', help: 'initial members of the restored cluster' },
-	{ name: 'initial-cluster-token', type: 'string', help: 'initial cluster token of the restored cluster' },
-	{ name: 'mark-compacted', type: 'bool', help: 'mark all earlier revisions as compacted (use with --bump-revision)' },
-	{ name: 'name', type: 'string', help: 'name of the restored member' },
-	{ name: 'skip-hash-check', type: 'bool', help: 'accept a file without a SHA-256, such as a copy from a data directory' },
 ];
 
 export const MAINTENANCE_COMMANDS: readonly Command[] = [

@@ -6,7 +6,7 @@ import type { etcdserverpb as pb } from '../../../protocol/etcdpb/generated/mess
 import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { showDuration } from '../duration.ts';
-import { Fields } from '../fields.ts';
+import type { Fields } from '../fields.ts';
 import { memberText } from '../ids.ts';
 import { goString, toJson } from '../json.ts';
 import { CLUSTER, KV, MAINTENANCE } from '../methods.ts';
@@ -102,9 +102,10 @@ export async function status(context: Context): Promise<void> {
 	showList(context, {
 		simple: () => out.lines(rows.map((row) => row.join(', '))),
 		json: () => out.line(jsonOf(list, 'Status')),
-		fields: () => {
+		fields: (fields) => {
 			for (const each of list) {
-				statusFields(context, each);
+				statusFields(fields, each);
+				out.line();
 			}
 		},
 		table: () => out.write(tableOf(STATUS_TITLES, rows)),
@@ -137,8 +138,7 @@ function statusRow(endpoint: string, status: pb.StatusResponse.$Shape): readonly
 	];
 }
 
-function statusFields(context: Context, { endpoint, response: { message } }: EndpointResult<pb.StatusResponse.$Shape>): void {
-	const fields = new Fields(context);
+function statusFields(fields: Fields, { endpoint, response: { message } }: EndpointResult<pb.StatusResponse.$Shape>): void {
 	fields.header(message.header);
 	fields.quoted('Version', message.version ?? '');
 	fields.quoted('StorageVersion', message.storageVersion ?? '');
@@ -153,7 +153,6 @@ function statusFields(context: Context, { endpoint, response: { message } }: End
 	fields.quoted('Endpoint', endpoint);
 	fields.quoted('DowngradeTargetVersion', message.downgradeInfo?.targetVersion ?? '');
 	fields.unquoted('DowngradeEnabled', message.downgradeInfo?.enabled ?? false);
-	context.out.line();
 }
 
 export async function hashKv(context: Context): Promise<void> {

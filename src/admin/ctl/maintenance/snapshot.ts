@@ -2,7 +2,8 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { type FileHandle, open, rename, stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { type FileHandle, open, rename } from 'node:fs/promises';
 import { crc32c } from '../../../base/crc32c.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { orNull } from '../../../base/reason.ts';
@@ -19,6 +20,7 @@ import { type Session, textOfError } from '../session.ts';
 import { showList } from '../show.ts';
 import { sizeText } from '../sizes.ts';
 import { tableOf } from '../table.ts';
+import { RESTORE_FLAGS } from './flags.ts';
 
 const DIGEST_BYTES = 32;
 const STATUS_TITLES = ['hash', 'revision', 'total keys', 'total size', 'version'];
@@ -89,7 +91,7 @@ async function download(session: Session, file: FileHandle, timeoutMs: number): 
 
 export async function status(context: Context, path = fileArgument(context, 'status')): Promise<void> {
 	const { out } = context;
-	const { hash, revision, keys, size, version } = withPathInErrors(path, () => inspect(path));
+	const { hash, revision, keys, size, version } = withPathInErrors(path, () => readSnapshotFile(path, inspect));
 	const row = [hash.toString(16), String(revision), String(keys), sizeText(size), version];
 	showList(context, {
 		simple: () => out.line(row.join(', ')),
@@ -103,8 +105,7 @@ export async function status(context: Context, path = fileArgument(context, 'sta
 		},
 		table: () => out.write(tableOf(STATUS_TITLES, [row])),
 	});
-	const fileBytes = (await stat(path)).size;
-	withPathInErrors(path, () => verifyDigest(path, fileBytes));
+	withPathInErrors(path, () => verifyDigest(path));
 }
 
 interface SnapshotStatus {
@@ -116,28 +117,23 @@ interface SnapshotStatus {
 	readonly version: string;
 }
 
-function inspect(path: string): SnapshotStatus {
-	const file = new EtcdSnapshotFile(path);
-	try {
-		const reader = new BboltFileReader(file);
-		const live = new Set<string>();
-		let [hash, revision, version] = [0, 0, ''];
-		for (const bucket of reader.bucketNames) {
-			hash = crc32c(Buffer.from(bucket), hash);
-			for (const entry of reader.entries(bucket)) {
-				const { key, value } = entry;
-				hash = crc32c(value, crc32c(key, hash));
-				if (bucket === 'key') {
-					revision = replay(entry, live);
-				} else if (bucket === 'meta' && Buffer.from(key).toString() === 'storageVersion') {
-					version = Buffer.from(value).toString();
-				}
+function inspect(file: EtcdSnapshotFile): SnapshotStatus {
+	const reader = new BboltFileReader(file);
+	const live = new Set<string>();
+	let [hash, revision, version] = [0, 0, ''];
+	for (const bucket of reader.bucketNames) {
+		hash = crc32c(Buffer.from(bucket), hash);
+		for (const entry of reader.entries(bucket)) {
+			const { key, value } = entry;
+			hash = crc32c(value, crc32c(key, hash));
+			if (bucket === 'key') {
+				revision = replay(entry, live);
+			} else if (bucket === 'meta' && Buffer.from(key).toString() === 'storageVersion') {
+				version = Buffer.from(value).toString();
 			}
 		}
-		return { hash, revision, keys: live.size, size: reader.bytes, version };
-	} finally {
-		file.close();
 	}
+	return { hash, revision, keys: live.size, size: reader.bytes, version };
 }
 
 /** Updates `live`, the set of existing keys, for one put or deletion. Returns the record's revision. */
@@ -160,12 +156,19 @@ export function keyOfRecord(value: Uint8Array): string | null {
 }
 
 /** Checks the trailing SHA-256, as a restore would. Skips the check if the file has none, like a database copied from a data directory. */
-export function verifyDigest(path: string, fileBytes: number): void {
-	const file = new EtcdSnapshotFile(path);
-	try {
+export function verifyDigest(path: string): void {
+	const fileBytes = statSync(path).size;
+	readSnapshotFile(path, (file) => {
 		if (fileBytes > file.size) {
 			file.verifyDigest();
 		}
+	});
+}
+
+export function readSnapshotFile<T>(path: string, read: (file: EtcdSnapshotFile) => T): T {
+	const file = new EtcdSnapshotFile(path);
+	try {
+		return read(file);
 	} finally {
 		file.close();
 	}
@@ -196,23 +199,11 @@ export async function restore(context: Context): Promise<void> {
 
 /** Translates the flags of `snapshot restore` to those of `quorate import`. Under one of etcd's names, the default directory is etcd's. */
 export function importFlagsOf({ flags, root }: Context): readonly string[] {
-	const passed = flags.all.filter(({ name }) => RESTORE_FLAGS.has(name) && flags.isGiven(name));
+	const passed = RESTORE_FLAGS.filter(({ name, ignored }) => ignored === undefined && flags.isGiven(name));
 	const importFlags = passed.map(({ name }) => `--${name}=${flags.shown(name)}`);
 	const hasEtcdDefault = root.name.startsWith('etcd') && flags.text('data-dir') === '';
 	return hasEtcdDefault ? [...importFlags, `--data-dir=${flags.text('name') || 'default'}.etcd`] : importFlags;
 }
-
-const RESTORE_FLAGS: ReadonlySet<string> = new Set([
-	'bump-revision',
-	'data-dir',
-	'initial-advertise-peer-urls',
-	'initial-cluster',
-	'initial-cluster-token',
-	'mark-compacted',
-	'name',
-	'skip-hash-check',
-	'wal-dir',
-]);
 
 export function fileArgument(context: Context, name: string): string {
 	return onlyArgument(context, `snapshot ${name} expects one argument <filename>`);

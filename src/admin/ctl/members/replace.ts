@@ -52,7 +52,9 @@ export async function replace(context: Context): Promise<void> {
 	try {
 		await untilReplaced(context, { replacement: replacement.member, old: plan.old }, stop);
 	} catch (error) {
-		await undo(context, replacement);
+		if (plan.learner === null) {
+			await undo(context, replacement);
+		}
 		if (plan.isRebuilt) {
 			context.warn(
 				`${nameOf(plan.old)} has already been removed. To try again: quorate member add ${plan.name} --join --peer-urls ${plan.peerUrls.join()}`,
@@ -117,14 +119,14 @@ async function addReplacement(context: Context, { old, name, peerUrls, isRebuilt
 	const { session, out } = context;
 	const isCorrupt = await checkAlarms(session, isRebuilt ? old : null);
 	if (isRebuilt) {
-		await withQuorumHint(old, () => session.call(CLUSTER.remove, { ID: idOf(old) }));
+		await session.call(CLUSTER.remove, { ID: idOf(old) }).catch((error: unknown) => explainRejection(old, error));
 		out.line(`${nameOf(old)} was removed, because the new member takes over its address`);
 	}
 	if (isCorrupt) {
 		await disarmCorrupt(session, old);
 		out.line('Its CORRUPT alarm was disarmed');
 	}
-	const { member, members } = (await withQuorumHint(old, () => addLearner(session, peerUrls))).message;
+	const { member, members } = (await addLearner(session, peerUrls).catch((error: unknown) => explainRejection(old, error))).message;
 	const added = member ?? {};
 	try {
 		const invited = await invite(context, {
@@ -139,22 +141,18 @@ async function addReplacement(context: Context, { old, name, peerUrls, isRebuilt
 		out.flush();
 		return { member: added, invited };
 	} catch (error) {
-		await undo(context, { member: added, invited: null }, true);
+		await undo(context, { member: added, invited: null });
 		throw error;
 	}
 }
 
-/** Runs `work`. If the server rejects the change to protect the quorum, adds an explanation to the error. */
-async function withQuorumHint<T>(old: Member, work: () => Promise<T>): Promise<T> {
-	try {
-		return await work();
-	} catch (error) {
-		if (error instanceof RpcError && /unhealthy cluster|not enough started members/.test(error.message)) {
-			const why = 'the cluster would lose its quorum, because other members are unreachable. Bring them back first';
-			throw new Failure(EXIT.error, `${nameOf(old)} was not replaced: ${why} (${error.message})`);
-		}
-		throw error;
+/** Always throws. If the server rejected the change to protect the quorum, adds an explanation to the error. */
+function explainRejection(old: Member, error: unknown): never {
+	if (error instanceof RpcError && /unhealthy cluster|not enough started members/.test(error.message)) {
+		const why = 'the cluster would lose its quorum, because other members are unreachable. Bring them back first';
+		throw new Failure(EXIT.error, `${nameOf(old)} was not replaced: ${why} (${error.message})`);
 	}
+	throw error;
 }
 
 interface Pair {
@@ -265,11 +263,8 @@ async function statusOf(session: Session, { clientURLs, ID }: Member) {
 	return null;
 }
 
-/** Removes the new member, but only if this command added it and it is still a learner. */
-async function undo({ session, warn }: Context, { member, invited }: Replacement, isOurs = invited !== null): Promise<void> {
-	if (!isOurs) {
-		return;
-	}
+/** Removes the member that this command added, but only if it is still a learner. */
+async function undo({ session, warn }: Context, { member, invited }: Replacement): Promise<void> {
 	try {
 		await invited?.withdraw();
 		const now = (await listMembers(session)).find(({ ID }) => memberText(ID) === memberText(member.ID));

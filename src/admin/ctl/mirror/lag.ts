@@ -35,12 +35,6 @@ export class LagMeter {
 		this.#samples = this.#samples.filter((sample) => sample.revision > this.#reached);
 	}
 
-	/** Resets the meter. Must be called before the mirror compares all keys, because a restore may have lowered the source's revision. */
-	restart(): void {
-		this.#samples = [];
-		this.#reached = 0;
-	}
-
 	at(milliseconds: number): Lag {
 		const [oldest] = this.#samples;
 		const newest = this.#samples.at(-1);

@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { GRPC, isStaleLogin, RpcError } from '../../../clients/library/rpc-error.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
+import { isCompacted } from '../extras/keyspace.ts';
 import { EXIT, Failure } from '../failure.ts';
 import { KV, WATCH } from '../methods.ts';
 import type { Stream } from '../session.ts';
@@ -15,7 +16,7 @@ import { IdleProgress } from './idle-progress.ts';
 import { type Lag, LagMeter } from './lag.ts';
 import { RestoreMonitor } from './monitor.ts';
 import { isTransient, NOTHING_REACHED, type Position, PositionStore } from './position.ts';
-import { hasKeys, isCompacted, readHead, type SourceHead, verify } from './verification.ts';
+import { hasKeys, readHead, type SourceHead, verify } from './verification.ts';
 
 export interface MirrorOptions {
 	readonly clusters: Clusters;
@@ -50,7 +51,7 @@ class Interrupted extends Error {}
 export class Mirror {
 	readonly #options: MirrorOptions;
 	readonly #positions: PositionStore;
-	readonly #lag = new LagMeter();
+	#lag = new LagMeter();
 	readonly #idle = new IdleProgress();
 	#source = '';
 	#stream: WatchStream | null = null;
@@ -263,7 +264,8 @@ export class Mirror {
 	/** Runs a full comparison. Returns the source's cluster ID and the revision that the destination now matches. */
 	async #compareAll(): Promise<SourceHead> {
 		for (let count = 1; ; count++) {
-			this.#lag.restart();
+			// A restore may have lowered the source's revision.
+			this.#lag = new LagMeter();
 			const head = await this.#pollHead();
 			this.#counts.comparisons++;
 			try {

@@ -126,7 +126,8 @@ export class PositionStore {
 					return true;
 				}
 				await this.load();
-				return this.#isOurs(value);
+				// An earlier attempt may have been applied although its response was lost.
+				return value.equals(this.written);
 			} catch (error) {
 				if (!isTransient(error) || this.#ports.stop.aborted) {
 					throw error;
@@ -139,11 +140,6 @@ export class PositionStore {
 				});
 			}
 		}
-	}
-
-	/** True if an earlier attempt was applied although its response was lost. */
-	#isOurs(value: Buffer): boolean {
-		return this.#position !== null && value.equals(encode(this.#position));
 	}
 }
 

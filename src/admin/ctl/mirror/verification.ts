@@ -5,6 +5,7 @@
  */
 import { RpcError } from '../../../clients/library/rpc-error.ts';
 import { hexFromLong, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
+import { isCompacted } from '../extras/keyspace.ts';
 import { KV } from '../methods.ts';
 import type { Session } from '../session.ts';
 import { type Clusters, differences, isPositionKey, rangeOf } from './comparison.ts';
@@ -44,10 +45,6 @@ export async function verify(clusters: Clusters, revisions: { readonly source: n
 	} finally {
 		await found.return();
 	}
-}
-
-export function isCompacted(error: unknown): boolean {
-	return error instanceof RpcError && error.message.includes('required revision has been compacted');
 }
 
 /** True if a key under the prefix was last written after the revision `after`. Position keys are ignored. */

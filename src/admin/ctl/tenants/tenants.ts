@@ -7,17 +7,40 @@ import { longFromBigint, longFromNumber } from '../../../protocol/etcdpb/long-id
 import { type Context, EXIT, Failure, noArguments, onlyArgument } from '../command.ts';
 import { showBytes, toJsonBytes } from '../display-bytes.ts';
 import { wantsJson } from '../extras/arguments.ts';
-import { tableOf } from '../extras/columns.ts';
+import { type Column, tableOf } from '../extras/columns.ts';
 import { CLUSTER, TENANTS } from '../methods.ts';
 import { rawBytes } from '../raw-text.ts';
 import { textOfError } from '../session.ts';
 
 type Tenant = quoratepb.Tenant.$Properties;
+type Count = Tenant['max_bytes'];
 type State = quoratepb.TenantState.$Properties;
 
 const COUNTS = ['max_keys', 'max_leases', 'max_watches', 'max_requests'] as const;
+const USAGE = ['bytes', 'keys', 'leases', 'watches', 'requests', 'refused'] as const;
 const NONE = '-';
 const BYTE_UNITS: Readonly<Record<string, number>> = { '': 1, b: 1, kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 };
+
+const LIST_COLUMNS: readonly Column<Tenant>[] = [
+	{ title: 'TENANT', cell: ({ name }) => name ?? '' },
+	{ title: 'PREFIX', cell: ({ prefix }) => showBytes(prefix ?? Buffer.of()) },
+	{ title: 'WHO', cell: ({ user, role }) => (user ? `user ${user}` : role ? `role ${role}` : 'all') },
+	{ title: 'BYTES', isNumber: true, cell: ({ max_bytes }) => ifLimited(max_bytes, showSize(numberOf(max_bytes))) },
+	{ title: 'KEYS', isNumber: true, cell: ({ max_keys }) => ifLimited(max_keys) },
+	{ title: 'LEASES', isNumber: true, cell: ({ max_leases }) => ifLimited(max_leases) },
+	{ title: 'WATCHES', isNumber: true, cell: ({ max_watches }) => ifLimited(max_watches) },
+	{ title: 'REQUESTS/S', isNumber: true, cell: ({ max_requests }) => ifLimited(max_requests) },
+];
+
+const STATUS_COLUMNS: readonly Column<State>[] = [
+	{ title: 'TENANT', cell: ({ tenant }) => tenant?.name ?? '' },
+	{ title: 'BYTES', isNumber: true, cell: ({ tenant, bytes }) => showUsage(bytes, tenant?.max_bytes, showSize) },
+	{ title: 'KEYS', isNumber: true, cell: ({ tenant, keys }) => showUsage(keys, tenant?.max_keys) },
+	{ title: 'LEASES', isNumber: true, cell: ({ tenant, leases }) => ifLimited(tenant?.max_leases, showUsage(leases, tenant?.max_leases)) },
+	{ title: 'WATCHES', isNumber: true, cell: ({ watches }) => showUsage(watches) },
+	{ title: 'REQUESTS', isNumber: true, cell: ({ requests }) => showUsage(requests) },
+	{ title: 'REFUSED', isNumber: true, cell: ({ refused }) => showUsage(refused) },
+];
 
 export async function set(context: Context): Promise<void> {
 	const { flags, session, out } = context;
@@ -60,58 +83,21 @@ export async function remove(context: Context): Promise<void> {
 
 export async function list(context: Context): Promise<void> {
 	noArguments(context, `${context.args.join(' ')}: this command takes no arguments`);
-	const { tenants } = (await context.session.call(TENANTS.list, {})).message;
-	if (wantsJson(context.flags)) {
-		context.out.line(JSON.stringify(tenants.map(({ tenant }) => toJson(tenant ?? {}))));
-		return;
-	}
-	const columns = [
-		{ title: 'TENANT' },
-		{ title: 'PREFIX' },
-		{ title: 'WHO' },
-		...['BYTES', 'KEYS', 'LEASES', 'WATCHES', 'REQUESTS/S'].map((title) => ({ title, isNumber: true })),
-	];
-	const rows = tenants.map(({ tenant }) => {
-		const { name, prefix, max_bytes, max_keys, max_leases, max_watches, max_requests } = tenant ?? {};
-		const counts = [max_keys, max_leases, max_watches, max_requests].map((each) => (numberOf(each) === 0 ? NONE : String(each)));
-		const bytes = numberOf(max_bytes) === 0 ? NONE : showSize(numberOf(max_bytes));
-		return [name ?? '', showBytes(prefix ?? Buffer.of()), subjectOf(tenant ?? {}), bytes, ...counts];
-	});
-	context.out.lines(tableOf(columns, rows));
+	const tenants = (await context.session.call(TENANTS.list, {})).message.tenants.map(({ tenant }) => tenant ?? {});
+	context.out.lines(wantsJson(context.flags) ? [JSON.stringify(tenants.map(toJson))] : tableOf(LIST_COLUMNS, tenants));
 }
 
 export async function status(context: Context): Promise<void> {
 	noArguments(context, `${context.args.join(' ')}: this command takes no arguments`);
 	const { states, missing } = await queryAllMembers(context);
-	showStatus(context, states);
+	context.out.lines(wantsJson(context.flags) ? [JSON.stringify(states.map(stateToJson))] : tableOf(STATUS_COLUMNS, states));
 	if (missing.length > 0) {
 		throw new Failure(EXIT.error, `the figures are incomplete: could not query ${missing.join(', ')}`);
 	}
 }
 
-function showStatus({ out, flags }: Context, states: readonly State[]): void {
-	if (wantsJson(flags)) {
-		const figures = (state: State) => ({
-			bytes: numberOf(state.bytes),
-			keys: numberOf(state.keys),
-			leases: numberOf(state.leases),
-			watches: numberOf(state.watches),
-			requests: numberOf(state.requests),
-			refused: numberOf(state.refused),
-		});
-		out.line(JSON.stringify(states.map((state) => ({ ...toJson(state.tenant ?? {}), has: figures(state) }))));
-		return;
-	}
-	const titles = ['BYTES', 'KEYS', 'LEASES', 'WATCHES', 'REQUESTS', 'REFUSED'];
-	const columns = [{ title: 'TENANT' }, ...titles.map((title) => ({ title, isNumber: true }))];
-	const rows = states.map(({ tenant, bytes, keys, leases, watches, requests, refused }) => [
-		tenant?.name ?? '',
-		withPercentage(showSize(numberOf(bytes)), numberOf(bytes), numberOf(tenant?.max_bytes)),
-		withPercentage(String(numberOf(keys)), numberOf(keys), numberOf(tenant?.max_keys)),
-		numberOf(tenant?.max_leases) === 0 ? NONE : withPercentage(String(numberOf(leases)), numberOf(leases), numberOf(tenant?.max_leases)),
-		...[watches, requests, refused].map((each) => String(numberOf(each))),
-	]);
-	out.lines(tableOf(columns, rows));
+function stateToJson(state: State): object {
+	return { ...toJson(state.tenant ?? {}), has: Object.fromEntries(USAGE.map((field) => [field, numberOf(state[field])])) };
 }
 
 /** Queries all voters and read replicas, and totals their per-member counters. `missing` names the voters that failed to respond. */
@@ -150,7 +136,7 @@ function withMember(known: State, state: State): State {
 }
 
 function toJson(tenant: Tenant): object {
-	const limit = (value: Tenant['max_bytes']): number | null => numberOf(value) || null;
+	const limit = (value: Count): number | null => numberOf(value) || null;
 	return {
 		name: tenant.name ?? '',
 		prefix: toJsonBytes(tenant.prefix ?? Buffer.of()),
@@ -166,15 +152,16 @@ function toJson(tenant: Tenant): object {
 	};
 }
 
-function subjectOf({ user, role }: Tenant): string {
-	return user ? `user ${user}` : role ? `role ${role}` : 'all';
+function ifLimited(limit: Count, text = String(limit)): string {
+	return numberOf(limit) === 0 ? NONE : text;
 }
 
-function withPercentage(text: string, value: number, limit: number): string {
-	return limit === 0 ? text : `${text} (${Math.round((100 * value) / limit)} %)`;
+function showUsage(used: Count, limit: Count = null, show: (value: number) => string = String): string {
+	const text = show(numberOf(used));
+	return numberOf(limit) === 0 ? text : `${text} (${Math.round((100 * numberOf(used)) / numberOf(limit))} %)`;
 }
 
-function numberOf(value: Tenant['max_bytes']): number {
+function numberOf(value: Count): number {
 	return value?.toNumber() ?? 0;
 }
 
