@@ -1,5 +1,6 @@
 /** Adapts a member that was called as `etcd` to what etcd's users and scripts expect: the default data directory and the process name. */
 import { existsSync, writeFileSync } from 'node:fs';
+import { orNull } from '../base/reason.ts';
 import { withoutSecrets } from '../config/command-line.ts';
 import type { Configured } from '../config/load.ts';
 import { programArguments } from './program-name.ts';
@@ -17,11 +18,7 @@ function renameProcess(): void {
 	// /debug/vars shows the title, and cannot find secrets in it once the arguments are joined.
 	process.title = ['etcd', ...withoutSecrets(programArguments())].join(' ');
 	if (process.platform === 'linux') {
-		try {
-			writeFileSync('/proc/self/comm', 'etcd');
-		} catch {
-			// Without a writable /proc, the short name stays the start of the title.
-			return;
-		}
+		// Without a writable /proc, the short name stays the start of the title.
+		orNull(() => writeFileSync('/proc/self/comm', 'etcd'));
 	}
 }

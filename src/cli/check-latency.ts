@@ -68,14 +68,11 @@ export async function runCheck(args: readonly string[], write: (text: string) =>
 	}
 	const rounds = Number(flags.integer('rounds'));
 	const endpoints = flags.texts('endpoints');
-	const wrong = endpoints.find((each) => !isHttp(each) && !isHttps(each));
+	const wrong = endpoints.find((each) => !['http:', 'https:'].includes(protocolOf(each)));
 	if (endpoints.length === 0 || wrong !== undefined) {
 		return exitWithUsageError(wrong === undefined ? '--endpoints: must list at least one URL' : `--endpoints: ${wrong} must be an http or https URL`);
 	}
 	const connection = await connectionOf(flags);
-	if (connection instanceof Failure) {
-		return exitWithUsageError(connection.message);
-	}
 	const links: Measured[] = [];
 	for (const endpoint of endpoints) {
 		links.push(await measureLink(endpoint, rounds, connection.tls ?? {}));
@@ -103,37 +100,32 @@ export async function runCheck(args: readonly string[], write: (text: string) =>
 	process.exitCode = [...links, fsync].some(({ trouble }) => trouble !== null) ? 1 : 0;
 }
 
-/** Returns a Failure if a flag is invalid. */
-async function connectionOf(flags: FlagValues): Promise<ChannelOptions | Failure> {
+/** Exits if a flag is invalid. */
+async function connectionOf(flags: FlagValues): Promise<ChannelOptions> {
 	try {
 		const tls = tlsOptions(flags);
 		const user = await userOf({ user: flags.text('user'), password: flags.text('password') }, () => promptPassword('Password: ', new Input(process)));
 		return { endpoints: flags.texts('endpoints'), ...(tls === null ? {} : { tls }), ...(user === null ? {} : { user }) };
 	} catch (error) {
 		if (error instanceof Failure) {
-			return error;
+			exitWithUsageError(error.message);
 		}
 		throw error;
 	}
 }
 
-function exitWithUsageError(line: string): void {
+function exitWithUsageError(line: string): never {
 	endWithCode(EXIT_CODES.bad_flag, `quorate: ${line}`);
 }
 
-function isHttp(text: string): boolean {
-	return URL.canParse(text) && new URL(text).protocol === 'http:';
-}
-
-function isHttps(text: string): boolean {
-	return URL.canParse(text) && new URL(text).protocol === 'https:';
+function protocolOf(url: string): string {
+	return URL.parse(url)?.protocol ?? '';
 }
 
 /** Responds with 204 No Content over keep-alive connections. */
 function listen(url: string): void {
-	if (!isHttp(url)) {
+	if (protocolOf(url) !== 'http:') {
 		exitWithUsageError(`--listen: ${url} must be an http URL`);
-		return;
 	}
 	const { host, port } = hostPortOf(new URL(url));
 	createServer((_, response) => response.writeHead(204).end())

@@ -20,11 +20,6 @@ const COLORS = { a: 36, b: 33, c: 35 } as const satisfies Record<Name, number>;
 /** Members that are still running this long after SIGTERM are killed. A graceful stop takes at most 5 s. */
 const STOP_MILLISECONDS_MAX = 10_000;
 
-interface Running {
-	readonly name: Name;
-	readonly child: ChildProcess;
-}
-
 function main(argv: readonly string[]): void {
 	boundNaturalExit();
 	const args = argv.filter((arg) => arg !== SECURED);
@@ -38,15 +33,15 @@ function main(argv: readonly string[]): void {
 	if (!node.ok) {
 		endProcess('bad_config', node.problem);
 	}
-	const running = new Set(names.map((name) => startMember(node.path, folder, name)));
+	const running = new Map(names.map((name) => [name, startMember(node.path, folder, name)]));
 	const stop = { isRequested: false, failures: 0 };
-	for (const member of running) {
-		member.child.on('close', (code, signal) => {
-			running.delete(member);
+	for (const [name, child] of running) {
+		child.on('close', (code, signal) => {
+			running.delete(name);
 			stop.failures += code === 0 ? 0 : 1;
 			print(
-				member.name,
-				`exited with ${signal ?? `exit code ${code}`}${stop.isRequested ? '' : `; to restart it: npm run cluster -- ${argv.length > args.length ? `${SECURED} ` : ''}${member.name}`}`,
+				name,
+				`exited with ${signal ?? `exit code ${code}`}${stop.isRequested ? '' : `; to restart it: npm run cluster -- ${argv.length > args.length ? `${SECURED} ` : ''}${name}`}`,
 			);
 			if (running.size === 0) {
 				process.exitCode = stop.failures === 0 ? 0 : 1;
@@ -63,7 +58,7 @@ function main(argv: readonly string[]): void {
 	});
 }
 
-function startMember(node: string, folder: string, name: Name): Running {
+function startMember(node: string, folder: string, name: Name): ChildProcess {
 	const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
 	const script = fileURLToPath(new URL(`./main.${extension}`, import.meta.url));
 	const child = startChild({ node, script, argv: ['--config-file', configFile(folder, name)], output: 'pipe' });
@@ -74,7 +69,7 @@ function startMember(node: string, folder: string, name: Name): Running {
 			createInterface({ input: output }).on('line', (line) => print(name, line));
 		}
 	}
-	return { name, child };
+	return child;
 }
 
 /** This file runs from src/cli or from dist/src/cli. */
@@ -83,8 +78,8 @@ function configFile(folder: string, name: Name): string {
 	return candidates.find((path) => existsSync(path)) ?? endProcess('bad_config', `config/${folder}/${name}.yml is missing`);
 }
 
-function signalAll(running: ReadonlySet<Running>, signal: NodeJS.Signals): void {
-	for (const { child } of running) {
+function signalAll(running: ReadonlyMap<Name, ChildProcess>, signal: NodeJS.Signals): void {
+	for (const child of running.values()) {
 		child.kill(signal);
 	}
 }

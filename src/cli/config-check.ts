@@ -5,15 +5,15 @@
 
 import { hasData } from '../admin/preflight/has-data.ts';
 import { withJoinedIfAny } from '../admin/preflight/joined.ts';
+import { EXIT_CODES } from '../base/exit-codes.ts';
 import { effectiveText } from '../config/effective.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { loadConfig, type ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
+import type { UsageError } from './arguments/command-line.ts';
 import { printOrExit } from './fatal-exit.ts';
 
-export type ConfigCheck =
-	| { readonly kind: 'text'; readonly text: string }
-	| { readonly kind: 'error'; readonly exitCode: number; readonly line: string };
+export type ConfigCheck = { readonly kind: 'text'; readonly text: string } | UsageError;
 
 const USAGE = `Usage: quorate config check [FILE] [flags]
 
@@ -22,7 +22,6 @@ and the source of each value. Settings received with a join token are included. 
 The output is itself a valid configuration file. As at startup, an error prints one line and exits
 with code 1 (bad value) or 2 (bad flag).
 `;
-const BAD_FLAG = 2;
 
 /** `argv` holds the arguments after `config`. */
 export function runConfig(argv: readonly string[]): void {
@@ -37,7 +36,7 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	if (verb !== 'check') {
 		return {
 			kind: 'error',
-			exitCode: BAD_FLAG,
+			exitCode: EXIT_CODES.bad_flag,
 			line: `quorate: config: unknown command ${JSON.stringify(verb ?? '')}: expected quorate config check`,
 		};
 	}

@@ -30,7 +30,6 @@ const FIRST_SCAN_MILLISECONDS = 2_000;
 export class DataGuard {
 	readonly #options: DataGuardOptions;
 	#scan: DataCheck | null = null;
-	#timer: NodeJS.Timeout | null = null;
 	#hasStopped = false;
 
 	constructor(options: DataGuardOptions) {
@@ -61,15 +60,14 @@ export class DataGuard {
 	/** Starts the daily scans. Must be called after the member has started. */
 	scanInBackground(): void {
 		setTimeout(() => this.#hasStopped || clearScanNeeded(this.#options.directory), STABLE_MILLISECONDS).unref();
-		this.#timer = setTimeout(() => this.#scanDaily(), FIRST_SCAN_MILLISECONDS).unref();
+		setTimeout(() => this.#scanDaily(), FIRST_SCAN_MILLISECONDS).unref();
 	}
 
 	#scanDaily(): void {
 		if (this.#hasStopped) {
 			return;
 		}
-		this.#timer = setTimeout(() => this.#scanDaily(), MILLISECONDS_PER_DAY);
-		this.#timer.unref();
+		setTimeout(() => this.#scanDaily(), MILLISECONDS_PER_DAY).unref();
 		if (this.#scan === null && storeBytes(this.#options.directory) > STORE_WHOLE_CHECK_BYTES_MAX) {
 			void this.#runScan();
 		}
@@ -78,9 +76,6 @@ export class DataGuard {
 	/** Must be called before the store is closed. */
 	stopScan(): void {
 		this.#hasStopped = true;
-		if (this.#timer !== null) {
-			clearTimeout(this.#timer);
-		}
 		this.#scan?.cancel();
 	}
 

@@ -69,7 +69,7 @@ async function fetchInvitation(addresses: string, token: JoinToken, directory: s
 			return null;
 		});
 		if (admission !== null) {
-			storeInvitation(admission, token, { directory, isVerified: url.protocol === 'https:' });
+			storeInvitation(admission, token, directory, url);
 			return;
 		}
 	}
@@ -81,11 +81,7 @@ async function fetchInvitation(addresses: string, token: JoinToken, directory: s
 	throw new FatalError('join_failed', `--join: could not redeem the token at any member: ${problems.join('; ')}${hint}`);
 }
 
-function storeInvitation(
-	admission: Admission,
-	token: JoinToken,
-	{ directory, isVerified }: { readonly directory: string; readonly isVerified: boolean },
-): void {
+function storeInvitation(admission: Admission, token: JoinToken, directory: string, from: URL): void {
 	const bundle = unseal(admission.sealed, token);
 	if (bundle === null) {
 		throw new FatalError(
@@ -93,7 +89,7 @@ function storeInvitation(
 			'--join-token: this token cannot decrypt the response from the cluster: create a new token with `quorate member add --join`',
 		);
 	}
-	const { options, files } = resolveSecurity({ admission, ...bundle, isVerified });
+	const { options, files } = resolveSecurity({ admission, ...bundle, isVerified: from.protocol === 'https:' });
 	writeJoined(directory, { options }, files);
 }
 

@@ -84,7 +84,7 @@ function stepsOf({ architectures, kinds }: BuildOptions, addons: readonly Archit
 		const program = join(work, architecture, 'program');
 		const options = { ...context, architecture, program };
 		return [
-			{ title: `Node and native modules for ${architecture}`, run: () => stageProgram({ checkout, directory: program, architecture }) },
+			{ title: `Node and native modules for ${architecture}`, run: () => stageProgram(options) },
 			...chosen(FOR_EACH_ARCHITECTURE).map(([kind, build]) => ({
 				title: `${kind} for ${architecture}`,
 				run: () => build({ ...options, work: emptyDirectory(architecture, kind) }),

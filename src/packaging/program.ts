@@ -62,7 +62,7 @@ export function readRelease(root: string, options: { readonly commit: string; re
 }
 
 /** Builds the commit in a clean directory, because the working tree may have uncommitted changes and stale files in dist. */
-export function buildProgram({ root, commit, checkout }: { readonly root: string; readonly commit: string; readonly checkout: string }): string {
+export function buildProgram({ root, commit, checkout }: { readonly root: string; readonly commit: string; readonly checkout: string }): void {
 	mkdirSync(checkout);
 	const archive = `${checkout}.tar`;
 	run('git', ['archive', '--output', archive, commit], { cwd: root });
@@ -71,17 +71,10 @@ export function buildProgram({ root, commit, checkout }: { readonly root: string
 	// Use hard links rather than a symlink. With a symlink, paths outside the checkout would end up in the build output.
 	run('cp', ['--archive', '--link', `${join(root, 'node_modules')}/.`, join(checkout, 'node_modules')]);
 	run('npm', ['run', 'build'], { cwd: checkout });
-	return checkout;
 }
 
-export interface StageOptions {
-	readonly checkout: string;
-	readonly directory: string;
-	readonly architecture: Architecture;
-}
-
-/** Fills `directory` with node, dist, node_modules, package.json, LICENSE and SECURITY.md. */
-export function stageProgram({ checkout, directory, architecture }: StageOptions): string {
+/** Fills the directory `program` with node, dist, node_modules, package.json, LICENSE and SECURITY.md. */
+export function stageProgram({ checkout, program: directory, architecture }: PackageOptions): void {
 	mkdirSync(directory, { recursive: true });
 	const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 	// The other dependencies are in the bundles. package.json lists them so that npm audit covers them.
@@ -114,5 +107,4 @@ export function stageProgram({ checkout, directory, architecture }: StageOptions
 	// The program reads only these fields.
 	const { name, version, description, license, type } = manifest;
 	writeFileSync(join(directory, 'package.json'), `${JSON.stringify({ name, version, description, license, type }, null, '\t')}\n`);
-	return directory;
 }

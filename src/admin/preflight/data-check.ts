@@ -2,7 +2,7 @@
  * Verifies a member's data in a child process (check-data.ts), because LMDB may crash with a signal on a corrupt file. The check runs at startup
  * after an unclean shutdown. A large store is scanned in the background. The child's last line of output reports either success or corruption.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -46,7 +46,7 @@ function start(args: readonly string[], progress: (records: number) => void = ()
 	// The child exits when its stdin closes, so it cannot outlive this process.
 	const child = spawn(process.execPath, [...process.execArgv, script, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
 	child.stdin?.on('error', () => {});
-	const output: ChildOutput = { stdout: '', isOutOfMemory: false };
+	const output = { stdout: '', isOutOfMemory: false };
 	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
 		output.stdout += text;
 		for (const { scanned } of text.split('\n').map(parseLine)) {
@@ -59,16 +59,7 @@ function start(args: readonly string[], progress: (records: number) => void = ()
 		output.isOutOfMemory ||= OUT_OF_MEMORY.test(text);
 		process.stderr.write(text);
 	});
-	return { done: outcomeOf(child, output), cancel: () => void child.kill('SIGKILL') };
-}
-
-interface ChildOutput {
-	stdout: string;
-	isOutOfMemory: boolean;
-}
-
-function outcomeOf(child: ChildProcess, output: ChildOutput): Promise<number | null> {
-	return new Promise((resolve, reject) => {
+	const done = new Promise<number | null>((resolve, reject) => {
 		child.once('error', () => resolve(null));
 		child.once('close', (_, signal) => {
 			const lines = output.stdout.trim().split('\n').map(parseLine);
@@ -87,6 +78,7 @@ function outcomeOf(child: ChildProcess, output: ChildOutput): Promise<number | n
 			}
 		});
 	});
+	return { done, cancel: () => void child.kill('SIGKILL') };
 }
 
 interface StatusLine {

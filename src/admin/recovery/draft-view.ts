@@ -4,17 +4,13 @@
  */
 import { compareBytes, copyBytes } from '../../base/bytes.ts';
 import type { ReadView, Tree, Visit, WriteView } from '../../base/engine.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 
 interface Change {
 	readonly key: Uint8Array;
 	/** Null if the key was removed. */
 	readonly value: Uint8Array | null;
-}
-
-interface Bounds {
-	readonly lo: Uint8Array;
-	readonly hi: Uint8Array | null;
 }
 
 export class DraftView implements WriteView {
@@ -48,31 +44,19 @@ export class DraftView implements WriteView {
 	}
 
 	scan(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void {
-		const { changes, first, end } = this.#within(tree, { lo, hi });
-		let at = first;
-		merge(
-			1,
-			() => (at < end ? changes[at++] : undefined),
-			visit,
-			(each) => this.#base.scan(tree, lo, hi, each),
-		);
+		merge(1, this.#within(1, tree, lo, hi), visit, (each) => this.#base.scan(tree, lo, hi, each));
 	}
 
 	scanBack(tree: Tree, lo: Uint8Array, hi: Uint8Array | null, visit: Visit): void {
-		const { changes, first, end } = this.#within(tree, { lo, hi });
-		let at = end;
-		merge(
-			-1,
-			() => (at > first ? changes[--at] : undefined),
-			visit,
-			(each) => this.#base.scanBack(tree, lo, hi, each),
-		);
+		merge(-1, this.#within(-1, tree, lo, hi), visit, (each) => this.#base.scanBack(tree, lo, hi, each));
 	}
 
-	/** A tree is never written during a scan of it, so these positions stay valid. */
-	#within(tree: Tree, { lo, hi }: Bounds): { readonly changes: readonly Change[]; readonly first: number; readonly end: number } {
+	/** Returns a function that takes the next change of the range. A tree is never written during a scan of it, so the positions stay valid. */
+	#within(direction: 1 | -1, tree: Tree, lo: Uint8Array, hi: Uint8Array | null): () => Change | undefined {
 		const changes = this.#of(tree);
-		return { changes, first: lowerBound(changes, lo), end: hi === null ? changes.length : lowerBound(changes, hi) };
+		let first = lowerBound(changes, lo);
+		let end = hi === null ? changes.length : lowerBound(changes, hi);
+		return () => (first < end ? changes[direction === 1 ? first++ : --end] : undefined);
 	}
 
 	#set(tree: Tree, change: Change): void {
@@ -87,12 +71,7 @@ export class DraftView implements WriteView {
 	}
 
 	#of(tree: Tree): Change[] {
-		let changes = this.#changes.get(tree);
-		if (changes === undefined) {
-			changes = [];
-			this.#changes.set(tree, changes);
-		}
-		return changes;
+		return getOrInsert(this.#changes, tree, () => []);
 	}
 }
 

@@ -9,7 +9,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import type { EntryId } from '../../raft/state.ts';
 import { decodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../../storage/data-dir/member-identity.ts';
-import { isMissing } from '../../storage/fs/durable-files.ts';
+import { isMissing, unlessMissing } from '../../storage/fs/durable-files.ts';
 import { checkpointOf } from '../../storage/store/read-only-store.ts';
 import { segmentsIn, walDirectoryOf } from '../../storage/wal/files/location.ts';
 import { openReadOnlyLog } from '../../storage/wal/files/read-only-log.ts';
@@ -88,13 +88,6 @@ function lastTermOf({ before, terms }: LogContents): Term {
 }
 
 function lastWriteIn(walDirectory: string): Date | null {
-	try {
-		const times = segmentsIn(walDirectory).map((name) => statSync(join(walDirectory, name)).mtimeMs);
-		return times.length === 0 ? null : new Date(Math.max(...times));
-	} catch (error) {
-		if (isMissing(error)) {
-			return null;
-		}
-		throw error;
-	}
+	const times = unlessMissing(() => segmentsIn(walDirectory).map((name) => statSync(join(walDirectory, name)).mtimeMs)) ?? [];
+	return times.length === 0 ? null : new Date(Math.max(...times));
 }

@@ -7,13 +7,11 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
 import type { Config } from '../../config/config.ts';
-import type { ClusterMember } from '../../config/initial-cluster.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { memberId } from '../../state/members/member-id.ts';
-import { type Founders, readFounders, writeFounders } from '../../storage/data-dir/founders-file.ts';
+import { readFounders, writeFounders } from '../../storage/data-dir/founders-file.ts';
 import { findMembers } from './find-members.ts';
-import type { Registry } from './registry.ts';
-import { SrvLookup } from './srv-lookup.ts';
+import { lookUpMembers } from './srv-lookup.ts';
 import { V2Registry } from './v2-registry.ts';
 import { V3Registry } from './v3-registry.ts';
 
@@ -35,52 +33,36 @@ export async function discover({ config, directory, isNew, logger }: DiscoverOpt
 		return config;
 	}
 	const founders = readFounders(directory);
-	const token = tokenOf(discovery) ?? config.initialClusterToken;
+	const source = sourceOf(discovery);
+	// As in etcd, the discovery token becomes the cluster token, so different tokens produce different cluster IDs.
+	const token = discovery.kind === 'srv' ? config.initialClusterToken : source;
 	const base: Config = { ...config, discovery: { kind: 'none' }, initialClusterToken: token };
-	if (founders !== null && founders.members !== null && founders.place === sourceOf(discovery)) {
+	if (founders !== null && founders.members !== null && founders.place === source) {
 		return { ...base, initialCluster: founders.members };
 	}
 	if (!isNew) {
 		return base;
 	}
-	const members = await runDiscovery({ config: base, directory, logger, discovery, former: founders });
-	return { ...base, initialCluster: members };
-}
-
-interface DiscoveryRun {
-	readonly config: Config;
-	readonly directory: string;
-	readonly logger: Logger;
-	readonly discovery: DiscoveryMethod;
-	readonly former: Founders | null;
-}
-
-async function runDiscovery({ config, directory, logger, discovery, former: previous }: DiscoveryRun): Promise<readonly ClusterMember[]> {
-	const source = sourceOf(discovery);
-	const urls = config.initialAdvertisePeerUrls;
-	const id = memberId(urls, config.initialClusterToken, sha1).toString(16);
 	if (discovery.kind === 'srv') {
-		const members = await new SrvLookup(discovery).findMembers(config, logger, pause);
+		const members = await lookUpMembers(discovery, config, logger);
 		writeFounders(directory, { place: source, memberId: '', members });
 		logger.log('info', 'discovery is complete', { discovery: source, members: members.map(({ name, urls }) => `${name}=${urls.join()}`) });
-		return members;
+		return { ...base, initialCluster: members };
 	}
-	const registry = openRegistry(discovery);
+	const urls = config.initialAdvertisePeerUrls;
+	const id = memberId(urls, token, sha1).toString(16);
+	const registry = discovery.kind === 'v2' ? new V2Registry(discovery, pause) : new V3Registry(discovery);
 	logger.log('info', 'searching for the other members', { discovery: source, 'local-member-id': id });
 	const members = await findMembers({
 		registry,
 		own: { id, value: urls.map((url) => `${config.name}=${url}`).join(',') },
-		isRegistered: previous !== null && previous.place === source && previous.memberId === id,
+		isRegistered: founders !== null && founders.place === source && founders.memberId === id,
 		willRegister: () => writeFounders(directory, { place: source, memberId: id, members: null }),
 		logger,
 		pause,
 	});
 	writeFounders(directory, { place: source, memberId: id, members });
-	return members;
-}
-
-function openRegistry(discovery: Exclude<DiscoveryMethod, { readonly kind: 'srv' }>): Registry {
-	return discovery.kind === 'v2' ? new V2Registry(discovery, pause) : new V3Registry(discovery, pause);
+	return { ...base, initialCluster: members };
 }
 
 /** Identifies the discovery source. A stored result is reused only if the source has not changed. */
@@ -95,11 +77,6 @@ function sourceOf(discovery: DiscoveryMethod): string {
 		default:
 			return unreachable(discovery);
 	}
-}
-
-/** As in etcd, the discovery token becomes the cluster token, so different tokens produce different cluster IDs. Returns null for SRV. */
-function tokenOf(discovery: DiscoveryMethod): string | null {
-	return discovery.kind === 'srv' ? null : sourceOf(discovery);
 }
 
 function sha1(bytes: Uint8Array): Uint8Array {

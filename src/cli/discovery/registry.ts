@@ -48,6 +48,17 @@ export type Verdict =
 	| { readonly kind: 'full' }
 	| { readonly kind: 'broken'; readonly problem: string };
 
+/** A key of the discovery service. `createdIndex` is the v2 index or the v3 revision at which it was created. */
+export interface Row {
+	readonly key: string;
+	readonly value: string;
+	readonly createdIndex: number;
+}
+
+export function entriesOf(rows: readonly Row[]): readonly Entry[] {
+	return rows.toSorted((a, b) => a.createdIndex - b.createdIndex).map(({ key, value }) => ({ id: key.slice(key.lastIndexOf('/') + 1), value }));
+}
+
 /** Returns null if the text is not a valid cluster size. */
 export function parseSize(text: string): number | null {
 	const size = /^[1-9]\d{0,3}$/.test(text.trim()) ? Number(text) : 0;

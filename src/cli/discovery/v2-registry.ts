@@ -7,15 +7,7 @@ import { isObject, type JsonObject, parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { encodingOf } from '../../base/text-encoding.ts';
 import { readBounded, sendRequest } from '../../net/http1/client.ts';
-import { type Entry, type Listing, type Registry, RegistryUnavailable } from './registry.ts';
-
-interface Request {
-	readonly method: 'GET' | 'PUT';
-	readonly url: string;
-	/** The form fields of a PUT. */
-	readonly form: Readonly<Record<string, string>> | null;
-	readonly timeoutMilliseconds: number;
-}
+import { type Entry, entriesOf, type Listing, type Registry, RegistryUnavailable, type Row } from './registry.ts';
 
 type HttpResult =
 	| { readonly ok: true; readonly status: number; readonly body: string; readonly headers: Readonly<Record<string, string | string[] | undefined>> }
@@ -50,7 +42,7 @@ export class V2Registry implements Registry {
 	}
 
 	async readSize(): Promise<string | null> {
-		const { status, body } = await this.#request('GET', `${this.location}/_config/size?quorum=true`);
+		const { status, body } = await this.#request(`${this.location}/_config/size?quorum=true`);
 		if (status === 404 && body['errorCode'] === KEY_NOT_FOUND) {
 			return null;
 		}
@@ -62,17 +54,17 @@ export class V2Registry implements Registry {
 	}
 
 	async list(): Promise<Listing> {
-		const { status, index, body } = await this.#request('GET', `${this.location}?quorum=true`);
+		const { status, index, body } = await this.#request(`${this.location}?quorum=true`);
 		const node = status === 200 ? recordOf(body['node']) : {};
 		if (node['dir'] !== true) {
 			throw unexpected(status, body);
 		}
 		const nodes = (Array.isArray(node['nodes']) ? node['nodes'] : []).map(recordOf);
-		return { entries: nodes.filter(isEntry).toSorted(byCreation).map(toEntry), since: index };
+		return { entries: entriesOf(nodes.filter(isEntry)), since: index };
 	}
 
 	async register({ id, value }: Entry): Promise<'registered' | 'taken'> {
-		const { status, body } = await this.#request('PUT', `${this.location}/${id}?prevExist=false`, { value });
+		const { status, body } = await this.#request(`${this.location}/${id}?prevExist=false`, new URLSearchParams({ value }));
 		if (status === 201) {
 			return 'registered';
 		}
@@ -84,7 +76,7 @@ export class V2Registry implements Registry {
 
 	async awaitMore({ since }: Listing): Promise<void> {
 		const url = `${this.location}?wait=true&recursive=true&waitIndex=${since + 1}`;
-		const response = await this.#send({ method: 'GET', url, form: null, timeoutMilliseconds: WAIT_MILLISECONDS });
+		const response = await this.#send(url, null, WAIT_MILLISECONDS);
 		if (!response.ok && !response.isTimeout) {
 			throw new RegistryUnavailable(response.reason);
 		}
@@ -95,8 +87,8 @@ export class V2Registry implements Registry {
 		}
 	}
 
-	async #request(method: Request['method'], url: string, form: Request['form'] = null): Promise<V2Response> {
-		const response = await this.#send({ method, url, form, timeoutMilliseconds: REQUEST_MILLISECONDS });
+	async #request(url: string, form: URLSearchParams | null = null): Promise<V2Response> {
+		const response = await this.#send(url, form, REQUEST_MILLISECONDS);
 		if (!response.ok) {
 			throw new RegistryUnavailable(response.reason);
 		}
@@ -108,13 +100,14 @@ export class V2Registry implements Registry {
 		return { status: response.status, index: Number.isSafeInteger(index) ? index : 0, body };
 	}
 
-	async #send({ method, url, form, timeoutMilliseconds }: Request): Promise<HttpResult> {
+	/** Sends a PUT with the form, or a GET if there is none. */
+	async #send(url: string, form: URLSearchParams | null, timeoutMilliseconds: number): Promise<HttpResult> {
 		const signal = AbortSignal.timeout(timeoutMilliseconds);
 		try {
 			const { status, headers, body } = await sendRequest(new URL(url), {
-				method,
+				method: form === null ? 'GET' : 'PUT',
 				headers: form === null ? {} : { 'content-type': 'application/x-www-form-urlencoded' },
-				body: form === null ? null : new URLSearchParams(form).toString(),
+				body: form?.toString() ?? null,
 				signal,
 				timeoutMs: timeoutMilliseconds,
 				proxy: this.#proxy,
@@ -129,22 +122,8 @@ export class V2Registry implements Registry {
 	}
 }
 
-interface EntryNode {
-	readonly key: string;
-	readonly value: string;
-	readonly createdIndex: number;
-}
-
-function isEntry(node: JsonObject): node is JsonObject & EntryNode {
+function isEntry(node: JsonObject): node is JsonObject & Row {
 	return typeof node['key'] === 'string' && typeof node['value'] === 'string' && typeof node['createdIndex'] === 'number';
-}
-
-function byCreation(a: EntryNode, b: EntryNode): number {
-	return a.createdIndex - b.createdIndex;
-}
-
-function toEntry({ key, value }: EntryNode): Entry {
-	return { id: key.slice(key.lastIndexOf('/') + 1), value };
 }
 
 function unexpected(status: number, body: JsonObject): RegistryUnavailable {

@@ -4,6 +4,7 @@
  */
 
 import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -17,7 +18,7 @@ import { cleanPem } from '../../net/tls/lenient-pem.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import { type Entry, type Listing, type Registry, RegistryUnavailable } from './registry.ts';
+import { type Entry, entriesOf, type Listing, type Registry, RegistryUnavailable, type Row } from './registry.ts';
 
 const { RangeRequest, RangeResponse, TxnRequest, TxnResponse, AuthenticateRequest, AuthenticateResponse } = etcdserverpb;
 const { CREATE } = etcdserverpb.Compare.CompareTarget;
@@ -28,16 +29,14 @@ export class V3Registry implements Registry {
 	readonly location: string;
 	readonly #discovery: V3Discovery;
 	readonly #prefix: string;
-	readonly #pause: (milliseconds: number) => Promise<void>;
 	readonly #tls: ConnectionOptions;
 	#token: string | null = null;
 
 	/** Throws FatalError (bad_config) if a TLS file cannot be read. */
-	constructor(discovery: V3Discovery, pause: (milliseconds: number) => Promise<void>) {
+	constructor(discovery: V3Discovery) {
 		this.location = `${discovery.endpoints.join()} token ${discovery.token}`;
 		this.#discovery = discovery;
 		this.#prefix = `/_etcd/registry/${discovery.token}`;
-		this.#pause = pause;
 		const isSecure = discovery.endpoints.some((endpoint) => endpoint.startsWith('https:'));
 		const system = isSecure ? systemCas() : [];
 		const ca = readPem('--discovery-cacert', discovery.ca);
@@ -53,8 +52,7 @@ export class V3Registry implements Registry {
 	}
 
 	async list(): Promise<Listing> {
-		const rows = await this.#read(`${this.#prefix}/members/`);
-		return { entries: rows.toSorted((a, b) => a.createRevision - b.createRevision).map(toEntry), since: 0 };
+		return { entries: entriesOf(await this.#read(`${this.#prefix}/members/`)), since: 0 };
 	}
 
 	async register({ id, value }: Entry): Promise<'registered' | 'taken'> {
@@ -68,7 +66,7 @@ export class V3Registry implements Registry {
 	}
 
 	awaitMore(): Promise<void> {
-		return this.#pause(this.#discovery.pollMs);
+		return pause(this.#discovery.pollMs);
 	}
 
 	/** Reads one key. If `key` ends with a slash, reads all keys with that prefix. */
@@ -79,7 +77,7 @@ export class V3Registry implements Registry {
 			RangeResponse.decode(response).kvs.map((row) => ({
 				key: textOf(row.key),
 				value: textOf(row.value),
-				createRevision: Number(row.create_revision ?? 0),
+				createdIndex: Number(row.create_revision ?? 0),
 			})),
 		);
 	}
@@ -130,16 +128,6 @@ export class V3Registry implements Registry {
 			connection?.close();
 		}
 	}
-}
-
-interface Row {
-	readonly key: string;
-	readonly value: string;
-	readonly createRevision: number;
-}
-
-function toEntry({ key, value }: Row): Entry {
-	return { id: key.slice(key.lastIndexOf('/') + 1), value };
 }
 
 /** A malformed response is the service's fault, and is retried instead of being fatal. */

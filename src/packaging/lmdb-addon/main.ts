@@ -6,7 +6,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { reasonOf } from '../../base/reason.ts';
+import { orNull, reasonOf } from '../../base/reason.ts';
 import { findPinnedNode } from '../../runtime/process/pinned-node.ts';
 import { addonFolder, addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { run } from '../tools.ts';
@@ -23,12 +23,7 @@ function verify(file: string): void {
 }
 
 function isLoadable(file: string): boolean {
-	try {
-		verify(file);
-		return true;
-	} catch {
-		return false;
-	}
+	return orNull(() => verify(file)) !== null;
 }
 
 /** Some distributions package Node's headers separately, but the pinned Node always includes them. */
