@@ -12,7 +12,6 @@ import path from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { crc32 } from 'node:zlib';
 import { LogActor } from '../../src/actors/log/log-actor.ts';
-import { NO_MAINTENANCE } from '../../src/actors/store/maintenance.ts';
 import { StoreActor } from '../../src/actors/store/store-actor.ts';
 import { must } from '../../src/base/assert.ts';
 import { type Index, NO_MEMBER, type Slot, type Term } from '../../src/base/brand.ts';
@@ -32,6 +31,7 @@ import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import { reconcile } from '../../src/storage/wal/reconcile.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
 import { CountedSlice } from '../support/counted-slice.ts';
+import { NO_MAINTENANCE } from '../support/no-maintenance.ts';
 import { describeStore, entriesOf, Replay, SELF_ID, TERM } from './storage-replay.ts';
 
 const [directory, seed, entriesSeed] = [must(process.argv[2], 'DIRECTORY'), Number(process.argv[3]), Number(process.argv[4])];

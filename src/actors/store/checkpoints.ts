@@ -5,22 +5,17 @@
  * With a slow WAL and steady writes, the store is always ahead. A checkpoint therefore starts regardless, and waits just before it takes effect.
  */
 import { assert } from '../../base/assert.ts';
-import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { Outbox } from '../actor.ts';
-
-export interface CheckpointPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-}
+import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
+import type { StorePorts } from './ports.ts';
 
 export class StoreCheckpoints {
-	readonly #ports: CheckpointPorts;
+	readonly #ports: StorePorts;
 	/** The highest index at which a checkpoint may take effect. */
 	#synced = 0;
 	/** The running checkpoint, if it is waiting for the WAL. */
 	#waiting: { readonly index: number; readonly proceed: () => void } | null = null;
 
-	constructor(ports: CheckpointPorts) {
+	constructor(ports: StorePorts) {
 		this.#ports = ports;
 	}
 

@@ -6,23 +6,16 @@
  */
 import { type Term, toIndex, workerIdOf } from '../../base/brand.ts';
 import type { ReadView } from '../../base/engine.ts';
-import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
+import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import type { AwaitStore } from '../../protocol/messages.ts';
 import type { OriginalRecords } from '../../state/mvcc/compression/original-records.ts';
 import { getHistory, HEADER_BYTES, keyValueSizeAt, toUncompressed } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { type ReadPoint, readLatestKeyValue } from '../../state/mvcc/range.ts';
-import type { Outbox } from '../actor.ts';
 import { BatchResponses } from './batch-responses.ts';
+import type { StorePorts, WorkerCounts } from './ports.ts';
 
-export interface CommitsOptions {
-	readonly apiWorkers: number;
-	readonly watchWorkers: number;
-}
-
-export interface CommitsPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
+export interface CommitsPorts extends StorePorts {
 	/** Absent if values are not compressed. */
 	readonly originals?: OriginalRecords | undefined;
 }
@@ -36,7 +29,7 @@ const RECORDS_BYTES_MAX = 2 ** 20;
 const WAITING_MAX = 2 ** 16;
 
 export class StoreCommits {
-	readonly #options: CommitsOptions;
+	readonly #options: WorkerCounts;
 	readonly #ports: CommitsPorts;
 	#applied = toIndex(0);
 	#term = 0 as Term;
@@ -49,7 +42,7 @@ export class StoreCommits {
 	#gets = 0;
 	#isIdle = true;
 
-	constructor(options: CommitsOptions, ports: CommitsPorts) {
+	constructor(options: WorkerCounts, ports: CommitsPorts) {
 		this.#options = options;
 		this.#ports = ports;
 	}

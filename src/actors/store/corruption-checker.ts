@@ -11,8 +11,6 @@ import { CODES } from '../../base/error-codes.ts';
 import { pauseAfter } from '../../base/pacing.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { encodeRaise } from '../../protocol/etcdpb/alarm-codec.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { PeerHash, Query, QueryResults } from '../../protocol/messages.ts';
 import { compareHashes, type MemberHash } from '../../state/alarms/hash-verdict.ts';
 import { ALARM, type Alarm, hasAlarm } from '../../state/alarms/table.ts';
@@ -21,6 +19,7 @@ import { isUnusable, readMigration } from '../../state/migration/record.ts';
 import type { ReadPoint } from '../../state/mvcc/range.ts';
 import type { StoreHasher } from './hasher.ts';
 import type { LeaderProposer } from './leader-commands.ts';
+import type { StorePorts } from './ports.ts';
 
 export interface CorruptionCheckerOptions {
 	/** This member's ID in hex. */
@@ -36,13 +35,11 @@ export interface CorruptionCheckerOptions {
 	readonly rehashedBytesMax: number;
 }
 
-export interface CorruptionCheckerPorts {
+export interface CorruptionCheckerPorts extends Pick<StorePorts, 'environment' | 'logger'> {
 	readonly proposer: LeaderProposer;
-	readonly environment: StoreEnvironment;
 	readonly hasher: StoreHasher;
 	readonly nextRequestId: () => RequestId;
 	readonly post: (message: Query<'store', 'hashes' | 'compaction_hashes'>) => void;
-	readonly logger: Logger;
 }
 
 export interface StorePosition extends ReadPoint {

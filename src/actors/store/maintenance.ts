@@ -22,14 +22,6 @@ export interface MaintenanceOptions {
 	readonly v2Expiry: V2ExpiryOptions;
 }
 
-/** For tests and benchmarks. */
-export const NO_MAINTENANCE: MaintenanceOptions = {
-	compaction: { mode: 'off' },
-	quota: { quotaBytes: -1, checkIntervalTicks: 10, freeBytes: () => null },
-	corruption: { periodTicks: 0, compactionTicks: 0, firstTicks: 0, timeoutTicks: 0, rehashedBytesMax: 0 },
-	v2Expiry: { intervalTicks: 5, now: () => 0 },
-};
-
 export interface StoreMaintenancePorts extends StoreHasherPorts {
 	readonly outbox: Outbox<'store'>;
 	readonly proposer: LeaderProposer;

@@ -1,11 +1,10 @@
 /** Notifies the other actors of changes to the membership, the tenants or the automatically tuned election timeout. */
 
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { MembersChanged } from '../../protocol/messages.ts';
 import { clusterId, list, removedIds } from '../../state/members/table.ts';
 import { tunedElection } from '../../state/members/tuning-record.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
-import type { Outbox } from '../actor.ts';
+import type { StorePorts } from './ports.ts';
 
 export interface StoreNotifierOptions {
 	/** This member's ID in hex. */
@@ -13,18 +12,13 @@ export interface StoreNotifierOptions {
 	readonly apiWorkers: number;
 }
 
-export interface StoreNotifierPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-}
-
 export class StoreNotifier {
 	readonly #options: StoreNotifierOptions;
-	readonly #ports: StoreNotifierPorts;
+	readonly #ports: StorePorts;
 	/** True if any tenant existed at the last call to tenants(). */
 	hasTenants = false;
 
-	constructor(options: StoreNotifierOptions, ports: StoreNotifierPorts) {
+	constructor(options: StoreNotifierOptions, ports: StorePorts) {
 		this.#options = options;
 		this.#ports = ports;
 	}

@@ -8,10 +8,9 @@ import { idToHex } from '../../base/bytes.ts';
 import { RECOVERED_AT_BYTES } from '../../base/disk-thresholds.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import { encodeClear } from '../../protocol/etcdpb/alarm-codec.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import type { LeaderProposer } from './leader-commands.ts';
+import type { StorePorts } from './ports.ts';
 
 export interface QuotaMonitorOptions {
 	/** A negative value disables the quota. */
@@ -21,10 +20,8 @@ export interface QuotaMonitorOptions {
 	readonly freeBytes: () => number | null;
 }
 
-export interface QuotaMonitorPorts {
+export interface QuotaMonitorPorts extends Pick<StorePorts, 'environment' | 'logger'> {
 	readonly proposer: LeaderProposer;
-	readonly environment: StoreEnvironment;
-	readonly logger: Logger;
 }
 
 /** The fraction of the quota below which the alarm is cleared. */

@@ -1,26 +1,15 @@
 /** Deletes the store's older generations (directories) once every API and watch worker has confirmed that it has opened the current one. */
 import { assert } from '../../base/assert.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { Outbox } from '../actor.ts';
-
-interface Workers {
-	readonly apiWorkers: number;
-	readonly watchWorkers: number;
-}
-
-export interface ReaderMovesPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-}
+import type { StorePorts, WorkerCounts } from './ports.ts';
 
 export class ReaderMoves {
-	readonly #workers: Workers;
-	readonly #ports: ReaderMovesPorts;
+	readonly #workers: WorkerCounts;
+	readonly #ports: StorePorts;
 	/** Counts over all moves, because a snapshot can be installed before the workers have confirmed the previous move. */
 	#unconfirmed = 0;
 	#afterCopy: (() => void) | null = null;
 
-	constructor(workers: Workers, ports: ReaderMovesPorts) {
+	constructor(workers: WorkerCounts, ports: StorePorts) {
 		this.#workers = workers;
 		this.#ports = ports;
 	}

@@ -5,18 +5,14 @@
 import { assert } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { AppliedPoint, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
+import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import type { Restore } from '../../protocol/messages.ts';
 import type { Membership } from '../../raft/state.ts';
-import type { Outbox } from '../actor.ts';
+import type { StorePorts } from './ports.ts';
 import type { ReaderMoves } from './reader-moves.ts';
 
-export interface StoreSnapshotsPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
+export interface StoreSnapshotsPorts extends StorePorts {
 	readonly moves: ReaderMoves;
-	readonly logger: Logger;
 	/** Reloads the actor's state from the installed store. */
 	readonly reopen: () => { readonly applied: AppliedPoint; readonly membership: Membership };
 	/** Announces the installed store to the other actors. */

@@ -12,11 +12,8 @@ import type { EngineReader } from '../../base/engine.ts';
 import { APPLY_INFLIGHT_BYTES_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
-import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { AppliedPoint, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import type { Apply, EntryColumns } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import { FEATURES, refusalOf } from '../../protocol/versions/features.ts';
@@ -28,7 +25,7 @@ import { encodeTenant } from '../../state/tenants/tenant.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import { totalsOf } from '../../state/usage/folder-totals.ts';
 import { readV2Stats } from '../../state/v2/stats.ts';
-import type { Actor, Outbox } from '../actor.ts';
+import type { Actor } from '../actor.ts';
 import { StoreCheckpoints } from './checkpoints.ts';
 import { StoreCommits } from './commits.ts';
 import { CompactionSweep } from './compaction-sweep.ts';
@@ -39,18 +36,17 @@ import { Lessor } from './lessor/lessor.ts';
 import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
+import type { StorePorts, WorkerCounts } from './ports.ts';
 import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
-export interface StoreOptions {
+export interface StoreOptions extends WorkerCounts {
 	/** This member's ID in hex. */
 	readonly selfId: string;
 	/** 48 random bits that identify this run of the process. */
 	readonly boot: number;
-	readonly apiWorkers: number;
 	readonly tickMilliseconds: number;
 	readonly electionTicks: number;
-	readonly watchWorkers: number;
 	readonly maintenance: MaintenanceOptions;
 	/** --warning-apply-duration. If omitted, slow batches are not logged. */
 	readonly slowApplyMilliseconds?: number;
@@ -60,20 +56,6 @@ export interface StoreOptions {
 	readonly compressesValues?: boolean;
 	/** From the memory budget. Defaults to gRPC's limit. */
 	readonly resultBytesMax?: number;
-}
-
-export interface StorePorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-	/** If omitted, Defragment requests have no effect. */
-	readonly defragmenter?: Defragmenter;
-	readonly executor: Executor;
-	/** Runs background jobs such as the sweep and hashes. Defaults to `executor`. */
-	readonly background?: Executor;
-	readonly slice: WorkSlice;
-	readonly logger: Logger;
-	/** Defaults to a clock that never advances. */
-	readonly clock?: Clock;
 }
 
 type StoreQuery = Extract<Inbox<'store'>, { readonly kind: 'query' }>;

@@ -1,6 +1,5 @@
 /** A store actor with an in-memory engine. The test drives its environment and its iterations, and all posted messages are recorded. */
 
-import { NO_MAINTENANCE } from '../../../../src/actors/store/maintenance.ts';
 import { StoreActor } from '../../../../src/actors/store/store-actor.ts';
 import type { Index, RequestId, Slot, Term } from '../../../../src/base/brand.ts';
 import { toRequestId } from '../../../../src/base/brand.ts';
@@ -19,6 +18,7 @@ import { encodeBootstrap } from '../../../../src/state/members/commands.ts';
 import { appliedPoint } from '../../../../src/state/mvcc/store-state.ts';
 import { CountedSlice } from '../../../support/counted-slice.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { NO_MAINTENANCE } from '../../../support/no-maintenance.ts';
 
 export const SELF = 'a1';
 export const CLUSTER = 'c0ffee';

@@ -1,0 +1,26 @@
+/** The dependencies (ports) that the store actor shares with its parts. */
+import type { Clock } from '../../protocol/interfaces/clock.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
+import type { Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
+import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import type { Outbox } from '../actor.ts';
+
+export interface WorkerCounts {
+	readonly apiWorkers: number;
+	readonly watchWorkers: number;
+}
+
+export interface StorePorts {
+	readonly outbox: Outbox<'store'>;
+	readonly environment: StoreEnvironment;
+	/** If omitted, Defragment requests have no effect. */
+	readonly defragmenter?: Defragmenter;
+	readonly executor: Executor;
+	/** Runs background jobs such as the sweep and hashes. Defaults to `executor`. */
+	readonly background?: Executor;
+	readonly slice: WorkSlice;
+	readonly logger: Logger;
+	/** Defaults to a clock that never advances. */
+	readonly clock?: Clock;
+}
