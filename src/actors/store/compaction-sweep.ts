@@ -5,22 +5,16 @@
 
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
 import { SWEPT_PER_WRITTEN } from '../../base/pacing.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
 import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import type { DeferredResponse } from './entries.ts';
 import type { StoreMeter } from './metrics.ts';
+import type { JobPorts } from './ports.ts';
 
-export interface CompactionSweepPorts {
-	readonly environment: StoreEnvironment;
-	readonly executor: Executor;
-	readonly slice: WorkSlice;
+export interface CompactionSweepPorts extends JobPorts {
 	readonly meter: StoreMeter;
-	/** False while a snapshot is being installed. */
-	readonly mayWrite: () => boolean;
 	/** Sends the responses to physical compactions whose revision the sweep has reached. */
 	readonly release: (responses: readonly DeferredResponse[]) => void;
 }
@@ -41,12 +35,13 @@ export class CompactionSweep {
 	#written = 0;
 	/** True while a pin prevents further progress. */
 	#isBlocked = false;
-	#scheduled = false;
+	readonly #scheduleSlice: () => void;
 	#deferred: readonly DeferredResponse[] = [];
 
 	constructor(pinTicksMax: number, ports: CompactionSweepPorts) {
 		this.#pinTicksMax = pinTicksMax;
 		this.#ports = ports;
+		this.#scheduleSlice = schedulerOf(ports.executor, () => this.#run());
 	}
 
 	/** Called after each batch. */
@@ -87,18 +82,14 @@ export class CompactionSweep {
 	}
 
 	schedule(): void {
-		if (this.#pending && !this.#isBlocked && !this.#scheduled && !this.#ports.environment.sweepMustWait) {
-			this.#scheduled = true;
-			this.#ports.executor.run(() => {
-				this.#scheduled = false;
-				this.#run();
-			});
+		if (this.#pending && !this.#isBlocked && !this.#ports.environment.sweepMustWait) {
+			this.#scheduleSlice();
 		}
 	}
 
 	#run(): void {
-		const { environment, slice, meter, mayWrite, release } = this.#ports;
-		if (!this.#pending || !mayWrite() || environment.sweepMustWait) {
+		const { environment, slice, meter, mayRun, release } = this.#ports;
+		if (!this.#pending || !mayRun() || environment.mustWait || environment.sweepMustWait) {
 			return;
 		}
 		slice.begin(this.#owed);

@@ -1,21 +1,16 @@
 /** Returns the store to data format 1 for a downgrade, by decompressing its values in throttled time slices. */
 import { RECOVERED_AT_BYTES } from '../../base/disk-thresholds.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
+import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { decompressPage, HISTORY_START, PAGE_RECORDS } from '../../state/mvcc/compression/decompression.ts';
 import { readStoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
+import type { JobPorts } from './ports.ts';
 
-export interface DecompressorPorts {
-	readonly environment: StoreEnvironment;
-	readonly executor: Executor;
-	readonly slice: WorkSlice;
+export interface DecompressorPorts extends JobPorts {
 	readonly logger: Logger;
 	readonly ticksPerSecond: number;
 	/** True while the cluster is being downgraded. */
-	readonly isWanted: () => boolean;
-	readonly mayWrite: () => boolean;
+	readonly isDowngrading: () => boolean;
 	/** The disk space that is available to the store, or null if it is unknown. */
 	readonly freeBytes: () => number | null;
 }
@@ -25,18 +20,19 @@ const PROGRESS_SECONDS = 10;
 export class StoreDecompressor {
 	readonly #ports: DecompressorPorts;
 	#next = HISTORY_START;
-	#isScheduled = false;
+	readonly #scheduleSlice: () => void;
 	/** Ticks since the work began. */
 	#ticks = 0;
 
 	constructor(ports: DecompressorPorts) {
 		this.#ports = ports;
+		this.#scheduleSlice = schedulerOf(ports.executor, () => this.#run());
 	}
 
 	/** Starts the work, or resumes it after it had to wait. */
 	tick(): void {
-		const { environment, isWanted, mayWrite, logger, ticksPerSecond } = this.#ports;
-		if (!isWanted() || !mayWrite()) {
+		const { environment, isDowngrading, mayRun, logger, ticksPerSecond } = this.#ports;
+		if (!isDowngrading() || !mayRun()) {
 			return;
 		}
 		const { compressedRecords } = environment.engine.read(readStoreState);
@@ -55,26 +51,16 @@ export class StoreDecompressor {
 				logger.log('warn', 'decompression for the downgrade is waiting for free disk space', fields);
 			}
 		}
-		this.#schedule();
+		this.#scheduleSlice();
 	}
 
 	#hasSpace(): boolean {
 		return (this.#ports.freeBytes() ?? RECOVERED_AT_BYTES) >= RECOVERED_AT_BYTES;
 	}
 
-	#schedule(): void {
-		if (!this.#isScheduled) {
-			this.#isScheduled = true;
-			this.#ports.executor.run(() => {
-				this.#isScheduled = false;
-				this.#run();
-			});
-		}
-	}
-
 	#run(): void {
-		const { environment, slice, isWanted, mayWrite } = this.#ports;
-		if (!isWanted() || !mayWrite() || environment.sweepMustWait || !this.#hasSpace()) {
+		const { environment, slice, isDowngrading, mayRun } = this.#ports;
+		if (!isDowngrading() || !mayRun() || environment.sweepMustWait || !this.#hasSpace()) {
 			return;
 		}
 		slice.begin();
@@ -87,7 +73,7 @@ export class StoreDecompressor {
 			return state.compressedRecords;
 		});
 		if (left > 0) {
-			this.#schedule();
+			this.#scheduleSlice();
 		}
 	}
 }

@@ -4,23 +4,13 @@
  */
 import { type RequestId, workerIdOf } from '../../base/brand.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import type { Defragmenter } from '../../protocol/interfaces/store-environment.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import type { Outbox } from '../actor.ts';
+import type { StorePorts } from './ports.ts';
 import type { ReaderMoves } from './reader-moves.ts';
 
-export interface DefragmentationPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-	/** Without it, requests succeed and have no effect. */
-	readonly defragmenter?: Defragmenter;
+export interface DefragmentationPorts extends StorePorts {
 	readonly moves: ReaderMoves;
-	readonly executor: Executor;
-	readonly slice: WorkSlice;
-	readonly logger: Logger;
 	/** False during shutdown, because a scheduled time slice could run after the store is closed. */
 	readonly mayRun: () => boolean;
 	/** Reports the store's latest LMDB commit, and with it the new generation, to the workers. */

@@ -3,24 +3,15 @@
  * thread's time spent on hashing, regardless of the store's size.
  */
 import { CODES } from '../../base/error-codes.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
-import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
+import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { PeerHash } from '../../protocol/messages.ts';
 import { findChangesHash } from '../../state/mvcc/compaction-hash.ts';
 import { HashKv } from '../../state/mvcc/hash-kv.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import type { JobPorts } from './ports.ts';
 
 /** `hashRevision` is the revision that was hashed. */
 export type HashDone = (hash: PeerHash, hashRevision: number) => void;
-
-export interface StoreHasherPorts {
-	readonly environment: StoreEnvironment;
-	readonly executor: Executor;
-	readonly slice: WorkSlice;
-	/** False while a snapshot is being installed, since the store is about to be replaced. */
-	readonly mayRead: () => boolean;
-}
 
 interface Job {
 	readonly revision: number;
@@ -32,12 +23,13 @@ const JOBS_MAX = 16;
 const PAGE_RECORDS = 64;
 
 export class StoreHasher {
-	readonly #ports: StoreHasherPorts;
+	readonly #ports: JobPorts;
 	readonly #jobs: Job[] = [];
-	#scheduled = false;
+	readonly #scheduleSlice: () => void;
 
-	constructor(ports: StoreHasherPorts) {
+	constructor(ports: JobPorts) {
 		this.#ports = ports;
+		this.#scheduleSlice = schedulerOf(ports.executor, () => this.#run());
 	}
 
 	/** Hashes the store at `revision` (0 for the latest). `done` is called in a later iteration, or immediately with an error if the queue is full. */
@@ -55,8 +47,8 @@ export class StoreHasher {
 
 	/** Returns the hash of the changes that the sweep visited for the compaction at `revision`, or an error if that sweep is not the last one. */
 	ofCompaction(revision: number): PeerHash {
-		const { environment, mayRead } = this.#ports;
-		const stored = mayRead() ? environment.engine.read((view) => findChangesHash(view, revision)) : null;
+		const { environment, mayRun } = this.#ports;
+		const stored = mayRun() ? environment.engine.read((view) => findChangesHash(view, revision)) : null;
 		if (stored === null) {
 			return refused(CODES.compacted.code);
 		}
@@ -66,12 +58,8 @@ export class StoreHasher {
 
 	/** Also called on every tick, which resumes hashing after a snapshot was installed. */
 	schedule(): void {
-		if (this.#jobs.length > 0 && !this.#scheduled) {
-			this.#scheduled = true;
-			this.#ports.executor.run(() => {
-				this.#scheduled = false;
-				this.#run();
-			});
+		if (this.#jobs.length > 0) {
+			this.#scheduleSlice();
 		}
 	}
 
@@ -83,9 +71,9 @@ export class StoreHasher {
 	}
 
 	#run(): void {
-		const { environment, slice, mayRead } = this.#ports;
+		const { environment, slice, mayRun } = this.#ports;
 		const job = this.#jobs[0];
-		if (job === undefined || !mayRead()) {
+		if (job === undefined || !mayRun()) {
 			return;
 		}
 		slice.begin();

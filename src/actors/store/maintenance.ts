@@ -3,15 +3,14 @@
  * decompression for a downgrade.
  */
 import type { RequestId } from '../../base/brand.ts';
-import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { StoreSpace } from '../../state/usage/store-space.ts';
-import type { Outbox } from '../actor.ts';
 import { AutoCompactor, type AutoCompactorOptions } from './auto-compactor.ts';
 import { CorruptionChecker, type CorruptionCheckerOptions, type StorePosition } from './corruption-checker.ts';
 import { StoreDecompressor } from './decompressor.ts';
-import { StoreHasher, type StoreHasherPorts } from './hasher.ts';
+import { StoreHasher } from './hasher.ts';
 import type { LeaderProposer } from './leader-commands.ts';
-import { PrefixCount } from './prefix-count.ts';
+import type { JobPorts, StorePorts } from './ports.ts';
+import { prefixCounter } from './prefix-count.ts';
 import { QuotaMonitor, type QuotaMonitorOptions } from './quota-monitor.ts';
 import { V2Expiry, type V2ExpiryOptions } from './v2-expiry.ts';
 
@@ -22,21 +21,18 @@ export interface MaintenanceOptions {
 	readonly v2Expiry: V2ExpiryOptions;
 }
 
-export interface StoreMaintenancePorts extends StoreHasherPorts {
-	readonly outbox: Outbox<'store'>;
+export interface StoreMaintenancePorts extends StorePorts, JobPorts {
 	readonly proposer: LeaderProposer;
 	readonly nextRequestId: () => RequestId;
 	readonly space: StoreSpace;
 	readonly ticksPerSecond: number;
-	readonly logger: Logger;
 	/** True if the store must return to data format 1. */
 	readonly isDowngrading: () => boolean;
 }
 
 export class StoreMaintenance {
-	readonly #outbox: Outbox<'store'>;
 	readonly #hasher: StoreHasher;
-	readonly #prefixes: PrefixCount;
+	readonly #countPrefixes: () => void;
 	readonly #compactor: AutoCompactor;
 	readonly quota: QuotaMonitor;
 	readonly corruption: CorruptionChecker;
@@ -47,9 +43,8 @@ export class StoreMaintenance {
 
 	constructor(selfId: string, options: MaintenanceOptions, ports: StoreMaintenancePorts) {
 		this.#ports = ports;
-		this.#outbox = ports.outbox;
 		this.#hasher = new StoreHasher(ports);
-		this.#prefixes = new PrefixCount({ ...ports, watched: ports.space.watched });
+		this.#countPrefixes = prefixCounter(ports.space.watched, ports);
 		this.#compactor = new AutoCompactor(options.compaction, ports.proposer, ports.logger);
 		this.quota = new QuotaMonitor(options.quota, ports);
 		this.corruption = new CorruptionChecker(
@@ -57,12 +52,7 @@ export class StoreMaintenance {
 			{ ...ports, hasher: this.#hasher, post: (message) => ports.outbox.post('peer', message) },
 		);
 		this.#v2Expiry = new V2Expiry(options.v2Expiry, ports);
-		this.#decompressor = new StoreDecompressor({
-			...ports,
-			isWanted: ports.isDowngrading,
-			mayWrite: ports.mayRead,
-			freeBytes: options.quota.freeBytes,
-		});
+		this.#decompressor = new StoreDecompressor({ ...ports, freeBytes: options.quota.freeBytes });
 	}
 
 	/** Called when the store was opened, or replaced by a snapshot. */
@@ -73,7 +63,7 @@ export class StoreMaintenance {
 
 	tick(position: StorePosition): void {
 		this.#hasher.schedule();
-		this.#prefixes.schedule();
+		this.#countPrefixes();
 		this.#compactor.tick(position);
 		this.quota.tick();
 		this.corruption.tick(position);
@@ -83,23 +73,23 @@ export class StoreMaintenance {
 	}
 
 	#mapSpace(): void {
-		const { space, ticksPerSecond, environment, mayRead } = this.#ports;
+		const { space, ticksPerSecond, environment, mayRun } = this.#ports;
 		this.#ticks += 1;
 		if (this.#ticks >= ticksPerSecond) {
 			this.#ticks = 0;
 			space.map.tick();
 		}
-		if (space.map.hasWork && mayRead()) {
+		if (space.map.hasWork && mayRun()) {
 			environment.engine.read((view) => space.map.count(view));
 		}
 	}
 
 	/** Serves another member's corruption check. */
 	hashRequested(requestId: RequestId, revision: number): void {
-		this.#hasher.request(revision, (result) => this.#outbox.post('peer', { kind: 'query_result', requestId, result }));
+		this.#hasher.request(revision, (result) => this.#ports.outbox.post('peer', { kind: 'query_result', requestId, result }));
 	}
 
 	compactionHashRequested(requestId: RequestId, revision: number): void {
-		this.#outbox.post('peer', { kind: 'query_result', requestId, result: this.#hasher.ofCompaction(revision) });
+		this.#ports.outbox.post('peer', { kind: 'query_result', requestId, result: this.#hasher.ofCompaction(revision) });
 	}
 }

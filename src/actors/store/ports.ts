@@ -24,3 +24,9 @@ export interface StorePorts {
 	/** Defaults to a clock that never advances. */
 	readonly clock?: Clock;
 }
+
+/** The ports of a job that runs in time slices. `executor` is the actor's `background` executor. */
+export interface JobPorts extends Pick<StorePorts, 'environment' | 'executor' | 'slice'> {
+	/** False while a snapshot is about to replace the store, and during shutdown, when a scheduled time slice could run after the store is closed. */
+	readonly mayRun: () => boolean;
+}

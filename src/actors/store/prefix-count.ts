@@ -1,38 +1,16 @@
 /** Counts the keys and bytes under each tenant's prefix. Runs in time slices, because a large prefix would otherwise block the store for seconds. */
 
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
+import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { WatchedPrefixes } from '../../state/usage/watched-prefixes.ts';
-import type { StoreHasherPorts } from './hasher.ts';
-
-export interface PrefixCountPorts extends Omit<StoreHasherPorts, 'environment'> {
-	readonly watched: WatchedPrefixes;
-	readonly environment: Pick<StoreEnvironment, 'engine' | 'mustWait'>;
-}
+import type { JobPorts } from './ports.ts';
 
 const PAGE_RECORDS = 64;
 
-export class PrefixCount {
-	readonly #ports: PrefixCountPorts;
-	#scheduled = false;
-
-	constructor(ports: PrefixCountPorts) {
-		this.#ports = ports;
-	}
-
-	schedule(): void {
-		if (this.#ports.watched.hasWork && !this.#scheduled) {
-			this.#scheduled = true;
-			this.#ports.executor.run(() => {
-				this.#scheduled = false;
-				this.#run();
-			});
-		}
-	}
-
-	#run(): void {
-		const { watched, environment, slice, mayRead } = this.#ports;
-		if (!mayRead() || environment.mustWait) {
+/** Returns a function that starts or resumes the count if any keys are left to count. */
+export function prefixCounter(watched: WatchedPrefixes, { environment, executor, slice, mayRun }: JobPorts): () => void {
+	const scheduleSlice = schedulerOf(executor, () => {
+		if (!mayRun() || environment.mustWait) {
 			return;
 		}
 		slice.begin();
@@ -42,6 +20,12 @@ export class PrefixCount {
 			} while (watched.hasWork && !slice.isSpent(PAGE_RECORDS));
 			watched.save(view, readStoreState(view).revision);
 		});
-		this.schedule();
-	}
+		resume();
+	});
+	const resume = (): void => {
+		if (watched.hasWork) {
+			scheduleSlice();
+		}
+	};
+	return resume;
 }

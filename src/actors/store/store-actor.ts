@@ -91,7 +91,7 @@ export class StoreActor implements Actor<'store'> {
 	constructor(options: StoreOptions, ports: StorePorts) {
 		this.#options = options;
 		this.#ports = ports;
-		const background = { ...ports, executor: ports.background ?? ports.executor };
+		const background = { ...ports, executor: ports.background ?? ports.executor, mayRun: () => !this.#draining && !this.#snapshots.hasReceived };
 		this.#notifier = new StoreNotifier(options, ports);
 		const compressor = options.compressesValues === true ? new ValueCompressor() : undefined;
 		this.#commits = new StoreCommits(options, { ...ports, originals: compressor?.originals });
@@ -125,7 +125,6 @@ export class StoreActor implements Actor<'store'> {
 		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds)(PIN_MILLISECONDS_MAX), {
 			...background,
 			meter: this.#meter,
-			mayWrite: () => this.#mayRunBackgroundWork() && !ports.environment.mustWait,
 			release: (deferred) => this.#release(deferred),
 		});
 		this.#defragmentation = new StoreDefragmentation({
@@ -140,7 +139,6 @@ export class StoreActor implements Actor<'store'> {
 			space: this.#meter.space,
 			ticksPerSecond: ticksOf(options.tickMilliseconds)(MILLISECONDS_PER_SECOND),
 			nextRequestId: () => this.#commands.nextRequestId(),
-			mayRead: () => this.#mayRunBackgroundWork(),
 			isDowngrading: () => this.#entries.formatGoal === 'decompress',
 		});
 	}
@@ -300,11 +298,6 @@ export class StoreActor implements Actor<'store'> {
 			const result = { revision: this.#keyspace.revision, isWhole: isComplete, folders: totalsOf(folders.all) };
 			this.#ports.outbox.post('api', { kind: 'query_result', requestId, result }, workerIdOf(requestId));
 		}
-	}
-
-	/** Whether sweeps and hashes may run. False during shutdown, because an already scheduled time slice could run after the store is closed. */
-	#mayRunBackgroundWork(): boolean {
-		return !this.#draining && !this.#snapshots.hasReceived;
 	}
 
 	#makeLessor(): Lessor {

@@ -4,10 +4,10 @@
  */
 
 import { COMMAND_KIND } from '../../protocol/command.ts';
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import { firstDeadline } from '../../state/v2/deadlines.ts';
 import { encodeV2Sync, hasMoreExpired } from '../../state/v2/expiry.ts';
 import type { LeaderProposer } from './leader-commands.ts';
+import type { JobPorts } from './ports.ts';
 
 export interface V2ExpiryOptions {
 	/** Interval between checks. */
@@ -16,11 +16,8 @@ export interface V2ExpiryOptions {
 	readonly now: () => number;
 }
 
-export interface V2ExpiryPorts {
+export interface V2ExpiryPorts extends Pick<JobPorts, 'environment' | 'mayRun'> {
 	readonly proposer: LeaderProposer;
-	readonly environment: StoreEnvironment;
-	/** False while a snapshot is being installed. */
-	readonly mayRead: () => boolean;
 }
 
 export class V2Expiry {
@@ -37,8 +34,8 @@ export class V2Expiry {
 
 	tick(): void {
 		this.#ticksLeft -= 1;
-		const { proposer, environment, mayRead } = this.#ports;
-		if (this.#ticksLeft > 0 || this.#isInFlight || proposer.leadingTerm === null || !mayRead()) {
+		const { proposer, environment, mayRun } = this.#ports;
+		if (this.#ticksLeft > 0 || this.#isInFlight || proposer.leadingTerm === null || !mayRun()) {
 			return;
 		}
 		this.#ticksLeft = this.#options.intervalTicks;

@@ -19,7 +19,7 @@ import {
 	NO_WATCH_ID,
 } from '../../protocol/etcdpb/watch-responses.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
-import type { Executor } from '../../protocol/interfaces/executor.ts';
+import { type Executor, schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import type { WatchAcked, WatchCancel, WatchClose, WatchCreate, WatchProgress } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -80,7 +80,7 @@ export class WatchActor implements Actor<'watch'> {
 	readonly #cleanup = new StreamCleanup((watcher) => this.#remove(watcher));
 	readonly #meter: WatchMeter;
 	readonly #subscription: Subscription | null;
-	#isScheduled = false;
+	readonly #scheduleCatchUp: () => void;
 
 	constructor(options: WatchOptions, ports: WatchPorts) {
 		this.#options = options;
@@ -93,6 +93,11 @@ export class WatchActor implements Actor<'watch'> {
 		this.#subscription = ports.notifyStore === undefined ? null : new Subscription(ports.notifyStore);
 		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
 		this.#feed = ports.history?.(parts) ?? new WatchFeed(options.sliceRecords, parts);
+		this.#scheduleCatchUp = schedulerOf(ports.executor, () => {
+			// This task serves only the lagging watchers. endIteration() serves the live ones.
+			this.#feed.catchUp();
+			this.#cleanup.step();
+		});
 	}
 
 	start(): void {
@@ -182,7 +187,9 @@ export class WatchActor implements Actor<'watch'> {
 			this.#progress.serveRequests((stream) => this.#respondProgress(stream));
 		}
 		this.#delivery.flush(this.#ports.outbox);
-		this.#schedule();
+		if (this.#feed.hasPendingWork || !this.#cleanup.isIdle) {
+			this.#scheduleCatchUp();
+		}
 	}
 
 	metrics(): readonly Metric[] {
@@ -204,18 +211,6 @@ export class WatchActor implements Actor<'watch'> {
 	/** Releases the store reader, so that the store can be closed. Called after the last iteration. */
 	close(): void {
 		this.#feed.close();
-	}
-
-	#schedule(): void {
-		if (!this.#isScheduled && (this.#feed.hasPendingWork || !this.#cleanup.isIdle)) {
-			this.#isScheduled = true;
-			this.#ports.executor.run(() => {
-				this.#isScheduled = false;
-				// This task serves only the lagging watchers. endIteration() serves the live ones.
-				this.#feed.catchUp();
-				this.#cleanup.step();
-			});
-		}
 	}
 
 	#create(message: WatchCreate): void {

@@ -113,7 +113,7 @@ export function compactSlice(view: WriteView, state: StoreState, budget: SliceBu
 		isSpent = !isDone && budget.isSpent(page.records.length);
 	}
 	const isBlocked = isDone && end < state.compactRevision;
-	if (isDone && !isBlocked && finishHash(view, state, { hash, budget, page: hashesBase ? { records: pageRecords, bytes: PAGE_BYTES } : null })) {
+	if (isDone && !isBlocked && finishHash(view, state, hash, budget, hashesBase ? { records: pageRecords, bytes: PAGE_BYTES } : null)) {
 		state.sweptRevision = state.compactRevision;
 		state.sweepMain = state.compactRevision;
 		state.sweepSub = 0;
@@ -122,14 +122,8 @@ export function compactSlice(view: WriteView, state: StoreState, budget: SliceBu
 	return !isBlocked;
 }
 
-interface Finish {
-	readonly hash: SweepHash;
-	readonly budget: SliceBudget;
-	readonly page: BasePage | null;
-}
-
 /** Returns false if the budget ran out before the hash was complete. */
-function finishHash(view: ReadView, state: StoreState, { hash, budget, page }: Finish): boolean {
+function finishHash(view: ReadView, state: StoreState, hash: SweepHash, budget: SliceBudget, page: BasePage | null): boolean {
 	while (!hash.addBase(view, state.compactRevision, page)) {
 		if (budget.isSpent(page?.records ?? 0)) {
 			return false;

@@ -34,7 +34,7 @@ class Subject {
 			environment,
 			executor: { run: (work) => this.#steps.push(work) },
 			slice: new CountedSlice(1_000),
-			mayRead: () => true,
+			mayRun: () => true,
 		});
 		this.checker = new CorruptionChecker(
 			{

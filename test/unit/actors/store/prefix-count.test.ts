@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PrefixCount } from '../../../../src/actors/store/prefix-count.ts';
+import { prefixCounter } from '../../../../src/actors/store/prefix-count.ts';
 import { readWatched, WatchedPrefixes } from '../../../../src/state/usage/watched-prefixes.ts';
 import { ChangedStore, putOf } from '../../state/usage/random-changes.ts';
 
@@ -12,16 +12,15 @@ test('store: tenants: a large prefix is counted completely in time slices, even 
 	const watched = new WatchedPrefixes(store.latest, 1);
 	const prefix = Buffer.from('/a/');
 	const scheduled: (() => void)[] = [];
-	const count = new PrefixCount({
-		watched,
+	const count = prefixCounter(watched, {
 		environment: { engine: store.engine, mustWait: false },
 		executor: { run: (work) => scheduled.push(work) },
 		slice: { begin: () => {}, isSpent: () => true },
-		mayRead: () => true,
+		mayRun: () => true,
 	});
 	store.write((view) => watched.watch(view, prefix));
-	count.schedule();
-	count.schedule();
+	count();
+	count();
 	let slices = 0;
 	for (let work = scheduled.shift(); work !== undefined; work = scheduled.shift()) {
 		work();

@@ -15,7 +15,7 @@ class Subject {
 	readonly steps: (() => void)[] = [];
 	readonly outcomes: unknown[] = [];
 	readonly hasher: StoreHasher;
-	mayRead = true;
+	mayRun = true;
 
 	constructor() {
 		this.store.apply(Array.from({ length: PUTS }, (_, i) => putCommand(`k${i % 50}`)));
@@ -24,7 +24,7 @@ class Subject {
 			environment: this.store.environment,
 			executor: { run: (work) => this.steps.push(work) },
 			slice: new CountedSlice(64),
-			mayRead: () => this.mayRead,
+			mayRun: () => this.mayRun,
 		});
 	}
 
@@ -97,10 +97,10 @@ test('store hasher: it waits while the store is being replaced, and restarts on 
 	const subject = new Subject();
 	subject.request(0);
 	subject.steps.shift()?.();
-	subject.mayRead = false;
+	subject.mayRun = false;
 	subject.workOn(20);
 	assert.deepEqual(subject.outcomes, []);
-	subject.mayRead = true;
+	subject.mayRun = true;
 	subject.hasher.reopen();
 	subject.workOn(20);
 	assert.equal(subject.outcomes.length, 1);

@@ -14,12 +14,12 @@ import { TestEnvironment } from './store-harness.ts';
 const DEADLINE = 1_700_000_000_000;
 
 /** A store whose earliest deadline is DEADLINE, with a fake clock. */
-function expiring(now: number, mayRead = () => true) {
+function expiring(now: number, mayRun = () => true) {
 	const environment = new TestEnvironment(new MemoryEngine(STORE_TREE_NAMES));
 	environment.engine.write((view) => addDeadline(view, { ...ROOT, expiration: DEADLINE, expirationIndex: 4 }, Uint8Array.of(0x2f, 0x61)));
 	const proposer = new FakeProposer();
 	const clock = { now };
-	const expiry = new V2Expiry({ intervalTicks: 5, now: () => clock.now }, { proposer, environment, mayRead });
+	const expiry = new V2Expiry({ intervalTicks: 5, now: () => clock.now }, { proposer, environment, mayRun });
 	const run = (ticks: number): number => {
 		for (let i = 0; i < ticks; i++) {
 			expiry.tick();
