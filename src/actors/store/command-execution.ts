@@ -25,20 +25,18 @@ import {
 	decodeTokenAssignment,
 	decodeUserAdd,
 	decodeUserDelete,
-	encodeAuthResponse,
 	encodeTokenAssigned,
 } from '../../protocol/etcdpb/auth-codec.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
-import { encodeCompactionResponse, encodeDeleteRangeResponse, encodePutResponse, encodeTxnResponse } from '../../protocol/etcdpb/kv-responses.ts';
+import { encodeDeleteRangeResponse, encodePutResponse, encodeTxnResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import {
 	decodeLeaseCheckpoint,
 	decodeLeaseExpire,
 	decodeLeaseGrant,
 	decodeLeaseRevoke,
 	encodeLeaseGrantResponse,
-	encodeLeaseRevokeResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
-import type { HeaderIds, ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
+import { encodeHeaderField, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, type AlarmCheckedCommand, checkAlarms } from '../../state/alarms/check.ts';
 import { ALARM_ACTION, executeAlarm } from '../../state/alarms/table.ts';
@@ -142,7 +140,7 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 	[COMMAND_KIND.txn]: [CHECKED_BY_HANDLER, keyspace(decodeTxn, checkTxn, executeTxn, encodeTxnResponse)],
 	[COMMAND_KIND.compact]: [checkRoot, compact],
 	[COMMAND_KIND.lease_grant]: [checkKnown, keyspace(decodeLeaseGrant, () => CODES.ok.code, executeGrant, encodeLeaseGrantResponse)],
-	[COMMAND_KIND.lease_revoke]: [CHECKED_BY_HANDLER, keyspace(decodeLeaseRevoke, checkRevoke, executeRevoke, encodeLeaseRevokeResponse)],
+	[COMMAND_KIND.lease_revoke]: [CHECKED_BY_HANDLER, keyspace(decodeLeaseRevoke, checkRevoke, executeRevoke, encodeHeaderField)],
 	[COMMAND_KIND.lease_checkpoint]: [
 		checkMember,
 		(context, body) => {
@@ -321,7 +319,7 @@ function compact(context: ExecutionContext, body: Uint8Array): Executed | null {
 	}
 	const code = checkAlarms(context.alarms, operation) || executeCompact(context.state, operation);
 	return code === CODES.ok.code
-		? { ...doneWithHeader(context, encodeCompactionResponse), awaitedRevision: operation.physical ? operation.revision : null }
+		? { ...doneWithHeader(context, encodeHeaderField), awaitedRevision: operation.physical ? operation.revision : null }
 		: refused(code);
 }
 
@@ -353,7 +351,7 @@ function accessControl(decode: (body: Uint8Array) => AuthOperation | null): Exec
 		}
 		return operation.kind === 'auth_token_assign'
 			? doneWithHeader(context, (header) => encodeTokenAssigned(header, context.index))
-			: doneWithHeader(context, encodeAuthResponse, 'auth');
+			: doneWithHeader(context, encodeHeaderField, 'auth');
 	};
 }
 

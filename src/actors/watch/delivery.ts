@@ -4,8 +4,8 @@
  * revision at which the watcher must resume.
  */
 import { WATCH_ITERATION_BYTES_MAX } from '../../base/limits.ts';
-import type { ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
-import { encodeHeaderField, encodeWatchEvents } from '../../protocol/etcdpb/watch-responses.ts';
+import { encodeHeaderField, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
+import { encodeWatchEvents } from '../../protocol/etcdpb/watch-responses.ts';
 import type { WatchResponses } from '../../protocol/messages.ts';
 import { type Chunk, cutChunks } from '../../state/watch/chunks.ts';
 import type { WatchEvent } from '../../state/watch/event-encoding.ts';

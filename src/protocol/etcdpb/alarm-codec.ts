@@ -1,6 +1,7 @@
 /** Encodes and decodes etcdserverpb.AlarmRequest (the body of the alarm command), and encodes AlarmResponse. */
 
 import { hexToId, idToHex } from '../../base/bytes.ts';
+import { orNull } from '../../base/reason.ts';
 import { ALARM_ACTION, ALARM_NAMES, type Alarm, type AlarmOperation } from '../../state/alarms/table.ts';
 import { etcdserverpb } from './generated/messages.js';
 import { hexFromLong, longFromHex } from './long-id.ts';
@@ -10,12 +11,10 @@ const { AlarmRequest, AlarmResponse } = etcdserverpb;
 
 /** Returns null for malformed bytes. */
 export function decodeAlarm(bytes: Uint8Array): AlarmOperation | null {
-	try {
+	return orNull(() => {
 		const { action, memberID, alarm } = AlarmRequest.decode(bytes);
 		return { action, memberId: hexToId(hexFromLong(memberID)), alarm };
-	} catch {
-		return null;
-	}
+	});
 }
 
 export function encodeRaise(alarm: Alarm): Uint8Array {

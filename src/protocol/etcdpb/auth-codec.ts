@@ -15,8 +15,7 @@ import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import { type AuthOperation, isStorableName, type Permission, TOKEN_HASH_BYTES, type TokenAssignment } from '../../state/auth/operations.ts';
 import { type authpb, etcdserverpb } from './generated/messages.js';
-import { ProtoWriter } from './proto-writer.ts';
-import { encodeHeader, type ResponseHeader, writeHeader } from './response-header.ts';
+import { encodeHeader, type ResponseHeader } from './response-header.ts';
 
 const {
 	AuthDisableRequest,
@@ -36,11 +35,8 @@ const {
 type Of<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { readonly kind: Kind }>;
 type Decode<Kind extends AuthOperation['kind']> = (bytes: Uint8Array) => Of<Kind> | null;
 
-const TAG_MESSAGE_1 = 0x0a;
 const USER_AT = UINT48_BYTES + TOKEN_HASH_BYTES;
 const encoder = new TextEncoder();
-/** One writer per thread is enough, because encoding is never reentrant. */
-const writer = new ProtoWriter();
 
 export const decodeEnable: Decode<'auth_enable'> = (bytes) =>
 	orNull(() => {
@@ -124,12 +120,6 @@ export function encodeTokenAssignment({ user, credential, hash }: Omit<TokenAssi
 	bytes.set(hash, UINT48_BYTES);
 	bytes.set(name, USER_AT);
 	return bytes;
-}
-
-/** The response to each of etcd's auth commands consists only of a header. */
-export function encodeAuthResponse(header: ResponseHeader): Uint8Array {
-	writeHeader(writer, TAG_MESSAGE_1, header);
-	return writer.take();
 }
 
 /** Encodes an AuthenticateResponse whose token field holds only the Raft index. The API worker uses the index to build the full token. */

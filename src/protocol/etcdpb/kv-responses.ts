@@ -6,16 +6,14 @@
  *   RangeStreamResponse  range_response 1
  *   DeleteRangeResponse  header 1 · deleted 2 · prev_kvs 3
  *   TxnResponse          header 1 · succeeded 2 · responses 3 (ResponseOp: range 1, put 2, delete_range 3, txn 4)
- *   CompactionResponse   header 1
  *   HashKVResponse       header 1 · hash 2 · compact_revision 3 · hash_revision 4
  */
 import { assert, unreachable } from '../../base/assert.ts';
-import { varint64Size, writeVarint64 } from '../../base/varint.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
 import type { DeleteRangeResult, KeyValueBytes, OperationResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/operations.ts';
 import { numberFieldSize } from '../../state/mvcc/stored-key-value.ts';
 import { fieldSize, ProtoWriter } from './proto-writer.ts';
-import { type ResponseHeader, revisionHeaderSize, writeHeader, writeRevisionHeader } from './response-header.ts';
+import { type ResponseHeader, writeHeader, writeRevisionHeader } from './response-header.ts';
 
 const TAG_HEADER = 0x0a;
 const TAG_MESSAGE_2 = 0x12;
@@ -78,14 +76,11 @@ export function encodeTxnResponse(header: ResponseHeader, result: TxnResult): Ui
 	return finish(header, () => writeTxnBody(result));
 }
 
-export function encodeCompactionResponse(header: ResponseHeader): Uint8Array {
-	return finish(header, () => {});
-}
-
 export function encodeHashKvResponse(header: ResponseHeader, result: HashKvResult): Uint8Array {
 	return finish(header, () => {
 		writer.number(TAG_NUMBER_2, result.hash);
-		writeSigned(TAG_NUMBER_3, result.compactRevision);
+		// The compact revision is -1 before the first compaction.
+		writer.int64(TAG_NUMBER_3, BigInt(result.compactRevision));
 		writer.number(TAG_NUMBER_4, result.hashRevision);
 	});
 }
@@ -95,18 +90,6 @@ function finish(header: ResponseHeader, body: () => void): Uint8Array {
 	writeHeader(writer, TAG_HEADER, header);
 	body();
 	return writer.take();
-}
-
-/** The compact revision is -1 before the first compaction. Protobuf encodes a negative number in ten bytes. */
-function writeSigned(tag: number, value: number): void {
-	if (value >= 0) {
-		writer.number(tag, value);
-		return;
-	}
-	const bytes = new Uint8Array(1 + varint64Size(BigInt(value)));
-	bytes[0] = tag;
-	writeVarint64(bytes, 1, BigInt(value));
-	writer.raw(bytes);
 }
 
 function writePutBody(result: PutResult): void {
@@ -182,11 +165,11 @@ const INNER_TAGS = { range: TAG_HEADER, put: TAG_MESSAGE_2, delete_range: TAG_ME
 function innerSize(result: OperationResult): number {
 	switch (result.kind) {
 		case 'range':
-			return fieldSize(revisionHeaderSize(result.revision)) + rangeBodySize(result);
+			return fieldSize(numberFieldSize(result.revision)) + rangeBodySize(result);
 		case 'put':
-			return fieldSize(revisionHeaderSize(result.revision)) + putBodySize(result);
+			return fieldSize(numberFieldSize(result.revision)) + putBodySize(result);
 		case 'delete_range':
-			return fieldSize(revisionHeaderSize(result.revision)) + deleteRangeBodySize(result);
+			return fieldSize(numberFieldSize(result.revision)) + deleteRangeBodySize(result);
 		case 'txn':
 			return fieldSize(0) + txnBodySize(result);
 		default:

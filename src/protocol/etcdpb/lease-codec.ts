@@ -2,7 +2,6 @@
  * Encodes and decodes the messages of the Lease service, and the bodies of lease commands. A lease ID is any non-zero int64, so IDs are bigints.
  *
  *   LeaseGrantResponse       header 1 · ID 2 · TTL 3 · error 4 (never used)
- *   LeaseRevokeResponse      header 1
  *   LeaseKeepAliveResponse   header 1 · ID 2 · TTL 3
  *   LeaseTimeToLiveResponse  header 1 · ID 2 · TTL 3 · grantedTTL 4 · keys 5
  *   LeaseLeasesResponse      header 1 · leases 2 (ID 1)
@@ -90,11 +89,6 @@ export function encodeLeaseExpire(ids: readonly bigint[]): Uint8Array {
 
 export function encodeLeaseGrantResponse(header: ResponseHeader, { id, ttl }: GrantResult): Uint8Array {
 	return encodeLeaseKeepAliveResponse(header, id, ttl);
-}
-
-export function encodeLeaseRevokeResponse(header: ResponseHeader): Uint8Array {
-	writeHeader(writer, TAG_MESSAGE_1, header);
-	return writer.take();
 }
 
 /** A `ttl` of 0 means that the lease does not exist. */

@@ -7,16 +7,18 @@
  */
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { keyText } from '../../base/key-text.ts';
+import { type Interval, IntervalSet, isOpenEnd, toInterval } from '../../state/auth/interval-set.ts';
 import type { Operation } from '../../state/mvcc/operations.ts';
-import { DeletedRanges } from './deleted-ranges.ts';
 
 /** The changes of a branch. Puts are keyed by a string form of the key, because a Map compares strings by content. */
 interface Changes {
 	readonly puts: Map<string, Uint8Array>;
-	readonly deletes: DeletedRanges;
+	/** Checking a put against the deletes is a binary search, so a txn is checked in O(n log n). */
+	deletes: IntervalSet;
 }
 
-/** Returns 0, or the error code. */
+/** Returns 0, or the error code. No key may be empty. */
 export function checkDuplicates(branch: readonly Operation[]): number {
 	return arePutsInOrder(branch) || collect(branch) !== null ? CODES.ok.code : CODES.duplicate_key.code;
 }
@@ -35,12 +37,13 @@ function arePutsInOrder(branch: readonly Operation[]): boolean {
 
 /** Returns null if a key is changed twice. */
 function collect(branch: readonly Operation[]): Changes | null {
-	const changes: Changes = { puts: new Map(), deletes: new DeletedRanges() };
+	const deletes: Interval[] = [];
 	for (const each of branch) {
-		if (each.kind === 'delete_range') {
-			changes.deletes.add(each.key, each.rangeEnd);
+		if (each.kind === 'delete_range' && !isOpenEnd(each.rangeEnd)) {
+			deletes.push(toInterval(each.key, each.rangeEnd));
 		}
 	}
+	const changes: Changes = { puts: new Map(), deletes: new IntervalSet(deletes) };
 	for (const each of branch) {
 		if (each.kind === 'txn' && !addNested(changes, collect(each.success), collect(each.failure))) {
 			return null;
@@ -48,7 +51,7 @@ function collect(branch: readonly Operation[]): Changes | null {
 	}
 	for (const each of branch) {
 		if (each.kind === 'put') {
-			const key = toText(each.key);
+			const key = keyText(each.key);
 			if (isTaken(changes, key, each.key)) {
 				return null;
 			}
@@ -74,19 +77,11 @@ function addNested(changes: Changes, then: Changes | null, otherwise: Changes | 
 		for (const [text, key] of branch.puts) {
 			changes.puts.set(text, key);
 		}
-		changes.deletes.addAll(branch.deletes);
+		changes.deletes = changes.deletes.union(branch.deletes);
 	}
 	return true;
 }
 
 function isTaken(changes: Changes, text: string, key: Uint8Array): boolean {
-	return changes.puts.has(text) || changes.deletes.has(key);
-}
-
-function toText(key: Uint8Array): string {
-	let text = '';
-	for (const byte of key) {
-		text += String.fromCharCode(byte);
-	}
-	return text;
+	return changes.puts.has(text) || changes.deletes.covers(key, EMPTY_BYTES);
 }

@@ -47,9 +47,7 @@ export function encodeWatchRefused(header: ResponseHeader, reason: string): Uint
 export function encodeWatchCanceled(header: ResponseHeader, id: WatchId, reason = ''): Uint8Array {
 	return finish(header, id, () => {
 		writer.number(TAG_CANCELED, 1);
-		if (reason !== '') {
-			writer.message(TAG_CANCEL_REASON, encoder.encode(reason));
-		}
+		writer.bytes(TAG_CANCEL_REASON, encoder.encode(reason));
 	});
 }
 
@@ -63,12 +61,6 @@ export function encodeWatchCompacted(header: ResponseHeader, id: WatchId, compac
 
 export function encodeWatchProgress(header: ResponseHeader, id: WatchId): Uint8Array {
 	return finish(header, id, () => {});
-}
-
-/** Encodes the header with its tag, for reuse in many responses. */
-export function encodeHeaderField(header: ResponseHeader): Uint8Array {
-	writeHeader(writer, TAG_HEADER, header);
-	return writer.take();
 }
 
 /** Encodes a response with events. This is the hot path, so it bypasses ProtoWriter and writes into a buffer of the exact size. */
@@ -97,9 +89,7 @@ export function encodeWatchEvents(headerField: Uint8Array, id: WatchId, chunk: C
 
 function finish(header: ResponseHeader, id: WatchId, body: () => void): Uint8Array {
 	writeHeader(writer, TAG_HEADER, header);
-	const idField = new Uint8Array(idSize(id));
-	writeId(idField, 0, id);
-	writer.raw(idField);
+	writer.int64(TAG_WATCH_ID, BigInt(id));
 	body();
 	return writer.take();
 }

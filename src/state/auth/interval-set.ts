@@ -26,15 +26,24 @@ export function isOpenEnd(rangeEnd: Uint8Array): boolean {
 }
 
 export class IntervalSet {
-	/** Sorted. */
-	readonly #intervals: readonly Interval[];
+	/** Sorted and merged at the first lookup, so that a series of unions sorts only once. */
+	#intervals: readonly Interval[];
+	#isMerged = false;
 
 	constructor(intervals: readonly Interval[]) {
-		this.#intervals = merged(intervals);
+		this.#intervals = intervals;
 	}
 
 	get intervals(): readonly Interval[] {
+		if (!this.#isMerged) {
+			this.#intervals = merged(this.#intervals);
+			this.#isMerged = true;
+		}
 		return this.#intervals;
+	}
+
+	union(other: IntervalSet): IntervalSet {
+		return other.#intervals.length === 0 ? this : new IntervalSet(this.#intervals.concat(other.#intervals));
 	}
 
 	/**
@@ -50,17 +59,18 @@ export class IntervalSet {
 	}
 
 	#containing(key: Uint8Array): Interval | null {
+		const { intervals } = this;
 		let lo = 0;
-		let hi = this.#intervals.length;
+		let hi = intervals.length;
 		while (lo < hi) {
 			const middle = (lo + hi) >>> 1;
-			if (compareBytes((this.#intervals[middle] as Interval).lo, key) <= 0) {
+			if (compareBytes((intervals[middle] as Interval).lo, key) <= 0) {
 				lo = middle + 1;
 			} else {
 				hi = middle;
 			}
 		}
-		const before = this.#intervals[lo - 1];
+		const before = intervals[lo - 1];
 		return before !== undefined && (before.hi === null || compareBytes(key, before.hi) < 0) ? before : null;
 	}
 }

@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import {
-	encodeCompactionResponse,
 	encodeDeleteRangeResponse,
 	encodeHashKvResponse,
 	encodePutResponse,
 	encodeRangeResponse,
 	encodeTxnResponse,
 } from '../../../../src/protocol/etcdpb/kv-responses.ts';
-import { encodeHeader, makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
+import { encodeHeader, encodeHeaderField, makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import { encodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
 import { bytes } from './kv-requests.ts';
 
@@ -69,7 +68,7 @@ test('rpc: responses: a delete range has the count and the previous key-values',
 });
 
 test('rpc: responses: a compaction response is only a header', () => {
-	assert.equal(headerOf(pb.CompactionResponse.decode(encodeCompactionResponse(header))), '18446744073709551615 5 300 7');
+	assert.equal(headerOf(pb.CompactionResponse.decode(encodeHeaderField(header))), '18446744073709551615 5 300 7');
 });
 
 test('rpc: responses: the hash of a store that was never compacted has compact revision -1', () => {

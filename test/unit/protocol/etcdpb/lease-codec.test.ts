@@ -15,11 +15,10 @@ import {
 	encodeLeaseGrantResponse,
 	encodeLeaseKeepAliveResponse,
 	encodeLeaseLeasesResponse,
-	encodeLeaseRevokeResponse,
 	encodeLeaseTimeToLiveResponse,
 } from '../../../../src/protocol/etcdpb/lease-codec.ts';
 import { longFromBigint } from '../../../../src/protocol/etcdpb/long-id.ts';
-import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
+import { encodeHeaderField, makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 
 const id = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(1n, -1n, 2n ** 63n - 1n, -(2n ** 63n), 2n ** 32n));
 const seconds = fc.nat({ max: 9_000_000_000 });
@@ -63,7 +62,7 @@ test('rpc: lease codec: responses decode as the protocol specifies', () => {
 					(list.leases ?? []).map(({ ID }) => String(ID)),
 					[String(one), '1'],
 				);
-				assert.equal(String(pb.LeaseRevokeResponse.decode(encodeLeaseRevokeResponse(HEADER)).header?.raft_term), '3');
+				assert.equal(String(pb.LeaseRevokeResponse.decode(encodeHeaderField(HEADER)).header?.raft_term), '3');
 			},
 		),
 	);
