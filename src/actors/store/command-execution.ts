@@ -7,26 +7,12 @@ import type { Index, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { isObject } from '../../base/json.ts';
+import { decodeJson, isObject } from '../../base/json.ts';
 import { orNull } from '../../base/reason.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
 import { decodeEtcdEntry, NO_COMMAND } from '../../protocol/etcd-entry.ts';
 import { decodeAlarm, encodeAlarmResponse } from '../../protocol/etcdpb/alarm-codec.ts';
-import {
-	decodeChangePassword,
-	decodeDisable,
-	decodeEnable,
-	decodeGrantPermission,
-	decodeGrantRole,
-	decodeRevokePermission,
-	decodeRevokeRole,
-	decodeRoleAdd,
-	decodeRoleDelete,
-	decodeTokenAssignment,
-	decodeUserAdd,
-	decodeUserDelete,
-	encodeTokenAssigned,
-} from '../../protocol/etcdpb/auth-codec.ts';
+import * as authCodec from '../../protocol/etcdpb/auth-codec.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeDeleteRangeResponse, encodePutResponse, encodeTxnResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import {
@@ -39,7 +25,7 @@ import {
 import { encodeHeaderField, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, type AlarmCheckedCommand, checkAlarms } from '../../state/alarms/check.ts';
-import { ALARM_ACTION, executeAlarm } from '../../state/alarms/table.ts';
+import { ALARM_ACTION, type AlarmOperation, executeAlarm } from '../../state/alarms/table.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import { normalizeEtcdAuth } from '../../state/auth/auth-tree.ts';
 import { type AuthContext, checkDeleteRange, checkPut, checkTxn } from '../../state/auth/check.ts';
@@ -49,6 +35,7 @@ import { executeAuth } from '../../state/auth/execute.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { AuthOperation } from '../../state/auth/operations.ts';
 import {
+	type Checkpoint,
 	executeCheckpoint,
 	executeExpire,
 	executeGrant,
@@ -58,35 +45,24 @@ import {
 	type RevokeOperation,
 } from '../../state/lease/execute.ts';
 import { addMember, keepOnly, promoteMember, removeMember, updateMember } from '../../state/members/changes.ts';
-import {
-	decodeAddMember,
-	decodeBootstrap,
-	decodeMemberId,
-	decodePublish,
-	decodeReplaceMember,
-	decodeUpdateMember,
-} from '../../state/members/commands.ts';
+import type { BootstrapBody, PublishBody } from '../../state/members/commands.ts';
 import { replaceMember } from '../../state/members/replacement.ts';
 import { bootstrap, publish } from '../../state/members/table.ts';
 import { executeTune } from '../../state/members/tuning-record.ts';
 import { executeVersionCommand, recordOwnVersion } from '../../state/members/version-commands.ts';
 import { executeStep } from '../../state/migration/execute.ts';
-import { decodeStep } from '../../state/migration/steps.ts';
-import type { ValueCompressor } from '../../state/mvcc/compression/value-compressor.ts';
+import { decodeStep, type Step } from '../../state/migration/steps.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../state/mvcc/execute.ts';
-import type { KeyspaceCounts } from '../../state/mvcc/keyspace-counts.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
-import type { Refusal } from '../../state/mvcc/operations.ts';
-import type { StoreState } from '../../state/mvcc/store-state.ts';
+import type { KeyspaceContext } from '../../state/mvcc/mutation.ts';
+import type { CompactOperation, Refusal } from '../../state/mvcc/operations.ts';
 import { executeTenant, type PrefixCounts } from '../../state/tenants/tenant-tree.ts';
 import { executeV2Auth } from '../../state/v2/auth/execute.ts';
 import { consumeIndexes } from '../../state/v2/event-history.ts';
 import { executeV2 } from '../../state/v2/execute.ts';
 import { executeV2Sync } from '../../state/v2/expiry.ts';
 
-export interface ExecutionContext {
-	readonly view: WriteView;
-	readonly state: StoreState;
+export interface ExecutionContext extends Omit<KeyspaceContext, 'latest'> {
 	/** Index and term of the command's log entry. */
 	readonly index: Index;
 	readonly term: Term;
@@ -100,13 +76,8 @@ export interface ExecutionContext {
 	readonly isMigrating?: boolean;
 	/** Collects lease changes for the lessor, which tracks lease expiry. */
 	readonly leaseChanges: LeaseChange[];
-	readonly counts?: KeyspaceCounts;
 	/** Counts keys and bytes for tenant limits. If omitted, nothing is counted. */
 	readonly watched?: PrefixCounts;
-	/** If omitted, values are stored as they are. */
-	readonly compressor?: ValueCompressor | undefined;
-	/** The limit on the key-values in the response. Defaults to gRPC's limit. */
-	readonly resultBytesMax?: number | undefined;
 }
 
 /**
@@ -138,54 +109,35 @@ const COMMANDS: { readonly [K in CommandKind]: readonly [Rule, Execute] } = {
 	[COMMAND_KIND.put]: [CHECKED_BY_HANDLER, keyspace(decodePut, checkPut, executePut, encodePutResponse)],
 	[COMMAND_KIND.delete_range]: [CHECKED_BY_HANDLER, keyspace(decodeDeleteRange, checkDeleteRange, executeDeleteRange, encodeDeleteRangeResponse)],
 	[COMMAND_KIND.txn]: [CHECKED_BY_HANDLER, keyspace(decodeTxn, checkTxn, executeTxn, encodeTxnResponse)],
-	[COMMAND_KIND.compact]: [checkRoot, compact],
+	[COMMAND_KIND.compact]: [checkRoot, decoding(decodeCompact, compact)],
 	[COMMAND_KIND.lease_grant]: [checkKnown, keyspace(decodeLeaseGrant, () => CODES.ok.code, executeGrant, encodeLeaseGrantResponse)],
 	[COMMAND_KIND.lease_revoke]: [CHECKED_BY_HANDLER, keyspace(decodeLeaseRevoke, checkRevoke, executeRevoke, encodeHeaderField)],
-	[COMMAND_KIND.lease_checkpoint]: [
-		checkMember,
-		(context, body) => {
-			const checkpoints = decodeLeaseCheckpoint(body);
-			return checkpoints === null ? null : lessorCommand(context, (leases) => executeCheckpoint(leases, checkpoints));
-		},
-	],
-	[COMMAND_KIND.lease_expire]: [
-		checkMember,
-		(context, body) => {
-			const ids = decodeLeaseExpire(body);
-			const refusal = checkAlarms(context.alarms, { kind: 'lease_revoke' });
-			return ids === null ? null : refusal !== CODES.ok.code ? refused(refusal) : lessorCommand(context, (leases) => executeExpire(leases, ids));
-		},
-	],
-	[COMMAND_KIND.alarm]: [CHECKED_BY_HANDLER, alarm],
-	[COMMAND_KIND.bootstrap]: [
-		checkMember,
-		(context, body) => {
-			const decoded = tryDecode(decodeBootstrap, body);
-			return decoded === null ? null : done(EMPTY_BYTES, bootstrap(context.view, decoded, context.index) ? 'members' : null);
-		},
-	],
-	[COMMAND_KIND.publish]: [checkMember, publication],
-	[COMMAND_KIND.add_member]: [checkRoot, changeMembers(decodeAddMember, addMember)],
-	[COMMAND_KIND.remove_member]: [checkRoot, changeMembers(decodeMemberId, removeMember)],
-	[COMMAND_KIND.update_member]: [checkRoot, changeMembers(decodeUpdateMember, updateMember)],
-	[COMMAND_KIND.promote_member]: [checkRoot, changeMembers(decodeMemberId, promoteMember)],
-	[COMMAND_KIND.replace_member]: [checkRoot, changeMembers(decodeReplaceMember, replaceMember)],
-	[COMMAND_KIND.force_new_cluster]: [checkMember, changeMembers(decodeMemberId, keepOnly)],
+	[COMMAND_KIND.lease_checkpoint]: [checkMember, decoding(decodeLeaseCheckpoint, checkpointLeases)],
+	[COMMAND_KIND.lease_expire]: [checkMember, decoding(decodeLeaseExpire, expireLeases)],
+	[COMMAND_KIND.alarm]: [CHECKED_BY_HANDLER, decoding(decodeAlarm, alarm)],
+	[COMMAND_KIND.bootstrap]: [checkMember, decoding(decodeObject<BootstrapBody>, bootstrapCluster)],
+	[COMMAND_KIND.publish]: [checkMember, decoding(decodeObject<PublishBody>, publication)],
+	[COMMAND_KIND.add_member]: [checkRoot, changeMembers(addMember)],
+	[COMMAND_KIND.remove_member]: [checkRoot, changeMembers(removeMember)],
+	[COMMAND_KIND.update_member]: [checkRoot, changeMembers(updateMember)],
+	[COMMAND_KIND.promote_member]: [checkRoot, changeMembers(promoteMember)],
+	[COMMAND_KIND.replace_member]: [checkRoot, changeMembers(replaceMember)],
+	[COMMAND_KIND.force_new_cluster]: [checkMember, changeMembers(keepOnly)],
 	[COMMAND_KIND.etcd_entry]: [CHECKED_BY_HANDLER, etcdEntry],
-	[COMMAND_KIND.migration_start]: [checkMember, migrationStep],
-	[COMMAND_KIND.migration_step]: [checkMember, migrationStep],
-	[COMMAND_KIND.auth_enable]: [checkRoot, accessControl(decodeEnable)],
-	[COMMAND_KIND.auth_disable]: [checkRoot, accessControl(decodeDisable)],
-	[COMMAND_KIND.auth_user_add]: [checkRoot, accessControl(decodeUserAdd)],
-	[COMMAND_KIND.auth_user_delete]: [checkRoot, accessControl(decodeUserDelete)],
-	[COMMAND_KIND.auth_user_change_password]: [checkRoot, accessControl(decodeChangePassword)],
-	[COMMAND_KIND.auth_user_grant_role]: [checkRoot, accessControl(decodeGrantRole)],
-	[COMMAND_KIND.auth_user_revoke_role]: [checkRoot, accessControl(decodeRevokeRole)],
-	[COMMAND_KIND.auth_role_add]: [checkRoot, accessControl(decodeRoleAdd)],
-	[COMMAND_KIND.auth_role_delete]: [checkRoot, accessControl(decodeRoleDelete)],
-	[COMMAND_KIND.auth_role_grant_permission]: [checkRoot, accessControl(decodeGrantPermission)],
-	[COMMAND_KIND.auth_role_revoke_permission]: [checkRoot, accessControl(decodeRevokePermission)],
-	[COMMAND_KIND.auth_token_assign]: [checkMember, accessControl(decodeTokenAssignment)],
+	[COMMAND_KIND.migration_start]: [checkMember, decoding(decodeStep, migrationStep)],
+	[COMMAND_KIND.migration_step]: [checkMember, decoding(decodeStep, migrationStep)],
+	[COMMAND_KIND.auth_enable]: [checkRoot, accessControl(authCodec.decodeEnable)],
+	[COMMAND_KIND.auth_disable]: [checkRoot, accessControl(authCodec.decodeDisable)],
+	[COMMAND_KIND.auth_user_add]: [checkRoot, accessControl(authCodec.decodeUserAdd)],
+	[COMMAND_KIND.auth_user_delete]: [checkRoot, accessControl(authCodec.decodeUserDelete)],
+	[COMMAND_KIND.auth_user_change_password]: [checkRoot, accessControl(authCodec.decodeChangePassword)],
+	[COMMAND_KIND.auth_user_grant_role]: [checkRoot, accessControl(authCodec.decodeGrantRole)],
+	[COMMAND_KIND.auth_user_revoke_role]: [checkRoot, accessControl(authCodec.decodeRevokeRole)],
+	[COMMAND_KIND.auth_role_add]: [checkRoot, accessControl(authCodec.decodeRoleAdd)],
+	[COMMAND_KIND.auth_role_delete]: [checkRoot, accessControl(authCodec.decodeRoleDelete)],
+	[COMMAND_KIND.auth_role_grant_permission]: [checkRoot, accessControl(authCodec.decodeGrantPermission)],
+	[COMMAND_KIND.auth_role_revoke_permission]: [checkRoot, accessControl(authCodec.decodeRevokePermission)],
+	[COMMAND_KIND.auth_token_assign]: [checkMember, accessControl(authCodec.decodeTokenAssignment)],
 	[COMMAND_KIND.tune]: [checkMember, ({ view }, body) => (executeTune(view, body) ? done(EMPTY_BYTES, 'times') : null)],
 	[COMMAND_KIND.tenant]: [
 		checkRoot,
@@ -244,11 +196,19 @@ function doneWithHeader(
 	return done(ids === null ? EMPTY_BYTES : encode({ ids, revision: state.revision, term }), changed);
 }
 
-function publication({ view, index }: ExecutionContext, body: Uint8Array): Executed | null {
-	const decoded = tryDecode(decodePublish, body);
-	if (decoded === null) {
-		return null;
-	}
+/** Returns a handler that decodes the body, and calls `execute` unless the body is malformed. */
+function decoding<Body>(decode: (bytes: Uint8Array) => Body | null, execute: (context: ExecutionContext, body: Body) => Executed): Execute {
+	return (context, bytes) => {
+		const body = decode(bytes);
+		return body === null ? null : execute(context, body);
+	};
+}
+
+function bootstrapCluster({ view, index }: ExecutionContext, body: BootstrapBody): Executed {
+	return done(EMPTY_BYTES, bootstrap(view, body, index) ? 'members' : null);
+}
+
+function publication({ view, index }: ExecutionContext, decoded: PublishBody): Executed {
 	if (publish(view, decoded)) {
 		recordOwnVersion(view, decoded, index);
 		return done(EMPTY_BYTES, 'names');
@@ -256,18 +216,11 @@ function publication({ view, index }: ExecutionContext, body: Uint8Array): Execu
 	return executeVersionCommand(view, decoded, index) ? done(EMPTY_BYTES, 'versions') : refused(CODES.member_not_found.code);
 }
 
-function changeMembers<Body extends object>(
-	decode: (body: Uint8Array) => Body,
-	change: (view: WriteView, body: Body, index: Index) => number,
-): Execute {
-	return (context, body) => {
-		const decoded = tryDecode(decode, body);
-		if (decoded === null) {
-			return null;
-		}
-		const code = change(context.view, decoded, context.index);
+function changeMembers<Body extends object>(change: (view: WriteView, body: Body, index: Index) => number): Execute {
+	return decoding(decodeObject<Body>, ({ view, index }, body) => {
+		const code = change(view, body, index);
 		return code === CODES.ok.code ? done(EMPTY_BYTES, 'members') : refused(code);
-	};
+	});
 }
 
 function keyspace<Operation extends AlarmCheckedCommand, Result extends { readonly kind: string; readonly revision: number }>(
@@ -276,11 +229,7 @@ function keyspace<Operation extends AlarmCheckedCommand, Result extends { readon
 	execute: (context: LeaseContext, operation: Operation) => Result | Refusal,
 	encode: (header: ResponseHeader, result: Result) => Uint8Array,
 ): Execute {
-	return (context, body) => {
-		const operation = decode(body);
-		if (operation === null) {
-			return null;
-		}
+	return decoding(decode, (context, operation) => {
 		const refusal = checkAlarms(context.alarms, operation) || (context.auth.enabled ? check(context, operation) : CODES.ok.code);
 		if (refusal !== CODES.ok.code) {
 			return refused(refusal);
@@ -290,7 +239,7 @@ function keyspace<Operation extends AlarmCheckedCommand, Result extends { readon
 			return context.ids === null && result.code === CODES.response_too_large.code ? done(EMPTY_BYTES) : refused(result.code);
 		}
 		return done(context.ids === null ? EMPTY_BYTES : encode({ ids: context.ids, revision: result.revision, term: context.term }, result));
-	};
+	});
 }
 
 function checkRevoke({ auth, identity, view }: AuthContext, { id }: RevokeOperation): number {
@@ -302,9 +251,18 @@ function leaseContext({ view, state, leaseChanges, counts, compressor, ids, resu
 	return { view, state, latest: LATEST, changes: leaseChanges, counts, compressor, resultBytesMax: ids === null ? -1 : resultBytesMax };
 }
 
-/** Executes a command that the lessor proposed. Such commands have no response body. */
-function lessorCommand(context: ExecutionContext, execute: (leases: LeaseContext) => void): Executed {
-	execute(leaseContext(context));
+/** The lessor proposes this command and the next one. They have no response body. */
+function checkpointLeases(context: ExecutionContext, checkpoints: readonly Checkpoint[]): Executed {
+	executeCheckpoint(leaseContext(context), checkpoints);
+	return done(EMPTY_BYTES);
+}
+
+function expireLeases(context: ExecutionContext, ids: readonly bigint[]): Executed {
+	const refusal = checkAlarms(context.alarms, { kind: 'lease_revoke' });
+	if (refusal !== CODES.ok.code) {
+		return refused(refusal);
+	}
+	executeExpire(leaseContext(context), ids);
 	return done(EMPTY_BYTES);
 }
 
@@ -312,11 +270,7 @@ function isRefusal(result: { readonly kind: string }): result is Refusal {
 	return result.kind === 'refusal';
 }
 
-function compact(context: ExecutionContext, body: Uint8Array): Executed | null {
-	const operation = decodeCompact(body);
-	if (operation === null) {
-		return null;
-	}
+function compact(context: ExecutionContext, operation: CompactOperation): Executed {
 	const code = checkAlarms(context.alarms, operation) || executeCompact(context.state, operation);
 	return code === CODES.ok.code
 		? { ...doneWithHeader(context, encodeHeaderField), awaitedRevision: operation.physical ? operation.revision : null }
@@ -324,11 +278,7 @@ function compact(context: ExecutionContext, body: Uint8Array): Executed | null {
 }
 
 /** Any user may list alarms. Only root may raise or clear them. */
-function alarm(context: ExecutionContext, body: Uint8Array): Executed | null {
-	const operation = decodeAlarm(body);
-	if (operation === null) {
-		return null;
-	}
+function alarm(context: ExecutionContext, operation: AlarmOperation): Executed {
 	const isGet = operation.action === ALARM_ACTION.get;
 	const code = (isGet ? checkKnown : checkRoot)(context.auth, context.identity);
 	if (code !== CODES.ok.code) {
@@ -340,19 +290,15 @@ function alarm(context: ExecutionContext, body: Uint8Array): Executed | null {
 
 /** Returns the handler for an auth command. A token assignment is not reported as an `auth` change, so logins do not invalidate the auth cache. */
 function accessControl(decode: (body: Uint8Array) => AuthOperation | null): Execute {
-	return (context, body) => {
-		const operation = decode(body);
-		if (operation === null) {
-			return null;
-		}
+	return decoding(decode, (context, operation) => {
 		const code = executeAuth(context.view, operation, context.index);
 		if (code !== CODES.ok.code) {
 			return refused(code);
 		}
 		return operation.kind === 'auth_token_assign'
-			? doneWithHeader(context, (header) => encodeTokenAssigned(header, context.index))
+			? doneWithHeader(context, (header) => authCodec.encodeTokenAssigned(header, context.index))
 			: doneWithHeader(context, encodeHeaderField, 'auth');
-	};
+	});
 }
 
 /** Executes a command that was translated from an etcd log entry (protocol/etcd-entry.ts). An `etcd_entry` must not wrap another `etcd_entry`. */
@@ -372,12 +318,7 @@ function etcdEntry(context: ExecutionContext, body: Uint8Array): Executed | null
 }
 
 /** The response to a refused step is the reason, as text. */
-function migrationStep(context: ExecutionContext, body: Uint8Array): Executed | null {
-	const decoded = decodeStep(body);
-	if (decoded === null) {
-		return null;
-	}
-	const { step, payload } = decoded;
+function migrationStep(context: ExecutionContext, { step, payload }: { readonly step: Step; readonly payload: Uint8Array }): Executed {
 	const reason = executeStep(leaseContext(context), step, payload);
 	if (reason !== null) {
 		return { ...refused(CODES.migration_refused.code), response: new TextEncoder().encode(reason) };
@@ -386,7 +327,7 @@ function migrationStep(context: ExecutionContext, body: Uint8Array): Executed | 
 }
 
 /** Returns null instead of throwing if the body is malformed. Needed for membership commands, which are parsed as JSON. */
-function tryDecode<T extends object>(decode: (body: Uint8Array) => T, bytes: Uint8Array): T | null {
-	const body = orNull(() => decode(bytes));
+function decodeObject<T extends object>(bytes: Uint8Array): T | null {
+	const body = orNull(() => decodeJson<T>(bytes));
 	return isObject(body) ? body : null;
 }

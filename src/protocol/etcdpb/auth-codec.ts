@@ -14,23 +14,8 @@ import { orNull } from '../../base/reason.ts';
 import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, writeUint48 } from '../../base/uint48.ts';
 import { type AuthOperation, isStorableName, type Permission, TOKEN_HASH_BYTES, type TokenAssignment } from '../../state/auth/operations.ts';
-import { type authpb, etcdserverpb } from './generated/messages.js';
+import { type authpb, etcdserverpb as pb } from './generated/messages.js';
 import { encodeHeader, type ResponseHeader } from './response-header.ts';
-
-const {
-	AuthDisableRequest,
-	AuthEnableRequest,
-	AuthRoleAddRequest,
-	AuthRoleDeleteRequest,
-	AuthRoleGrantPermissionRequest,
-	AuthRoleRevokePermissionRequest,
-	AuthenticateResponse,
-	AuthUserAddRequest,
-	AuthUserChangePasswordRequest,
-	AuthUserDeleteRequest,
-	AuthUserGrantRoleRequest,
-	AuthUserRevokeRoleRequest,
-} = etcdserverpb;
 
 type Of<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { readonly kind: Kind }>;
 type Decode<Kind extends AuthOperation['kind']> = (bytes: Uint8Array) => Of<Kind> | null;
@@ -38,71 +23,44 @@ type Decode<Kind extends AuthOperation['kind']> = (bytes: Uint8Array) => Of<Kind
 const USER_AT = UINT48_BYTES + TOKEN_HASH_BYTES;
 const encoder = new TextEncoder();
 
-export const decodeEnable: Decode<'auth_enable'> = (bytes) =>
-	orNull(() => {
-		AuthEnableRequest.decode(bytes);
-		return { kind: 'auth_enable' };
-	});
+export const decodeEnable = decoder(pb.AuthEnableRequest, () => ({ kind: 'auth_enable' }));
 
-export const decodeDisable: Decode<'auth_disable'> = (bytes) =>
-	orNull(() => {
-		AuthDisableRequest.decode(bytes);
-		return { kind: 'auth_disable' };
-	});
+export const decodeDisable = decoder(pb.AuthDisableRequest, () => ({ kind: 'auth_disable' }));
 
 /** Ignores the plaintext password field. The password must be hashed before the command is proposed. */
-export const decodeUserAdd: Decode<'auth_user_add'> = (bytes) =>
-	orNull(() => {
-		const { name, hashedPassword, options } = AuthUserAddRequest.decode(bytes);
-		return { kind: 'auth_user_add', name, hashedPassword, noPassword: options?.no_password ?? false };
-	});
+export const decodeUserAdd = decoder(pb.AuthUserAddRequest, ({ name, hashedPassword, options }) => {
+	return { kind: 'auth_user_add', name, hashedPassword, noPassword: options?.no_password ?? false };
+});
 
 export function encodeUserAdd({ name, hashedPassword, noPassword }: Omit<Of<'auth_user_add'>, 'kind'>): Uint8Array {
-	return AuthUserAddRequest.encode({ name, hashedPassword, options: { no_password: noPassword } }).finish();
+	return pb.AuthUserAddRequest.encode({ name, hashedPassword, options: { no_password: noPassword } }).finish();
 }
 
-export const decodeUserDelete: Decode<'auth_user_delete'> = (bytes) =>
-	orNull(() => ({ kind: 'auth_user_delete', name: AuthUserDeleteRequest.decode(bytes).name }));
+export const decodeUserDelete = decoder(pb.AuthUserDeleteRequest, ({ name }) => ({ kind: 'auth_user_delete', name }));
 
-export const decodeChangePassword: Decode<'auth_user_change_password'> = (bytes) =>
-	orNull(() => {
-		const { name, hashedPassword } = AuthUserChangePasswordRequest.decode(bytes);
-		return { kind: 'auth_user_change_password', name, hashedPassword };
-	});
+export const decodeChangePassword = decoder(pb.AuthUserChangePasswordRequest, ({ name, hashedPassword }) => {
+	return { kind: 'auth_user_change_password', name, hashedPassword };
+});
 
 export function encodeChangePassword({ name, hashedPassword }: Omit<Of<'auth_user_change_password'>, 'kind'>): Uint8Array {
-	return AuthUserChangePasswordRequest.encode({ name, hashedPassword }).finish();
+	return pb.AuthUserChangePasswordRequest.encode({ name, hashedPassword }).finish();
 }
 
-export const decodeGrantRole: Decode<'auth_user_grant_role'> = (bytes) =>
-	orNull(() => {
-		const { user, role } = AuthUserGrantRoleRequest.decode(bytes);
-		return { kind: 'auth_user_grant_role', user, role };
-	});
+export const decodeGrantRole = decoder(pb.AuthUserGrantRoleRequest, ({ user, role }) => ({ kind: 'auth_user_grant_role', user, role }));
 
-export const decodeRevokeRole: Decode<'auth_user_revoke_role'> = (bytes) =>
-	orNull(() => {
-		const { name, role } = AuthUserRevokeRoleRequest.decode(bytes);
-		return { kind: 'auth_user_revoke_role', user: name, role };
-	});
+export const decodeRevokeRole = decoder(pb.AuthUserRevokeRoleRequest, ({ name, role }) => ({ kind: 'auth_user_revoke_role', user: name, role }));
 
-export const decodeRoleAdd: Decode<'auth_role_add'> = (bytes) =>
-	orNull(() => ({ kind: 'auth_role_add', name: AuthRoleAddRequest.decode(bytes).name }));
+export const decodeRoleAdd = decoder(pb.AuthRoleAddRequest, ({ name }) => ({ kind: 'auth_role_add', name }));
 
-export const decodeRoleDelete: Decode<'auth_role_delete'> = (bytes) =>
-	orNull(() => ({ kind: 'auth_role_delete', role: AuthRoleDeleteRequest.decode(bytes).role }));
+export const decodeRoleDelete = decoder(pb.AuthRoleDeleteRequest, ({ role }) => ({ kind: 'auth_role_delete', role }));
 
-export const decodeGrantPermission: Decode<'auth_role_grant_permission'> = (bytes) =>
-	orNull(() => {
-		const { name, perm } = AuthRoleGrantPermissionRequest.decode(bytes);
-		return { kind: 'auth_role_grant_permission', role: name, permission: perm ? toPermission(perm) : null };
-	});
+export const decodeGrantPermission = decoder(pb.AuthRoleGrantPermissionRequest, ({ name, perm }) => {
+	return { kind: 'auth_role_grant_permission', role: name, permission: perm ? toPermission(perm) : null };
+});
 
-export const decodeRevokePermission: Decode<'auth_role_revoke_permission'> = (bytes) =>
-	orNull(() => {
-		const { role, key, range_end } = AuthRoleRevokePermissionRequest.decode(bytes);
-		return { kind: 'auth_role_revoke_permission', role, key, rangeEnd: range_end };
-	});
+export const decodeRevokePermission = decoder(pb.AuthRoleRevokePermissionRequest, ({ role, key, range_end }) => {
+	return { kind: 'auth_role_revoke_permission', role, key, rangeEnd: range_end };
+});
 
 export const decodeTokenAssignment: Decode<'auth_token_assign'> = (bytes) => {
 	if (bytes.length <= USER_AT) {
@@ -124,14 +82,18 @@ export function encodeTokenAssignment({ user, credential, hash }: Omit<TokenAssi
 
 /** Encodes an AuthenticateResponse whose token field holds only the Raft index. The API worker uses the index to build the full token. */
 export function encodeTokenAssigned(header: ResponseHeader, index: number): Uint8Array {
-	return AuthenticateResponse.encode({ header: etcdserverpb.ResponseHeader.decode(encodeHeader(header)), token: String(index) }).finish();
+	return pb.AuthenticateResponse.encode({ header: pb.ResponseHeader.decode(encodeHeader(header)), token: String(index) }).finish();
 }
 
 /** Extracts the index from a response made by `encodeTokenAssigned`. */
 export function decodeTokenAssigned(response: Uint8Array): number {
-	const index = Number(AuthenticateResponse.decode(response).token);
+	const index = Number(pb.AuthenticateResponse.decode(response).token);
 	assert(Number.isSafeInteger(index) && index > 0, () => `invalid entry index ${index} in a token assignment`);
 	return index;
+}
+
+function decoder<Request>(type: { decode(bytes: Uint8Array): Request }, convert: (request: Request) => AuthOperation): Decode<AuthOperation['kind']> {
+	return (bytes) => orNull(() => convert(type.decode(bytes)));
 }
 
 function toPermission({ permType, key, range_end }: authpb.Permission.$Properties): Permission {

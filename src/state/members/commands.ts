@@ -55,13 +55,14 @@ export interface ReplaceMemberBody {
 }
 
 /** These commands are rare and small, so they use JSON, which is easy to read in a log dump. */
-function jsonCodec<Body>(): { readonly encode: (body: Body) => Uint8Array; readonly decode: (bytes: Uint8Array) => Body } {
-	return { encode: encodeJson<Body>, decode: decodeJson<Body> };
-}
-
-export const { encode: encodeBootstrap, decode: decodeBootstrap } = jsonCodec<BootstrapBody>();
-export const { encode: encodePublish, decode: decodePublish } = jsonCodec<PublishBody>();
-export const { encode: encodeAddMember, decode: decodeAddMember } = jsonCodec<AddMemberBody>();
-export const { encode: encodeMemberId, decode: decodeMemberId } = jsonCodec<MemberIdBody>();
-export const { encode: encodeUpdateMember, decode: decodeUpdateMember } = jsonCodec<UpdateMemberBody>();
-export const { encode: encodeReplaceMember, decode: decodeReplaceMember } = jsonCodec<ReplaceMemberBody>();
+export const encodeBootstrap = encodeJson<BootstrapBody>;
+export const encodePublish = encodeJson<PublishBody>;
+export const encodeAddMember = encodeJson<AddMemberBody>;
+export const encodeMemberId = encodeJson<MemberIdBody>;
+export const encodeUpdateMember = encodeJson<UpdateMemberBody>;
+export const encodeReplaceMember = encodeJson<ReplaceMemberBody>;
+export const decodePublish = decodeJson<PublishBody>;
+export const decodeAddMember = decodeJson<AddMemberBody>;
+export const decodeMemberId = decodeJson<MemberIdBody>;
+export const decodeUpdateMember = decodeJson<UpdateMemberBody>;
+export const decodeBootstrap = decodeJson<BootstrapBody>;
