@@ -1,5 +1,4 @@
 /** Executes auth commands on the store, with etcd's rules and in etcd's order of checks. Invalid input yields an error code, never an exception. */
-import { unreachable } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
 import { byBytes, compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
@@ -11,39 +10,28 @@ import { dropAllTokens, dropTokensOf, putToken } from './token-tree.ts';
 
 type Of<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { readonly kind: Kind }>;
 type KeyPair = Pick<Permission, 'key' | 'rangeEnd'>;
+type Execute<Operation> = (view: WriteView, operation: Operation, index: Index) => number;
 
 const CHANGED = { isNewRevision: true } as const;
+const EXECUTORS: { readonly [Kind in AuthOperation['kind']]: Execute<Of<Kind>> } = {
+	auth_enable: executeEnable,
+	auth_disable: executeDisable,
+	auth_user_add: executeUserAdd,
+	auth_user_delete: executeUserDelete,
+	auth_user_change_password: executeChangePassword,
+	auth_user_grant_role: executeGrantRole,
+	auth_user_revoke_role: executeRevokeRole,
+	auth_role_add: executeRoleAdd,
+	auth_role_delete: executeRoleDelete,
+	auth_role_grant_permission: executeGrantPermission,
+	auth_role_revoke_permission: executeRevokePermission,
+	auth_token_assign: executeAssignToken,
+};
 
 /** `index` is the command's log index. Returns 0, or an error code if the command was rejected and nothing changed. */
 export function executeAuth(view: WriteView, operation: AuthOperation, index: Index): number {
-	switch (operation.kind) {
-		case 'auth_enable':
-			return executeEnable(view);
-		case 'auth_disable':
-			return executeDisable(view);
-		case 'auth_user_add':
-			return executeUserAdd(view, operation);
-		case 'auth_user_delete':
-			return executeUserDelete(view, operation);
-		case 'auth_user_change_password':
-			return executeChangePassword(view, operation);
-		case 'auth_user_grant_role':
-			return executeGrantRole(view, operation);
-		case 'auth_user_revoke_role':
-			return executeRevokeRole(view, operation);
-		case 'auth_role_add':
-			return executeRoleAdd(view, operation);
-		case 'auth_role_delete':
-			return executeRoleDelete(view, operation);
-		case 'auth_role_grant_permission':
-			return executeGrantPermission(view, operation);
-		case 'auth_role_revoke_permission':
-			return executeRevokePermission(view, operation);
-		case 'auth_token_assign':
-			return executeAssignToken(view, operation, index);
-		default:
-			return unreachable(operation);
-	}
+	const execute = EXECUTORS[operation.kind] as Execute<AuthOperation>;
+	return execute(view, operation, index);
 }
 
 /** Idempotent. As in etcd, enabling auth does not increment the auth revision. */

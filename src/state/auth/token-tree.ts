@@ -16,6 +16,7 @@ import { CRC_BYTES, checkRecord, getRecord, putContent } from '../../base/store-
 import { TREE } from '../../base/store-trees.ts';
 import { decodeExactly } from '../../base/text-encoding.ts';
 import { readUint48, UINT48_BYTES, uint48Bytes } from '../../base/uint48.ts';
+import { endOfPrefix } from '../mvcc/key-range.ts';
 import { TOKEN_HASH_BYTES } from './operations.ts';
 
 export interface TokenRecord {
@@ -46,7 +47,7 @@ export function putToken(view: WriteView, { user, index, hash }: TokenRecord & {
 	}
 	const count = countTokens(view);
 	if (count >= tokensMax) {
-		drop(view, Uint8Array.of(BY_INDEX), BY_INDEX, 1);
+		drop(view, Uint8Array.of(BY_INDEX), 1);
 		assert(countTokens(view) < count, 'no token is stored, although the token count is positive');
 	}
 	putContent(view, TREE.auth, hashKey(hash), concatBytes([uint48Bytes(index), encoder.encode(user)]));
@@ -56,11 +57,11 @@ export function putToken(view: WriteView, { user, index, hash }: TokenRecord & {
 }
 
 export function dropTokensOf(view: WriteView, user: string): void {
-	drop(view, userPrefix(user), BY_USER);
+	drop(view, userPrefix(user));
 }
 
 export function dropAllTokens(view: WriteView): void {
-	drop(view, new Uint8Array([BY_INDEX]), BY_INDEX);
+	drop(view, new Uint8Array([BY_INDEX]));
 }
 
 export function countTokens(view: ReadView): number {
@@ -69,8 +70,14 @@ export function countTokens(view: ReadView): number {
 }
 
 /** Removes the first `limit` tokens whose rows in the by-age or by-user index start with `prefix`. */
-function drop(view: WriteView, prefix: Uint8Array, kind: number, limit = Number.POSITIVE_INFINITY): void {
-	for (const hash of hashesOf(view, prefix, kind, limit)) {
+function drop(view: WriteView, prefix: Uint8Array, limit = Number.POSITIVE_INFINITY): void {
+	const hashes: Uint8Array[] = [];
+	view.scan(TREE.auth, prefix, endOfPrefix(prefix), (key, bytes) => {
+		checkRecord(TREE.auth, key, bytes);
+		hashes.push(copyBytes(bytes.subarray(CRC_BYTES)));
+		return hashes.length < limit;
+	});
+	for (const hash of hashes) {
 		removeToken(view, hash, must(readToken(view, hash), 'the token that an index row refers to'));
 	}
 }
@@ -80,19 +87,6 @@ function removeToken(view: WriteView, hash: Uint8Array, { user, index }: TokenRe
 	view.remove(TREE.auth, indexKey(index));
 	view.remove(TREE.auth, userKey(user, index));
 	writeCount(view, countTokens(view) - 1);
-}
-
-function hashesOf(view: ReadView, prefix: Uint8Array, kind: number, limit: number): Uint8Array[] {
-	const hashes: Uint8Array[] = [];
-	view.scan(TREE.auth, prefix, new Uint8Array([kind + 1]), (key, bytes) => {
-		if (!prefix.every((byte, i) => key[i] === byte)) {
-			return false;
-		}
-		checkRecord(TREE.auth, key, bytes);
-		hashes.push(copyBytes(bytes.subarray(CRC_BYTES)));
-		return hashes.length < limit;
-	});
-	return hashes;
 }
 
 function writeCount(view: WriteView, count: number): void {

@@ -8,10 +8,7 @@ import { type KeyspaceContext, Mutation } from '../mvcc/mutation.ts';
 import { type Refusal, refuse } from '../mvcc/operations.ts';
 import { TTL_SECONDS_MAX } from './ttl-bounds.ts';
 
-export type LeaseChange =
-	| { readonly kind: 'granted'; readonly id: bigint; readonly ttl: number }
-	| { readonly kind: 'revoked'; readonly id: bigint }
-	| { readonly kind: 'checkpointed'; readonly id: bigint; readonly remaining: number };
+export type LeaseChange = { readonly kind: 'granted'; readonly id: bigint; readonly ttl: number } | { readonly kind: 'revoked'; readonly id: bigint };
 
 export interface LeaseContext extends KeyspaceContext {
 	readonly changes: LeaseChange[];
@@ -82,13 +79,12 @@ export function executeExpire(context: LeaseContext, ids: readonly bigint[]): vo
 	}
 }
 
-export function executeCheckpoint({ view, changes }: LeaseContext, checkpoints: readonly Checkpoint[]): void {
+export function executeCheckpoint({ view }: LeaseContext, checkpoints: readonly Checkpoint[]): void {
 	for (const { id, remaining } of checkpoints) {
 		const record = id === 0n ? null : LEASES.get(view, id);
 		if (record !== null) {
 			const bounded = Math.max(0, Math.min(remaining, record.ttl));
 			LEASES.put(view, { ...record, remaining: bounded });
-			changes.push({ kind: 'checkpointed', id, remaining: bounded });
 		}
 	}
 }

@@ -13,10 +13,6 @@ export const NOT_IN_HEAP = -1;
 export class LeaseHeap<T extends HeapItem> {
 	readonly #items: T[] = [];
 
-	get size(): number {
-		return this.#items.length;
-	}
-
 	peek(): T | null {
 		return this.#items[0] ?? null;
 	}

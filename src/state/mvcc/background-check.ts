@@ -3,12 +3,13 @@
  * both the `latest` and `history` trees, and the predecessor of each uncompacted version must exist. store/integrity-scan.ts schedules the work and
  * checks the record counts.
  */
-import { concatBytes, copyBytes, equalBytes } from '../../base/bytes.ts';
+import { equalBytes } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { damagedRecord, missingRecord } from '../../base/store-record.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { checkStoreRecord } from './check-record.ts';
 import { getHistory, isTombstoneAt, keyOf, mustGetHistory, readBody, readHeader, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
+import { keyAfter } from './key-range.ts';
 import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { readStoreState } from './store-state.ts';
@@ -20,8 +21,6 @@ export interface CheckedSlice {
 	/** Number of records read from that tree so far. */
 	readonly records: number;
 }
-
-const ZERO = new Uint8Array(1);
 
 export class BackgroundCheck {
 	readonly #latest: LatestTree;
@@ -38,7 +37,7 @@ export class BackgroundCheck {
 		const tree = this.#tree;
 		const name = STORE_TREE_NAMES[tree] as string;
 		const compacted = readStoreState(view).compactRevision;
-		let last: Uint8Array | null = null;
+		let next: Uint8Array | null = null;
 		let read = 0;
 		view.scan(tree, this.#from, null, (key, bytes) => {
 			checkStoreRecord(name, key, bytes);
@@ -46,21 +45,24 @@ export class BackgroundCheck {
 				this.#checkVersion(view, key, bytes, compacted);
 			}
 			read++;
-			last = read === recordsMax ? copyBytes(key) : null;
-			return last === null;
+			next = read === recordsMax ? keyAfter(key) : null;
+			return next === null;
 		});
 		if (tree === TREE.latest) {
-			this.#checkNewest(view, this.#from, last);
+			this.#latest.scan(view, { lo: this.#from, hi: next, single: false }, (key, record) => {
+				this.#checkKey(view, key, record);
+				return true;
+			});
 		}
 		this.#records += read;
 		const records = this.#records;
-		const hasEnded = last === null;
-		if (last === null) {
+		const hasEnded = next === null;
+		if (next === null) {
 			this.#tree++;
 			this.#from = new Uint8Array(0);
 			this.#records = 0;
 		} else {
-			this.#from = concatBytes([last, ZERO]);
+			this.#from = next;
 		}
 		return { tree, records, hasEnded };
 	}
@@ -69,15 +71,7 @@ export class BackgroundCheck {
 		return this.#tree === STORE_TREE_NAMES.length;
 	}
 
-	/** Verifies that each key in [from, last] points to a history record of that same key. */
-	#checkNewest(view: ReadView, from: Uint8Array, last: Uint8Array | null): void {
-		const hi = last === null ? null : concatBytes([last, ZERO]);
-		this.#latest.scan(view, { lo: from, hi, single: false }, (key, record) => {
-			this.#checkKey(view, key, record);
-			return true;
-		});
-	}
-
+	/** Verifies that the key points to a history record of that same key. */
 	#checkKey(view: ReadView, key: Uint8Array, { main, sub, tombstone }: LatestRecord): void {
 		const version = mustGetHistory(view, main, sub, 'it is the newest version of a key');
 		verifyRecord(main, sub, version, 0, version.length);

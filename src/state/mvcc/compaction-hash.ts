@@ -52,7 +52,9 @@ export interface BasePage {
 const KEPT_MAX = 10;
 const KEY = new Uint8Array([0x73, 0x77, 0x65, 0x65, 0x70]);
 const NUMBER_BYTES = 6;
-const RUN_NUMBERS = 9;
+/** The stored order of the fields. `previous` can be -1, so it is stored plus one. */
+const RUN_FIELDS = ['previous', 'changes', 'changesBytes', 'nextMain', 'nextSub', 'baseFor', 'base', 'baseMain', 'baseSub'] as const;
+const RUN_NUMBERS = RUN_FIELDS.length;
 const HASH_NUMBERS = 3;
 const BASE_START = { base: BUCKET_HASH, baseMain: 0, baseSub: 0 };
 /** This value of `baseFor` marks a sweep that began without hashing. */
@@ -127,8 +129,7 @@ export class SweepHash {
 
 	write(view: WriteView): void {
 		const run = this.#run ?? { ...beginRun(this.#previous), baseFor: UNHASHED };
-		const { previous, changes, changesBytes, nextMain, nextSub, baseFor, base, baseMain, baseSub } = run;
-		const numbers = [previous + 1, changes, changesBytes, nextMain, nextSub, baseFor, base, baseMain, baseSub];
+		const numbers = RUN_FIELDS.map((field) => (field === 'previous' ? run.previous + 1 : run[field]));
 		for (const { revision, compactRevision, hash } of this.#kept.slice(-KEPT_MAX)) {
 			numbers.push(revision, compactRevision + 1, hash);
 		}
@@ -207,16 +208,6 @@ function readNumbers(view: ReadView): { readonly run: Run | null; readonly kept:
 	for (let i = RUN_NUMBERS; i < count; i += HASH_NUMBERS) {
 		kept.push({ revision: at(i), compactRevision: at(i + 1) - 1, hash: at(i + 2) });
 	}
-	const run = {
-		previous: at(0) - 1,
-		changes: at(1),
-		changesBytes: at(2),
-		nextMain: at(3),
-		nextSub: at(4),
-		baseFor: at(5),
-		base: at(6),
-		baseMain: at(7),
-		baseSub: at(8),
-	};
-	return { run, kept };
+	const stored = Object.fromEntries(RUN_FIELDS.map((field, i) => [field, at(i)])) as Record<keyof Run, number>;
+	return { run: { ...stored, previous: stored.previous - 1 }, kept };
 }

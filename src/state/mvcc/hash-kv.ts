@@ -4,13 +4,14 @@
  * transaction. A concurrent compaction restarts the computation. Other writes do not affect the result.
  */
 import { assert } from '../../base/assert.ts';
-import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
 import { type ReadView, skim } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import { BUCKET_HASH, type HashKvOutcome, hashEmptyRecord, hashRecord } from './hash-record.ts';
-import { isTombstoneAt, keyOf, readMainAt, readRevisionKey, readSubAt, revisionKey, verifyRecord } from './history.ts';
+import { isTombstoneAt, keyOf, readMainAt, readSubAt, revisionKey, verifyRecord } from './history.ts';
+import { keyAfter } from './key-range.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
 import { checkRevision } from './range.ts';
 import { readStoreState } from './store-state.ts';
@@ -92,18 +93,16 @@ export class HashKv {
 
 	#stepKeeping(view: ReadView, budget: number): HashKvOutcome {
 		let left = budget;
-		let last: Uint8Array | null = null;
 		this.#latest.scan(view, { lo: this.#next, hi: null, single: false }, (key, record) => {
 			if (findVisible(view, record, this.#hashRevision) !== null) {
 				this.#hasLiveKey = true;
 				return false;
 			}
 			left--;
-			last = left === 0 ? copyBytes(key) : null;
+			this.#next = left > 0 ? this.#next : keyAfter(key);
 			return left > 0;
 		});
-		if (last !== null) {
-			this.#next = concatBytes([last, new Uint8Array(1)]);
+		if (left <= 0) {
 			return MORE;
 		}
 		this.#phase = 'hashing';
@@ -113,7 +112,6 @@ export class HashKv {
 
 	#stepHashing(view: ReadView, budget: number): HashKvOutcome {
 		let left = budget;
-		let last: Uint8Array | null = null;
 		skim(view, TREE.history, this.#next, revisionKey(this.#hashRevision + 1, 0), (key, bytes) => {
 			const main = readMainAt(key, 0);
 			const sub = readSubAt(key, 0);
@@ -123,12 +121,10 @@ export class HashKv {
 				this.#crc = hashRecord(this.#crc, main, sub, bytes);
 			}
 			left -= 1 + Math.floor(bytes.length / LARGE_BYTES);
-			last = left <= 0 ? copyBytes(key) : null;
+			this.#next = left > 0 ? this.#next : revisionKey(main, sub + 1);
 			return left > 0;
 		});
-		if (last !== null) {
-			const { main, sub } = readRevisionKey(last);
-			this.#next = revisionKey(main, sub + 1);
+		if (left <= 0) {
 			return MORE;
 		}
 		this.#maybeHashBump(this.#hashRevision);

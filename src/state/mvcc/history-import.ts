@@ -8,7 +8,7 @@ import type { ValueCompressor } from './compression/value-compressor.ts';
 import { LATEST } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
 import { appendRecord, moveToLease, type NewRecord } from './record-append.ts';
-import { type StoreState, writeStoreState } from './store-state.ts';
+import { emptyStoreState, type StoreState, writeStoreState } from './store-state.ts';
 
 export interface ImportedCompaction {
 	/** Revisions of the last finished compaction and of the last scheduled one, or -1 if there was none. */
@@ -19,15 +19,11 @@ export interface ImportedCompaction {
 /** Returns the initial state for an import: the source's compaction revisions are set, but there are no records yet. */
 export function stateBeforeImport({ finished, scheduled }: ImportedCompaction): StoreState {
 	const state: StoreState = {
-		appliedIndex: 0,
-		appliedTerm: 0,
+		...emptyStoreState(),
 		revision: Math.max(1, finished, scheduled),
 		compactRevision: finished,
 		sweptRevision: finished,
 		sweepMain: Math.max(0, finished),
-		sweepSub: 0,
-		compressedRecords: 0,
-		savedBytes: 0,
 	};
 	if (scheduled > finished) {
 		beginCompaction(state, scheduled);

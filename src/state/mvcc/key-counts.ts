@@ -3,12 +3,13 @@
  * cached when it is first scanned. The cache catches up with the store by replaying creations and deletions from history. It retains the most recent
  * of these changes to serve counts at older revisions. Each API worker has its own cache, in memory only.
  */
-import { compareBytes, concatBytes, copyBytes, equalBytes } from '../../base/bytes.ts';
+import { compareBytes, copyBytes, equalBytes } from '../../base/bytes.ts';
 import { type ReadView, skim } from '../../base/engine.ts';
 import { partitionPoint } from '../../base/partition-point.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { isUntouched } from './compaction.ts';
 import { keyOf, readHeader, readRevisionKey, revisionKey, verifyRecord } from './history.ts';
+import { keyAfter } from './key-range.ts';
 import type { LatestTree } from './latest-tree.ts';
 import type { StoreState } from './store-state.ts';
 import { findVisible } from './visible.ts';
@@ -66,7 +67,6 @@ const COST_OLD = 4;
 const COST_SPANS_SHIFT = 8;
 /** The last, partial span of a range is cached if it has at least this fraction of `spanKeys` records, because ranges are often counted again. */
 const TAIL_FRACTION_MIN = 1 / 16;
-const ZERO = new Uint8Array(1);
 
 export class KeyCounts {
 	readonly #options: KeyCountsOptions;
@@ -256,7 +256,7 @@ export class KeyCounts {
 			}
 			return last === null;
 		});
-		const next = last === null ? (isEdgeFirst ? edge : null) : concatBytes([last, ZERO]);
+		const next = last === null ? (isEdgeFirst ? edge : null) : keyAfter(last);
 		const end = next ?? (seen >= TAIL_FRACTION_MIN * this.#spanKeys ? hi : null);
 		if (end !== null && !isInside && Math.max(lo.length, end.length) <= this.#options.edgeBytesMax) {
 			this.#cacheSpan({ lo, hi: end, keys: living });

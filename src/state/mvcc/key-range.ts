@@ -33,3 +33,10 @@ export function endOfPrefix(prefix: Uint8Array): Uint8Array | null {
 	end[last] = (end[last] as number) + 1;
 	return end;
 }
+
+/** Returns the smallest key above `key`, in a new buffer. A scan that has stopped at `key` resumes there. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+	const after = new Uint8Array(key.length + 1);
+	after.set(key);
+	return after;
+}

@@ -6,12 +6,12 @@
  * The bucket's key is the shared prefix plus a zero byte. Only bucket keys have limit + 1 bytes, so the length identifies a bucket. A bucket sorts
  * immediately after the short key that equals its prefix, so the tree as a whole stays in byte order.
  */
-import { concatBytes } from '../../base/bytes.ts';
+import { compareBytes, concatBytes } from '../../base/bytes.ts';
 import { crc32OfView } from '../../base/crc32.ts';
 import { ENGINE_KEY_BYTES_MAX, peek, type ReadView, skim, type Visit, type WriteView } from '../../base/engine.ts';
 import { CRC_BYTES, checkRecord, damagedRecord, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
-import { isEmptyRange, type KeyRange } from './key-range.ts';
+import { isEmptyRange, type KeyRange, keyAfter } from './key-range.ts';
 import { type LatestRecord, latestSize, readLatest, writeLatest } from './latest-record.ts';
 import { type Bucket, decodeBucket, encodeBucket, searchBucket } from './long-key-bucket.ts';
 import { scratchBuffer } from './scratch.ts';
@@ -20,7 +20,6 @@ import { scratchBuffer } from './scratch.ts';
 export type VisitLatest = (key: Uint8Array, record: LatestRecord) => boolean;
 
 const NAME = 'latest';
-const ZERO = new Uint8Array(1);
 const keyBytes = new Uint8Array(ENGINE_KEY_BYTES_MAX);
 const keyView = new DataView(keyBytes.buffer);
 
@@ -103,9 +102,7 @@ export class LatestTree {
 		const shared = bucketKey.subarray(0, this.#limit);
 		const bucket = decodeBucket(checkRecord(TREE.latest, bucketKey, bytes), CRC_BYTES);
 		// Only the buckets at the two ends of the range may hold keys outside it.
-		const inside = (key: Uint8Array): boolean =>
-			!isEmptyRange({ lo: range.lo, hi: concatBytes([key, ZERO]), single: false }) &&
-			(range.hi === null || !isEmptyRange({ lo: key, hi: range.hi, single: false }));
+		const inside = (key: Uint8Array): boolean => compareBytes(range.lo, key) <= 0 && (range.hi === null || compareBytes(key, range.hi) < 0);
 		for (const { suffix, record } of bucket) {
 			const key = concatBytes([shared, suffix]);
 			if (inside(key) && !visit(key, record)) {
@@ -127,7 +124,7 @@ export class LatestTree {
 
 	/** If `hi` is a long key, its bucket can also hold keys below `hi`, so the scan must include that bucket. */
 	#highBound(hi: Uint8Array): Uint8Array {
-		return hi.length > this.#limit ? concatBytes([this.#bucketKey(hi), ZERO]) : hi;
+		return hi.length > this.#limit ? keyAfter(this.#bucketKey(hi)) : hi;
 	}
 
 	#bucket(view: ReadView, bucketKey: Uint8Array): Bucket {

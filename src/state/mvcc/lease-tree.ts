@@ -12,7 +12,7 @@ import { ENGINE_KEY_BYTES_MAX, type ReadView, type WriteView } from '../../base/
 import { CRC_BYTES, checkRecord, getRecord, putContent, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, UINT48_MAX, uint32Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
-import { endOfPrefix } from './key-range.ts';
+import { endOfPrefix, keyAfter } from './key-range.ts';
 import { scratchBytes } from './scratch.ts';
 
 export interface LeaseRecord {
@@ -117,7 +117,7 @@ export class LeaseTree {
 
 	/** Visits the leases after `afterId` (all leases if it is null) in storage order, until `visit` returns false. */
 	scan(view: ReadView, afterId: bigint | null, visit: (record: LeaseRecord) => boolean): void {
-		const lo = afterId === null ? new Uint8Array([RECORD]) : concatBytes([prefix(RECORD, afterId), new Uint8Array(1)]);
+		const lo = afterId === null ? new Uint8Array([RECORD]) : keyAfter(prefix(RECORD, afterId));
 		view.scan(TREE.leases, lo, new Uint8Array([RECORD + 1]), (key, bytes) => visit(readRecord(key, bytes)));
 	}
 

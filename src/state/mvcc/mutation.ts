@@ -4,12 +4,12 @@
  */
 import { assert } from '../../base/assert.ts';
 import { ByteArena } from '../../base/byte-arena.ts';
-import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { missingRecord } from '../../base/store-record.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
 import { type KeyObserver, liveBytes } from './key-observer.ts';
-import { type KeyRange, toKeyRange } from './key-range.ts';
+import { type KeyRange, keyAfter, toKeyRange } from './key-range.ts';
 import type { KeyspaceCounts } from './keyspace-counts.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree, VisitLatest } from './latest-tree.ts';
@@ -39,7 +39,6 @@ interface LiveKey {
 }
 
 const DELETE_BATCH_KEYS = 256;
-const ZERO = new Uint8Array(1);
 const batchArena = new ByteArena(2 ** 14);
 
 export class Mutation {
@@ -119,7 +118,7 @@ export class Mutation {
 			}
 			deleted += batch.length;
 			const last = batch.length < DELETE_BATCH_KEYS ? undefined : batch.at(-1);
-			remaining = last === undefined ? null : { lo: concatBytes([last.key, ZERO]), hi: remaining.hi, single: false };
+			remaining = last === undefined ? null : { lo: keyAfter(last.key), hi: remaining.hi, single: false };
 		}
 		return { kind: 'delete_range', revision: this.revision, deleted, prevKvs };
 	}

@@ -3,11 +3,11 @@
  * read the same revision. Results are emitted immediately unless they must be sorted. Between pages, the caller must check isStillReadable.
  */
 import { assert } from '../../base/assert.ts';
-import { concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { mustGetHistory, mustPeekHistory, peekBody, readBody } from './history.ts';
 import type { CountTask, KeyCounts } from './key-counts.ts';
-import { toKeyRange } from './key-range.ts';
+import { keyAfter, toKeyRange } from './key-range.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
@@ -29,7 +29,6 @@ export const PAGE_COST = 2_000;
 const COUNT_CACHE_THRESHOLD = 1_000;
 
 const MISSING_REASON = 'it is the newest version of a key';
-const ZERO = new Uint8Array(1);
 
 export class RangeReader {
 	/** The revision being read. */
@@ -127,7 +126,7 @@ export class RangeReader {
 				last = range.single || (this.#cost < end && this.#countedKeys < this.#cacheThreshold) ? null : copyBytes(found);
 				return last === null;
 			});
-			this.#next = last === null ? null : concatBytes([last, ZERO]);
+			this.#next = last === null ? null : keyAfter(last);
 			this.#scanned = last === null;
 		}
 	}

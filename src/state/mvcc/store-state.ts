@@ -45,20 +45,24 @@ const BYTES_UNCOMPRESSED = 45;
 const BYTES_COMPRESSED = 57;
 const KEY = new Uint8Array([0x73, 0x74, 0x61, 0x74, 0x65]);
 
+export function emptyStoreState(): StoreState {
+	return {
+		appliedIndex: 0,
+		appliedTerm: 0,
+		revision: 1,
+		compactRevision: -1,
+		sweptRevision: -1,
+		sweepMain: 0,
+		sweepSub: 0,
+		compressedRecords: 0,
+		savedBytes: 0,
+	};
+}
+
 export function readStoreState(view: ReadView): StoreState {
 	const bytes = peek(view, TREE.meta, KEY);
 	if (bytes === null) {
-		return {
-			appliedIndex: 0,
-			appliedTerm: 0,
-			revision: 1,
-			compactRevision: -1,
-			sweptRevision: -1,
-			sweepMain: 0,
-			sweepSub: 0,
-			compressedRecords: 0,
-			savedBytes: 0,
-		};
+		return emptyStoreState();
 	}
 	checkRecord(TREE.meta, KEY, bytes, CRC_BYTES + 1);
 	const isCompressed = bytes[4] === FORMAT_COMPRESSED && bytes.length === BYTES_COMPRESSED;

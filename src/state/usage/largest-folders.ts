@@ -14,6 +14,25 @@ export function largestFolders(totals: readonly FolderTotal[], limit: number): r
 	/** For each folder, the index of the innermost chosen folder that contains it. */
 	const within = totals.map(() => 0);
 	const chosen = new Set(totals.length === 0 ? [] : [0]);
+	const choose = (index: number): void => {
+		const taken = { ...(shares[index] as (typeof shares)[number]) };
+		const outer = within[index] as number;
+		for (let at = index; at !== outer; ) {
+			at = totals[at]?.parent ?? outer;
+			const share = shares[at] as (typeof shares)[number];
+			share.keys -= taken.keys;
+			share.bytes -= taken.bytes;
+			share.rate -= taken.rate;
+		}
+		chosen.add(index);
+		within[index] = index;
+		for (let at = index + 1; at < totals.length; at++) {
+			const parent = totals[at]?.parent ?? 0;
+			if (within[at] === outer && within[parent] === index) {
+				within[at] = index;
+			}
+		}
+	};
 	while (chosen.size < limit) {
 		let best = -1;
 		let bestBytes = 1;
@@ -28,34 +47,7 @@ export function largestFolders(totals: readonly FolderTotal[], limit: number): r
 		if (best === -1) {
 			break;
 		}
-		choose(best, { totals, shares, within, chosen });
+		choose(best);
 	}
 	return [...chosen].map((at) => shares[at] as FolderShare);
-}
-
-interface Choice {
-	readonly totals: readonly FolderTotal[];
-	readonly shares: { keys: number; bytes: number; rate: number }[];
-	readonly within: number[];
-	readonly chosen: Set<number>;
-}
-
-function choose(index: number, { totals, shares, within, chosen }: Choice): void {
-	const taken = { ...(shares[index] as Choice['shares'][number]) };
-	const outer = within[index] as number;
-	for (let at = index; at !== outer; ) {
-		at = totals[at]?.parent ?? outer;
-		const share = shares[at] as Choice['shares'][number];
-		share.keys -= taken.keys;
-		share.bytes -= taken.bytes;
-		share.rate -= taken.rate;
-	}
-	chosen.add(index);
-	within[index] = index;
-	for (let at = index + 1; at < totals.length; at++) {
-		const parent = totals[at]?.parent ?? 0;
-		if (within[at] === outer && within[parent] === index) {
-			within[at] = index;
-		}
-	}
 }

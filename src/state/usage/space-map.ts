@@ -2,9 +2,10 @@
  * Tracks a store's space usage and write rate by folder (key prefix; see folders.ts), in memory only. After the store is opened, all keys are counted
  * in pages (batches) while the store is idle. From then on, each change updates the counts.
  */
-import { compareBytes, concatBytes, copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { type KeyObserver, liveBytes } from '../mvcc/key-observer.ts';
+import { keyAfter } from '../mvcc/key-range.ts';
 import { UNKNOWN_BYTES } from '../mvcc/latest-record.ts';
 import { LATEST, type LatestTree } from '../mvcc/latest-tree.ts';
 import { Folders } from './folders.ts';
@@ -24,7 +25,6 @@ const RECOUNT_FRACTION = 0.05;
 const PAGE_RECORDS = 2_000;
 /** A record whose value size must be read from history counts as this many records toward the page limit. */
 const UNKNOWN_COST = 3;
-const ZERO = new Uint8Array(1);
 
 /** `next` is the key at which counting resumes, or null once it is complete. */
 interface Count {
@@ -80,16 +80,16 @@ export class SpaceMap implements KeyObserver {
 	count(view: ReadView): void {
 		const count = this.#recount ?? this.#current;
 		let left = this.#pageRecords;
-		let last: Uint8Array | null = null;
+		let next: Uint8Array | null = null;
 		this.#latest.scan(view, { lo: count.next ?? EMPTY_BYTES, hi: null, single: false }, (key, record) => {
 			if (!record.tombstone) {
 				count.folders.fill(key, liveBytes(view, key, record));
 			}
 			left -= !record.tombstone && record.valueBytes === UNKNOWN_BYTES ? UNKNOWN_COST : 1;
-			last = left <= 0 ? copyBytes(key) : null;
+			next = left <= 0 ? keyAfter(key) : null;
 			return left > 0;
 		});
-		count.next = last === null ? null : concatBytes([last, ZERO]);
+		count.next = next;
 		if (count.next === null) {
 			count.folders.finishFill();
 			this.#current = count;

@@ -17,7 +17,7 @@ import { CRC_BYTES, damagedRecord, getRecord, isIntact, putContent, putRecord } 
 import { TREE } from '../../base/store-trees.ts';
 import { readUint48, uint48Bytes, writeUint48 } from '../../base/uint48.ts';
 import { type KeyObserver, liveBytes } from '../mvcc/key-observer.ts';
-import { endOfPrefix } from '../mvcc/key-range.ts';
+import { endOfPrefix, keyAfter } from '../mvcc/key-range.ts';
 import { LATEST, type LatestTree } from '../mvcc/latest-tree.ts';
 import { readStoreState } from '../mvcc/store-state.ts';
 import { HASH_SEED, hashOf, hashStep, type Prefixed, PrefixTable } from './prefix-table.ts';
@@ -47,7 +47,6 @@ const ROW = new TextEncoder().encode('space:');
 const ROW_END = new TextEncoder().encode('space;');
 const MARK_BYTES = 10;
 const ROW_BYTES = 16;
-const ZERO = new Uint8Array(1);
 
 export class WatchedPrefixes implements KeyObserver {
 	readonly #latest: LatestTree;
@@ -163,16 +162,16 @@ export class WatchedPrefixes implements KeyObserver {
 
 	#count(view: ReadView, watched: Watched, records: number): void {
 		let left = records;
-		let last: Uint8Array | null = null;
+		let next: Uint8Array | null = null;
 		const range = { lo: watched.next ?? watched.prefix, hi: endOfPrefix(watched.prefix), single: false };
 		this.#latest.scan(view, range, (key, record) => {
 			watched.keys += record.tombstone ? 0 : 1;
 			watched.bytes += record.tombstone ? 0 : liveBytes(view, key, record);
 			left -= 1;
-			last = left <= 0 ? copyBytes(key) : null;
+			next = left <= 0 ? keyAfter(key) : null;
 			return left > 0;
 		});
-		watched.next = last === null ? null : concatBytes([last, ZERO]);
+		watched.next = next;
 		watched.isSaved = false;
 	}
 
