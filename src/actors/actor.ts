@@ -24,3 +24,10 @@ export interface Actor<R extends Role> {
 	/** Polled after each iteration during shutdown. */
 	isDrained?(): boolean;
 }
+
+/** Posts the same message to each of the `count` workers of a role. */
+export function postToAll<From extends Role, To extends Target<From>>(outbox: Outbox<From>, to: To, message: Routes[From][To], count: number): void {
+	for (let workerId = 0; workerId < count; workerId++) {
+		outbox.post(to, message, workerId);
+	}
+}

@@ -8,6 +8,7 @@ import { CODES } from '../../base/error-codes.ts';
 
 export interface AdmissionOptions {
 	readonly workerId: number;
+	/** The request timeout: 5 s plus two election timeouts. */
 	readonly requestTicks: number;
 	/** Grace period for outstanding requests at shutdown. When it ends, they fail. */
 	readonly drainTicks: number;

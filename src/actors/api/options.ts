@@ -7,11 +7,11 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import type { PublishBody } from '../../state/members/commands.ts';
 import type { Outbox } from '../actor.ts';
+import type { AdmissionOptions } from './admission.ts';
 import type { WorkerDiskOptions } from './disk.ts';
 import type { FetchVersion } from './versions.ts';
 
-export interface ApiActorOptions {
-	readonly workerId: number;
+export interface ApiActorOptions extends AdmissionOptions {
 	/** 48 random bits that identify this run of the process. */
 	readonly boot: number;
 	readonly selfSlot: Slot;
@@ -19,18 +19,12 @@ export interface ApiActorOptions {
 	readonly readReplica: boolean;
 	/** The number of the store's directory at startup. Installing a snapshot creates a new generation, which `settled` messages announce. */
 	readonly generation: number;
-	/** The request timeout: 5 s plus two election timeouts. */
-	readonly requestTicks: number;
 	/** Interval (500 ms) before retrying an unanswered ReadIndex request or a rejected publish command. */
 	readonly readRepeatTicks: number;
-	/** Grace period for outstanding requests at shutdown. When it ends, they fail. */
-	readonly drainTicks: number;
 	/** Calls that require a leader are canceled once there has been no leader for this long (three election timeouts). */
 	readonly leaderlessTicks: number;
 	/** The ID of the watch worker that serves this worker's watchers. */
 	readonly watchWorkerId: number;
-	readonly requestsMax: number;
-	readonly bytesMax: number;
 	/** If omitted, the disk is not monitored. */
 	readonly disk?: WorkerDiskOptions & { readonly tickMilliseconds: number };
 	/** Set on worker 0, which publishes the member's name and client URLs. Null on the others. */

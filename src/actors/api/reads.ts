@@ -19,6 +19,7 @@ import type { StoreReady } from '../../protocol/messages.ts';
 import type { Outbox } from '../actor.ts';
 import type { Admission } from './admission.ts';
 import { isLeaderUnavailable } from './proposals.ts';
+import type { WorkerStore } from './store.ts';
 
 export interface NewRead {
 	readonly deadline: number;
@@ -43,14 +44,9 @@ interface AtStore {
 	readonly grantedAt: number | null;
 }
 
-interface StoreView {
-	readonly applied: Index;
-	readonly visible: Index;
-}
-
 export class PendingReads {
 	readonly #admission: Admission;
-	readonly #store: StoreView;
+	readonly #store: WorkerStore;
 	readonly #outbox: Outbox<'api'>;
 	readonly #repeatTicks: number;
 	/** All pending reads. They have the same timeout, so arrival order is deadline order. */
@@ -69,7 +65,7 @@ export class PendingReads {
 	slow = 0;
 	failed = 0;
 
-	constructor(options: { readonly repeatTicks: number; readonly clock: Clock }, admission: Admission, store: StoreView, outbox: Outbox<'api'>) {
+	constructor(options: { readonly repeatTicks: number; readonly clock: Clock }, admission: Admission, store: WorkerStore, outbox: Outbox<'api'>) {
 		assert(options.repeatTicks > 0, 'repeatTicks must be positive');
 		this.#repeatTicks = options.repeatTicks;
 		this.#clock = options.clock;
@@ -149,23 +145,22 @@ export class PendingReads {
 		});
 	}
 
-	/** Handles a rejection by Raft. Returns false if no outstanding ReadIndex request has this ID. */
-	refuse(requestId: RequestId, code: number): boolean {
+	/** Handles a rejection by Raft. Does nothing if no outstanding ReadIndex request has this ID. */
+	refuse(requestId: RequestId, code: number): void {
 		const round = this.#rounds.get(requestId);
 		if (round === undefined) {
-			return false;
+			return;
 		}
 		if (!isLeaderUnavailable(code)) {
 			this.#forget(round);
 			this.#finishAll(round.reads, code);
-			return true;
+			return;
 		}
 		this.#rounds.delete(requestId);
 		round.requestIds.splice(round.requestIds.indexOf(requestId), 1);
 		if (round.requestIds.length === 0) {
 			this.#parked.push(...round.reads);
 		}
-		return true;
 	}
 
 	/** Fails expired reads, and resends ReadIndex requests that have had no response. */

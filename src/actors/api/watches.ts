@@ -170,9 +170,14 @@ class OpenStream implements WatchStream {
 		}
 	}
 
+	/** Acknowledgments are batched, because handling one per response would overload a watch worker that serves thousands of streams. */
 	drained(): void {
-		this.#ack(this.#blockedBytes);
+		this.#bytesToAck += this.#blockedBytes;
 		this.#blockedBytes = 0;
+		if (this.#bytesToAck >= WATCH_ACK_BYTES && !this.#isAckQueued && this.#isOpen) {
+			this.#isAckQueued = true;
+			this.#watches.queueAck(this);
+		}
 	}
 
 	close(): void {
@@ -199,15 +204,6 @@ class OpenStream implements WatchStream {
 		this.#bytesToAck = 0;
 		this.#isAckQueued = false;
 		return bytes;
-	}
-
-	/** Acknowledgments are batched, because handling one per response would overload a watch worker that serves thousands of streams. */
-	#ack(bytes: number): void {
-		this.#bytesToAck += bytes;
-		if (this.#bytesToAck >= WATCH_ACK_BYTES && !this.#isAckQueued && this.#isOpen) {
-			this.#isAckQueued = true;
-			this.#watches.queueAck(this);
-		}
 	}
 }
 

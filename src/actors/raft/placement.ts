@@ -13,7 +13,7 @@ import type { ClusterMember, Persisted } from '../../protocol/messages.ts';
 import { decodeReport, encodeReport } from '../../protocol/placement-codec.ts';
 import type { LeaderPlacementView, MemberPlacement } from '../../protocol/placement-view.ts';
 import type { RaftConfig } from '../../raft/config.ts';
-import type { CoreStatus, RaftCore } from '../../raft/core.ts';
+import type { RaftCore } from '../../raft/core.ts';
 import { PlacementPlanner, type PlacementSettings } from '../../raft/placement/planner.ts';
 import { isIdle, predictLatency } from '../../raft/placement/prediction.ts';
 import { REPORT_MILLISECONDS, type StartedTransfer, TRANSFER_REASONS, type TransferReason } from '../../raft/placement/report.ts';
@@ -34,13 +34,6 @@ export interface RaftPlacementPorts {
 /** A member counts as down after this many report intervals or election timeouts without a report, whichever is longer. */
 const STALE_FACTOR = 3;
 const HISTORY_MAX = 64;
-
-interface ViewInputs {
-	readonly self: Slot;
-	readonly status: CoreStatus;
-	readonly members: readonly ClusterMember[];
-	readonly transfers: readonly StartedTransfer[];
-}
 
 export const NO_PLACEMENT: LeaderPlacementView = {
 	leader: null,
@@ -157,8 +150,42 @@ export class RaftPlacement {
 		this.#sendReport(core);
 	}
 
+	/** Describes the state of leader placement with member IDs and names instead of slots, for display. */
 	view(core: RaftCore): LeaderPlacementView {
-		return placementView(this.planner, { self: this.#options.self, status: core.status(), members: this.members, transfers: this.#history });
+		const { planner, members } = this;
+		const status = core.status();
+		const { membership, leader } = status;
+		const reports = planner.reports(status);
+		const ids = new Map(members.map(({ slot, id }) => [slot, id]));
+		const describe = ({ slot, id, name, isLearner }: ClusterMember): MemberPlacement => {
+			const [report, record] = [reports.get(slot), planner.records.get(slot)];
+			const probation = record?.probationAt(planner.now, false) ?? 0;
+			const predicted = membership.voters.includes(slot) ? predictLatency(slot, reports, membership) : Number.POSITIVE_INFINITY;
+			return {
+				id,
+				name,
+				isLearner,
+				condition: slot === this.#options.self ? (report?.isHealthy === true ? 'ready' : 'unhealthy') : (record?.condition ?? 'unknown'),
+				priority: (report ?? record?.report)?.priority ?? null,
+				probationSeconds: Number.isFinite(probation) && slot !== leader ? Math.ceil(probation / MILLISECONDS_PER_SECOND) : 0,
+				fsyncMilliseconds: report === undefined || report.fsyncMilliseconds === 0 ? null : report.fsyncMilliseconds,
+				writesPerSecond: report?.writesPerSecond ?? null,
+				rttMilliseconds: Object.fromEntries(
+					[...(report?.rtts ?? [])].flatMap(([to, rtt]) => (ids.has(to) && reports.has(to) ? [[ids.get(to), rtt]] : [])),
+				),
+				predictedMilliseconds: Number.isFinite(predicted) ? predicted : null,
+			};
+		};
+		const recommended = planner.recommendation(leader, reports, membership);
+		return {
+			leader: ids.get(leader) ?? null,
+			isAutomatic: reports.get(leader)?.isAutomatic ?? false,
+			holdSeconds: Math.ceil((reports.get(leader)?.holdMilliseconds ?? 0) / MILLISECONDS_PER_SECOND),
+			isIdle: isIdle(reports),
+			recommendation: recommended === null ? null : { id: ids.get(recommended.to) ?? '', reason: recommended.reason },
+			members: members.map(describe),
+			transfers: this.#history.map(({ term, to, reason }) => ({ term, to: ids.get(to) ?? '', reason })),
+		};
 	}
 
 	metrics(core: RaftCore | null): readonly Metric[] {
@@ -191,40 +218,4 @@ export class RaftPlacement {
 
 function round(milliseconds: number | null | undefined): number {
 	return Number((milliseconds ?? 0).toFixed(1));
-}
-
-/** Describes the state of leader placement with member IDs and names instead of slots, for display. */
-function placementView(planner: PlacementPlanner, { self, status, members, transfers }: ViewInputs): LeaderPlacementView {
-	const { membership, leader } = status;
-	const reports = planner.reports(status);
-	const ids = new Map(members.map(({ slot, id }) => [slot, id]));
-	const describe = ({ slot, id, name, isLearner }: ClusterMember): MemberPlacement => {
-		const [report, record] = [reports.get(slot), planner.records.get(slot)];
-		const probation = record?.probationAt(planner.now, false) ?? 0;
-		const predicted = membership.voters.includes(slot) ? predictLatency(slot, reports, membership) : Number.POSITIVE_INFINITY;
-		return {
-			id,
-			name,
-			isLearner,
-			condition: slot === self ? (report?.isHealthy === true ? 'ready' : 'unhealthy') : (record?.condition ?? 'unknown'),
-			priority: (report ?? record?.report)?.priority ?? null,
-			probationSeconds: Number.isFinite(probation) && slot !== leader ? Math.ceil(probation / MILLISECONDS_PER_SECOND) : 0,
-			fsyncMilliseconds: report === undefined || report.fsyncMilliseconds === 0 ? null : report.fsyncMilliseconds,
-			writesPerSecond: report?.writesPerSecond ?? null,
-			rttMilliseconds: Object.fromEntries(
-				[...(report?.rtts ?? [])].flatMap(([to, rtt]) => (ids.has(to) && reports.has(to) ? [[ids.get(to), rtt]] : [])),
-			),
-			predictedMilliseconds: Number.isFinite(predicted) ? predicted : null,
-		};
-	};
-	const recommended = planner.recommendation(leader, reports, membership);
-	return {
-		leader: ids.get(leader) ?? null,
-		isAutomatic: reports.get(leader)?.isAutomatic ?? false,
-		holdSeconds: Math.ceil((reports.get(leader)?.holdMilliseconds ?? 0) / MILLISECONDS_PER_SECOND),
-		isIdle: isIdle(reports),
-		recommendation: recommended === null ? null : { id: ids.get(recommended.to) ?? '', reason: recommended.reason },
-		members: members.map(describe),
-		transfers: transfers.map(({ term, to, reason }) => ({ term, to: ids.get(to) ?? '', reason })),
-	};
 }

@@ -11,17 +11,7 @@ import type { Random } from '../../base/random.ts';
 import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type {
-	LinkUp,
-	LogOpened,
-	MembersChanged,
-	QueryResults,
-	ReadGranted,
-	Received,
-	Refused,
-	StoreOpened,
-	WatchersChanged,
-} from '../../protocol/messages.ts';
+import type { LinkUp, LogOpened, MembersChanged, QueryResults, ReadGranted, Received, Refused, StoreOpened } from '../../protocol/messages.ts';
 import { decodeEnvelope } from '../../protocol/peer-codec.ts';
 import { isPlacementReport } from '../../protocol/placement-codec.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -31,7 +21,7 @@ import type { FetchPurpose } from '../../raft/input.ts';
 import type { RaftRole } from '../../raft/output.ts';
 import { DEFAULT_PLACEMENT, type PlacementSettings } from '../../raft/placement/planner.ts';
 import type { Entry } from '../../raft/state.ts';
-import type { Actor, Outbox } from '../actor.ts';
+import { type Actor, type Outbox, postToAll } from '../actor.ts';
 import { bootState, toAppend, toColumns, toEntries, toFrame } from './columns.ts';
 import { RaftMeter } from './metrics.ts';
 import { NO_PLACEMENT, RaftPlacement } from './placement.ts';
@@ -83,7 +73,7 @@ export class RaftActor implements Actor<'raft'> {
 	#isLeader = false;
 	#leader: Slot = NO_MEMBER;
 	/** Hints that arrived before the core started. Only the latest one about each subject is kept. */
-	readonly #earlyHints = new Map<Slot | 'watchers', LinkUp | WatchersChanged>();
+	readonly #earlyHints = new Map<Slot | string, Extract<Inbox<'raft'>, { kind: 'link_up' | 'watchers_changed' | 'tuned' }>>();
 	#silence = 0;
 	/** The last entry that was sent to the store, and the last index that the store knows to be in the WAL. */
 	#dispatched = 0;
@@ -138,10 +128,9 @@ export class RaftActor implements Actor<'raft'> {
 				bootState(this.#log, this.#store, this.#options.bootstrap),
 				this.#random,
 			);
-			this.#tuning.opened(this.#core);
 			this.#placement.opened(this.#core);
 			for (const hint of this.#earlyHints.values()) {
-				this.#core.step(hint);
+				this.#step(this.#core, hint);
 			}
 		}
 	}
@@ -267,8 +256,8 @@ export class RaftActor implements Actor<'raft'> {
 	}
 
 	#reportStall(milliseconds: number | null): void {
-		for (let workerId = 0; milliseconds !== null && workerId < this.#options.apiWorkers; workerId++) {
-			this.#outbox.post('api', { kind: 'storage_stall', milliseconds }, workerId);
+		if (milliseconds !== null) {
+			postToAll(this.#outbox, 'api', { kind: 'storage_stall', milliseconds }, this.#options.apiWorkers);
 		}
 	}
 
@@ -349,8 +338,8 @@ export class RaftActor implements Actor<'raft'> {
 
 	#onLinkUp(core: RaftCore, message: LinkUp): void {
 		core.step(message);
-		for (let workerId = 0; message.member === this.#leader && workerId < this.#options.apiWorkers; workerId++) {
-			this.#outbox.post('api', { kind: 'leader_reconnected' }, workerId);
+		if (message.member === this.#leader) {
+			postToAll(this.#outbox, 'api', { kind: 'leader_reconnected' }, this.#options.apiWorkers);
 		}
 	}
 
@@ -392,10 +381,8 @@ export class RaftActor implements Actor<'raft'> {
 			this.#respond({ kind: 'refused', requestId, code: CODES.no_leader.code });
 		} else if (message.kind === 'query') {
 			this.#onQuery(message);
-		} else if (message.kind === 'link_up' || message.kind === 'watchers_changed') {
-			this.#earlyHints.set(message.kind === 'link_up' ? message.member : 'watchers', message);
-		} else if (message.kind === 'tuned') {
-			this.#tuning.tuned(null, message.electionMilliseconds);
+		} else if (message.kind === 'link_up' || message.kind === 'watchers_changed' || message.kind === 'tuned') {
+			this.#earlyHints.set(message.kind === 'link_up' ? message.member : message.kind, message);
 		} else if (message.kind === 'snapshot_received') {
 			this.#outbox.post('peer', { kind: 'discard_snapshot', path: message.path });
 		}
@@ -421,11 +408,7 @@ export class RaftActor implements Actor<'raft'> {
 		const message = { kind: 'role_changed', role, term, leader, silence: this.#silence } as const;
 		this.#outbox.post('peer', message);
 		this.#outbox.post('store', message);
-		for (let workerId = 0; workerId < this.#options.watchWorkers; workerId++) {
-			this.#outbox.post('watch', message, workerId);
-		}
-		for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
-			this.#outbox.post('api', message, workerId);
-		}
+		postToAll(this.#outbox, 'watch', message, this.#options.watchWorkers);
+		postToAll(this.#outbox, 'api', message, this.#options.apiWorkers);
 	}
 }

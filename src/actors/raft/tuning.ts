@@ -24,8 +24,6 @@ export class RaftTuning {
 	readonly #tickMilliseconds: number;
 	readonly #logger: Logger;
 	#proposals = 0;
-	/** A timeout that the store reported before the core started. */
-	#early: number | null = null;
 
 	constructor({ self, boot }: Pick<RaftConfig, 'self' | 'boot'>, tickMilliseconds: number, logger: Logger) {
 		this.#self = self;
@@ -35,23 +33,13 @@ export class RaftTuning {
 	}
 
 	/** Called when the store has applied a new election timeout. */
-	tuned(core: RaftCore | null, electionMilliseconds: number): void {
-		if (core === null) {
-			this.#early = electionMilliseconds;
-			return;
-		}
+	tuned(core: RaftCore, electionMilliseconds: number): void {
 		core.step({ kind: 'tuned', electionTicks: ticksOf(this.#tickMilliseconds)(electionMilliseconds) });
 		const { electionTicks, heartbeatTicks } = core.timing;
 		this.#logger.log('info', 'election timeout in effect', {
 			'election-ms': electionTicks * this.#tickMilliseconds,
 			'heartbeat-ms': heartbeatTicks * this.#tickMilliseconds,
 		});
-	}
-
-	opened(core: RaftCore): void {
-		if (this.#early !== null) {
-			this.tuned(core, this.#early);
-		}
 	}
 
 	/** Called after each tick. Only a leader ever proposes. */

@@ -12,6 +12,7 @@ import type { OriginalRecords } from '../../state/mvcc/compression/original-reco
 import { getHistory, HEADER_BYTES, keyValueSizeAt, toUncompressed } from '../../state/mvcc/history.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { type ReadPoint, readLatestKeyValue } from '../../state/mvcc/range.ts';
+import { postToAll } from '../actor.ts';
 import { BatchResponses } from './batch-responses.ts';
 import type { StorePorts, WorkerCounts } from './ports.ts';
 
@@ -179,9 +180,7 @@ export class StoreCommits {
 		const reported = this.#reported;
 		if (reported.generation !== generation || reported.revision !== revision || reported.compactRevision !== compactRevision) {
 			this.#reported = { generation, revision, compactRevision };
-			for (let workerId = 0; workerId < this.#options.watchWorkers; workerId++) {
-				this.#ports.outbox.post('watch', { kind: 'changed', generation, revision, compactRevision, records: [] }, workerId);
-			}
+			postToAll(this.#ports.outbox, 'watch', { kind: 'changed', generation, revision, compactRevision, records: [] }, this.#options.watchWorkers);
 		}
 	}
 }

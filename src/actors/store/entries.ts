@@ -28,7 +28,7 @@ import type { ValueCompressor } from '../../state/mvcc/compression/value-compres
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import type { BatchResponses } from './batch-responses.ts';
-import { type Changed, executeCommand, refused } from './command-execution.ts';
+import { type Changed, type ExecutionContext, executeCommand, refused } from './command-execution.ts';
 import { StoreMeter } from './metrics.ts';
 
 /** Identifies this process. A command is local if its origin has this member's slot (Raft member number) and `boot` (random per-process ID). */
@@ -300,14 +300,9 @@ function failIfFromLaterVersion(payload: Uint8Array, index: Index): void {
 	}
 }
 
-interface EntryContext {
-	readonly view: WriteView;
-	readonly state: StoreState;
-	readonly index: Index;
-	readonly term: Term;
+interface EntryContext extends Pick<ExecutionContext, 'view' | 'state' | 'index' | 'term' | 'leaseChanges'> {
 	readonly responses: BatchResponses;
 	readonly deferred: DeferredResponse[];
-	readonly leaseChanges: LeaseChange[];
 	/** Set once the command is decoded. */
 	isDeferrable: boolean;
 }

@@ -1,6 +1,7 @@
 /** The store actor's metrics. Those that also exist in etcd use etcd's names. */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { BUCKETS, exponentialBounds, Histogram } from '../../base/histogram.ts';
 import { counter, gauge, histogram, type Metric, OutcomeTimes, refusedSnapshots, type Sample } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
@@ -189,6 +190,7 @@ const OPS: Readonly<Record<string, string>> = {
 	auth_token_assign: 'Authenticate',
 };
 const NAMES = new Map<CommandKind, string>(Object.entries(COMMAND_KIND).map(([name, kind]) => [kind, name]));
+const newTimes = (): OutcomeTimes => new OutcomeTimes(BUCKETS.from100usTo52s);
 
 /** Execution time by command kind. */
 class ApplyTimes {
@@ -197,12 +199,7 @@ class ApplyTimes {
 	observe(command: CommandKind, isSuccess: boolean, seconds: number): void {
 		// etcd reports an expiry as a revocation, and a series must appear only once.
 		const kind = command === COMMAND_KIND.lease_expire ? COMMAND_KIND.lease_revoke : command;
-		let times = this.#times.get(kind);
-		if (times === undefined) {
-			times = new OutcomeTimes(BUCKETS.from100usTo52s);
-			this.#times.set(kind, times);
-		}
-		times.observe(isSuccess, seconds);
+		getOrInsert(this.#times, kind, newTimes).observe(isSuccess, seconds);
 	}
 
 	metric(): Metric {

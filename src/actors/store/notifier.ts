@@ -4,6 +4,7 @@ import type { MembersChanged } from '../../protocol/messages.ts';
 import { clusterId, list, removedIds } from '../../state/members/table.ts';
 import { tunedElection } from '../../state/members/tuning-record.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
+import { postToAll } from '../actor.ts';
 import type { StorePorts } from './ports.ts';
 
 export interface StoreNotifierOptions {
@@ -36,9 +37,7 @@ export class StoreNotifier {
 		const hadTenants = this.hasTenants;
 		this.hasTenants = this.#ports.environment.engine.read(listTenants).length > 0;
 		if (hadTenants || this.hasTenants) {
-			for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
-				this.#ports.outbox.post('api', { kind: 'tenants_changed' }, workerId);
-			}
+			postToAll(this.#ports.outbox, 'api', { kind: 'tenants_changed' }, this.#options.apiWorkers);
 		}
 	}
 
@@ -65,9 +64,7 @@ export class StoreNotifier {
 			outbox.post('peer', message);
 			outbox.post('raft', message);
 			const learner = members.some((each) => each.id === this.#options.selfId && each.learner);
-			for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
-				outbox.post('api', { kind: 'member_status_changed', learner }, workerId);
-			}
+			postToAll(outbox, 'api', { kind: 'member_status_changed', learner }, this.#options.apiWorkers);
 		}
 	}
 }

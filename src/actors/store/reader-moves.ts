@@ -1,5 +1,6 @@
 /** Deletes the store's older generations (directories) once every API and watch worker has confirmed that it has opened the current one. */
 import { assert } from '../../base/assert.ts';
+import { postToAll } from '../actor.ts';
 import type { StorePorts, WorkerCounts } from './ports.ts';
 
 export class ReaderMoves {
@@ -44,8 +45,6 @@ export class ReaderMoves {
 	#request(actor: 'api' | 'watch', workers: number): void {
 		const { outbox, environment } = this.#ports;
 		this.#unconfirmed += workers;
-		for (let workerId = 0; workerId < workers; workerId++) {
-			outbox.post(actor, { kind: 'store_moved', generation: environment.generation }, workerId);
-		}
+		postToAll(outbox, actor, { kind: 'store_moved', generation: environment.generation }, workers);
 	}
 }

@@ -9,6 +9,7 @@
  */
 import { unreachable } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { HeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import {
@@ -173,9 +174,7 @@ export class WatchActor implements Actor<'watch'> {
 			if (revision === null) {
 				return null;
 			}
-			const shared = byRevision.get(revision) ?? new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id));
-			byRevision.set(revision, shared);
-			return shared;
+			return getOrInsert(byRevision, revision, () => new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id)));
 		});
 		return !this.#progress.isIdle;
 	}

@@ -9,6 +9,7 @@
 import type { Index, Term } from '../../../base/brand.ts';
 import type { ReadView } from '../../../base/engine.ts';
 import { CODES } from '../../../base/error-codes.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import {
 	LEASE_CHECKPOINTS_MAX,
 	LEASE_EXPIRIES_MAX,
@@ -18,13 +19,12 @@ import {
 } from '../../../base/limits.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
 import { encodeLeaseCheckpoint, encodeLeaseExpire } from '../../../protocol/etcdpb/lease-codec.ts';
-import type { Executor } from '../../../protocol/interfaces/executor.ts';
-import type { Logger } from '../../../protocol/interfaces/logger.ts';
-import type { LeaseRequestMessage, LeaseResponseMessage } from '../../../protocol/lease-messages.ts';
+import type { LeaseRequestMessage } from '../../../protocol/lease-messages.ts';
 import type { Checkpoint, LeaseChange } from '../../../state/lease/execute.ts';
 import { LeaseSchedule } from '../../../state/lease/lease-schedule.ts';
 import { LEASES } from '../../../state/mvcc/lease-tree.ts';
 import type { LeaderOutcome, LeaderProposer } from '../leader-commands.ts';
+import type { StorePorts } from '../ports.ts';
 import { type LessorRequest, LessorRequests, type LessorRequestsPorts } from './requests.ts';
 
 export interface LessorOptions {
@@ -33,15 +33,11 @@ export interface LessorOptions {
 	readonly extensionTicks: number;
 }
 
-export interface LessorPorts {
+export interface LessorPorts extends Omit<LessorRequestsPorts, 'confirmed'>, Pick<StorePorts, 'executor' | 'logger'> {
 	readonly commands: LeaderProposer;
 	readonly read: <T>(work: (view: ReadView) => T) => T;
 	/** True during a migration from etcd, which expires the leases itself. Afterward, every lease starts with its full TTL. Defaults to false. */
 	readonly isSuspended?: () => boolean;
-	readonly requestReadIndex: LessorRequestsPorts['requestReadIndex'];
-	readonly respond: (by: LeaseRequestMessage['by'], message: LeaseResponseMessage) => void;
-	readonly executor: Executor;
-	readonly logger: Logger;
 }
 
 /** The lessor's state for one term of leadership. */
@@ -81,8 +77,7 @@ export class Lessor {
 	constructor(options: LessorOptions, ports: LessorPorts) {
 		this.#options = options;
 		this.#ports = ports;
-		const { requestReadIndex, respond } = ports;
-		this.requests = new LessorRequests({ requestReadIndex, respond, confirmed: (request) => this.#resolve(request) });
+		this.requests = new LessorRequests({ ...ports, confirmed: (request) => this.#resolve(request) });
 	}
 
 	/** Number of tracked leases, or 0 if this member is not the leader. */
@@ -309,11 +304,5 @@ export class Lessor {
 
 /** Returns true if this is the first request that waits for the lease. */
 function waitIn(waiting: Map<bigint, LessorRequest[]>, request: LessorRequest): boolean {
-	const others = waiting.get(request.id);
-	if (others === undefined) {
-		waiting.set(request.id, [request]);
-	} else {
-		others.push(request);
-	}
-	return others === undefined;
+	return getOrInsert(waiting, request.id, (): LessorRequest[] => []).push(request) === 1;
 }

@@ -85,26 +85,24 @@ export class LessorRequests {
 		}
 	}
 
-	/** Returns false if no outstanding round has this ID. */
-	roundGranted(requestId: RequestId, index: Index, applied: Index): boolean {
+	/** Does nothing if no outstanding round has this ID. */
+	roundGranted(requestId: RequestId, index: Index, applied: Index): void {
 		const messages = this.#rounds.get(requestId);
 		if (messages === undefined) {
-			return false;
+			return;
 		}
 		this.#rounds.delete(requestId);
 		this.#granted.push({ index, messages });
 		this.appliedTo(applied);
-		return true;
 	}
 
-	/** Returns false if no outstanding round has this ID. */
-	roundRefused(requestId: RequestId): boolean {
+	/** Does nothing if no outstanding round has this ID. */
+	roundRefused(requestId: RequestId): void {
 		const messages = this.#rounds.get(requestId);
 		this.#rounds.delete(requestId);
 		for (const pending of messages ?? []) {
 			this.#fail(pending, CODES.not_leader.code);
 		}
-		return messages !== undefined;
 	}
 
 	/** Confirms the rounds whose read index is applied, so that their requests see all earlier grants and revocations. */
