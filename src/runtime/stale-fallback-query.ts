@@ -17,16 +17,22 @@ export class StaleFallbackQuery<Result> {
 	/** Calls must not overlap. */
 	async get(): Promise<Result> {
 		this.#pending ??= this.#query();
-		let timer: NodeJS.Timeout | undefined;
-		const timeout = new Promise<null>((resolve) => {
-			timer = setTimeout(resolve, this.#milliseconds, null);
-		});
-		const inTime = await Promise.race([this.#pending.then((result) => ({ result })), timeout]);
-		clearTimeout(timer);
+		const inTime = await withTimeout(this.#milliseconds, this.#pending);
 		if (inTime !== null) {
 			this.#pending = null;
 			this.#previous = inTime.result;
 		}
 		return this.#previous;
 	}
+}
+
+/** Waits for `work`. Returns null if the timeout expires first. */
+export async function withTimeout<Result>(milliseconds: number, work: Promise<Result>): Promise<{ readonly result: Result } | null> {
+	let timer: NodeJS.Timeout | undefined;
+	const timeout = new Promise<null>((resolve) => {
+		timer = setTimeout(resolve, milliseconds, null);
+	});
+	const inTime = await Promise.race([work.then((result) => ({ result })), timeout]);
+	clearTimeout(timer);
+	return inTime;
 }

@@ -4,6 +4,7 @@
  */
 import { constants, fstatSync, openSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 
 export const STANDARD_OUTPUT = 1;
 export const STANDARD_ERROR = 2;
@@ -19,13 +20,7 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
  * Returns a non-blocking equivalent of the descriptor. The first call must come from the main thread, as workers cannot make a socket non-blocking.
  */
 export function unblocked(descriptor: number): number {
-	const known = opened.get(descriptor);
-	if (known !== undefined) {
-		return known;
-	}
-	const found = open(descriptor);
-	opened.set(descriptor, found);
-	return found;
+	return getOrInsert(opened, descriptor, () => open(descriptor));
 }
 
 /** Writes the whole text to standard error. Gives up after a short timeout if the reader is not accepting data. */

@@ -5,6 +5,7 @@
 
 import type { Actor, Outbox } from '../../actors/actor.ts';
 import { assert } from '../../base/assert.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Metric } from '../../base/metric.ts';
 import { type Address, addressKey } from '../../config/settings/roles.ts';
 import { decodeFrame } from '../../protocol/frame.ts';
@@ -123,9 +124,7 @@ export class Host implements Executor {
 		const findRoute = (role: Role, workerId: number): Outbound | Mailbox => {
 			const channel = channels.get(addressKey({ role, workerId }));
 			const route = channel === undefined ? this.#mailbox({ role, workerId }) : openOutbound(channel);
-			const byWorker = routes.get(role) ?? [];
-			byWorker[workerId] = route;
-			routes.set(role, byWorker);
+			getOrInsert(routes, role, (): (Outbound | Mailbox)[] => [])[workerId] = route;
 			return route;
 		};
 		const post = (to: Role, message: AnyMessage, workerId = 0): void => {
@@ -147,7 +146,7 @@ export class Host implements Executor {
 		this.run(() => {
 			mailbox.actor = actor;
 			mailbox.tick = options.tickMilliseconds ?? this.#options.tickMilliseconds;
-			this.#beginTicks(mailbox.tick);
+			getOrInsert(this.#timers, mailbox.tick, () => new TickTimer(mailbox.tick, () => this.#schedule()));
 			mailbox.afterIteration = options.afterIteration;
 			actor.start?.();
 			for (const message of mailbox.early.splice(0)) {
@@ -233,15 +232,6 @@ export class Host implements Executor {
 		const mailbox = this.#mailboxes.find((each) => each.key === key);
 		assert(mailbox !== undefined, () => `${key} is not on this thread`);
 		return mailbox;
-	}
-
-	#beginTicks(milliseconds: number): void {
-		let timer = this.#timers.get(milliseconds);
-		if (timer === undefined) {
-			timer = new TickTimer(milliseconds, () => this.#schedule());
-			this.#timers.set(milliseconds, timer);
-		}
-		timer.start();
 	}
 
 	#schedule(): void {

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { must } from '../../base/assert.ts';
 import { EXIT_CODES, type FatalReason } from '../../base/exit-codes.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { Config } from '../../config/config.ts';
@@ -14,6 +15,7 @@ import type { OffloadJob } from '../../protocol/offload-jobs.ts';
 import { type Role, TARGETS } from '../../protocol/routes.ts';
 import { killProcess } from '../kill-process.ts';
 import { MetricsPage } from '../metrics-page.ts';
+import { withTimeout } from '../stale-fallback-query.ts';
 import { openChannel } from './channel.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { doorbellMemory } from './doorbell.ts';
@@ -80,7 +82,7 @@ export class Supervisor {
 		const ports = wirePorts(threads);
 		for (const [i, actors] of threads.entries()) {
 			const events = {
-				failed: ({ reason }: Failure) => this.#terminate(EXIT_CODES[reason]),
+				failed: ({ reason }: Failure) => this.endNow(EXIT_CODES[reason]),
 				died: ({ reason, message }: Failure) => this.#end(reason, `${message} (${actors.map(addressKey).join(' ')})`),
 				serving: (workerId: number) => this.#onServing(workerId),
 				offload: (job: OffloadJob) => this.#offload.run(job),
@@ -118,6 +120,7 @@ export class Supervisor {
 		const watchdog = setTimeout(() => this.#end('stop_timed_out', 'the actors did not stop in time'), STEP_MILLISECONDS_MAX);
 		await this.#each('api', { kind: 'stop_accepting' });
 		await withTimeout(LEADER_TRANSFER_MILLISECONDS, this.#each('raft', { kind: 'drain' }));
+		// Any requests that are still pending at the timeout are abandoned, so their clients do not learn the outcome.
 		await withTimeout(DRAIN_MILLISECONDS, this.#each('api', { kind: 'drain' }));
 		for (const role of CLOSE_ORDER) {
 			watchdog.refresh();
@@ -132,11 +135,6 @@ export class Supervisor {
 		}
 	}
 
-	/** Exits immediately without draining. Called after a repeated signal, or if the launcher (the parent process) has exited. */
-	endNow(exitCode: number): void {
-		this.#terminate(exitCode);
-	}
-
 	/** Logs the load of each thread. */
 	async logLoad(): Promise<void> {
 		for (const { handle, actors } of this.#handles) {
@@ -148,9 +146,7 @@ export class Supervisor {
 	}
 
 	#scrape(scope: MetricsScope): Promise<string> {
-		const page = this.#pages.get(scope) ?? this.#writePage(scope).finally(() => this.#pages.delete(scope));
-		this.#pages.set(scope, page);
-		return page;
+		return getOrInsert(this.#pages, scope, () => this.#writePage(scope).finally(() => this.#pages.delete(scope)));
 	}
 
 	async #writePage(scope: MetricsScope): Promise<string> {
@@ -184,16 +180,17 @@ export class Supervisor {
 	#end(reason: FatalReason, message: string): void {
 		if (!this.#failed) {
 			this.#options.logger.log('fatal', message, { reason, exitCode: EXIT_CODES[reason] });
-			this.#terminate(EXIT_CODES[reason]);
+			this.endNow(EXIT_CODES[reason]);
 		}
 	}
 
 	/**
-	 * Exits the process. The first failure determines the exit code, and later ones are ignored. All threads must stop together, or the member could
+	 * Exits immediately without draining: after a failure, after a repeated signal, or if the launcher (the parent process) has exited.
+	 * The first failure determines the exit code, and later ones are ignored. All threads must stop together, or the member could
 	 * remain leader without a working store. If possible, this exits without terminating threads, since the store may be inside a transaction. If
 	 * `exit` would wait for the threads, they are terminated first.
 	 */
-	#terminate(exitCode: number): void {
+	endNow(exitCode: number): void {
 		if (this.#failed) {
 			return;
 		}
@@ -208,16 +205,6 @@ export class Supervisor {
 			this.#options.exit(exitCode);
 		});
 	}
-}
-
-/** Waits for `work` until the timeout expires. Any requests still pending are abandoned, so their clients do not learn the outcome. */
-async function withTimeout(milliseconds: number, work: Promise<unknown>): Promise<void> {
-	let timer: NodeJS.Timeout | undefined;
-	const limit = new Promise<void>((resolve) => {
-		timer = setTimeout(resolve, milliseconds);
-	});
-	await Promise.race([work, limit]);
-	clearTimeout(timer);
 }
 
 /** Creates a channel for each pair of actors that run on different threads and exchange messages (protocol/routes.ts). */
