@@ -1,11 +1,11 @@
 /** Notifies the other actors of changes to the membership, the tenants or the automatically tuned election timeout. */
 
-import type { StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { MembersChanged } from '../../protocol/messages.ts';
 import { clusterId, list, removedIds } from '../../state/members/table.ts';
 import { tunedElection } from '../../state/members/tuning-record.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
-import type { Outbox } from '../actor.ts';
+import { postToAll } from '../actor.ts';
+import type { StorePorts } from './ports.ts';
 
 export interface StoreNotifierOptions {
 	/** This member's ID in hex. */
@@ -13,18 +13,13 @@ export interface StoreNotifierOptions {
 	readonly apiWorkers: number;
 }
 
-export interface StoreNotifierPorts {
-	readonly outbox: Outbox<'store'>;
-	readonly environment: StoreEnvironment;
-}
-
 export class StoreNotifier {
 	readonly #options: StoreNotifierOptions;
-	readonly #ports: StoreNotifierPorts;
+	readonly #ports: StorePorts;
 	/** True if any tenant existed at the last call to tenants(). */
 	hasTenants = false;
 
-	constructor(options: StoreNotifierOptions, ports: StoreNotifierPorts) {
+	constructor(options: StoreNotifierOptions, ports: StorePorts) {
 		this.#options = options;
 		this.#ports = ports;
 	}
@@ -42,9 +37,7 @@ export class StoreNotifier {
 		const hadTenants = this.hasTenants;
 		this.hasTenants = this.#ports.environment.engine.read(listTenants).length > 0;
 		if (hadTenants || this.hasTenants) {
-			for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
-				this.#ports.outbox.post('api', { kind: 'tenants_changed' }, workerId);
-			}
+			postToAll(this.#ports.outbox, 'api', { kind: 'tenants_changed' }, this.#options.apiWorkers);
 		}
 	}
 
@@ -71,9 +64,7 @@ export class StoreNotifier {
 			outbox.post('peer', message);
 			outbox.post('raft', message);
 			const learner = members.some((each) => each.id === this.#options.selfId && each.learner);
-			for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
-				outbox.post('api', { kind: 'member_status_changed', learner }, workerId);
-			}
+			postToAll(outbox, 'api', { kind: 'member_status_changed', learner }, this.#options.apiWorkers);
 		}
 	}
 }
