@@ -9,6 +9,7 @@ import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { decodeJson, isObject } from '../../base/json.ts';
 import { orNull } from '../../base/reason.ts';
+import { PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
 import { decodeEtcdEntry, NO_COMMAND } from '../../protocol/etcd-entry.ts';
 import { decodeAlarm, encodeAlarmResponse } from '../../protocol/etcdpb/alarm-codec.ts';
@@ -50,6 +51,7 @@ import { replaceMember } from '../../state/members/replacement.ts';
 import { bootstrap, publish } from '../../state/members/table.ts';
 import { executeTune } from '../../state/members/tuning-record.ts';
 import { executeVersionCommand, recordOwnVersion } from '../../state/members/version-commands.ts';
+import { clusterVersions } from '../../state/members/versions.ts';
 import { executeStep } from '../../state/migration/execute.ts';
 import { decodeStep, type Step } from '../../state/migration/steps.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../state/mvcc/execute.ts';
@@ -81,10 +83,10 @@ export interface ExecutionContext extends Omit<KeyspaceContext, 'latest'> {
 }
 
 /**
- * What a command changed. `names`: a member published its name and client URLs. `versions`: member versions or the downgrade target. `times`: the
- * tuned election timeout. `auth`: users, roles, or whether auth is enabled. `migration`: possibly the phase of a migration.
+ * What a command changed. `versions`: a member's name, client URLs or version, or the downgrade target. `upgrade`: the same, and the cluster has left
+ * protocol version 1. `times`: the tuned election timeout. `auth`: users, roles, or whether auth is enabled. `migration`: possibly its phase.
  */
-export type Changed = 'tenants' | 'members' | 'names' | 'versions' | 'times' | 'alarms' | 'auth' | 'migration';
+export type Changed = 'tenants' | 'members' | 'upgrade' | 'versions' | 'times' | 'alarms' | 'auth' | 'migration';
 
 export interface Executed {
 	/** 0 on success, otherwise the error code. */
@@ -209,11 +211,13 @@ function bootstrapCluster({ view, index }: ExecutionContext, body: BootstrapBody
 }
 
 function publication({ view, index }: ExecutionContext, decoded: PublishBody): Executed {
+	const before = clusterVersions(view).cluster;
 	if (publish(view, decoded)) {
 		recordOwnVersion(view, decoded, index);
-		return done(EMPTY_BYTES, 'names');
+	} else if (!executeVersionCommand(view, decoded, index)) {
+		return refused(CODES.member_not_found.code);
 	}
-	return executeVersionCommand(view, decoded, index) ? done(EMPTY_BYTES, 'versions') : refused(CODES.member_not_found.code);
+	return done(EMPTY_BYTES, before === PROTOCOL_VERSION_MIN && clusterVersions(view).cluster > before ? 'upgrade' : 'versions');
 }
 
 function changeMembers<Body extends object>(change: (view: WriteView, body: Body, index: Index) => number): Execute {

@@ -74,7 +74,7 @@ const DEFERRABLE: ReadonlySet<number> = new Set([
 ]);
 
 /** The changes that can affect the cluster version. */
-const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'names', 'versions']);
+const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'upgrade', 'versions']);
 
 /** Results of this size, such as one key-value, are returned even after large ones have used up the limit of their batch. */
 const SMALL_RESULT_BYTES = 2 * 2 ** 20;

@@ -369,10 +369,10 @@ export class StoreActor implements Actor<'store'> {
 			const isTaken = this.#checkpoints.takeNow(this.#applied);
 			assert(isTaken, 'a membership change was applied ahead of the WAL');
 		}
-		if (membership !== null || batch.changes.includes('names') || batch.changes.includes('versions')) {
+		if (membership !== null || batch.changes.includes('upgrade') || batch.changes.includes('versions')) {
 			this.#notifier.members();
 		}
-		if (batch.changes.includes('names')) {
+		if (batch.changes.includes('upgrade')) {
 			resendTenants(environment.engine, this.#commands);
 		}
 	}
@@ -428,12 +428,12 @@ export class StoreActor implements Actor<'store'> {
 }
 
 /**
- * Proposes all tenants again. Called when a member publishes its name, which it does at startup. That member may have been upgraded from a release
- * that ignored tenant commands. The commands have no effect on members that already have the tenants.
+ * Proposes all tenants again when the cluster leaves protocol version 1, which ignores tenant commands. Until then, changes to tenants are rejected.
+ * At any other time, a copy could undo a change that is in the log but not yet applied.
  */
 export function resendTenants(engine: EngineReader, proposer: LeaderProposer): void {
 	for (const tenant of proposer.leadingTerm === null ? [] : engine.read(listTenants)) {
-		// If too many commands are outstanding, this tenant is skipped until the next time a member starts.
+		// If too many commands are outstanding, this tenant is left to the API workers (api/versions.ts).
 		proposer.propose(COMMAND_KIND.tenant, encodeTenant(tenant), () => {});
 	}
 }

@@ -4,9 +4,13 @@ import type { LeaderProposer } from '../../../../src/actors/store/leader-command
 import { resendTenants } from '../../../../src/actors/store/store-actor.ts';
 import type { Term } from '../../../../src/base/brand.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
+import { PROTOCOL_VERSION } from '../../../../src/base/version.ts';
+import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
+import { encodePublish } from '../../../../src/state/members/commands.ts';
 import { encodeTenant } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant, listTenants } from '../../../../src/state/tenants/tenant-tree.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { SELF, SLOT, StoreHarness } from './store-harness.ts';
 
 const LIMITS = { bytes: null, keys: 3, leases: null, watches: null, requests: null };
 
@@ -27,6 +31,18 @@ test('store: tenants: a member that skipped tenants on an earlier version has th
 	}
 	assert.equal(resent.length, 2);
 	assert.deepEqual(upgraded.read(listTenants), leader.read(listTenants));
+});
+
+test('store: tenants: they are resent after an upgrade, but not after a restart, where the copy could undo a concurrent change', () => {
+	const harness = StoreHarness.bootstrapped();
+	harness.actor.receive({ kind: 'role_changed', role: 'leader', term: 1, leader: SLOT });
+	harness.applyCommand(COMMAND_KIND.tenant, encodeTenant({ name: 'a', prefix: Uint8Array.of(47), user: '', role: '', limits: LIMITS }));
+	const proposalsAfterStart = (id: string): number => {
+		harness.posted.length = 0;
+		harness.applyCommand(COMMAND_KIND.publish, encodePublish({ id, name: id, clientUrls: [], protocolVersion: PROTOCOL_VERSION }));
+		return harness.all('propose').length;
+	};
+	assert.deepEqual(['b2', SELF, 'd4', 'd4'].map(proposalsAfterStart), [0, 0, 1, 0]);
 });
 
 test('store: tenants: a follower resends nothing', () => {
