@@ -11,6 +11,7 @@ const GARBAGE_BYTES_MAX = 12 * 2 ** 20;
 /** A full collection takes tens of milliseconds, so it runs only if this much survives a collection of the young generation. */
 const OLD_GARBAGE_BYTES_MAX = 8 * 2 ** 20;
 const CHECK_MILLISECONDS = 20;
+const MINOR = { type: 'minor' } as const;
 
 /** The fewest bytes in the heap and in buffers that were seen since the last full collection. */
 let lowest = Number.POSITIVE_INFINITY;
@@ -26,17 +27,14 @@ export function collectIfDue(): void {
 	if (globalThis.gc === undefined || growth() < GARBAGE_BYTES_MAX) {
 		return;
 	}
-	collect('minor');
+	// V8 frees buffers in the background, and waits for that only at the start of the next collection. A minor one therefore follows each.
+	globalThis.gc(MINOR);
+	globalThis.gc(MINOR);
 	if (growth() >= OLD_GARBAGE_BYTES_MAX) {
-		collect('major');
+		globalThis.gc();
+		globalThis.gc(MINOR);
 		lowest = usedBytes();
 	}
-}
-
-function collect(type: 'minor' | 'major'): void {
-	globalThis.gc?.({ type });
-	// V8 frees the buffers in the background, and waits for that only at the start of the next collection.
-	globalThis.gc?.({ type: 'minor' });
 }
 
 function growth(): number {

@@ -55,7 +55,7 @@ export interface ConnectionReads {
 
 export class ReadScheduler {
 	readonly #clock: LoopClock;
-	/** The addresses that connected most recently. They outlive their connections, so that reconnecting does not reset a client's usage. */
+	/** Outlives connections, so that reconnecting does not reset a client's usage. Only thousands of other addresses that connect can reset it. */
 	readonly #addresses = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
 	/** Addresses with unprocessed input, without duplicates. */
 	#waiting: ReadAddress[] = [];

@@ -49,7 +49,8 @@ export class JsonMessages {
 			}
 		}
 		if (start < chunk.length) {
-			this.#parts.push(chunk.subarray(start));
+			// A view would keep the whole chunk in memory, although only its end is counted.
+			this.#parts.push(start === 0 ? chunk : Buffer.from(chunk.subarray(start)));
 			this.#bytes += chunk.length - start;
 		}
 		if (this.#bytes > this.#bytesMax) {

@@ -126,12 +126,15 @@ function limitInput(call: GatewayCall, webSocket: WebSocket, request: IncomingMe
 	const add = (bytes: number): void => {
 		buffered = Math.max(0, buffered + bytes);
 	};
+	const receive = ({ length }: Buffer): void => add(length);
 	const control = ({ length }: Buffer): void => add(-CONTROL_HEAD_BYTES - length);
 	webSocket.on('message', () => add(-buffered));
 	webSocket.on('ping', control).on('pong', control);
+	// After an error, such as an oversized message, ws discards the input.
+	webSocket.once('error', () => request.socket.off('data', receive));
 	webSocket.once('close', () => hold(request, 0));
 	// These listeners run before and after the one with which ws parses the chunk.
-	request.socket.prependListener('data', ({ length }: Buffer) => add(length));
+	request.socket.prependListener('data', receive);
 	request.socket.on('data', collectIfDue).on('data', () => {
 		if (!hold(request, buffered + messages.bytes)) {
 			call.abort(GRPC.resourceExhausted, CODES.too_many_requests.text);

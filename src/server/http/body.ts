@@ -35,8 +35,7 @@ export function hold(request: IncomingMessage, bytes: number): boolean {
 
 /**
  * Calls `done` with the body, or with null as soon as the body exceeds `bytesMax`. `done` is not called if the client disconnects first. The
- * connection is not reset after an oversized body, because a client that is still writing would miss the response. Instead, node:http stops reading
- * once the response is sent, and closes the connection at the keep-alive timeout.
+ * connection is not reset after an oversized body, because a client that is still writing would miss the response.
  */
 export function readBody(request: IncomingMessage, bytesMax: number, done: (body: Buffer | null) => void): void {
 	const budget = budgets.get(request);

@@ -35,7 +35,7 @@ function makeOutbox() {
 		const response = new H2Response(streamId, 2 ** 30);
 		response.push(new Uint8Array(bytes));
 		response.finish(null);
-		outbox.unsentChanged(response.bytes);
+		outbox.unsentChanged(isHeavy ? 0 : response.bytes);
 		return { response, written: () => {}, isRequestRead: true, isHeavy } as never;
 	};
 	return { outbox, socket, writes, scheduled, callOf };
@@ -68,11 +68,12 @@ test('h2 outbox: a heavy response is written only in heavy time slices, not with
 test('h2 outbox: a heavy response schedules its next time slice during the current one, until it is sent', () => {
 	const { outbox, writes, scheduled, callOf } = makeOutbox();
 	outbox.grow(2 ** 30);
-	outbox.enqueue(callOf(1, 4 * H2_SOCKET_BYTES_MAX, true));
+	const call = callOf(1, 4 * H2_SOCKET_BYTES_MAX, true);
+	outbox.enqueue(call);
 	while (writes.length < scheduled.heavy) {
 		outbox.flushHeavy();
 	}
-	assert.deepEqual([outbox.unsent, scheduled.later, writes.length > 1], [0, 0, true]);
+	assert.deepEqual([call.response.bytes, outbox.unsent, scheduled.later, writes.length > 1], [0, 0, 0, true]);
 });
 
 test('h2 outbox: a heavy response fills a blocked socket up to a limit, and continues after it drains', () => {
