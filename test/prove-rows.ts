@@ -232,7 +232,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows:
 			'a store of 2 GB in 256 MiB (single) and 1 GiB (own) gets unpaged lists, stalled watchers, 1,000 clients with 1 MB puts, a snapshot, a backup, a defragmentation and a deletion of everything: the member survives, and a light client is always served. Needs root',
 		files: ['test/proofs/memory-budget.test.ts'],
-		environment: {},
+		environment: { QUORATE_DIST: '1' },
 	},
 	'snapshot-roundtrip': {
 		shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",

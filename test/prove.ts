@@ -58,6 +58,7 @@ function runExtended(): Promise<Outcome> {
 
 /** Runs the row's files in their full form, one at a time. */
 async function runFull(row: ProveRow): Promise<Outcome> {
+	assert.ok(row.environment['QUORATE_DIST'] === undefined || build(), 'the build failed');
 	const files = row.files.flatMap((file) => globSync(file)).sort();
 	const options = { concurrency: 1, groupSecondsMax: FILE_SECONDS_MAX, environment: () => ({ FULL: '1', ...row.environment }) };
 	const runWith = (placement: string | null) => runFiles({ ...options, groups: files.map((file) => ({ files: [file], placement })) });
