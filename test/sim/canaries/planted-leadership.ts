@@ -9,7 +9,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'this.#status.roleChanged(message);',
 		replace: 'this.#status.roleChanged(message);\n\t\tthis.#proposals.applied(message.term);',
 		seedsMax: 100,
-		caughtBy: 7,
+		caughtBy: 16,
 		focus: null,
 	},
 	{
@@ -19,7 +19,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: '\t\t\tentry.term = ANY_TERM;\n',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 8,
+		caughtBy: 6,
 		focus: 'forwardedIntoSnapshots',
 	},
 	{
@@ -29,7 +29,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'origin, term, identity: sender',
 		replace: 'origin, term: 0, identity: sender',
 		seedsMax: 600,
-		caughtBy: 399,
+		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -39,7 +39,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'waiting !== null && waiting.index <= this.#synced',
 		replace: 'waiting !== null',
 		seedsMax: 100,
-		caughtBy: 5,
+		caughtBy: 13,
 		focus: null,
 	},
 	{
@@ -49,7 +49,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'log.matches(log.persisted, term) && ',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 1,
+		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -59,7 +59,7 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'onLeaderLinkDown(replica, input.member);',
 		replace: 'onUnreachable(replica, input.member);',
 		seedsMax: 600,
-		caughtBy: 25,
+		caughtBy: 26,
 		focus: null,
 	},
 	{

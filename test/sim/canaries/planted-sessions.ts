@@ -9,7 +9,7 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'if (watcher.next > liveRevision) {',
 		replace: 'if (watcher.next + 1 > liveRevision) {',
 		seedsMax: 300,
-		caughtBy: 3,
+		caughtBy: 22,
 		focus: null,
 	},
 	{
@@ -49,7 +49,7 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'const dead = header.tombstone && main < state.compactRevision;',
 		replace: 'const dead = header.tombstone && main <= state.compactRevision;',
 		seedsMax: 300,
-		caughtBy: 6,
+		caughtBy: 1,
 		focus: 'watches',
 	},
 	{
@@ -99,7 +99,7 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'const exists = found !== undefined && decodeKeyValue(found).createRevision === revision;',
 		replace: 'const exists = found !== undefined || revision > 0;',
 		seedsMax: 600,
-		caughtBy: 12,
+		caughtBy: 146,
 		focus: 'leases',
 	},
 ];

@@ -39,7 +39,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'reached > log.commit && log.termAt(reached) === replica.term',
 		replace: 'reached > log.commit',
 		seedsMax: 300,
-		caughtBy: 2,
+		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -89,7 +89,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.last);',
 		replace: 'return lastTerm >= 0 || lastIndex >= 0;',
 		seedsMax: 300,
-		caughtBy: 1,
+		caughtBy: 5,
 		focus: null,
 	},
 	{
@@ -129,7 +129,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (!log.matches(request.previousIndex, request.previousTerm)) {',
 		replace: 'if (request.previousIndex > log.last) {',
 		seedsMax: 500,
-		caughtBy: 34,
+		caughtBy: 30,
 		focus: 'leaderChanges',
 	},
 	{
@@ -139,7 +139,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const commit = Math.min(progress.match, replica.log.commit) as Index;',
 		replace: 'const commit = replica.log.commit;',
 		seedsMax: 600,
-		caughtBy: 4,
+		caughtBy: 30,
 		focus: 'leaderChanges',
 	},
 	{
@@ -169,7 +169,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '!state.reads.hasWaiting || replica.log.commit < state.termStart',
 		replace: '!state.reads.hasWaiting',
 		seedsMax: 300,
-		caughtBy: 21,
+		caughtBy: 8,
 		focus: 'reads',
 	},
 	{
@@ -199,7 +199,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (request.index > this.#applied) {',
 		replace: 'if (request.index < 0) {',
 		seedsMax: 100,
-		caughtBy: 1,
+		caughtBy: 2,
 		focus: null,
 	},
 	{
@@ -271,7 +271,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\t\tthis.#inFlight.forEach((record) => {\n\t\t\trecord.safeUpTo = Math.min(record.safeUpTo, index - 1) as Index;\n\t\t});',
 		replace: '',
 		seedsMax: 600,
-		caughtBy: 25,
+		caughtBy: 60,
 		focus: null,
 	},
 	{
@@ -301,7 +301,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const incoming = majorityReached(membership.voters, reached);',
 		replace: 'const incoming = majorityReached([...membership.voters, ...membership.learners], reached);',
 		seedsMax: 300,
-		caughtBy: 4,
+		caughtBy: 6,
 		focus: 'changes',
 	},
 	{
@@ -311,7 +311,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return replica.membershipUpTo <= replica.log.applied && isJoint === (data.length === 0);',
 		replace: 'return isJoint === (data.length === 0);',
 		seedsMax: 600,
-		caughtBy: 4,
+		caughtBy: 7,
 		focus: 'changes',
 	},
 	{
@@ -321,7 +321,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (isRemoved(view, id)) {\n\t\treturn CODES.member_removed.code;\n\t}\n\tconst members',
 		replace: 'const members',
 		seedsMax: 300,
-		caughtBy: 25,
+		caughtBy: 39,
 		focus: 'changes',
 	},
 	{
@@ -341,7 +341,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const isCurrent = Math.min(this.log.commit, this.membershipUpTo) <= this.log.applied;',
 		replace: 'const isCurrent = true;',
 		seedsMax: 1000,
-		caughtBy: 218,
+		caughtBy: 97,
 		focus: 'changes',
 	},
 	{
@@ -361,7 +361,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\tadoptMembership(replica, input.membership);\n\tif (replica.leader',
 		replace: '\tif (replica.leader',
 		seedsMax: 600,
-		caughtBy: 16,
+		caughtBy: 261,
 		focus: 'snapshots',
 	},
 	{
@@ -371,7 +371,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (next === null) {\n\t\t\t\treturn at;',
 		replace: 'if (next === null || next.at > 0) {\n\t\t\t\treturn at;',
 		seedsMax: 300,
-		caughtBy: 7,
+		caughtBy: 10,
 		focus: null,
 	},
 	...PLANTED_REPLICAS,
