@@ -4,13 +4,14 @@ import { execFile, execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Access } from '../../cluster/follower-load.ts';
-import { addPodNetwork, isolate, NODE_ADDRESS, type PodNetwork } from '../../helm/network.ts';
+import { isolate, NODE_ADDRESS } from '../../helm/network.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { Cluster } from '../../support/cluster.ts';
 import { type DnsFailure, DnsServer } from '../../support/dns-server.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterSpec, formatInitialCluster, Member } from '../../support/member.ts';
 import { TestPki } from '../../support/test-pki.ts';
+import { addPodNetwork, type PodNetwork } from './pod-network.ts';
 
 export const PEER_PORT = 2380;
 export const DOMAIN = 'peers.db.svc.cluster.test';

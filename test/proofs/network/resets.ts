@@ -1,8 +1,8 @@
 /** Resets the peer connections of one network namespace with its firewall. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { PodNetwork } from '../../helm/network.ts';
 import { PEER_PORT } from './named-cluster.ts';
+import type { PodNetwork } from './pod-network.ts';
 
 /** Each peer packet that arrives in this time gets a TCP reset. The kernel ends the fault, so a busy machine cannot prolong it. */
 export async function resetPeers({ namespace }: PodNetwork, milliseconds: number): Promise<void> {

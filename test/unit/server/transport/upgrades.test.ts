@@ -1,7 +1,7 @@
 /** WebSocket upgrades on the gateway's paths, as browsers send them. The origin rules apply before the handshake. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { type ClientOptions, WebSocket } from 'ws';
+import { WebSocket } from 'ws';
 import { FrontEndHarness } from '../grpc/front-end-harness.ts';
 
 const OPEN = 101;
@@ -25,7 +25,7 @@ after(async () => {
 });
 
 /** Returns the HTTP status of the handshake. */
-function handshake({ port }: FrontEndHarness, path: string, headers: ClientOptions['headers']): Promise<number | undefined> {
+function handshake({ port }: FrontEndHarness, path: string, headers: Record<string, string>): Promise<number | undefined> {
 	const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`, { headers: { ...headers } });
 	return new Promise((resolve) => {
 		const finish = (status: number | undefined): void => {

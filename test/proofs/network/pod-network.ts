@@ -1,0 +1,35 @@
+/** Gives a member its own network namespace, attached to the bridge of an isolated test process. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { BRIDGE } from '../../helm/network.ts';
+
+export interface PodNetwork {
+	readonly namespace: string;
+	readonly address: string;
+}
+
+let podCount = 0;
+
+/** The kernel removes the namespace when the test process exits. */
+export function addPodNetwork(): PodNetwork {
+	assert.equal(process.pid, 1, 'the test is not isolated');
+	if (podCount === 0) {
+		// A private mount keeps the names of the namespaces from the rest of the machine.
+		mkdirSync('/run/netns', { recursive: true });
+		execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', '/run/netns']);
+	}
+	podCount++;
+	const namespace = `pod${podCount}`;
+	const address = `192.0.2.${1 + podCount}`;
+	ip(
+		[],
+		[`netns add ${namespace}`, `link add ${namespace} type veth peer name eth0 netns ${namespace}`, `link set ${namespace} master ${BRIDGE} up`],
+	);
+	ip(['-n', namespace], [`address add ${address}/24 dev eth0`, 'link set eth0 up', 'link set lo up']);
+	return { namespace, address };
+}
+
+function ip(options: readonly string[], commands: readonly string[]): void {
+	execFileSync('ip', [...options, '-batch', '-'], { input: `${commands.join('\n')}\n` });
+}
