@@ -1,5 +1,6 @@
 /** Forwards unary and streaming calls to the cluster with the caller's credentials. A request that may have taken effect is never resent. */
 
+import { CODES } from '../base/error-codes.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import type { Call } from '../clients/library/connection.ts';
@@ -74,7 +75,10 @@ export class Cluster {
 			response = await this.#send(path, sent, call);
 			if (response.length > this.#responseBytesMax) {
 				const most = `received message larger than max (${response.length} vs. ${this.#responseBytesMax})`;
-				throw new RpcError(GRPC.resourceExhausted, `grpc: ${most}`, 'unknown');
+				// Other calls may have written, so their error must not look like a refusal.
+				throw path === '/etcdserverpb.KV/Range'
+					? new RpcError(GRPC.resourceExhausted, `grpc: ${most}`)
+					: new RpcError(CODES.response_too_large.grpc, `${CODES.response_too_large.text}: ${most}`);
 			}
 			response = translation.response(response);
 		} catch (error) {

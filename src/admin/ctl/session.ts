@@ -1,4 +1,6 @@
 /** A command's connection to the cluster: typed gRPC calls with the command timeout, retries, and errors worded like etcdctl's. */
+
+import { outcomeOfText } from '../../base/error-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Channel, ChannelOptions } from '../../clients/library/channel.ts';
 import type { Call, CallOptions } from '../../clients/library/connection.ts';
@@ -182,9 +184,9 @@ export class Session {
 	}
 }
 
-/** True if a write may or may not have been applied. An `etcdserver:` error other than a timeout counts as a rejection. */
+/** True if a write may or may not have been applied. */
 function isUnknownOutcome(path: string, error: unknown): error is RpcError {
-	return error instanceof RpcError && error.outcome === 'unknown' && !READS.test(path) && !/^etcdserver: (?!request timed out)/.test(error.message);
+	return error instanceof RpcError && error.outcome === 'unknown' && !READS.test(path) && outcomeOfText(error.message) !== 'applied';
 }
 
 async function* decodeResponses<Response>(

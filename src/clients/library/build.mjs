@@ -27,4 +27,5 @@ const forBrowsers = await build({ ...shared, entryPoints: ['src/clients/library/
 writeFileSync(`${outdir}NOTICES.txt`, noticesOf(root, Object.keys({ ...forNode.metafile.inputs, ...forBrowsers.metafile.inputs })));
 writeFileSync(`${outdir}package.json`, '{ "type": "module" }\n');
 const { status } = spawnSync(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.client.json'], { cwd: root, stdio: 'inherit' });
+writeFileSync(`${outdir}types/web.d.ts`, "export * from './clients/library/web.ts';\n");
 process.exitCode = status ?? 1;

@@ -14,7 +14,7 @@ import { connect as connectPlain } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
-import { GRPC, type Outcome, RpcError } from './rpc-error.ts';
+import { GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 
 export interface CallOptions {
 	/** Cancels the call, on both the client and the server. */
@@ -293,7 +293,11 @@ class CallEnd {
 			throw this.local;
 		}
 		if (this.#http !== 0 && this.#http !== 200) {
-			throw new RpcError(GRPC.unavailable, `${this.#endpoint}: expected a gRPC response, got HTTP status ${this.#http}`, 'refused');
+			throw new RpcError(
+				GRPC.unavailable,
+				`${this.#endpoint}: expected a gRPC response, got HTTP status ${this.#http}`,
+				outcomeOfHttpStatus(this.#http),
+			);
 		}
 		const outcome: Outcome = code === constants.NGHTTP2_REFUSED_STREAM ? 'unsent' : 'unknown';
 		const error = this.#failure() ?? this.error;

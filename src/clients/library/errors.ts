@@ -1,4 +1,5 @@
 /** The error classes that callers may want to handle separately. Every server or network error is an RpcError. */
+import { outcomeOfText } from '../../base/error-codes.ts';
 import { GRPC, RpcError } from './rpc-error.ts';
 
 /**
@@ -7,7 +8,7 @@ import { GRPC, RpcError } from './rpc-error.ts';
  */
 export class UnknownOutcomeError extends RpcError {
 	constructor(code: number, message: string, cause: unknown) {
-		super(code, `the write may or may not have been applied: ${message}`, 'unknown');
+		super(code, outcomeOfText(message) === 'applied' ? message : `the write may or may not have been applied: ${message}`, 'unknown');
 		this.name = 'UnknownOutcomeError';
 		this.cause = cause;
 	}

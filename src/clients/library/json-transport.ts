@@ -3,7 +3,7 @@
  * each endpoint is probed with GET /version before the first request and after every failure.
  */
 import { type ClientOptions, rotateRandomly } from './options.ts';
-import { GRPC, isFromLearner, RpcError } from './rpc-error.ts';
+import { GRPC, isFromLearner, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 import { SocketMessages } from './socket-messages.ts';
 import type { Transport, TransportOptions } from './transport.ts';
 import { jsonOf, type Method, type Methods, type WatchCreateRequest, type WatchResponse } from './wire.ts';
@@ -249,7 +249,7 @@ function parseResponse(text: string, status: number): unknown {
 	try {
 		body = JSON.parse(text.trimEnd().split('\n', 1)[0] ?? '');
 	} catch {
-		throw new RpcError(GRPC.unavailable, `the response is not valid JSON (HTTP status ${status})`, status === 200 ? 'unknown' : 'refused');
+		throw new RpcError(GRPC.unavailable, `the response is not valid JSON (HTTP status ${status})`, outcomeOfHttpStatus(status));
 	}
 	if (status !== 200 || body.error !== undefined) {
 		throw failureOf(body, status);

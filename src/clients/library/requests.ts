@@ -35,10 +35,16 @@ export class Requests {
 
 	/** Sends a read or an idempotent write. */
 	async repeatable<M extends Method>(method: M, request: Methods[M]['request'], options: RequestOptions = {}): Promise<Methods[M]['response']> {
+		let mayBeApplied = false;
 		try {
-			return await this.#send(method, request, options, isTemporary);
+			return await this.#send(method, request, options, (error) => {
+				mayBeApplied ||= error.outcome === 'unknown';
+				return isTemporary(error);
+			});
 		} catch (error) {
-			throw options.signal?.aborted ? options.signal.reason : error;
+			options.signal?.throwIfAborted();
+			// The refusal of a retry proves nothing about the earlier attempts.
+			throw mayBeApplied && error instanceof RpcError ? Object.assign(error, { outcome: 'unknown' }) : error;
 		}
 	}
 

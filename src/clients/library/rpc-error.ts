@@ -1,4 +1,5 @@
 /** RpcError: the gRPC status and message of a failed call, and whether the call may have taken effect. */
+import { CODES, outcomeOfText } from '../../base/error-codes.ts';
 
 export const GRPC = {
 	cancelled: 1,
@@ -19,7 +20,7 @@ export const GRPC = {
 	unauthenticated: 16,
 } as const;
 
-/** Status codes with which a server rejects a request before executing it. */
+/** Status codes with which a server rejects a request before executing it. They decide only if the error table lacks the message. */
 const WITHOUT_EFFECT: ReadonlySet<number> = new Set([
 	GRPC.invalidArgument,
 	GRPC.notFound,
@@ -32,29 +33,24 @@ const WITHOUT_EFFECT: ReadonlySet<number> = new Set([
 	GRPC.unauthenticated,
 ]);
 
-const FROM_LEARNER = 'etcdserver: rpc not supported for learner';
-const OLD_AUTH_REVISION = 'etcdserver: revision of auth store is old';
+/** etcd's gRPC library reports this with RESOURCE_EXHAUSTED, after the request was executed. */
+const UNSENT_RESPONSE = 'trying to send message larger than max';
+const FROM_LEARNER = CODES.not_for_learner.text;
+const OLD_AUTH_REVISION = CODES.auth_old_revision.text;
 
 /** A member with a disk problem returns these errors before it proposes the request. */
-const DISK_TROUBLE: ReadonlySet<string> = new Set([
-	'etcdserver: this member is short of disk space; try another member',
-	'etcdserver: the storage of this member is stalled; try another member',
-]);
+const DISK_TROUBLE: ReadonlySet<string> = new Set([CODES.disk_short.text, CODES.storage_stalled.text]);
 
 /** Errors with these messages mean that the request was not executed, regardless of the status code. The request is safe to retry. */
 const NOT_BEGUN: ReadonlySet<string> = new Set([
-	'etcdserver: no leader',
-	'etcdserver: leader changed',
-	'etcdserver: not leader',
-	'etcdserver: too many requests',
-	...DISK_TROUBLE,
+	...Object.values(CODES).flatMap(({ text, retryable }) => (retryable ? [text] : [])),
 	FROM_LEARNER,
 	OLD_AUTH_REVISION,
 ]);
 
 /**
  * Whether a failed request took effect. `unsent`: no server received it. `refused`: a server rejected it without executing it. `unknown`: it may have
- * been applied, or may still be.
+ * been applied, or may still be. That includes an applied write whose response was too large.
  */
 export type Outcome = 'unsent' | 'refused' | 'unknown';
 
@@ -66,11 +62,23 @@ export class RpcError extends Error {
 	/** Advice from the details of the gRPC status, or empty. */
 	advice = '';
 
-	constructor(code: number, message: string, outcome: Outcome = WITHOUT_EFFECT.has(code) || NOT_BEGUN.has(message) ? 'refused' : 'unknown') {
+	constructor(code: number, message: string, outcome: Outcome = outcomeOf(code, message)) {
 		super(message);
 		this.code = code;
 		this.outcome = outcome;
 	}
+}
+
+/** An applied write counts as `unknown`, because that is the outcome that programs check before they retry. */
+function outcomeOf(code: number, message: string): Outcome {
+	const listed = outcomeOfText(message);
+	const isRefused = listed === null ? WITHOUT_EFFECT.has(code) && !message.includes(UNSENT_RESPONSE) : listed === 'refused';
+	return isRefused ? 'refused' : 'unknown';
+}
+
+/** Returns the outcome of an HTTP response without a gRPC status. A load balancer may return a 5xx status after it has forwarded the request. */
+export function outcomeOfHttpStatus(status: number): Outcome {
+	return status >= 300 && status < 500 ? 'refused' : 'unknown';
 }
 
 export function adviceAppended({ message, advice }: RpcError): string {

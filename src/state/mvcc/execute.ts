@@ -194,7 +194,7 @@ function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, budget: Resul
 		assert(step.kind === 'range', 'read-only txn contains a step that is not a range');
 		return accepted(rangeAt(view, step, point, LATEST, budget));
 	});
-	return unlessTooLarge<TxnResult>({ kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results }, budget);
+	return budget.isExceeded ? refuse(CODES.over_memory_budget.code) : { kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results };
 }
 
 function unlessTooLarge<T>(result: T, budget: ResultBudget): T | Refusal {

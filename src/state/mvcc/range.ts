@@ -29,7 +29,7 @@ const arena = new ByteArena(ARENA_BLOCK_BYTES);
 export function readRange(view: ReadView, operation: RangeOperation, latest: LatestTree = LATEST): RangeResult | Refusal {
 	const budget = new ResultBudget();
 	const result = rangeAt(view, operation, readStoreState(view), latest, budget);
-	return budget.isExceeded ? refuse(CODES.response_too_large.code) : result;
+	return budget.isExceeded ? refuse(CODES.over_memory_budget.code) : result;
 }
 
 /** Returns an error code if the revision cannot be read, or 0. */

@@ -42,6 +42,7 @@ The "Retry" column shows whether a request can be
 |---|---|
 | yes | The request had no effect. Retry it. |
 | check first | The outcome is unknown: the request may have been applied, or may still be. Retry it only as a transaction that compares \`mod_revision\`. |
+| never | The request was applied, and only its response is missing. |
 | (empty) | The request had no effect, and will keep failing until the cause is fixed. |
 `;
 
@@ -60,7 +61,8 @@ export function errorsPage(): string {
 		...sections(),
 		`
 Texts marked with * exist only in quorate. The first two errors of a [live migration](../how-to/live-migration.md) are
-followed by the reason.
+followed by the reason. Until the cutover, the errors of writes come from etcd, which can apply a write and still
+report \`database space exceeded\`.
 
 ## Errors of the v2 API
 
@@ -101,5 +103,5 @@ function retryOf(names: readonly CodeName[]): string {
 	if (rows.some(({ retryable }) => retryable)) {
 		return 'yes, if another membership change is in progress';
 	}
-	return rows.some(({ text }) => /timed out|server stopped/.test(text)) ? 'check first' : '';
+	return { refused: '', unknown: 'check first', applied: 'never' }[rows[0].outcome];
 }
