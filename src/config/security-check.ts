@@ -180,7 +180,9 @@ function listenerWarnings(values: Values): string[] {
 			const without = values[auth] ? 'client cert auth is ignored for this url' : 'key and cert files are ignored for it';
 			return `scheme is http or unix while ${values[cert] === '' ? `--${auth} is given` : 'key and cert files are present'}: ${without} (${url})`;
 		});
-		return [...open, ...ignored];
+		const isCaUnused = values[ca] !== '' && values[cert] === '' && !values[auth] && !listeners.some((option) => values[option].some(isSecureUrl));
+		const unverified = isCaUnused ? [`--${ca}=${values[ca]}: no ${use} URL uses TLS, so incoming connections need no certificate`] : [];
+		return [...open, ...ignored, ...unverified];
 	});
 }
 
