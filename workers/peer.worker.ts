@@ -1,9 +1,11 @@
 /** Entry point of the peer actor: the peer port and the connections to the other members, built on undici and node:http. */
+
 import { join } from 'node:path';
 import { PeerActor } from '../src/actors/peer/peer-actor.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { SeededRandom } from '../src/base/random.ts';
 import { ETCD_API_VERSION } from '../src/base/version.ts';
+import { hostsOf } from '../src/config/access.ts';
 import type { Config } from '../src/config/config.ts';
 import { openPeerNetwork } from '../src/net/peers/network.ts';
 import type { Renew } from '../src/net/peers/renewals.ts';
@@ -33,6 +35,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 	const logger = openJsonLogger(config.logLevel, 'peer', config.logging);
 	const network = await openPeerNetwork({
 		listenUrls: config.listenPeerUrls,
+		access: { ...config.access, ownHosts: [...config.access.ownHosts, ...hostsOf(config.initialAdvertisePeerUrls)] },
 		reusePort: config.socketReusePort,
 		selfId: self.memberId,
 		selfSlot: toSlot(self.slot),

@@ -26,9 +26,13 @@ export function accessWarnings(values: Values): readonly string[] {
 export function accessOf(values: Values): AccessSettings {
 	return {
 		hosts: namesIn(values['host-whitelist']),
-		ownHosts: values['advertise-client-urls'].flatMap((url) => splitUrl(url)?.host.toLowerCase() ?? []),
+		ownHosts: hostsOf(values['advertise-client-urls']),
 		origins: namesIn(values.cors).map(withoutUsualPort),
 	};
+}
+
+export function hostsOf(urls: readonly string[]): readonly string[] {
+	return urls.flatMap((url) => splitUrl(url)?.host.toLowerCase() ?? []);
 }
 
 /** Splits a comma-separated list and lowercases its entries. Strips trailing slashes, which are common in URLs copied from a browser. */

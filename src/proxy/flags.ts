@@ -37,6 +37,8 @@ export const PROXY_FLAGS: readonly Flag[] = [
 		values: ['TLS1.2', 'TLS1.3'],
 	},
 	{ name: 'tls-max-version', type: 'string', help: 'maximum TLS version for clients: TLS1.2 or TLS1.3', values: ['TLS1.2', 'TLS1.3'] },
+	{ name: 'host-whitelist', type: 'string', help: 'comma-separated host names accepted in plaintext HTTP requests, or * for all' },
+	{ name: 'cors', type: 'string', help: 'comma-separated origins whose web pages may send requests, or * for all' },
 	{ name: 'max-concurrent-streams', type: 'uint', default: '4294967295', help: 'maximum concurrent streams per client connection (capped at 16384)' },
 	{ name: 'max-send-bytes', type: 'int', default: '1572864', help: 'maximum request size, in bytes' },
 	{ name: 'max-recv-bytes', type: 'int', default: '2147483647', help: 'maximum response size, in bytes' },

@@ -18,6 +18,16 @@ export interface HttpRoutesPorts {
 	readonly metrics: () => readonly Metric[];
 }
 
+type ProxyListener = 'client' | 'metrics';
+
+export type ProxyRoutes = Readonly<Record<ProxyListener, readonly HttpRoute[]>>;
+
+export interface ProxyRoute {
+	readonly path: string;
+	readonly listeners: readonly ProxyListener[];
+	readonly makeHandler: (ports: HttpRoutesPorts) => HttpRoute['handle'];
+}
+
 const HEALTH_MILLISECONDS = 1_000;
 const PAGE_MILLISECONDS = 5_000;
 const PAGE_BYTES_MAX = 16 * 2 ** 20;
@@ -26,25 +36,34 @@ const UNAVAILABLE = 503;
 const BAD_GATEWAY = 502;
 const MICROSECONDS = 1_000_000;
 
-export function proxyRoutes(ports: HttpRoutesPorts): readonly HttpRoute[] {
-	const health = (path: string, isHealthy: () => boolean): HttpRoute => ({
-		path,
-		handle: (request, response) => {
-			request.resume();
-			void checkHealth(ports.channel).then((reason) => {
-				const why = reason === '' && !isHealthy() ? 'WATCH: not connected to the cluster' : reason;
-				sendText(response, why === '' ? 200 : UNAVAILABLE, JSON.stringify({ health: String(why === ''), reason: why }));
-			});
-		},
-	});
-	const own = metricsRoute(async () => formatMetricsPage([[...processMetrics(), ...ports.metrics()]]));
-	return [
-		health('/health', () => true),
-		health('/proxy/health', ports.isWatching),
-		{ ...own, path: '/proxy/metrics' },
-		{ path: '/metrics', handle: memberPage(ports, { path: '/metrics', what: 'metrics' }) },
-		...['/backups', '/backups/'].map((path) => ({ path, handle: backupStatus(ports) })),
-	];
+/** Every HTTP route of the proxy. The metrics port may lack TLS, so it must not lend the proxy's certificate to anything but monitoring. */
+export const PROXY_ROUTES: readonly ProxyRoute[] = [
+	{ path: '/health', listeners: ['client', 'metrics'], makeHandler: ({ channel }) => health(channel, () => true) },
+	{ path: '/proxy/health', listeners: ['client', 'metrics'], makeHandler: ({ channel, isWatching }) => health(channel, isWatching) },
+	{ path: '/metrics', listeners: ['client', 'metrics'], makeHandler: (ports) => memberPage(ports, { path: '/metrics', what: 'metrics' }) },
+	{ path: '/proxy/metrics', listeners: ['client', 'metrics'], makeHandler: ownMetrics },
+	{ path: '/backups', listeners: ['client'], makeHandler: backupStatus },
+	{ path: '/backups/', listeners: ['client'], makeHandler: backupStatus },
+];
+
+export function proxyRoutes(ports: HttpRoutesPorts): ProxyRoutes {
+	const routes = PROXY_ROUTES.map(({ path, listeners, makeHandler }) => ({ path, listeners, handle: makeHandler(ports) }));
+	const routesOf = (listener: ProxyListener): readonly HttpRoute[] => routes.filter(({ listeners }) => listeners.includes(listener));
+	return { client: routesOf('client'), metrics: routesOf('metrics') };
+}
+
+function health(channel: Channel, isWatching: () => boolean): HttpRoute['handle'] {
+	return (request, response) => {
+		request.resume();
+		void checkHealth(channel).then((reason) => {
+			const why = reason === '' && !isWatching() ? 'WATCH: not connected to the cluster' : reason;
+			sendText(response, why === '' ? 200 : UNAVAILABLE, JSON.stringify({ health: String(why === ''), reason: why }));
+		});
+	};
+}
+
+function ownMetrics({ metrics }: HttpRoutesPorts): HttpRoute['handle'] {
+	return metricsRoute(async () => formatMetricsPage([[...processMetrics(), ...metrics()]])).handle;
 }
 
 /** Forwards only the backup status. Downloads are refused, because a backup exposes keys outside --namespace and is too large to buffer. */

@@ -1,23 +1,19 @@
-/** The proxy's listeners: gRPC on the same HTTP/2 engine that members use, and a few HTTP/1.1 routes. */
-import type { Socket } from 'node:net';
+/** The proxy's listeners. The client port serves gRPC and a few HTTP routes. The metrics port serves only metrics and health checks. */
+
 import { ConnectionGate } from '../net/connection-gate.ts';
 import { affordableConnections } from '../net/descriptor-limit.ts';
-import { ProtocolSniffer } from '../net/protocol-sniffer.ts';
+import type { ListenerOptions } from '../net/listeners/listener.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { RpcServices } from '../protocol/interfaces/rpc-engine.ts';
-import { secureSocketOf } from '../server/http/connection-caller.ts';
-import { createHttpHandler, type HttpRoute } from '../server/http/router.ts';
-import { ClientListener } from '../server/transport/client-listener.ts';
-import { ClientHttp1 } from '../server/transport/http1/http1-server.ts';
-import { HttpStreams } from '../server/transport/http2/exchange.ts';
-import { H2RpcEngine } from '../server/transport/http2/rpc-engine.ts';
+import { MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from '../server/transport/client-listener.ts';
+import type { ProxyRoutes } from './http-routes.ts';
 import type { ProxySettings } from './settings.ts';
 
 export interface ProxyServerPorts {
 	readonly tls: TlsMaterial | null;
 	readonly services: RpcServices;
-	readonly routes: readonly HttpRoute[];
+	readonly routes: ProxyRoutes;
 	readonly logger: Logger;
 }
 
@@ -26,11 +22,6 @@ export interface ProxyServer {
 	close(): Promise<void>;
 }
 
-/** The same limits as on members (server/transport/front-end.ts). */
-const MESSAGE_OVERHEAD_BYTES = 512 * 2 ** 10;
-const DECIDE_MILLISECONDS = 10_000;
-const REQUEST_MILLISECONDS = 60_000;
-const UNDECIDED_MAX = 8_192;
 /** The limit is high because a proxy serves many clients. It is also the per-address limit, since all clients may share one address. */
 const CONNECTIONS_MAX = 262_144;
 
@@ -38,54 +29,28 @@ export async function openProxyServer({ config, requestBytesMax }: ProxySettings
 	const { tls, services, routes, logger } = ports;
 	const connectionsMax = affordableConnections(CONNECTIONS_MAX, 1);
 	const gate = new ConnectionGate({ endpoint: 'client', connectionsMax, addressConnectionsMax: connectionsMax }, logger);
-	const blame = (socket: Socket): void => gate.blame(socket);
-	const engine = new H2RpcEngine(
+	const shared = { access: config.access, tls, reusePort: false };
+	const listeners: readonly ListenerOptions[] = [
 		{
-			messageBytesMax: requestBytesMax + MESSAGE_OVERHEAD_BYTES,
-			maxConcurrentStreams: config.maxConcurrentStreams,
-			readMilliseconds: REQUEST_MILLISECONDS,
-			handshakeMilliseconds: DECIDE_MILLISECONDS,
-			blame,
-			keepAlive: {
-				minTimeMs: config.grpcKeepaliveMinTime,
-				intervalMs: config.grpcKeepaliveInterval,
-				timeoutMs: config.grpcKeepaliveTimeout,
-			},
+			...shared,
+			kind: 'client',
+			option: '--listen-addr',
+			urls: config.listenClientUrls,
+			serves: { grpc: true, http: serveRoutes(routes.client), withoutCertificate: null },
 		},
-		services,
-	);
-	const http1 = new ClientHttp1(
-		{ headersMilliseconds: DECIDE_MILLISECONDS, requestMilliseconds: REQUEST_MILLISECONDS, blame },
-		createHttpHandler(routes),
-	);
-	const http2 = (socket: Socket): void => {
-		const pages = secureSocketOf(socket) === null ? null : new HttpStreams(socket, (stream) => http1.accept(stream), false);
-		engine.accept(socket, pages);
+		{
+			...shared,
+			kind: 'metrics',
+			option: '--metrics-addr',
+			urls: config.listenMetricsUrls,
+			serves: { grpc: false, http: serveRoutes(routes.metrics), withoutCertificate: null },
+		},
+	];
+	const transport = {
+		messageBytesMax: requestBytesMax + MESSAGE_OVERHEAD_BYTES,
+		maxConcurrentStreams: config.maxConcurrentStreams,
+		keepAlive: { minTimeMs: config.grpcKeepaliveMinTime, intervalMs: config.grpcKeepaliveInterval, timeoutMs: config.grpcKeepaliveTimeout },
 	};
-	const silent = (socket: Socket): (() => void) => gate.silent(socket);
-	const sniffer = new ProtocolSniffer(
-		{ decideMilliseconds: DECIDE_MILLISECONDS, undecidedMax: UNDECIDED_MAX, silent },
-		{ http1: (socket) => http1.accept(socket), http2 },
-	);
-	const listeners: ClientListener[] = [];
-	const close = async (): Promise<void> => {
-		for (const listener of listeners) {
-			listener.stopAccepting();
-		}
-		sniffer.close();
-		await Promise.all([engine.close(), http1.close()]);
-	};
-	try {
-		for (const [option, urls] of [
-			['--listen-addr', config.listenClientUrls],
-			['--metrics-addr', config.listenMetricsUrls],
-		] as const) {
-			const listenerOptions = { option, urls, reusePort: false, gate, tls, protocols: ['h2', 'http/1.1'], logger };
-			listeners.push(await ClientListener.open(listenerOptions, (socket, acceptor) => sniffer.accept(socket, acceptor)));
-		}
-	} catch (error) {
-		await close();
-		throw error;
-	}
-	return { urls: listeners[0]?.urls ?? [], close };
+	const { bound, close } = await openClientListeners({ listeners, transport }, { services, gate, logger });
+	return { urls: bound[0]?.urls ?? [], close };
 }

@@ -43,6 +43,8 @@ const MEMBER_FLAGS: Readonly<Record<string, string>> = {
 	'listen-cipher-suites': 'cipher-suites',
 	'tls-min-version': 'tls-min-version',
 	'tls-max-version': 'tls-max-version',
+	'host-whitelist': 'host-whitelist',
+	cors: 'cors',
 	'max-concurrent-streams': 'max-concurrent-streams',
 };
 const TIMES = ['grpc-keepalive-min-time', 'grpc-keepalive-interval', 'grpc-keepalive-timeout'];
@@ -53,6 +55,7 @@ const RECEIVE_BYTES_DEFAULT = 2 ** 31 - 1;
 export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	const listen = flags.text('listen-addr');
 	const isSecure = flags.text('cert-file') !== '' || flags.isOn('auto-tls');
+	requireCertificateWithCa(flags);
 	const listenUrl = await listenUrlOf('listen-addr', `${isSecure ? 'https' : 'http'}://${listen}`, listen);
 	const metrics = flags.text('metrics-addr');
 	const metricsUrl = metrics === '' ? '' : await listenUrlOf('metrics-addr', metrics, metrics);
@@ -65,7 +68,7 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 	return {
 		endpoints,
 		tls,
-		config,
+		config: { ...config, access: { ...config.access, ownHosts: ownHostsOf(flags) } },
 		advertised: flags.text('advertise-client-url'),
 		resolver: resolverOf(flags),
 		keyspace: Buffer.from(flags.text('namespace')),
@@ -74,6 +77,22 @@ export async function readSettings(flags: FlagValues): Promise<ProxySettings> {
 		hostname: hostname(),
 		warnings,
 	};
+}
+
+/** Without a certificate, the proxy would serve plaintext to any client, although the operator required client certificates. */
+function requireCertificateWithCa(flags: FlagValues): void {
+	const path = flags.text('trusted-ca-file');
+	if (path !== '' && flags.text('cert-file') === '' && !flags.isOn('auto-tls')) {
+		throw bad(
+			`--trusted-ca-file=${path}: requires --cert-file and --key-file, because it verifies clients over TLS; to verify members, use --cacert`,
+		);
+	}
+}
+
+/** Browsers may use any name that the operator gave to the proxy. */
+function ownHostsOf(flags: FlagValues): readonly string[] {
+	const addresses = ['advertise-client-url', 'listen-addr', 'metrics-addr'].map((name) => flags.text(name));
+	return addresses.flatMap((address) => URL.parse(withScheme(address))?.hostname ?? []);
 }
 
 /** As in etcd, SRV discovery takes precedence over --endpoints. */

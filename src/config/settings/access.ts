@@ -1,4 +1,4 @@
-/** Browser access rules for the client port: the Host allowlist and CORS origins. server/http/origin-rules.ts enforces them. */
+/** Browser access rules: the Host allowlist and CORS origins. net/listeners/origin-rules.ts enforces them. */
 
 export interface AccessSettings {
 	/** Allowed Host headers (--host-whitelist) in lowercase, or `*`. If empty, Host is checked only for browser requests to a loopback address. */

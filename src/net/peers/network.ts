@@ -82,13 +82,13 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			snapshot: (from, request, response) => void receiver.receive(from, request, response),
 			dispatch: (work) => options.executor.run(() => work(links.events)),
 		};
-		const listeners = await listenPeers({ ...options, refused: (refused) => links.noteRefusal(refused) }, (server) => servePeers(server, ports));
+		const listener = await listenPeers({ ...options, refused: (refused) => links.noteRefusal(refused) }, servePeers(ports));
 		const close = async (): Promise<void> => {
 			receiver.close();
 			links.close();
-			await Promise.all(listeners.map((listener) => listener.close()));
+			await listener.close();
 		};
-		return { links, metrics: () => [...links.metrics(), receiver.metrics()], listenUrls: listeners.map(({ url }) => url), close };
+		return { links, metrics: () => [...links.metrics(), receiver.metrics()], listenUrls: listener.urls, close };
 	} catch (error) {
 		links.close();
 		throw error;

@@ -3,7 +3,7 @@
  * Untrusted clients may be able to reach the port, so the sender is checked against the member list (roster.ts) before a request body is read.
  */
 
-import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Slot } from '../../base/brand.ts';
 import { canonicalAddress } from '../../base/ip-address.ts';
@@ -13,6 +13,7 @@ import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { readBounded } from '../http1/client.ts';
+import type { HttpService } from '../listeners/origin-guard.ts';
 import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
@@ -42,11 +43,15 @@ export interface PeerServerPorts extends MemberFiles {
 	dispatch(work: (events: PeerEvents) => void): void;
 }
 
-/** Installs the handlers on a server. Rejected sockets are closed here. Upgraded sockets are passed to `ports.stream`, which takes ownership. */
-export function servePeers(server: Server, ports: PeerServerPorts): void {
-	server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Uint8Array) => upgrade(ports, request, socket, head));
-	server.on('request', (request: IncomingMessage, response: ServerResponse) => route(ports, request, response));
-	server.on('clientError', (_error, socket) => socket.destroy());
+/** Rejected sockets are closed here. Upgraded sockets are passed to `ports.stream`, which takes ownership. */
+export function servePeers(ports: PeerServerPorts): HttpService {
+	return {
+		handle: (request, response) => route(ports, request, response),
+		handleUpgrade: (request, response, head) => {
+			response.detachSocket(request.socket);
+			upgrade(ports, request, request.socket, head);
+		},
+	};
 }
 
 function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
@@ -88,17 +93,34 @@ function refuseUpgrade(ports: PeerServerPorts, socket: Duplex, status: number, r
 	socket.end(`${lines.join('\r\n')}\r\n\r\n${reason}\n`, () => socket.destroy());
 }
 
-type Handler = (ports: PeerServerPorts, from: Slot, request: IncomingMessage, response: ServerResponse) => void;
+type PublicHandler = (ports: PeerServerPorts, request: IncomingMessage, response: ServerResponse) => void;
+type MemberHandler = (ports: PeerServerPorts, from: Slot, request: IncomingMessage, response: ServerResponse) => void;
 
-/** The routes that only members may call. */
-const MEMBER_ROUTES: ReadonlyMap<string, Handler> = new Map<string, Handler>([
-	[`POST ${SNAPSHOT_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
-	[`GET ${SNAPSHOT_OFFSET_PATH}`, (ports, from, request, response) => ports.snapshot(from, request, response)],
-	[`POST ${RENEWAL_PATH}`, (ports, _from, request, response) => void serveRenewal(ports, request, response)],
+/** A route whose `method` is null accepts every method. */
+export type PeerRoute = { readonly method: string | null; readonly path: string } & (
+	| { readonly callers: 'anyone'; readonly handle: PublicHandler }
+	| { readonly callers: 'members'; readonly handle: MemberHandler }
+);
+
+/** Everything that the peer port serves, except for the upgrades in STREAM_PATHS. */
+export const PEER_ROUTES: readonly PeerRoute[] = [
 	...PEER_RPCS.map((rpc) => rpcRoute(rpc as PeerRpc<unknown, unknown>)),
-]);
+	{ method: 'POST', path: SNAPSHOT_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
+	{ method: 'GET', path: SNAPSHOT_OFFSET_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
+	{
+		method: 'POST',
+		path: RENEWAL_PATH,
+		callers: 'members',
+		handle: (ports, _from, request, response) => void serveRenewal(ports, request, response),
+	},
+	{ method: 'GET', path: MEMBERS_PATH, callers: 'anyone', handle: serveMembers },
+	{ method: 'GET', path: '/version', callers: 'anyone', handle: serveVersion },
+	{ method: null, path: '/raft/probing', callers: 'anyone', handle: serveProbe },
+	// Always false: only etcd members call this route, and they cannot join this cluster. quorate reports its own downgrades in Maintenance.Status.
+	{ method: 'GET', path: '/downgrade/enabled', callers: 'anyone', handle: (_ports, _request, response) => respondText(response, 'false') },
+];
 
-function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read, handle }: PeerRpc<Input, Output>): [string, Handler] {
+function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read, handle }: PeerRpc<Input, Output>): PeerRoute {
 	const serve = async (ports: PeerServerPorts, from: Slot, request: IncomingMessage, response: ServerResponse): Promise<void> => {
 		const body = await readBody(request);
 		const input = body === null ? null : read(body, request.headers);
@@ -116,7 +138,7 @@ function rpcRoute<Input, Output>({ method, path, subject, keepsConnection, read,
 		};
 		ports.dispatch((events) => handle(events, input, respond, from, ports));
 	};
-	return [`${method} ${path}`, (...call) => void serve(...call)];
+	return { method, path, callers: 'members', handle: (...call) => void serve(...call) };
 }
 
 /** Neither request nor response is secret: a certificate is useless without its private key. */
@@ -146,46 +168,43 @@ function route(ports: PeerServerPorts, request: IncomingMessage, response: Serve
 	if (roster.clusterId !== null) {
 		response.setHeader('X-Etcd-Cluster-ID', roster.clusterId);
 	}
-	const memberHandler = MEMBER_ROUTES.get(`${request.method} ${request.url}`);
-	if (memberHandler !== undefined) {
+	const found = PEER_ROUTES.find(({ method, path }) => path === request.url && (method === null || method === request.method));
+	if (found === undefined) {
+		refuse(request, response, 404, '404 page not found');
+	} else if (found.callers === 'anyone') {
+		found.handle(ports, request, response);
+	} else {
 		const check = roster.check(request.headers);
 		if (check.ok) {
-			memberHandler(ports, check.from, request, response);
+			found.handle(ports, check.from, request, response);
 		} else {
 			logRefusal(ports, request, check.reason);
 			refuse(request, response, check.status, check.reason);
 		}
+	}
+}
+
+function serveVersion({ versionText }: PeerServerPorts, _request: IncomingMessage, response: ServerResponse): void {
+	const cluster = versionText.replace(/^(\d+\.\d+).*$/, '$1.0');
+	respondJson(response, JSON.stringify({ etcdserver: versionText, etcdcluster: cluster }));
+}
+
+function serveProbe(_ports: PeerServerPorts, _request: IncomingMessage, response: ServerResponse): void {
+	respondText(response, `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
+}
+
+function serveMembers({ roster, servesV2 }: PeerServerPorts, request: IncomingMessage, response: ServerResponse): void {
+	if (roster.clusterId === null) {
+		refuse(request, response, 503, 'this member does not know its cluster yet');
 		return;
 	}
-	if (request.method === 'GET' && request.url === '/version') {
-		const cluster = ports.versionText.replace(/^(\d+\.\d+).*$/, '$1.0');
-		respondJson(response, JSON.stringify({ etcdserver: ports.versionText, etcdcluster: cluster }));
-		return;
+	if (!servesV2) {
+		response.setHeader(V2_DISABLED_HEADER, 'true');
 	}
-	if (request.url === '/raft/probing') {
-		respondText(response, `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
-		return;
+	if (roster.restoredState !== undefined) {
+		response.setHeader(RESTORED_STATE_HEADER, roster.restoredState);
 	}
-	if (request.method === 'GET' && request.url === '/downgrade/enabled') {
-		// Always false: only etcd members call this route, and they cannot join this cluster. quorate reports its own downgrades in Maintenance.Status.
-		respondText(response, 'false');
-		return;
-	}
-	if (request.method === 'GET' && request.url === MEMBERS_PATH) {
-		if (roster.clusterId === null) {
-			refuse(request, response, 503, 'this member does not know its cluster yet');
-		} else {
-			if (!ports.servesV2) {
-				response.setHeader(V2_DISABLED_HEADER, 'true');
-			}
-			if (roster.restoredState !== undefined) {
-				response.setHeader(RESTORED_STATE_HEADER, roster.restoredState);
-			}
-			respondJson(response, membersJson(roster));
-		}
-		return;
-	}
-	refuse(request, response, 404, '404 page not found');
+	respondJson(response, membersJson(roster));
 }
 
 /** Responds with one line of text. Also closes the connection, because the rest of the request body will not be read. */

@@ -1,6 +1,6 @@
 /**
  * A TLS server that hands each connection to a callback once the handshake is complete and the client certificate, if required, has passed all
- * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in client-listener.ts and peers/listen.ts.
+ * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in net/listeners/listener.ts.
  */
 
 import type { Socket } from 'node:net';

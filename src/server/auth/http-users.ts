@@ -10,7 +10,7 @@ import { authorize } from './callers.ts';
 
 /**
  * A client sends this header to opt in to certificate authentication. The opt-in prevents CSRF, since a browser presents its certificate whichever
- * page makes the request. A cross-origin page can send a custom header only if CORS allows it, and http/origin-guard.ts never allows this header.
+ * page makes the request. A cross-origin page can send a custom header only if CORS allows it, and net/listeners/origin-guard.ts never allows this header.
  */
 const USER_HEADER = 'quorate-user';
 const BY_CERTIFICATE = 'certificate';

@@ -1,6 +1,6 @@
 /**
  * The HTTP/1.1 routes of the JSON gateway (grpc-gateway): everything below /v3, /v3beta and /v3alpha. Like etcd, it accepts any content type.
- * Requests from untrusted origins have already been rejected (server/http/origin-guard.ts).
+ * Requests from untrusted origins have already been rejected (net/listeners/origin-guard.ts).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES, GRPC } from '../../base/error-codes.ts';

@@ -1,25 +1,11 @@
-/**
- * Handles request targets that are not a canonical path (RFC 9112, 3.2): the absolute form, sent by clients that treat the member as a proxy, and
- * paths that need cleaning, such as those with a doubled slash.
- */
+/** Redirects requests whose path is not canonical, such as a path with a doubled slash. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { locate } from '../v2/location.ts';
 
-const ABSOLUTE = /^https?:\/\/([^/?#]*)/i;
 const PERMANENT = 301;
 const TEMPORARY = 307;
 const REASONS = { [PERMANENT]: 'Moved Permanently', [TEMPORARY]: 'Temporary Redirect' } as const;
 const HTML: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&#34;', "'": '&#39;' };
-
-/** Rewrites an absolute-form target (http://host/path) to its path. The target's host overrides the Host header (RFC 9112, 3.2.2). */
-export function toOriginForm(request: IncomingMessage): void {
-	const [origin = '', host = ''] = ABSOLUTE.exec(request.url ?? '') ?? [];
-	if (origin !== '') {
-		const rest = (request.url ?? '').slice(origin.length);
-		request.url = rest.startsWith('/') ? rest : `/${rest}`;
-		request.headers.host = host;
-	}
-}
 
 /** Returns the canonical path and query, or null if the target is already canonical or is malformed. */
 export function cleanTarget(url: string): string | null {

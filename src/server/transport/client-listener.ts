@@ -1,93 +1,101 @@
 /**
- * Client listeners: binds every listen URL, as plaintext or TLS according to its scheme, and passes each accepted connection to a callback. If an
- * http and an https URL share an address, the callback detects TLS by the first byte. server/transport/front-end.ts sets up the protocols.
+ * The client and metrics listeners of an API worker or of the gRPC proxy. This file supplies net/listeners/listener.ts with the HTTP/1.1 and HTTP/2
+ * servers for clients. The listeners share one HTTP/2 server, so that its memory limits cover all of them.
  */
-import type { Server, Socket } from 'node:net';
-import type { Server as SecureServer } from 'node:tls';
-import { must } from '../../base/assert.ts';
-import { bindUrls, boundUrl, isSecureUrl, urlsByAddress } from '../../net/bind-url.ts';
-import { type ConnectionGate, makeGatedServer } from '../../net/connection-gate.ts';
-import type { TlsAcceptor } from '../../net/protocol-sniffer.ts';
-import { type AcceptAnonymous, acceptorOf, makeSecureServer } from '../../net/tls/secure-server.ts';
-import type { TlsMaterial } from '../../net/tls/tls-material.ts';
-import { type Logger, SILENT } from '../../protocol/interfaces/logger.ts';
+import type { Socket } from 'node:net';
+import type { ConnectionGate } from '../../net/connection-gate.ts';
+import { type Listener, type ListenerOptions, type ListenerPorts, openListener } from '../../net/listeners/listener.ts';
+import type { HttpService, OnRefused } from '../../net/listeners/origin-guard.ts';
+import { RefusalLog } from '../../net/tls/refusal-log.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
+import type { RpcServices } from '../../protocol/interfaces/rpc-engine.ts';
+import { addressOf } from '../http/connection-caller.ts';
+import { createHttpHandler, type HttpRoute, pathOf } from '../http/router.ts';
+import { ClientHttp1 } from './http1/http1-server.ts';
+import { HttpStreams } from './http2/exchange.ts';
+import { H2RpcEngine, type RpcEngineOptions } from './http2/rpc-engine.ts';
+import { RefusedConnections } from './refused-connections.ts';
 
-export interface ListenerOptions {
-	/** The flag to name in error messages. */
-	readonly option?: string;
-	/** Port 0 picks a free port (for tests). */
-	readonly urls: readonly string[];
-	/** Lets several API workers accept on one port. The main thread first checks that the port is free (net/bind-url.ts). */
-	readonly reusePort: boolean;
+export interface ClientListenersOptions {
+	/** Those without URLs are not opened. */
+	readonly listeners: readonly ListenerOptions[];
+	/** `unsentMax`, `largeResponses`, `callers` and `refused` also apply to HTTP/1.1. */
+	readonly transport: Omit<RpcEngineOptions, 'readMilliseconds' | 'handshakeMilliseconds' | 'blame'>;
+}
+
+export interface ClientListenersPorts {
+	/** Reachable only through the listeners that serve gRPC. */
+	readonly services: RpcServices;
 	/** Counts the connections of all listeners. */
 	readonly gate: ConnectionGate;
-	/** For https and unixs URLs. */
-	readonly tls?: TlsMaterial | null;
-	/** ALPN protocols, in order of preference. */
-	readonly protocols?: readonly string[];
-	/** See SecureServerOptions. */
-	readonly acceptAnonymous?: AcceptAnonymous;
-	readonly logger?: Logger;
+	readonly logger: Logger;
 }
 
-/** If `tls` is not null, the callback can use it to start TLS. The callback is then called again with the TLS socket and a null `tls`. */
-export type AcceptClient = (socket: Socket, tls: TlsAcceptor | null) => void;
+export interface ClientListeners {
+	/** The open listeners. Their URLs have the actual ports. */
+	readonly bound: readonly ListenerOptions[];
+	/** Rejects new connections, and new calls on existing ones. Calls in flight continue. */
+	stopAccepting(): void;
+	/** Closes the remaining connections after a bounded grace period. */
+	close(): Promise<void>;
+}
 
-const OPTION = '--listen-client-urls';
+/** etcd allows a gRPC message to exceed the maximum request size by this much. */
+export const MESSAGE_OVERHEAD_BYTES = 512 * 2 ** 10;
+const HTTP1_TIMEOUTS = { headersMilliseconds: 10_000, requestMilliseconds: 60_000 };
+const HTTP2_TIMEOUTS = { handshakeMilliseconds: 10_000, readMilliseconds: 60_000 };
 
-export class ClientListener {
-	/** The bound URLs, with their actual ports. */
-	readonly urls: readonly string[];
-	readonly #servers: readonly Server[];
-
-	/** Rejects with a FatalError if any URL cannot be bound. In that case no listener is left open. */
-	static async open(options: ListenerOptions, accept: AcceptClient): Promise<ClientListener> {
-		const { option = OPTION, urls, reusePort } = options;
-		const byAddress = new Map(urlsByAddress(urls).map((each) => [each[0], each]));
-		const urlsOf = new Map<Server, readonly string[]>();
-		const servers = await bindUrls({ option, urls: [...byAddress.keys()], reusePort }, (url) => {
-			const served = must(byAddress.get(url), 'the URLs of the bound address');
-			const server = makeServer(options, served, accept);
-			urlsOf.set(server, served);
-			return server;
-		});
-		for (const server of servers) {
-			// A failed accept (EMFILE, for example) affects only one connection. The listener keeps running.
-			server.on('error', () => {});
+/** Rejects with a FatalError if any URL cannot be bound. In that case no listener is left open. */
+export async function openClientListeners(options: ClientListenersOptions, ports: ClientListenersPorts): Promise<ClientListeners> {
+	const { services, gate, logger } = ports;
+	const { unsentMax, largeResponses, callers, refused } = options.transport;
+	const blame = (socket: Socket): void => gate.blame(socket);
+	const engine = new H2RpcEngine({ ...options.transport, ...HTTP2_TIMEOUTS, blame }, services);
+	const http1Options = { ...HTTP1_TIMEOUTS, unsentMax, largeResponses, blame, changeArriving: engine.changeArriving };
+	const listenerPorts: ListenerPorts = {
+		openHttp1: ({ handle, handleUpgrade }) =>
+			new ClientHttp1({ ...http1Options, handleUpgrade }, (request, response) => {
+				callers?.add(addressOf(request.socket), 1);
+				handle(request, response);
+			}),
+		acceptHttp2: (socket, { grpc, http, origins }) => engine.accept(socket, http === null ? null : new HttpStreams(socket, http, !grpc), origins),
+		requestRefused: refusalReporter(logger, new RefusedConnections(blame), refused),
+		gate,
+		logger,
+	};
+	const listeners: Listener[] = [];
+	const bound: ListenerOptions[] = [];
+	const stopAccepting = (): void => {
+		for (const server of [...listeners, engine]) {
+			server.stopAccepting();
 		}
-		return new ClientListener(
-			servers,
-			servers.flatMap((server) => must(urlsOf.get(server), 'the URLs of a server').map((url) => boundUrl(server, url))),
-		);
-	}
-
-	private constructor(servers: readonly Server[], urls: readonly string[]) {
-		this.#servers = servers;
-		this.urls = urls;
-	}
-
-	/** Connections that were already accepted stay open. */
-	stopAccepting(): void {
-		for (const server of this.#servers) {
-			server.close();
+	};
+	const close = async (): Promise<void> => {
+		stopAccepting();
+		await Promise.all([engine, ...listeners].map((server) => server.close()));
+	};
+	try {
+		for (const listenerOptions of options.listeners.filter(({ urls }) => urls.length > 0)) {
+			const listener = await openListener(listenerOptions, listenerPorts);
+			listeners.push(listener);
+			bound.push({ ...listenerOptions, urls: listener.urls });
 		}
+	} catch (error) {
+		await close();
+		throw error;
 	}
+	return { bound, stopAccepting, close };
 }
 
-function makeServer(options: ListenerOptions, urls: readonly string[], accept: AcceptClient): Server {
-	if (!urls.some(isSecureUrl)) {
-		return makeGatedServer(options.gate, (socket) => accept(socket, null));
-	}
-	// This server never listens. It is handed the connections that start a TLS handshake.
-	const secure = secureServer(options, accept);
-	const acceptor = acceptorOf(secure, urls.every(isSecureUrl));
-	return makeGatedServer(options.gate, (socket) => accept(socket, acceptor));
+export function serveRoutes(routes: readonly HttpRoute[], handleUpgrade: HttpService['handleUpgrade'] = null): HttpService {
+	return { handle: createHttpHandler(routes), handleUpgrade };
 }
 
-function secureServer(
-	{ tls, protocols = ['http/1.1', 'h2'], acceptAnonymous = (_socket, decline) => decline(), logger = SILENT }: ListenerOptions,
-	accept: AcceptClient,
-): SecureServer {
-	const options = { endpoint: 'client' as const, protocols, acceptAnonymous };
-	return makeSecureServer(must(tls ?? null, 'certificates for an https URL'), options, { logger, accept: (socket) => accept(socket, null) });
+function refusalReporter(logger: Logger, connections: RefusedConnections, refused: RpcEngineOptions['refused']): OnRefused {
+	const refusals = new RefusalLog(logger, 'client');
+	return ({ method = 'GET', url = '/', socket }, reason) => {
+		refusals.log({ remote: addressOf(socket), serverName: '', reason });
+		refused?.(addressOf(socket), `${method} ${pathOf(url)}`, reason);
+		return connections.add(socket);
+	};
 }

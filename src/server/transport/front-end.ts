@@ -1,17 +1,15 @@
-/** Assembles the client port of one API worker: listeners, protocol sniffer, the HTTP/1.1 server with its routes, and gRPC with its services. */
+/** Assembles the client and metrics ports of one API worker: the gRPC services, the HTTP routes, and the listeners that serve them. */
 
 import { randomBytes } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { hostname } from 'node:os';
 import { hexToId } from '../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
-import { type AccessSettings, ANY } from '../../config/settings/access.ts';
+import type { AccessSettings } from '../../config/settings/access.ts';
 import { ConnectionGate } from '../../net/connection-gate.ts';
 import { affordableConnections } from '../../net/descriptor-limit.ts';
-import { ProtocolSniffer, type SnifferTargets } from '../../net/protocol-sniffer.ts';
-import { RefusalLog } from '../../net/tls/refusal-log.ts';
+import type { ConditionalService, ListenerOptions } from '../../net/listeners/listener.ts';
+import type { HttpService } from '../../net/listeners/origin-guard.ts';
 import type { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { makeHeaderIds } from '../../protocol/etcdpb/response-header.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
@@ -22,34 +20,25 @@ import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { list } from '../../state/members/table.ts';
-import { type Audit, auditRejectedOrigin } from '../auth/audit.ts';
+import { auditRejectedOrigin } from '../auth/audit.ts';
 import { gateRoutes } from '../auth/http-gate.ts';
 import { openGateway } from '../gateway/gateway-route.ts';
-import type { UpgradeHandler } from '../gateway/websocket-bridge.ts';
 import { callMetrics, type MeteredMethod, outcomeMetrics } from '../grpc/call-metrics.ts';
 import { requestMetrics } from '../grpc/request-times.ts';
 import type { ServiceContext, ServicePorts } from '../grpc/service-context.ts';
 import { createServices, type MeteredServices } from '../grpc/services.ts';
-import { addressOf, secureSocketOf } from '../http/connection-caller.ts';
 import { HealthChecks } from '../http/health-checks.ts';
 import { healthRoutes, versionRoute } from '../http/health-route.ts';
 import { type CertificateExpiry, expiryMetrics, metricsRoute } from '../http/metrics-route.ts';
-import { guardOrigins, type OnRefused } from '../http/origin-guard.ts';
-import { OriginRules } from '../http/origin-rules.ts';
-import { createHttpHandler, type HttpRoute, pathOf } from '../http/router.ts';
+import type { HttpRoute } from '../http/router.ts';
 import { hasInvitations, type JoinPorts, joinRoute } from '../members/join-route.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import type { WorkerAccess } from './access/worker-access.ts';
 import type { Callers } from './callers.ts';
-import { ClientListener } from './client-listener.ts';
-import { ClientHttp1, type Http1Options } from './http1/http1-server.ts';
-import { guardUpgrades } from './http1/upgrades.ts';
+import { type ClientListenersOptions, MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from './client-listener.ts';
 import type { KeepAlive } from './http2/connection.ts';
-import { HttpStreams } from './http2/exchange.ts';
-import { H2RpcEngine } from './http2/rpc-engine.ts';
 import { LargeResponses } from './limits/large-responses.ts';
 import { type OverloadWatch, watchOverload } from './overload.ts';
-import { RefusedConnections } from './refused-connections.ts';
 
 export interface FrontEndOptions {
 	readonly listenUrls: readonly string[];
@@ -121,30 +110,14 @@ export interface FrontEnd {
 	close(): Promise<void>;
 }
 
-/** etcd allows a gRPC message to exceed the maximum request size by this much. */
-const MESSAGE_OVERHEAD_BYTES = 512 * 2 ** 10;
-/** The ALPN preference order, as in etcd. h2 comes first, because gRPC requires it and all other requests also work over it. */
-const ALPN_PROTOCOLS = ['h2', 'http/1.1'];
-const UNDECIDED_MAX = 8_192;
-const SNIFF_TIMEOUT_MILLISECONDS = 10_000;
-const REQUEST_MILLISECONDS = 60_000;
-const HTTP1_LIMITS = { headersMilliseconds: 10_000, requestMilliseconds: REQUEST_MILLISECONDS };
-
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
 	const { worker, changes, snapshots, account, loads: largeResponses = new LargeResponses() } = ports;
 	account?.begin();
 	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
-	const origins = new OriginRules(options.access, hostname());
-	const audit = account?.audit ?? null;
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
-	const gate = makeGate(options, ports);
-	const blame = gate.blame.bind(gate);
-	const refused = refusalReporter(ports.logger, audit, new RefusedConnections(blame));
-	const shared = { origins, callers: ports.callers, largeResponses, blame, refused, unsentMax: options.memory?.unsent };
-	const engine = openHttp2(options, shared, { services, audit, messageBytesMax, isReady: readinessOf(worker) });
-	const httpPorts = { ...shared, changeArriving: engine.changeArriving };
+	const transport = { ...transportOf(options, ports), messageBytesMax, largeResponses, isReady: readinessOf(worker) };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
@@ -153,94 +126,82 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		{ services, loadOf: (socket) => largeResponses.of(socket) },
 		worker,
 	);
-	const joining = openJoining(httpPorts, context, {
+	const joining = openJoining(context, {
 		options: options.optionsOfAll ?? {},
 		security: options.joinSecurity ?? null,
 		logger: ports.logger,
 	});
-	const http1 = openHttp1(
-		httpPorts,
-		guard([versionRoute, ...monitoringRoutes, ...ports.routes, joining.route, ...gateway.routes]),
-		gateway.handleUpgrade,
-	);
-	const metrics = openHttp1({ ...httpPorts, origins: new OriginRules(accessOfMetrics(options.access), hostname()) }, guard(monitoringRoutes), null);
-	const groups = listenerGroupsOf(options, { engine, http1, metrics, gate });
-	const servers = [engine, http1, metrics, joining.server];
-	const sniffers: ProtocolSniffer[] = [];
-	const listeners: ClientListener[] = [];
-	const stopAccepting = (): void => {
-		for (const listener of listeners) {
-			listener.stopAccepting();
-		}
-		for (const sniffer of sniffers) {
-			sniffer.close();
-		}
-		for (const server of servers) {
-			server.stopAccepting();
-		}
-	};
+	const listeners = listenersOf(options, {
+		client: serveRoutes(guard([versionRoute, ...monitoringRoutes, ...ports.routes, joining.route, ...gateway.routes]), gateway.handleUpgrade),
+		monitoring: serveRoutes(guard(monitoringRoutes)),
+		joining: joining.service,
+	});
+	const opened = await openClientListeners({ listeners, transport }, { services, gate: makeGate(options, ports), logger: ports.logger });
 	const stopSampling = watchOverload(
 		options.overloadGuard ?? 'off',
 		options.memory?.total ?? Number.POSITIVE_INFINITY,
 		services.overload,
 		() => worker.fullness,
 	);
-	const close = async (): Promise<void> => {
-		stopSampling();
-		stopAccepting();
-		await Promise.all(servers.map((server) => server.close()));
-	};
-	try {
-		for (const { targets, ...group } of groups) {
-			const bounds = { decideMilliseconds: SNIFF_TIMEOUT_MILLISECONDS, undecidedMax: UNDECIDED_MAX };
-			const sniffer = new ProtocolSniffer({ ...bounds, silent: (socket) => gate.silent(socket) }, targets);
-			sniffers.push(sniffer);
-			const listen = { ...group, acceptAnonymous: joining.take, reusePort: options.reusePort, tls: options.tls, logger: ports.logger, gate };
-			listeners.push(await ClientListener.open(listen, (socket, tls) => sniffer.accept(socket, tls)));
-		}
-	} catch (error) {
-		await close();
-		throw error;
-	}
 	return {
-		urls: listeners.flatMap(({ urls }) => urls),
-		served: listeners.flatMap(({ urls }, i) => servedAt(urls, groups[i]?.traffic ?? null)),
+		urls: opened.bound.flatMap(({ urls }) => urls),
+		served: opened.bound.filter(({ kind }) => kind === 'client').flatMap(trafficOf),
 		metrics: () => [...serviceMetrics(services), ...checks.metrics(), memberSlots(worker), ...certificateMetrics(options)],
 		overload: () => services.overload.state(),
-		stopAccepting,
-		close,
+		stopAccepting: opened.stopAccepting,
+		close: () => {
+			stopSampling();
+			return opened.close();
+		},
 	};
 }
 
-interface Http2Parts {
-	readonly services: ReturnType<typeof createServices>;
-	readonly audit: Parameters<typeof auditRejectedOrigin>[0];
-	readonly messageBytesMax: number;
-	readonly isReady: () => boolean;
+interface HttpServices {
+	readonly client: HttpService;
+	/** Only metrics and health checks. */
+	readonly monitoring: HttpService;
+	readonly joining: ConditionalService;
 }
 
-function openHttp2(options: FrontEndOptions, httpPorts: HttpPorts, { services, audit, messageBytesMax, isReady }: Http2Parts): H2RpcEngine {
-	const { origins, callers, largeResponses, blame, unsentMax } = httpPorts;
-	return new H2RpcEngine(
+function listenersOf(options: FrontEndOptions, { client, monitoring, joining }: HttpServices): readonly ListenerOptions[] {
+	const { listenUrls, listenHttpUrls, listenMetricsUrls, access, tls, reusePort } = options;
+	const shared = { access, tls, reusePort };
+	return [
 		{
-			messageBytesMax,
-			maxConcurrentStreams: options.maxConcurrentStreams,
-			readMilliseconds: REQUEST_MILLISECONDS,
-			handshakeMilliseconds: SNIFF_TIMEOUT_MILLISECONDS,
-			origins,
-			refused: (from, path, text) => auditRejectedOrigin(audit, { from, what: path }, text),
-			namesByCertificate: options.namesByCertificate === true,
-			largeResponses,
-			unsentMax,
-			unreadBytesMax: options.memory?.unread,
-			bufferedBytesMax: options.memory?.arriving,
-			blame,
-			callers,
-			keepAlive: options.keepAlive,
-			isReady,
+			...shared,
+			kind: 'client',
+			option: '--listen-client-urls',
+			urls: listenUrls,
+			serves: { grpc: true, http: listenHttpUrls.length > 0 ? null : client, withoutCertificate: joining },
 		},
-		services,
-	);
+		{
+			...shared,
+			kind: 'client',
+			option: '--listen-client-http-urls',
+			urls: listenHttpUrls,
+			serves: { grpc: false, http: client, withoutCertificate: joining },
+		},
+		{
+			...shared,
+			kind: 'metrics',
+			option: '--listen-metrics-urls',
+			urls: listenMetricsUrls,
+			serves: { grpc: false, http: monitoring, withoutCertificate: null },
+		},
+	];
+}
+
+function transportOf(options: FrontEndOptions, { account, callers }: FrontEndPorts): Omit<ClientListenersOptions['transport'], 'messageBytesMax'> {
+	return {
+		maxConcurrentStreams: options.maxConcurrentStreams,
+		refused: (from, what, text) => auditRejectedOrigin(account?.audit ?? null, { from, what }, text),
+		namesByCertificate: options.namesByCertificate === true,
+		unsentMax: options.memory?.unsent,
+		unreadBytesMax: options.memory?.unread,
+		bufferedBytesMax: options.memory?.arriving,
+		callers,
+		keepAlive: options.keepAlive,
+	};
 }
 
 /** A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. */
@@ -253,12 +214,10 @@ function readinessOf(worker: ApiWorker): () => boolean {
 }
 
 /** Sets up the join route. A joining member has no certificate yet, so while a join token is outstanding, this one route requires none. */
-function openJoining(httpPorts: HttpPorts, context: ServiceContext, ports: JoinPorts) {
+function openJoining(context: ServiceContext, ports: JoinPorts) {
 	const route = joinRoute(context, ports);
-	const server = openHttp1(httpPorts, [route], null);
-	const take = (socket: Socket, decline: () => void): void =>
-		context.worker.awaitApplied(() => (hasInvitations(context) && !socket.destroyed ? server.accept(socket) : decline()));
-	return { route, server, take };
+	const admit: ConditionalService['admit'] = (decide) => context.worker.awaitApplied(() => decide(hasInvitations(context)));
+	return { route, service: { ...serveRoutes([route]), admit } };
 }
 
 function serviceMetrics({ metered, tenants, overload }: MeteredServices): readonly Metric[] {
@@ -269,8 +228,9 @@ function certificateMetrics({ tls, peerTls = null }: FrontEndOptions): readonly 
 	return expiryMetrics([...expiryOf('client', tls), ...expiryOf('peer', peerTls)]);
 }
 
-function servedAt(urls: readonly string[], traffic: string | null): FrontEnd['served'] {
-	return traffic === null ? [] : urls.map((url) => ({ traffic, url }));
+function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {
+	const traffic = [...(serves.grpc ? ['grpc'] : []), ...(serves.http === null ? [] : ['http'])].join('+');
+	return urls.map((url) => ({ traffic, url }));
 }
 
 function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, loads }: FrontEndPorts): ServiceContext {
@@ -289,16 +249,6 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 	};
 }
 
-/** Listeners that serve the same traffic, with the flag that configures them and the servers that take over their connections. */
-interface ListenerGroup {
-	readonly option: string;
-	readonly urls: readonly string[];
-	/** The kind of client traffic, or null for the metrics listeners. */
-	readonly traffic: string | null;
-	readonly protocols: readonly string[];
-	readonly targets: SnifferTargets;
-}
-
 /** Some metrics identify a member only by its slot (its number in the Raft core). This metric maps slots to IDs and names. */
 function memberSlots({ reader }: ServicePorts['worker']): Metric {
 	const values = reader.read(list).map(({ slot, id, name }) => ({ labels: { slot: String(slot), id, name }, value: 1 }));
@@ -307,81 +257,6 @@ function memberSlots({ reader }: ServicePorts['worker']): Metric {
 
 function expiryOf(endpoint: 'client' | 'peer', tls: TlsMaterial | null): readonly CertificateExpiry[] {
 	return tls === null ? [] : [{ endpoint, notAfter: tls.current().notAfter }];
-}
-
-interface GroupServers {
-	readonly engine: H2RpcEngine;
-	readonly http1: ClientHttp1;
-	/** Serves only metrics and health checks. */
-	readonly metrics: ClientHttp1;
-	readonly gate: ConnectionGate;
-}
-
-function listenerGroupsOf(
-	{ listenUrls, listenHttpUrls, listenMetricsUrls }: FrontEndOptions,
-	{ engine, http1, metrics, gate }: GroupServers,
-): readonly ListenerGroup[] {
-	const refuse = (socket: Socket): void => {
-		socket.destroy();
-	};
-	const grpc = (socket: Socket): void => engine.accept(socket);
-	/** As in etcd, HTTP/2 without TLS carries only gRPC. */
-	const http2 = (server: ClientHttp1, isHttpOnly: boolean, plaintext: (socket: Socket) => void) => (socket: Socket) => {
-		// Each stream counts as one connection toward the connection limits, because over HTTP/1.1 it would need its own connection.
-		const accept = (stream: Socket): void => {
-			if (gate.admit(stream)) {
-				server.accept(stream);
-			}
-		};
-		if (secureSocketOf(socket) === null) {
-			plaintext(socket);
-		} else {
-			engine.accept(socket, new HttpStreams(socket, accept, isHttpOnly));
-		}
-	};
-	const httpOnly = (server: ClientHttp1): SnifferTargets => ({ http1: (socket) => server.accept(socket), http2: http2(server, true, refuse) });
-	const hasHttpUrls = listenHttpUrls.length > 0;
-	const first = hasHttpUrls
-		? { protocols: ['h2'], targets: { http1: refuse, http2: grpc } }
-		: { protocols: ALPN_PROTOCOLS, targets: { ...httpOnly(http1), http2: http2(http1, false, grpc) } };
-	return [
-		{ option: '--listen-client-urls', urls: listenUrls, traffic: hasHttpUrls ? 'grpc' : 'grpc+http', ...first },
-		{ option: '--listen-client-http-urls', urls: listenHttpUrls, traffic: 'http', protocols: ALPN_PROTOCOLS, targets: httpOnly(http1) },
-		{ option: '--listen-metrics-urls', urls: listenMetricsUrls, traffic: null, protocols: ALPN_PROTOCOLS, targets: httpOnly(metrics) },
-	];
-}
-
-interface HttpPorts extends Pick<Http1Options, 'changeArriving'> {
-	readonly origins: OriginRules;
-	readonly callers: Callers | undefined;
-	readonly largeResponses: LargeResponses;
-	readonly blame: (socket: Socket) => void;
-	readonly refused: OnRefused;
-	readonly unsentMax: number | undefined;
-}
-
-function openHttp1({ origins, callers, refused, ...limits }: HttpPorts, routes: readonly HttpRoute[], take: UpgradeHandler | null): ClientHttp1 {
-	const takeUpgrade = take === null ? null : guardUpgrades(origins, take, refused);
-	const handle = guardOrigins(origins, createHttpHandler(routes), refused);
-	return new ClientHttp1({ ...HTTP1_LIMITS, ...limits, handleUpgrade: takeUpgrade }, (request, response) => {
-		callers?.add(addressOf(request.socket), 1);
-		handle(request, response);
-	});
-}
-
-/** As in etcd, --host-whitelist does not apply to metrics URLs, since Prometheus scrapes by IP address. The cross-origin rules still apply. */
-function accessOfMetrics({ hosts, ownHosts, origins }: AccessSettings): AccessSettings {
-	return { hosts: hosts.includes(ANY) ? [ANY] : [], ownHosts: [...hosts, ...ownHosts], origins };
-}
-
-function refusalReporter(logger: Logger, audit: Audit | null, connections: RefusedConnections): OnRefused {
-	const refusals = new RefusalLog(logger, 'client');
-	return (request, reason) => {
-		const { method = 'GET', url = '/', socket } = request;
-		refusals.log({ remote: addressOf(socket), serverName: '', reason });
-		auditRejectedOrigin(audit, { from: addressOf(socket), what: `${method} ${pathOf(url)}` }, reason);
-		return connections.add(socket);
-	};
 }
 
 function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { logger, workers }: FrontEndPorts): ConnectionGate {

@@ -157,11 +157,11 @@ test('connection gate: a connection above the limit is dropped before its TLS ha
 });
 
 test('connection gate: on the peer port, one address gets at most half of the connections', async () => {
-	const [listener] = await listenPeers({ listenUrls: ['http://127.0.0.1:0'], timing: peerTiming(100), tls: null, logger: SILENT }, (server) => {
-		server.on('request', (_request, response) => response.end('served'));
-	});
-	assert.ok(listener !== undefined);
-	const port = Number(new URL(listener.url).port);
+	const listener = await listenPeers(
+		{ listenUrls: ['http://127.0.0.1:0'], timing: peerTiming(100), tls: null, logger: SILENT },
+		{ handle: (_request, response) => response.end('served'), handleUpgrade: null },
+	);
+	const port = Number(new URL(listener.urls[0]).port);
 	const sockets: Socket[] = [];
 	const isClosed = (socket: Socket): boolean => socket.closed;
 	while (sockets.length < 2_100) {

@@ -16,9 +16,10 @@ const ETCD_FLAGS =
 	experimental-serializable-ordering grpc-keepalive-interval grpc-keepalive-min-time grpc-keepalive-timeout insecure-discovery insecure-skip-tls-verify key
 	key-file listen-addr listen-cipher-suites max-concurrent-streams max-recv-bytes max-send-bytes metrics-addr namespace permit-without-stream resolver-prefix
 	resolver-ttl self-signed-cert-validity tls-max-version tls-min-version trusted-ca-file`.split(/\s+/);
+const OWN_FLAGS = ['cors', 'host-whitelist'];
 
 test('proxy: flags: every etcd flag is recognized', () => {
-	assert.deepEqual([...PROXY_FLAGS, ...REFUSED_FLAGS].map(({ name }) => name).sort(), ETCD_FLAGS.toSorted());
+	assert.deepEqual([...PROXY_FLAGS, ...REFUSED_FLAGS].map(({ name }) => name).sort(), [...ETCD_FLAGS, ...OWN_FLAGS].sort());
 });
 
 test('proxy: flags: an unsupported flag is rejected by name, unless its value disables it', () => {
@@ -72,4 +73,13 @@ test('proxy: flags: zero, empty, negative and very large values are accepted if 
 	const { requestBytesMax, responseBytesMax, warnings } = await readSettings(flagsOf(...args));
 	assert.deepEqual([requestBytesMax, responseBytesMax], [2 * 2 ** 20, 2 ** 31 - 1]);
 	assert.match(warnings.join('\n'), /--grpc-keepalive-interval: .* using 24h/);
+});
+
+test('proxy: flags: --trusted-ca-file without a certificate is rejected', async () => {
+	await assert.rejects(readSettings(flagsOf('--trusted-ca-file=ca.pem')), /--trusted-ca-file=ca.pem: requires --cert-file and --key-file/);
+});
+
+test('proxy: flags: --trusted-ca-file with --auto-tls requires client certificates', async () => {
+	const { config } = await readSettings(flagsOf('--trusted-ca-file=ca.pem', '--auto-tls'));
+	assert.deepEqual([config.listenClientUrls, config.clientTls.requiresCertificate], [['https://127.0.0.1:23790'], true]);
 });

@@ -2,13 +2,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { SLOWLORIS_GROUPS } from '../../../base/limits.ts';
+import { isWebSocketUpgrade, responseFor } from '../../../net/listeners/upgrades.ts';
 import type { UpgradeHandler } from '../../gateway/websocket-bridge.ts';
 import { budgetBody, type ChangeArrivingBytes } from '../../http/body.ts';
 import type { ConnectionLoad } from '../limits/large-responses.ts';
 import { type Reader, SlowReaders } from '../limits/slow-readers.ts';
 import { Http1Scheduler } from './request-scheduler.ts';
 import { SlowlorisGuard } from './slowloris-guard.ts';
-import { isWebSocketUpgrade, responseFor } from './upgrades.ts';
 
 /** `requestMilliseconds` limits the time to receive a request's body. It does not limit the response, so long polls are unaffected. */
 export interface Http1Options {
@@ -21,7 +21,7 @@ export interface Http1Options {
 	/** Called when a connection is closed for abuse. */
 	readonly blame?: (socket: Socket) => void;
 	/** Reports the size of a connection's pending large responses, and whether other requests from its address are waiting for them. */
-	readonly largeResponses?: { of(socket: Socket): Pick<ConnectionLoad, 'bytes' | 'isBlockingOthers'> };
+	readonly largeResponses?: { of(socket: Socket): Pick<ConnectionLoad, 'bytes' | 'isBlockingOthers'> } | undefined;
 	/** Handles WebSocket upgrades. If absent, an upgrade request is treated as an ordinary request. */
 	readonly handleUpgrade?: UpgradeHandler | null;
 }

@@ -4,7 +4,7 @@
 
 import { GRPC } from '../../../base/error-codes.ts';
 import type { RequestHead } from '../../../net/http2/request-head.ts';
-import { type ConnectionKind, mayBeBrowser, type OriginHeaders, type OriginRules } from '../../http/origin-rules.ts';
+import { type ConnectionKind, mayBeBrowser, type OriginHeaders, type OriginRules } from '../../../net/listeners/origin-rules.ts';
 import type { ResponseEnd } from './response.ts';
 
 /** Returns the rejection for a call, or null if the call is allowed. */

@@ -7,13 +7,13 @@ import type { Socket } from 'node:net';
 import { largeBytes } from '../../../base/large-bytes.ts';
 import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX, UNSENT_BYTES_MAX } from '../../../base/limits.ts';
 import { FrameWriter } from '../../../net/http2/frame-writer.ts';
+import { connectionKindOf } from '../../../net/listeners/origin-guard.ts';
+import type { OriginRules } from '../../../net/listeners/origin-rules.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
 import { LOOP_CLOCK } from '../../../runtime/scheduling/loop-clock.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
-import { connectionKindOf } from '../../http/origin-guard.ts';
-import type { OriginRules } from '../../http/origin-rules.ts';
 import type { Callers } from '../callers.ts';
 import { LargeResponses } from '../limits/large-responses.ts';
 import { SlowReaders } from '../limits/slow-readers.ts';
@@ -37,9 +37,7 @@ export interface RpcEngineOptions {
 	readonly namesByCertificate?: boolean;
 	/** Defaults to etcd's values. */
 	readonly keepAlive?: KeepAlive | undefined;
-	/** If absent, calls from any origin are allowed. */
-	readonly origins?: OriginRules;
-	/** Called for each call that `origins` rejects, with the client's address. */
+	/** Called for each call that the origin rules reject, with the client's address. */
 	readonly refused?: (from: string, path: string, text: string) => void;
 	/** Limit on unsent response bytes across all connections. If it is exceeded, slow readers are disconnected. */
 	readonly unsentMax?: number | undefined;
@@ -96,8 +94,8 @@ export class H2RpcEngine {
 	}
 
 	/** Takes over a socket whose unread input starts with the HTTP/2 preface. `http` serves the connection's non-gRPC requests. */
-	accept(socket: Socket, http: HttpStreams | null = null): void {
-		const { messageBytesMax, maxConcurrentStreams, readMilliseconds, handshakeMilliseconds, origins, keepAlive = KEEP_ALIVE } = this.#options;
+	accept(socket: Socket, http: HttpStreams | null = null, origins: OriginRules | null = null): void {
+		const { messageBytesMax, maxConcurrentStreams, readMilliseconds, handshakeMilliseconds, keepAlive = KEEP_ALIVE } = this.#options;
 		const streamsMax = Math.min(maxConcurrentStreams, H2_STREAMS_MAX);
 		// The listener has already verified the certificate (net/tls/secure-server.ts).
 		const named = this.#options.namesByCertificate === true ? secureSocketOf(socket) : null;
@@ -111,7 +109,7 @@ export class H2RpcEngine {
 				ledger: this.#ledger,
 				unsent: this.#unsent,
 				writer: this.#writer,
-				origins: origins === undefined ? NO_ORIGIN_CHECK : makeOriginCheck(origins, connectionKindOf(socket), refused),
+				origins: origins === null ? NO_ORIGIN_CHECK : makeOriginCheck(origins, connectionKindOf(socket), refused),
 				caller,
 				load: this.#largeResponses.of(socket),
 				http,

@@ -19,22 +19,22 @@ function requestOf(url: string): PeerRequest {
 }
 
 test('peer connections: sequential requests reuse the pooled connections', async () => {
-	let connections = 0;
+	const sockets = new Set<net.Socket>();
 	const options = { listenUrls: ['http://127.0.0.1:0'], timing: peerTiming(100), tls: null, logger: SILENT };
-	const [listener] = await listenPeers(options, (server) => {
-		server.on('connection', () => {
-			connections += 1;
-		});
-		server.on('request', (_, response) => response.end('yes'));
+	const listener = await listenPeers(options, {
+		handle: (request, response) => {
+			sockets.add(request.socket);
+			response.end('yes');
+		},
+		handleUpgrade: null,
 	});
-	assert.ok(listener !== undefined);
 	const pool = new ConnectionPool();
 	for (let i = 0; i < REQUESTS; i++) {
-		assert.equal((await pool.post(requestOf(listener.url), '?')).ok, true);
+		assert.equal((await pool.post(requestOf(listener.urls[0]), '?')).ok, true);
 	}
 	pool.close();
 	await listener.close();
-	assert.ok(connections <= 2, `${connections} connections for ${REQUESTS} requests`);
+	assert.ok(sockets.size <= 2, `${sockets.size} connections for ${REQUESTS} requests`);
 });
 
 for (const [scheme, library] of [

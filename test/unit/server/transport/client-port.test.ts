@@ -5,7 +5,7 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { ConnectionGate } from '../../../../src/net/connection-gate.ts';
 import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
-import { ClientListener } from '../../../../src/server/transport/client-listener.ts';
+import { openClientListeners } from '../../../../src/server/transport/client-listener.ts';
 import { openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
 import { FrontEndHarness, MAX_MESSAGE_BYTES, refusal } from '../grpc/front-end-harness.ts';
 import { MemoryWorker } from '../grpc/memory-worker.ts';
@@ -252,26 +252,31 @@ test('grpc engine: a ping flood closes the connection with too_many_pings', asyn
 	await assertOthersAreServed();
 });
 
+function listen(urls: readonly string[]) {
+	const serves = { grpc: true, http: null, withoutCertificate: null };
+	const access = { hosts: [], ownHosts: [], origins: [] };
+	const listener = { kind: 'client', option: '--listen-client-urls', urls, serves, access, tls: null, reusePort: false } as const;
+	const transport = { messageBytesMax: 1_024, maxConcurrentStreams: 1 };
+	return openClientListeners({ listeners: [listener], transport }, { services: { find: () => 'unknown' }, gate: generousGate(), logger: SILENT });
+}
+
 test('client port: a port in use is a fatal error that names the option and the URL', async () => {
 	const taken = createServer();
 	await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
 	const { port } = taken.address() as { port: number };
 	const url = `http://127.0.0.1:${port}`;
-	await assert.rejects(
-		ClientListener.open({ urls: ['http://127.0.0.1:0', url], reusePort: false, gate: generousGate() }, () => {}),
-		(error) => {
-			assert(error instanceof FatalError);
-			assert.deepEqual([error.reason, error.message.includes('--listen-client-urls'), error.message.includes(url)], ['listen_failed', true, true]);
-			return true;
-		},
-	);
+	await assert.rejects(listen(['http://127.0.0.1:0', url]), (error) => {
+		assert(error instanceof FatalError);
+		assert.deepEqual([error.reason, error.message.includes('--listen-client-urls'), error.message.includes(url)], ['listen_failed', true, true]);
+		return true;
+	});
 	taken.close();
 });
 
 test('client port: localhost binds 127.0.0.1 first', async () => {
-	const listener = await ClientListener.open({ urls: ['http://localhost:0'], reusePort: false, gate: generousGate() }, (socket) => socket.destroy());
-	listener.stopAccepting();
-	assert.match(listener.urls[0] ?? '', /^http:\/\/127\.0\.0\.1:\d+$/);
+	const listener = await listen(['http://localhost:0']);
+	await listener.close();
+	assert.match(listener.bound[0]?.urls[0] ?? '', /^http:\/\/127\.0\.0\.1:\d+$/);
 });
 
 test('client port: shutdown completes requests in flight and accepts no new ones', async () => {

@@ -2,8 +2,12 @@
  * Protects against CSRF and DNS rebinding by checking Host, Origin and Sec-Fetch-* on HTTP/1.1 and HTTP/2 requests. A web page cannot forge these
  * headers, so they reliably identify the page that made a request. The rules do not stop non-browser clients, which can send any header.
  */
+
 import { isIP } from 'node:net';
+import { unreachable } from '../../base/assert.ts';
 import { type AccessSettings, ANY } from '../../config/settings/access.ts';
+
+export type PortKind = 'client' | 'metrics' | 'peer';
 
 export interface ConnectionKind {
 	readonly isPlaintext: boolean;
@@ -31,12 +35,15 @@ const HOST_PARTS = /^(?:\[([^\]]*)\]|([^:[\]]*))(?::\d*)?$/;
 const SHOWN_CHARACTERS_MAX = 100;
 
 export class OriginRules {
+	readonly #kind: PortKind;
 	readonly #hosts: ReadonlySet<string>;
 	readonly #ownHosts: ReadonlySet<string>;
 	readonly #origins: ReadonlySet<string>;
 
 	/** `machineName` is this machine's host name. It is trusted, because no third party can register it in DNS. */
-	constructor({ hosts, ownHosts, origins }: AccessSettings, machineName: string) {
+	constructor(access: AccessSettings, machineName: string, kind: PortKind) {
+		const { hosts, ownHosts, origins } = accessOfPort(access, kind);
+		this.#kind = kind;
 		this.#hosts = new Set(hosts);
 		this.#ownHosts = new Set([...hosts, ...ownHosts, machineName.toLowerCase()]);
 		this.#origins = new Set(origins);
@@ -44,7 +51,7 @@ export class OriginRules {
 
 	/**
 	 * Checks the Host header of an HTTP/1.1 request, and returns null if it is allowed. With --host-whitelist, unlisted hosts get 421, as in etcd.
-	 * Without that flag, an unknown host name is rejected only on loopback connections, and only for browsers (`mayBeBrowser`).
+	 * Without that flag, an unknown host name is rejected only for browsers (`mayBeBrowser`), and only if `isRebindingRisk`.
 	 */
 	hostRefusal(header: string | null, connection: ConnectionKind, isBrowser = true): OriginRefusal | null {
 		if (!connection.isPlaintext || this.#hosts.has(ANY)) {
@@ -56,9 +63,10 @@ export class OriginRules {
 		return isBrowser && this.isRebindingRisk(header, connection) ? { status: 403, text: unknownHost(header) } : null;
 	}
 
-	/** True if a plaintext loopback request uses a host name that a third party could have registered. */
+	/** True if a plaintext request, over loopback or to the peer port, uses a host name that a third party could have registered. */
 	isRebindingRisk(header: string | null, { isPlaintext, isLoopback }: ConnectionKind): boolean {
-		if (!isPlaintext || !isLoopback || header === null || this.#hosts.has(ANY)) {
+		const isChecked = isPlaintext && (isLoopback || this.#kind === 'peer');
+		if (!isChecked || header === null || this.#hosts.has(ANY)) {
 			return false;
 		}
 		const host = hostOf(header);
@@ -76,7 +84,8 @@ export class OriginRules {
 			return null;
 		}
 		const source = origin === null ? 'another site' : JSON.stringify(origin.slice(0, SHOWN_CHARACTERS_MAX));
-		return { status: 403, text: `cross-origin request from ${source} is not allowed: add the origin to --cors` };
+		const advice = this.#kind === 'peer' ? 'this is a peer port' : 'add the origin to --cors';
+		return { status: 403, text: `cross-origin request from ${source} is not allowed: ${advice}` };
 	}
 
 	/** Returns the Access-Control-Allow-Origin value for this origin, or null to send none. */
@@ -85,6 +94,22 @@ export class OriginRules {
 			return ANY;
 		}
 		return origin !== null && this.#origins.has(origin.toLowerCase()) ? origin : null;
+	}
+}
+
+/** As in etcd, --host-whitelist restricts only client ports, since Prometheus and peers use other names. Elsewhere it adds names for browsers. */
+function accessOfPort(access: AccessSettings, kind: PortKind): AccessSettings {
+	const ownHosts = [...access.hosts, ...access.ownHosts];
+	switch (kind) {
+		case 'client':
+			return access;
+		case 'metrics':
+			return { hosts: access.hosts.includes(ANY) ? [ANY] : [], ownHosts, origins: access.origins };
+		case 'peer':
+			// Users and roles do not protect the peer port, so neither --cors nor a wildcard opens it to web pages.
+			return { hosts: [], ownHosts, origins: [] };
+		default:
+			return unreachable(kind);
 	}
 }
 
@@ -114,21 +139,23 @@ function isSameHost(origin: string, host: string | null): boolean {
 	return host !== null && /^https?:\/\/(.*)$/.exec(origin.toLowerCase())?.[1] === host.toLowerCase();
 }
 
-/**
- * Headers that reveal a browser. After DNS rebinding, the page is same-origin, so a plaintext request may lack Origin and Sec-Fetch-*. It still has
- * Accept-Language, which a page cannot remove (Fetch standard, 4.1). etcd clients, curl and forwarding proxies send none of these headers.
- */
-const BROWSER_HEADERS: readonly string[] = [
-	'accept-language',
-	'origin',
-	'referer',
-	'cookie',
-	'sec-fetch-site',
-	'sec-fetch-mode',
-	'upgrade-insecure-requests',
-];
+/** Headers that reveal a browser. etcd clients, curl, Node's fetch and forwarding proxies send none of them. */
+const BROWSER_HEADERS: readonly string[] = ['origin', 'referer', 'cookie', 'sec-fetch-site', 'upgrade-insecure-requests'];
 
-/** True if a browser may have sent the request. `headerOf` takes a lowercase name and returns null if that header is absent. */
-export function mayBeBrowser(headerOf: (name: string) => string | null): boolean {
-	return BROWSER_HEADERS.some((name) => headerOf(name) !== null) || (headerOf('user-agent') ?? '').startsWith('Mozilla/');
+/**
+ * True if a browser may have sent the request. `headerOf` takes a lowercase name and returns null if that header is absent. `rawHeaders` holds the
+ * names and values of an HTTP/1.1 request as they were sent.
+ */
+export function mayBeBrowser(headerOf: (name: string) => string | null, rawHeaders: readonly string[] = []): boolean {
+	if (BROWSER_HEADERS.some((name) => headerOf(name) !== null) || (headerOf('user-agent') ?? '').startsWith('Mozilla/')) {
+		return true;
+	}
+	// After DNS rebinding, the page is same-origin, so a plaintext request may lack all of those headers. It still has Accept-Language, which a page
+	// cannot remove (Fetch standard, 4.1).
+	const language = headerOf('accept-language');
+	const hasFetchMode = headerOf('sec-fetch-mode') !== null;
+	// Node's fetch (undici) sends `Accept-Language: *`, which a page can do too. So it must also show one of two signs that no page controls:
+	// Sec-Fetch-Mode without Sec-Fetch-Site (not sent by undici 8), or its first two header names in lowercase (browsers send `Host`).
+	const isNodeFetch = language === '*' && (hasFetchMode || (rawHeaders[0] === 'host' && rawHeaders[2] === 'connection'));
+	return !isNodeFetch && (language !== null || hasFetchMode);
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AccessSettings } from '../../../../src/config/settings/access.ts';
-import { type ConnectionKind, type OriginHeaders, OriginRules } from '../../../../src/server/http/origin-rules.ts';
+import { type ConnectionKind, type OriginHeaders, OriginRules } from '../../../../src/net/listeners/origin-rules.ts';
 
 const LOOPBACK: ConnectionKind = { isPlaintext: true, isLoopback: true };
 const NETWORK: ConnectionKind = { isPlaintext: true, isLoopback: false };
@@ -10,7 +10,7 @@ const TLS: ConnectionKind = { isPlaintext: false, isLoopback: true };
 const CURL: OriginHeaders = { method: 'PUT', host: '127.0.0.1:2379', origin: null, fetchSite: null, fetchMode: null, fetchDest: null };
 
 function rules(settings: Partial<AccessSettings> = {}): OriginRules {
-	return new OriginRules({ hosts: [], ownHosts: ['db.example.com'], origins: [], ...settings }, 'Desk7');
+	return new OriginRules({ hosts: [], ownHosts: ['db.example.com'], origins: [], ...settings }, 'Desk7', 'client');
 }
 
 for (const host of [
@@ -108,4 +108,9 @@ test('access: cors: only a listed origin is allowed and gets the CORS header', (
 		assert.equal(listed.originRefusal({ ...claims, origin })?.status, 403, origin);
 		assert.equal(listed.corsOrigin(origin), null, origin);
 	}
+});
+
+test('origin rules: the peer port rejects a rebound page on every address, despite wildcards', () => {
+	const peer = new OriginRules({ hosts: ['*'], ownHosts: [], origins: ['*'] }, 'Desk7', 'peer');
+	assert.equal(peer.hostRefusal('evil.example:2380', { isPlaintext: true, isLoopback: false }, true)?.status, 403);
 });

@@ -1,20 +1,33 @@
 /** Middleware for all HTTP/1.1 routes: enforces origin-rules.ts, adds etcd's CORS headers, and responds to OPTIONS. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { secureSocketOf } from './connection-caller.ts';
+import { secureSocketOf } from '../tls/secure-socket.ts';
 import { type ConnectionKind, isByAddress, mayBeBrowser, type OriginHeaders, type OriginRefusal, type OriginRules } from './origin-rules.ts';
-import { toOriginForm } from './request-target.ts';
-import { pathOf, sendText } from './router.ts';
 
-export type Handle = (request: IncomingMessage, response: ServerResponse) => void;
+type Handle = (request: IncomingMessage, response: ServerResponse) => void;
 
+export interface HttpService {
+	readonly handle: Handle;
+	/** Null if the service has no upgrades. `head` holds the bytes that were read beyond the request. */
+	readonly handleUpgrade: ((request: IncomingMessage, response: ServerResponse, head: Buffer) => void) | null;
+}
+
+const ABSOLUTE = /^https?:\/\/([^/?#]*)/i;
 const METHODS = 'POST, GET, OPTIONS, PUT, DELETE';
 const HEADERS = 'accept, content-type, authorization';
-const HEALTH = /^\/(?:health|livez|readyz)(?:\/|$)/;
+const HEALTH = /^\/(?:health|livez|readyz)(?:[/?]|$)/;
 
 /** Called for each rejected request. Returns true if the connection has had too many rejections and must be closed after the response. */
 export type OnRefused = (request: IncomingMessage, reason: string) => boolean;
 
-export function guardOrigins(rules: OriginRules, handle: Handle, refused: OnRefused): Handle {
+export function guardOrigins(rules: OriginRules, { handle, handleUpgrade }: HttpService, refused: OnRefused): HttpService {
+	const guardedUpgrade: HttpService['handleUpgrade'] = (request, response, head) => {
+		const guarded = guardHandler(rules, () => handleUpgrade?.(request, response, head), refused);
+		guarded(request, response);
+	};
+	return { handle: guardHandler(rules, handle, refused), handleUpgrade: handleUpgrade === null ? null : guardedUpgrade };
+}
+
+function guardHandler(rules: OriginRules, handle: Handle, refused: OnRefused): Handle {
 	return (request, response) => {
 		toOriginForm(request);
 		const claims = claimsOf(request);
@@ -23,7 +36,7 @@ export function guardOrigins(rules: OriginRules, handle: Handle, refused: OnRefu
 			const isLast = refused(request, refusal.text);
 			request.resume();
 			// Close the connection if the request has a body, to avoid reading it. Otherwise stay connected, because reconnects are expensive.
-			sendText(response, refusal.status, `${refusal.text}\n`, isLast || hasBody(request) ? { Connection: 'close' } : {});
+			sendRefusal(response, refusal, isLast || hasBody(request));
 			return;
 		}
 		const allowed = rules.corsOrigin(claims.origin);
@@ -39,12 +52,28 @@ export function guardOrigins(rules: OriginRules, handle: Handle, refused: OnRefu
 	};
 }
 
+/** Rewrites an absolute-form target (http://host/path) to its path. The target's host overrides the Host header (RFC 9112, 3.2.2). */
+function toOriginForm(request: IncomingMessage): void {
+	const [origin = '', host = ''] = ABSOLUTE.exec(request.url ?? '') ?? [];
+	if (origin !== '') {
+		const rest = (request.url ?? '').slice(origin.length);
+		request.url = rest.startsWith('/') ? rest : `/${rest}`;
+		request.headers.host = host;
+	}
+}
+
+function sendRefusal(response: ServerResponse, { status, text }: OriginRefusal, closesConnection: boolean): void {
+	const body = `${text}\n`;
+	const headers = { 'Content-Type': 'text/plain; charset=utf-8', 'X-Content-Type-Options': 'nosniff', 'Content-Length': Buffer.byteLength(body) };
+	response.writeHead(status, closesConnection ? { ...headers, Connection: 'close' } : headers).end(body);
+}
+
 /** Health probes that address the member by IP skip the Host check, because load balancers and kubelets send such probes. */
 function hostRefusalOf(request: IncomingMessage, host: string | null, rules: OriginRules): OriginRefusal | null {
-	if (HEALTH.test(pathOf(request.url ?? '')) && isByAddress(host)) {
+	if (HEALTH.test(request.url ?? '') && isByAddress(host)) {
 		return null;
 	}
-	const isBrowser = mayBeBrowser((name) => headerOf(request, name));
+	const isBrowser = mayBeBrowser((name) => headerOf(request, name), request.rawHeaders);
 	return rules.hostRefusal(host, connectionKindOf(request.socket), isBrowser);
 }
 
