@@ -60,7 +60,7 @@ function hashStore(view: ReadView, wanted: number): Hashed {
 			throw new Failure(EXIT.error, outcome.code === CODES.compacted.code ? COMPACTED : FUTURE);
 		}
 		if (outcome.kind === 'hash_kv') {
-			return wanted < 0 ? { ...outcome, hashRevision: wanted } : outcome;
+			return outcome;
 		}
 	}
 }

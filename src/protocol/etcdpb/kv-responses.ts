@@ -81,7 +81,7 @@ export function encodeHashKvResponse(header: ResponseHeader, result: HashKvResul
 		writer.number(TAG_NUMBER_2, result.hash);
 		// The compact revision is -1 before the first compaction.
 		writer.int64(TAG_NUMBER_3, BigInt(result.compactRevision));
-		writer.number(TAG_NUMBER_4, result.hashRevision);
+		writer.int64(TAG_NUMBER_4, BigInt(result.hashRevision));
 	});
 }
 

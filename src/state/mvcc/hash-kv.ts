@@ -59,7 +59,7 @@ export class HashKv {
 		const state = readStoreState(view);
 		if (this.#requestedRevision < 0) {
 			const { revision, compactRevision } = state;
-			return { kind: 'hash_kv', revision, hash: BUCKET_HASH, compactRevision, hashRevision: 0 };
+			return { kind: 'hash_kv', revision, hash: BUCKET_HASH, compactRevision, hashRevision: this.#requestedRevision };
 		}
 		if (this.#phase === 'begin' || state.compactRevision !== this.#compactRevision) {
 			const code = this.#begin(state);

@@ -169,6 +169,11 @@ test('grpc: maintenance: the hash of a revision does not change with later write
 	assert.notEqual((await hashAt(longFromNumber(0))).hash, now.hash);
 });
 
+test('grpc: maintenance: a hash of a negative revision repeats that revision, as in etcd', async () => {
+	const { response } = await harness.call('/etcdserverpb.Maintenance/HashKV', HashKVRequest.encode({ revision: longFromNumber(-5) }).finish());
+	assert.equal(HashKVResponse.decode(response).hash_revision.toNumber(), -5);
+});
+
 test('grpc: maintenance: a hash of a future revision is refused', async () => {
 	const request = HashKVRequest.encode({ revision: longFromNumber(100_000) }).finish();
 	const outcome = await harness.call('/etcdserverpb.Maintenance/HashKV', request);
