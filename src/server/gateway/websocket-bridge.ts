@@ -144,18 +144,14 @@ function limitInput(call: GatewayCall, webSocket: WebSocket, request: IncomingMe
 	});
 }
 
-/** Disconnects a client that does not answer a ping before the next one is due. A dead client would otherwise keep its watch forever. */
+/**
+ * Pings the client, so that proxies keep an idle connection open, and so that TCP detects a dead client by a reset or a retransmission timeout. A pong
+ * is not required, because synchronous clients send one only while the application reads.
+ */
 function keepAlive(webSocket: WebSocket): NodeJS.Timeout {
-	let isAlive = true;
-	webSocket.on('pong', () => {
-		isAlive = true;
-	});
 	const ping = (): void => {
-		if (isAlive) {
-			isAlive = false;
+		if (webSocket.bufferedAmount === 0) {
 			webSocket.ping();
-		} else {
-			webSocket.terminate();
 		}
 	};
 	return setInterval(ping, PING_MILLISECONDS).unref();

@@ -1,5 +1,6 @@
 /** WebSocket upgrades on the gateway's paths, as browsers send them. The origin rules apply before the handshake. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { FrontEndHarness } from '../grpc/front-end-harness.ts';
@@ -90,4 +91,19 @@ test('client upgrades: a message with too many fragments closes its WebSocket', 
 		socket.send(' ', { fin: false });
 	}
 	assert.equal(await closed, 1_008);
+});
+
+test('client upgrades: a client that sends no pong for five minutes is still pinged and served', async (t) => {
+	t.mock.timers.enable({ apis: ['setInterval'] });
+	const socket = new WebSocket(`ws://127.0.0.1:${usual.port}/v3/kv/range`, { autoPong: false });
+	t.after(() => socket.terminate());
+	await once(socket, 'open');
+	const closed = once(socket, 'close').then(() => 'close');
+	const next = (event: string): Promise<string> => Promise.race([once(socket, event).then(() => event), closed]);
+	for (let pings = 0; pings < 10; pings++) {
+		t.mock.timers.tick(30_000);
+		assert.equal(await next('ping'), 'ping');
+	}
+	socket.send('{"key": "YQ=="}');
+	assert.equal(await next('message'), 'message');
 });
