@@ -79,27 +79,32 @@ function propose({ worker, options }: AuthContext, { kind, body, identity }: Cha
 	worker.propose(kind, body, responderFor(call), identity);
 }
 
-function userAdd(context: AuthContext, { name, password, options }: etcdserverpb.AuthUserAddRequest, call: RpcCall, identity: Identity): void {
+function userAdd(context: AuthContext, request: etcdserverpb.AuthUserAddRequest, call: RpcCall, identity: Identity): void {
+	const { name, password, options } = request;
 	const add = (hashedPassword: string, noPassword: boolean): void => {
 		propose(context, { kind: COMMAND_KIND.auth_user_add, body: codec.encodeUserAdd({ name, hashedPassword, noPassword }), identity }, call);
 	};
 	if (options?.no_password === true) {
 		add('', true);
+	} else if (password === '' && request.hashedPassword !== '') {
+		// etcd ignores the hash here, and creates a user that can log in with the empty password.
+		add(request.hashedPassword, false);
 	} else {
 		hash(context, password, call, (hashed) => add(hashed, false));
 	}
 }
 
-function changePassword(
-	context: AuthContext,
-	{ name, password }: etcdserverpb.AuthUserChangePasswordRequest,
-	call: RpcCall,
-	identity: Identity,
-): void {
-	hash(context, password, call, (hashedPassword) => {
-		const body = codec.encodeChangePassword({ name, hashedPassword });
+/** As in etcd, a password takes precedence over a hash. With neither, the stored hash becomes empty, and no password matches it. */
+function changePassword(context: AuthContext, request: etcdserverpb.AuthUserChangePasswordRequest, call: RpcCall, identity: Identity): void {
+	const store = (hashedPassword: string): void => {
+		const body = codec.encodeChangePassword({ name: request.name, hashedPassword });
 		propose(context, { kind: COMMAND_KIND.auth_user_change_password, body, identity }, call);
-	});
+	};
+	if (request.password === '') {
+		store(request.hashedPassword);
+	} else {
+		hash(context, request.password, call, store);
+	}
 }
 
 /** Hashes the password and passes the hash to `done` in base64, the encoding that etcd uses in its log entries. */
