@@ -17,7 +17,7 @@ const KEYS_MAX = 128;
 /** Longer keys are truncated, with an ellipsis. */
 const KEY_BYTES_MAX = 1_024;
 
-const LOGIN = '/etcdserverpb.Auth/Authenticate';
+export const LOGIN = '/etcdserverpb.Auth/Authenticate';
 
 export function auditedKeys(path: RpcPath, request: Uint8Array): readonly AuditKey[] {
 	const find = RPCS[path].keys;

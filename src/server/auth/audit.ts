@@ -7,7 +7,8 @@ import { CODES, type CodeRow } from '../../base/error-codes.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { RpcPath } from '../rpc-table.ts';
-import { type AuditKey, auditedKeys, claimedName, truncated } from './audit-keys.ts';
+import { type AuditKey, auditedKeys, claimedName, LOGIN, truncated } from './audit-keys.ts';
+import { type AuditSubject, auditedSubject } from './audit-subjects.ts';
 
 export interface AuditEntry {
 	/** Empty if the request was anonymous or failed authentication. */
@@ -18,6 +19,7 @@ export interface AuditEntry {
 	/** The RPC path, or the HTTP method and path. */
 	readonly what: string;
 	readonly keys: readonly AuditKey[];
+	readonly subject?: AuditSubject;
 	readonly allowed: boolean;
 	/** The error text if the request failed for any reason, or empty on success. */
 	readonly refusal: string;
@@ -53,7 +55,9 @@ export function auditRequest(audit: Audit, { path, request, found, from }: Audit
 		from,
 		what: path,
 		keys: auditedKeys(path, request),
-		allowed: !REFUSED.has(text),
+		...auditedSubject(path, request),
+		// A login can fail before its password is checked, for example if it is throttled.
+		allowed: path === LOGIN ? text === '' : !REFUSED.has(text),
 		refusal: text,
 	});
 }
