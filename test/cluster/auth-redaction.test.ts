@@ -111,10 +111,11 @@ async function useHttp(subject: Subject, ann: string): Promise<string> {
 
 async function useV2(subject: Subject): Promise<void> {
 	const user = JSON.stringify({ user: 'root', password: PASSWORDS.v2 });
-	await fetchAndRecord(subject, '/v2/auth/users/root', { method: 'PUT', body: user });
-	await fetchAndRecord(subject, '/v2/auth/users/root', { method: 'PUT', body: user.slice(0, -2) });
-	await fetchAndRecord(subject, '/v2/auth/users/other', { method: 'PUT', body: user });
-	await fetchAndRecord(subject, '/v2/auth/enable', { method: 'PUT' });
+	const headers = { Authorization: `Basic ${basic('root', PASSWORDS.root)}` };
+	await fetchAndRecord(subject, '/v2/auth/users/root', { method: 'PUT', body: user, headers });
+	await fetchAndRecord(subject, '/v2/auth/users/root', { method: 'PUT', body: user.slice(0, -2), headers });
+	await fetchAndRecord(subject, '/v2/auth/users/other', { method: 'PUT', body: user, headers });
+	await fetchAndRecord(subject, '/v2/auth/enable', { method: 'PUT', headers });
 	for (const password of [PASSWORDS.v2, PASSWORDS.wrong]) {
 		for (const path of ['/v2/auth/users/root', '/v2/auth/users', '/v2/keys/x', '/v2/members/none']) {
 			await fetchAndRecord(subject, path, { method: 'PUT', body: 'value=1', headers: { Authorization: `Basic ${basic('root', password)}` } });
@@ -146,7 +147,7 @@ function assertAudited(lines: readonly AuditLine[]): void {
 	assert.deepEqual(entryFor('Auth/Authenticate', '', 'ann'), { user: '', from, keys: [], allowed: true });
 	assert.deepEqual(entryFor('GET /debug/slow', failed, 'root'), { user: '', from, keys: [], allowed: false });
 	assert.deepEqual(entryFor('GET /debug/slow', '', 'root'), { user: 'root', from, keys: [], allowed: true });
-	assert.deepEqual(entryFor('PUT /v2/auth/enable', ''), { user: '', from, keys: [], allowed: true });
+	assert.deepEqual(entryFor('PUT /v2/auth/enable', '', 'root'), { user: 'root', from, keys: [], allowed: true });
 	const x = [{ key: '/x' }];
 	assert.deepEqual(entryFor('PUT /v2/keys/x', '', 'root'), { user: 'root', from, keys: x, allowed: true });
 	assert.deepEqual(entryFor('PUT /v2/keys/x', 'Insufficient credentials', 'root'), { user: '', from, keys: x, allowed: false });

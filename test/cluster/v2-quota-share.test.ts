@@ -11,12 +11,13 @@ const QUOTA_BYTES = 8 * 2 ** 20;
 const LARGE = 'v'.repeat(60_000);
 const WRITES_MAX = 400;
 const CLIENTS = 16;
+const AS_ROOT = { authorization: `Basic ${btoa('root:r')}` };
 
 let member: Member;
 
 /** Returns false if the write was rejected because v2 has used up its share of the quota. */
-async function write(method: string, path: string, body?: string): Promise<boolean> {
-	const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+async function write(method: string, path: string, body?: string, login = {}): Promise<boolean> {
+	const headers = { 'content-type': 'application/x-www-form-urlencoded', ...login };
 	const response = await fetch(`${member.clientUrl}${path}`, { method, headers, ...(body === undefined ? {} : { body }) });
 	const text = await response.text();
 	assert.ok(response.ok || text.includes(CODES.v2_share_exceeded.text), `${method} ${path}: ${text}`);
@@ -49,7 +50,7 @@ test('cluster: v2 share: keys, overwrites, refreshes, locks and roles are eventu
 	await fill(() => write('PUT', '/v2/keys/large', 'refresh=true&ttl=600'));
 	await fill((count) => write('POST', `/mod/v2/lock/l${count}`, `ttl=600&value=${LARGE}`));
 	const role = (count: number) => ({ role: `r${count}`, permissions: { kv: { read: [`/${LARGE}`] } } });
-	await fill((count) => write('PUT', `/v2/auth/roles/r${count}`, JSON.stringify(role(count))));
+	await fill((count) => write('PUT', `/v2/auth/roles/r${count}`, JSON.stringify(role(count)), AS_ROOT));
 	const root = new Client({ endpoints: [member.clientUrl], user: { name: 'root', password: 'r' }, timeoutMs: 60_000 });
 	t.after(() => root.close());
 	for (const key of ['a', 'b', 'c']) {

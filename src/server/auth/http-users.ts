@@ -42,6 +42,11 @@ export function identifyRequest(access: Access, { headers, socket }: IncomingMes
 	});
 }
 
+/** True if an Authorization header has the form of a token. */
+export function isToken(header: string): boolean {
+	return TOKEN.test(header);
+}
+
 /** Parses a Basic Authorization header. Returns null if it is malformed or the user name is empty. */
 export function readBasic(header: string): { readonly name: string; readonly password: string } | null {
 	const basic = parseBasic(header);

@@ -3,8 +3,8 @@
  * has verified. A request without credentials runs as the guest. A request with invalid credentials is rejected. Writes are authorized again when
  * they are applied (v2/execute.ts).
  *
- * While v3 auth is enabled, membership changes require the v3 root role. If --v2-anonymous-access=false is also set, guests are rejected. Clients
- * must then log in as v2 users, or as v3 users if v2 auth is disabled.
+ * While v3 auth is enabled, membership changes require the v3 root role. So does the management of v2 users and roles, until v2 auth is enabled. If
+ * --v2-anonymous-access=false is also set, guests are rejected. Clients must then log in as v2 users, or as v3 users if v2 auth is disabled.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TLSSocket } from 'node:tls';
@@ -14,7 +14,7 @@ import { ANONYMOUS, type Identity } from '../../../state/auth/identity.ts';
 import { isV2AuthEnabled, readUser } from '../../../state/v2/auth/auth-tree.ts';
 import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/v2/auth/permissions.ts';
 import type { Credentials } from '../../auth/credentials.ts';
-import type { HttpUsers } from '../../auth/http-users.ts';
+import { type HttpUsers, isToken } from '../../auth/http-users.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { auditAdmission } from '../audit-trail.ts';
@@ -52,6 +52,8 @@ export type Admission =
 
 const REFUSED: Admission = { ok: false, busy: false };
 const BUSY: Admission = { ok: false, busy: true };
+/** The v2 user as which the v3 root manages v2 users and roles. */
+const V2_ROOT = Buffer.from('root');
 /** A prefix for user names, so that a v2 user and a v3 user with the same name have separate login rate limits. */
 const NAMESPACE = 'v2:';
 /** The maximum number of certificates in a chain that are searched for a user name. */
@@ -89,7 +91,7 @@ export class V2Authorizer {
 		const { reader } = this.#ports.worker;
 		const { requiresLogin } = this;
 		const isOn = reader.read(isV2AuthEnabled);
-		if ((requiresLogin && !isOn) || (required === 'members' && this.#ports.v3Users?.isAuthEnabled === true)) {
+		if (this.#isForV3(request, required, isOn)) {
 			this.#admitUserOfV3(request, response, required, done);
 			return;
 		}
@@ -133,6 +135,16 @@ export class V2Authorizer {
 		});
 	}
 
+	/** True if the request must come from a v3 user. */
+	#isForV3({ headers }: IncomingMessage, required: Requirement, isV2AuthOn: boolean): boolean {
+		if (required !== 'members' && required !== 'root') {
+			return this.requiresLogin && !isV2AuthOn;
+		}
+		// With a token, the v3 root can manage v2 users even if it does not have the password of the v2 root.
+		const hasToken = isToken(headers.authorization ?? '');
+		return this.#ports.v3Users?.isAuthEnabled === true && (required === 'members' || !isV2AuthOn || hasToken);
+	}
+
 	/** Authorizes the request against v3 users. Per-key permissions do not apply: any v3 user may do anything that does not require root. */
 	#admitUserOfV3(request: IncomingMessage, response: ServerResponse, required: Requirement, done: (admission: Admission) => void): void {
 		const rule = required === 'members' || required === 'root' ? 'root' : 'known';
@@ -142,7 +154,7 @@ export class V2Authorizer {
 			}
 			if (typeof found !== 'number') {
 				auditAdmission(response, Buffer.from(found.user, 'utf8'), true);
-				done({ ok: true, user: GUEST, identity: found });
+				done({ ok: true, user: required === 'root' ? V2_ROOT : GUEST, identity: found });
 				return;
 			}
 			response.setHeader('WWW-Authenticate', CHALLENGE);
