@@ -101,6 +101,7 @@ const THREADED = [
 	'clients/v3-watch',
 	'cluster/abandoned-writes',
 	'cluster/attacks',
+	'cluster/auth-passwords',
 	'cluster/auth-revoke',
 	'cluster/defragment',
 	'cluster/failover',

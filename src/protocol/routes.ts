@@ -109,8 +109,8 @@ export interface Broadcasts {
 }
 
 /** The maps that the API workers replicate to enforce member-wide limits (runtime/shared-limits/replicas.ts). */
-export type SharedCounts = 'connections' | 'tenant watches';
-export type SharedTimes = 'nameFailures' | 'networkFailures' | 'passwords' | 'tokens' | 'tenant rates' | 'v2 redirects';
+export type SharedCounts = 'login reservations' | 'password comparisons' | 'connections' | 'tenant watches';
+export type SharedTimes = 'login failures' | 'login sources' | 'passwords' | 'wrong passwords' | 'tokens' | 'tenant rates' | 'v2 redirects';
 
 /** The queries that an API worker can run on all API workers. */
 export interface WorkerQueries {

@@ -25,8 +25,6 @@ export interface AccessPorts extends CredentialPorts {
 	readonly randomLetters: (count: number) => string;
 	readonly sha256: (text: string) => Uint8Array;
 	readonly unixSeconds: () => number;
-	readonly later: (milliseconds: number, work: () => void) => void;
-	readonly logger: Logger;
 }
 
 export interface Access {

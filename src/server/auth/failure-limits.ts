@@ -1,45 +1,101 @@
 /**
- * Throttles failed logins with a token bucket per user name and per address (per network for IPv6). A login with a password that was already verified
- * is never throttled (credentials.ts), so a guessing attack does not lock out the user's own clients.
+ * Throttles password guessing with token buckets, which all API workers share. The limits never see the password, so a refusal reveals nothing about
+ * it. A network is an IPv4 address or an IPv6 /64.
  */
-import { assert } from '../../base/assert.ts';
-import type { Times } from '../../runtime/shared-limits/replicas.ts';
+import type { Counts, Times } from '../../runtime/shared-limits/replicas.ts';
+import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 
-export interface LimitRule {
+export interface Bucket {
+	readonly key: string;
 	/** Number of failures allowed before the `perSecond` limit applies. */
 	readonly burst: number;
 	readonly perSecond: number;
 }
 
-export const NAME_LIMIT: LimitRule = { burst: 10, perSecond: 1 };
-export const ADDRESS_LIMIT: LimitRule = { burst: 20, perSecond: 2 };
-/** In seconds. Absorbs the rounding error from adding up intervals. */
+export interface LoginSource {
+	/** A fixed-size digest of the user name and the stored hash. */
+	readonly account: string;
+	readonly network: string;
+}
+
+/** `undecided` means that a limit is reached only if comparisons that are still running fail. */
+export type Verdict = 'admitted' | 'undecided' | 'throttled';
+
+/** For one account from one network. It is below the other two limits, so that such guesses affect no other account or network. */
+const SOURCE_LIMIT = { burst: 10, perSecond: 0.5 };
+const ACCOUNT_LIMIT = { burst: 20, perSecond: 1 };
+const NETWORK_LIMIT = { burst: 20, perSecond: 2 };
+const KEYS_MAX = 8_192;
+/** Absorbs the rounding error from adding up intervals. */
 const TOLERANCE = 1e-6;
 
 export class FailureLimits {
-	readonly #burst: number;
-	readonly #interval: number;
-	/** For each key, the time at which all its failures will have expired. One failure expires per interval. */
+	/** For each bucket, the time at which all its failures will have expired. */
 	readonly #clearAt: Times;
+	/** For each bucket, the number of running comparisons. */
+	readonly #reserved: Counts;
+	/** The sources from which a login has succeeded. */
+	readonly #known: Times;
 
-	constructor({ burst, perSecond }: LimitRule, clearAt: Times) {
-		assert(burst >= 1 && perSecond > 0, 'a failure limit needs a burst of at least 1 and a positive rate');
-		this.#burst = burst;
-		this.#interval = 1 / perSecond;
-		this.#clearAt = clearAt;
+	constructor(workers: WorkerGroup) {
+		this.#clearAt = workers.times('login failures', KEYS_MAX);
+		this.#reserved = workers.counts('login reservations');
+		this.#known = workers.times('login sources', KEYS_MAX);
+	}
+
+	/** A source that has logged in before is subject only to its own limit, so that guesses from elsewhere cannot lock it out. */
+	bucketsOf(source: LoginSource): readonly Bucket[] {
+		const own = { key: keyOf(source), ...SOURCE_LIMIT };
+		if (this.#known.get(own.key) !== null) {
+			return [own];
+		}
+		return [own, { key: source.account, ...ACCOUNT_LIMIT }, { key: source.network, ...NETWORK_LIMIT }];
 	}
 
 	/** `now` is monotonic time in seconds. */
-	admits(key: string, now: number): boolean {
-		return (this.#clearAt.get(key) ?? now) - now <= (this.#burst - 1) * this.#interval + TOLERANCE;
+	check(buckets: readonly Bucket[], now: number): Verdict {
+		let verdict: Verdict = 'admitted';
+		for (const { key, burst, perSecond } of buckets) {
+			const reserved = this.#reserved.get(key);
+			const failures = Math.max(0, (this.#clearAt.get(key) ?? now) - now) * perSecond;
+			const tokens = burst - failures + TOLERANCE;
+			if (tokens < 1) {
+				return 'throttled';
+			}
+			if (tokens - reserved < 1) {
+				verdict = 'undecided';
+			}
+		}
+		return verdict;
 	}
 
-	/** Counts the attempt as a failure in advance, so that concurrent attempts cannot exceed the limit. `refund` undoes this. */
-	attempt(key: string, now: number): void {
-		this.#clearAt.advance(key, now, this.#interval);
+	/** Holds a token of each bucket until `release`, so that concurrent attempts cannot exceed the limits. */
+	reserve(buckets: readonly Bucket[]): void {
+		for (const { key } of buckets) {
+			this.#reserved.add(key, 1);
+		}
 	}
 
-	refund(key: string): void {
-		this.#clearAt.advance(key, Number.NEGATIVE_INFINITY, -this.#interval);
+	release(buckets: readonly Bucket[]): void {
+		for (const { key } of buckets) {
+			this.#reserved.add(key, -1);
+		}
 	}
+
+	recordFailure(buckets: readonly Bucket[], now: number): void {
+		for (const { key, perSecond } of buckets) {
+			this.#clearAt.advance(key, now, 1 / perSecond);
+		}
+	}
+
+	recordSuccess(source: LoginSource, now: number): void {
+		// Each update is a broadcast, and HTTP Basic clients log in with every request.
+		if (this.#known.get(keyOf(source)) === null) {
+			this.#known.advance(keyOf(source), now);
+		}
+	}
+}
+
+function keyOf({ account, network }: LoginSource): string {
+	return `${account} ${network}`;
 }

@@ -9,6 +9,7 @@ import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { User } from '../../state/auth/operations.ts';
 import type { Access } from '../auth/access.ts';
 import { SOURCE_TOKEN_SEPARATOR } from '../auth/callers.ts';
+import { LOGIN_FAILED } from '../auth/login-log.ts';
 import { failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
 
 const { AuthenticateResponse } = etcdserverpb;
@@ -53,7 +54,7 @@ function verify(login: Login, retries: number): void {
 	const attempt = { name, password, storedHash, remoteAddress: call.remoteAddress };
 	context.access.credentials.verify(attempt, (code) => {
 		if (code !== CODES.ok.code || found === null) {
-			refuse(login, code);
+			fail(call, code);
 		} else {
 			issue(login, found, retries);
 		}
@@ -105,12 +106,17 @@ function retry(login: Login, retries: number): void {
 	}
 }
 
+/** Refuses an existing user for a reason other than the verification of its password, which does its own logging. */
 function refuse({ context, name, call }: Login, code: number): void {
+	context.access.logger.log('warn', LOGIN_FAILED, { user: name, 'remote-addr': call.remoteAddress });
+	fail(call, code);
+}
+
+function fail(call: RpcCall, code: number): void {
 	if (code === CODES.too_many_requests.code) {
 		// etcd returns status Unknown for this error. We return ResourceExhausted, which tells the client that it made too many attempts.
 		call.fail(GRPC.resourceExhausted, CODES.too_many_requests.text);
 		return;
 	}
-	context.access.logger.log('warn', 'invalid authentication was requested', { user: name, 'remote-addr': call.remoteAddress });
 	failWithCode(call, code);
 }
