@@ -42,7 +42,7 @@ interface Demand {
 
 const ANONYMOUS_SHARE = 0.5;
 /**
- * The share for v2 users and for small updates of existing keys. It is below 1 because any client can create a user while v2 auth is disabled. Small
+ * The share for v2 users and for small updates of existing keys. It is below 1 because any client can create a user before auth is enabled. Small
  * updates keep heartbeats and locks alive. They also free space, by pushing the large values of deleted keys out of the event history.
  */
 const PRIVILEGED_SHARE = 0.9;

@@ -154,7 +154,8 @@ export class V2Authorizer {
 			}
 			if (typeof found !== 'number') {
 				auditAdmission(response, Buffer.from(found.user, 'utf8'), true);
-				done({ ok: true, user: required === 'root' ? V2_ROOT : GUEST, identity: found });
+				const needsV2Root = required === 'root' && this.#ports.worker.reader.read(isV2AuthEnabled);
+				done({ ok: true, user: needsV2Root ? V2_ROOT : GUEST, identity: found });
 				return;
 			}
 			response.setHeader('WWW-Authenticate', CHALLENGE);
