@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
-import { NAME_LIMIT } from '../../src/server/auth/failure-limits.ts';
+import { SOURCE_LIMIT } from '../../src/server/auth/failure-limits.ts';
 import { AuthClient } from '../support/auth-client.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Member, startMember } from '../support/member.ts';
@@ -78,6 +78,6 @@ test('cluster: api workers: failed logins are throttled across all workers', asy
 		const response = await send('POST', '/v3/auth/authenticate', JSON.stringify({ name: 'root', password: `guess ${i}` }));
 		checked += response.includes('authentication failed') ? 1 : 0;
 	}
-	const allowed = NAME_LIMIT.burst + (NAME_LIMIT.perSecond * (performance.now() - startedAt)) / 1_000;
-	assert.ok(checked >= NAME_LIMIT.burst && checked <= allowed, `${checked} passwords were checked`);
+	const allowed = SOURCE_LIMIT.burst + (SOURCE_LIMIT.perSecond * (performance.now() - startedAt)) / 1_000;
+	assert.ok(checked >= SOURCE_LIMIT.burst && checked <= allowed, `${checked} passwords were checked`);
 });

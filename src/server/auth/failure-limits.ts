@@ -22,7 +22,7 @@ export interface LoginSource {
 export type Verdict = 'admitted' | 'undecided' | 'throttled';
 
 /** For one account from one network. It is below the other two limits, so that such guesses affect no other account or network. */
-const SOURCE_LIMIT = { burst: 10, perSecond: 0.5 };
+export const SOURCE_LIMIT = { burst: 10, perSecond: 0.5 };
 const ACCOUNT_LIMIT = { burst: 20, perSecond: 1 };
 const NETWORK_LIMIT = { burst: 20, perSecond: 2 };
 const KEYS_MAX = 8_192;
