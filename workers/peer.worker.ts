@@ -7,6 +7,7 @@ import { SeededRandom } from '../src/base/random.ts';
 import { ETCD_API_VERSION } from '../src/base/version.ts';
 import { hostsOf } from '../src/config/access.ts';
 import type { Config } from '../src/config/config.ts';
+import { requestMillisecondsOf } from '../src/config/ticks.ts';
 import { openPeerNetwork } from '../src/net/peers/network.ts';
 import type { Renew } from '../src/net/peers/renewals.ts';
 import { peerTiming } from '../src/net/peers/timing.ts';
@@ -46,7 +47,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		versionText: ETCD_API_VERSION,
 		servesV2: config.enableV2,
 		quotaBytes: config.quotaBackendBytes,
-		timing: peerTiming(config.heartbeatInterval),
+		timing: { ...peerTiming(config.heartbeatInterval), requestMilliseconds: requestMillisecondsOf(config) },
 		snapshotBytesPerSecond: config.snapshotSendRate * 1e6,
 		tls: await TlsMaterial.openIfSecured(config.peerTls, logger),
 		random: new SeededRandom(self.seed),

@@ -112,6 +112,14 @@ export function isReplaceable(message: PeerMessage): boolean {
 	return message.kind === 'heartbeat';
 }
 
+/**
+ * True if the encoded message must not arrive after its sender has given up. A late proposal would overwrite newer values, and a late TimeoutNow would
+ * depose the leader. The sender repeats these messages after a reconnection if they are still wanted.
+ */
+export function isExpiring(bytes: Uint8Array): boolean {
+	return bytes[0] === VERSION && (bytes[1] === KINDS.forward_propose.tag || bytes[1] === KINDS.timeout_now.tag);
+}
+
 function listBytes(message: PeerMessage): number {
 	let bytes = 0;
 	if (message.kind === 'append_request') {

@@ -9,6 +9,7 @@ export class Relay {
 	/** Both ends of each connection, with the first bytes that its client sent. */
 	readonly #sockets = new Map<Socket, { head: string }>();
 	#cut: RegExp | null = null;
+	#isRejecting = false;
 	/** The delay of bytes that travel to the server. */
 	delayMilliseconds = TEST_RTT / 2;
 
@@ -26,8 +27,8 @@ export class Relay {
 			this.#sockets.set(client, connection).set(upstream, connection);
 			client.once('data', (bytes: Buffer) => {
 				connection.head = bytes.toString('latin1');
-				this.#maybePause(client);
-				this.#maybePause(upstream);
+				this.#maybeCut(client);
+				this.#maybeCut(upstream);
 			});
 			this.#pipe(client, upstream, () => this.delayMilliseconds);
 			this.#pipe(upstream, client, () => 0);
@@ -42,13 +43,20 @@ export class Relay {
 	cut(head = /^/): void {
 		this.#cut = head;
 		for (const socket of this.#sockets.keys()) {
-			this.#maybePause(socket);
+			this.#maybeCut(socket);
 		}
+	}
+
+	/** Like `cut`, but closes the connections, so that both sides notice the fault. */
+	reject(head: RegExp): void {
+		this.#isRejecting = true;
+		this.cut(head);
 	}
 
 	/** Ends the partition. Bytes that were held back arrive now. */
 	heal(): void {
 		this.#cut = null;
+		this.#isRejecting = false;
 		for (const socket of this.#sockets.keys()) {
 			socket.resume();
 		}
@@ -82,11 +90,16 @@ export class Relay {
 			this.#sockets.delete(from);
 			to.destroy();
 		});
-		this.#maybePause(from);
+		this.#maybeCut(from);
 	}
 
-	#maybePause(socket: Socket): void {
-		if (this.#cut?.test(this.#sockets.get(socket)?.head ?? '') === true) {
+	#maybeCut(socket: Socket): void {
+		if (this.#cut?.test(this.#sockets.get(socket)?.head ?? '') !== true) {
+			return;
+		}
+		if (this.#isRejecting) {
+			socket.destroy();
+		} else {
 			socket.pause();
 		}
 	}

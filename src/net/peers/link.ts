@@ -13,9 +13,10 @@ import { crc32 } from '../../base/crc32.ts';
 import { backoffMs } from '../../base/duration.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
+import { isExpiring } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
 import { dialUpgrade, type PeerRequest, type UpgradeResult } from './http-client.ts';
-import { PeerQueue } from './queue.ts';
+import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
 
 export const PEER_PROTOCOL = 'quorate-raft/1';
@@ -104,7 +105,8 @@ export class PeerLink {
 	send(body: Uint8Array, replaceable: boolean): void {
 		const parts = frameParts(body);
 		const isSentSoon = this.#state.kind === 'up' && !this.#state.isWriting;
-		const dropped = this.#queue.push(isSentSoon ? parts : parts.map(detach), replaceable);
+		const deadline = isExpiring(body) ? performance.now() + this.#options.timing.requestMilliseconds : NO_DEADLINE;
+		const dropped = this.#queue.push(isSentSoon ? parts : parts.map(detach), replaceable, deadline);
 		if (dropped > 0) {
 			this.#events.dropped(dropped);
 		}
@@ -113,15 +115,17 @@ export class PeerLink {
 	/** Writes a due probe and the queued frames, unless a write is in flight. */
 	flush(): void {
 		const state = this.#state;
-		if (state.kind !== 'up' || state.isWriting) {
+		if (state.kind !== 'up' || state.isWriting || (this.#queue.length === 0 && !state.isProbeDue)) {
 			return;
 		}
+		const now = performance.now();
+		const parts = this.#queue.take({ bytesMax: WRITE_BYTES_MAX, now });
 		if (state.isProbeDue) {
 			state.isProbeDue = false;
-			state.probedAt ??= performance.now();
-			this.#write(state, [PROBE, ...this.#queue.take(WRITE_BYTES_MAX)]);
-		} else if (this.#queue.length > 0) {
-			this.#write(state, this.#queue.take(WRITE_BYTES_MAX));
+			state.probedAt ??= now;
+			this.#write(state, [PROBE, ...parts]);
+		} else if (parts.length > 0) {
+			this.#write(state, parts);
 		}
 	}
 
@@ -180,7 +184,7 @@ export class PeerLink {
 				state.cancel();
 				return;
 			case 'up':
-				for (const part of this.#queue.take(PEER_QUEUE_BYTES_MAX)) {
+				for (const part of this.#queue.take({ bytesMax: PEER_QUEUE_BYTES_MAX, now: performance.now() })) {
 					state.socket.write(part);
 				}
 				this.#end(state.socket);
@@ -245,6 +249,8 @@ export class PeerLink {
 		});
 		socket.on('end', () => this.#lose(socket, 'connection closed by the peer'));
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
+		// Clients may have given up while the link was down. The `up` event makes this member resend the proposals that are still wanted.
+		this.#queue.expireAll();
 		this.#events.up(result.headers[PROMISES_HEADER] !== undefined);
 		this.flush();
 	}

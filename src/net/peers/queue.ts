@@ -1,6 +1,7 @@
 /**
  * The send queue of one peer connection. When the queue exceeds its byte limit, the oldest frames are dropped. This is safe because Raft retransmits.
- * A frame that the sender marks as replaceable (a heartbeat) overwrites any replaceable frame that is still queued.
+ * A frame that the sender marks as replaceable (a heartbeat) overwrites any replaceable frame that is still queued. A frame with a deadline is
+ * dropped if it is still queued at that time.
  */
 import { assert } from '../../base/assert.ts';
 import { Fifo } from '../../raft/fifo.ts';
@@ -9,7 +10,10 @@ interface QueuedFrame {
 	/** The header and the body, in one buffer or two. */
 	parts: readonly Uint8Array[];
 	size: number;
+	deadline: number;
 }
+
+export const NO_DEADLINE = Number.POSITIVE_INFINITY;
 
 export class PeerQueue {
 	readonly #bytesMax: number;
@@ -31,7 +35,7 @@ export class PeerQueue {
 	}
 
 	/** Returns the number of old frames that were dropped. One frame is always kept, however large. */
-	push(parts: readonly Uint8Array[], replaceable: boolean): number {
+	push(parts: readonly Uint8Array[], replaceable: boolean, deadline = NO_DEADLINE): number {
 		const size = parts.reduce((sum, part) => sum + part.length, 0);
 		this.#bytes += size;
 		if (replaceable && this.#replaceable !== null) {
@@ -39,7 +43,7 @@ export class PeerQueue {
 			this.#replaceable.parts = parts;
 			this.#replaceable.size = size;
 		} else {
-			const frame: QueuedFrame = { parts, size };
+			const frame: QueuedFrame = { parts, size, deadline };
 			this.#frames.push(frame);
 			if (replaceable) {
 				this.#replaceable = frame;
@@ -53,8 +57,17 @@ export class PeerQueue {
 		return dropped;
 	}
 
-	/** Removes the oldest frames and returns their parts in order. Takes as many frames as fit in `bytesMax`, but always at least one. */
-	take(bytesMax: number): Uint8Array[] {
+	/** Expires every queued frame that has a deadline. */
+	expireAll(): void {
+		this.#frames.forEach((frame) => {
+			if (frame.deadline !== NO_DEADLINE) {
+				frame.deadline = Number.NEGATIVE_INFINITY;
+			}
+		});
+	}
+
+	/** Removes the oldest frames, and returns the parts of the unexpired ones in order. Only a single frame may exceed `bytesMax`. */
+	take({ bytesMax, now }: { readonly bytesMax: number; readonly now: number }): Uint8Array[] {
 		const taken: Uint8Array[] = [];
 		let bytes = 0;
 		while (this.length > 0) {
@@ -63,9 +76,11 @@ export class PeerQueue {
 			if (taken.length > 0 && bytes + next.size > bytesMax) {
 				break;
 			}
-			bytes += next.size;
 			this.#shift();
-			taken.push(...next.parts);
+			if (now < next.deadline) {
+				bytes += next.size;
+				taken.push(...next.parts);
+			}
 		}
 		return taken;
 	}

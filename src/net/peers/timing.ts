@@ -9,6 +9,8 @@ export interface PeerTiming {
 	readonly backoff: { readonly firstMs: number; readonly maxMs: number };
 	/** After a lost connection, a member is redialed at the initial backoff for this long, before a failed dial reports it as unreachable. */
 	readonly graceMilliseconds: number;
+	/** The member's request timeout. A forwarded proposal that has been queued for this long is dropped. */
+	readonly requestMilliseconds: number;
 	/** Timeout for connecting and receiving the upgrade response. */
 	readonly dialMilliseconds: number;
 	/** Timeout from accepting a connection to the end of the request headers. */
@@ -32,6 +34,7 @@ export function peerTiming(heartbeatMilliseconds: number): PeerTiming {
 		silentChecksMax: 5,
 		backoff: { firstMs: 50, maxMs: 1_000 },
 		graceMilliseconds: 200,
+		requestMilliseconds: 7_000,
 		dialMilliseconds: 5_000,
 		headersMilliseconds: 10_000,
 		snapshotStallMilliseconds: 60_000,

@@ -8,7 +8,7 @@ function push(queue: PeerQueue, body: string, replaceable = false): number {
 }
 
 function takeBodies(queue: PeerQueue, bytesMax = 1_000): string[] {
-	return queue.take(bytesMax).map(text);
+	return queue.take({ bytesMax, now: 0 }).map(text);
 }
 
 test('peer queue: frames leave in FIFO order', () => {
