@@ -99,6 +99,28 @@ export function entryKindOf(kind: CommandKind): EntryKind {
 	return MEMBERSHIP_KINDS.has(kind) ? ENTRY_KIND.membership : ENTRY_KIND.command;
 }
 
+/** A login (auth_token_assign) is not listed, because a member that does not know a token catches up before it rejects the token. */
+const ACCESS_KINDS: ReadonlySet<number> = new Set([
+	COMMAND_KIND.auth_enable,
+	COMMAND_KIND.auth_disable,
+	COMMAND_KIND.auth_user_add,
+	COMMAND_KIND.auth_user_delete,
+	COMMAND_KIND.auth_user_change_password,
+	COMMAND_KIND.auth_user_grant_role,
+	COMMAND_KIND.auth_user_revoke_role,
+	COMMAND_KIND.auth_role_add,
+	COMMAND_KIND.auth_role_delete,
+	COMMAND_KIND.auth_role_grant_permission,
+	COMMAND_KIND.auth_role_revoke_permission,
+	COMMAND_KIND.tenant,
+	COMMAND_KIND.v2_auth,
+]);
+
+/** True if the encoded command changes users, roles or tenants. Members check requests against their local copy of that state. */
+export function isAccessChange(bytes: Uint8Array): boolean {
+	return bytes[0] === VERSION && ACCESS_KINDS.has(bytes[1] as number);
+}
+
 /** Identifies the request: the proposing member (`slot`), its process (`boot`) and its API worker (encoded in `requestId`). */
 export interface CommandOrigin {
 	readonly slot: Slot;

@@ -28,6 +28,8 @@ export interface RaftConfig extends Timing {
 	readonly tailSettledBytesMax: number;
 	/** If true, a follower with no waiting client is not sent a new commit index until the next append or `notify_commit` input. */
 	readonly defersCommitNotice?: boolean;
+	/** Identifies the commands that change access rules. The leader announces their commit to all members at once (promises.ts). */
+	readonly isAccessChange?: (data: Uint8Array) => boolean;
 	/** Random 48-bit ID of this process. Distinguishes its proposals from those of earlier runs of the same member. */
 	readonly boot: number;
 }

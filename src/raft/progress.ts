@@ -39,7 +39,7 @@ export class Progress {
 	commitSent = 0 as Index;
 	/** Highest commit index sent ahead of the member's acknowledgment. The member may have ignored it. */
 	commitSentEarly = 0 as Index;
-	/** Highest index that a client of that member is waiting for, after a write or a linearizable read. */
+	/** Highest index that a client of that member is waiting for, after a write or a linearizable read. Every access change counts too. */
 	awaited = 0 as Index;
 	/** True if the member last reported that it has watchers, which wait for every entry. */
 	hasWatchers = false;

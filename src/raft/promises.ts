@@ -2,6 +2,9 @@
  * Commit promises. A promise tells a follower that the entries up to an index are committed once it has fsynced them, because enough other voters
  * already have. The follower then commits without waiting for its acknowledgment to reach the leader, which saves one RTT. It may respond to a client
  * before the leader knows of the commit, so reads must account for every promise (reads.ts). docs/internals/consensus.md has the safety argument.
+ *
+ * An access change (of users, roles or tenants) is never committed on a promise. Its client would get the response one RTT before the other members
+ * enforce the change.
  */
 import type { Index, Slot } from '../base/brand.ts';
 import type { Progress } from './progress.ts';
@@ -43,7 +46,8 @@ function nextPromise(replica: Replica, state: LeaderState, { member, progress, p
 	const isWanted = progress.hasWatchers || progress.awaited > known;
 	// A member that applied its own removal would exit, although the leader may still need its acknowledgment.
 	const isChanging = replica.membershipUpTo > log.applied;
-	if (!isWanted || sent <= known || isChanging || !replica.takingPromises.has(member)) {
+	const isAccessChanging = replica.accessUpTo > progress.commitSent;
+	if (!isWanted || sent <= known || isChanging || isAccessChanging || !replica.takingPromises.has(member)) {
 		return null;
 	}
 	const durable = (slot: Slot): number => (slot === replica.self ? persisted : (state.progress.get(slot)?.match ?? 0));
@@ -64,7 +68,11 @@ export function onCommitPromise(replica: Replica, from: Slot, index: Index): voi
 }
 
 /** Commits the promised entries that this follower has fsynced. */
-export function commitPromised({ state, log, term, install }: Replica): void {
+export function commitPromised({ state, log, term, install, accessUpTo }: Replica): void {
+	// A leader of release 0.5.0 also promises access changes. Its next append or heartbeat brings the commit index.
+	if (accessUpTo > log.commit) {
+		return;
+	}
 	const index = Math.min(state.role === 'follower' ? state.promised : 0, log.persisted) as Index;
 	// An entry of the leader's term proves that the logs match up to it. Replicas of an older entry do not commit it (thesis figure 3.7).
 	if (index > log.commit && install === null && log.matches(index, term)) {

@@ -60,6 +60,8 @@ export class Replica {
 	failedInstalls = 0;
 	/** Invariant: no unapplied entry above this index is a membership change. */
 	membershipUpTo: Index;
+	/** Invariant: no uncommitted entry above this index is an access change (config.ts). */
+	accessUpTo: Index;
 	/** Number of ReadIndex rounds that this process has started, across all terms. */
 	readRounds = 0;
 	/** The members whose release understands commit promises (promises.ts), as of their last connection. Safety does not depend on this set. */
@@ -96,8 +98,9 @@ export class Replica {
 		const timeoutTicks = boot.bootstrap !== null && config.initialTickAdvance && this.self === FIRST_SLOT ? config.electionTicks : drawn;
 		this.state = followerState(NO_MEMBER, { silence, timeoutTicks });
 		this.membership = boot.membership;
-		// The kinds of the entries found at boot are unknown, so any of them may be a membership change.
+		// The kinds of the entries found at boot are unknown, so any of them may be a membership change or an access change.
 		this.membershipUpTo = last;
+		this.accessUpTo = config.isAccessChange === undefined ? (0 as Index) : last;
 		this.adoptMembership(boot.membership);
 		if (boot.resetTo !== null) {
 			this.ledger.reset(boot.resetTo);
@@ -164,6 +167,8 @@ export class Replica {
 		this.log.append({ index, term, kind, data });
 		if (kind === ENTRY_KIND.membership) {
 			this.membershipUpTo = index;
+		} else if (this.config.isAccessChange?.(data) === true) {
+			this.accessUpTo = index;
 		}
 	}
 
@@ -172,6 +177,7 @@ export class Replica {
 		this.log.truncateFrom(index);
 		this.ledger.truncated(index);
 		this.membershipUpTo = Math.min(this.membershipUpTo, index - 1) as Index;
+		this.accessUpTo = Math.min(this.accessUpTo, index - 1) as Index;
 	}
 
 	/** Appends entry 1 of a new cluster. The entry is identical on all initial members, so it is committed without replication. */

@@ -46,6 +46,8 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
 				// If the in-flight window is full, a forced empty append detects whether the earlier appends were lost.
 				sendEmpty(replica, state, member, progress);
 			}
+			// Every member must enforce an access change as early as the member whose client is waiting for it.
+			progress.awaited = Math.max(progress.awaited, replica.accessUpTo) as Index;
 			maybeSendCommit(replica, state, member, progress);
 			maybeSendCommitEarly(replica, member, progress);
 			maybeSendPromise(replica, state, member, progress);

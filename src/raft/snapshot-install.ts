@@ -83,6 +83,7 @@ export function onRestored(replica: Replica, input: Restored): void {
 	replica.ledger.reset(point);
 	replica.applying.reset();
 	replica.membershipUpTo = input.index;
+	replica.accessUpTo = input.index;
 	adoptMembership(replica, input.membership);
 	if (replica.leader !== NO_MEMBER) {
 		replica.draft.accept(replica.leader, replica.term, input.index);

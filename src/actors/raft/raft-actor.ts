@@ -8,6 +8,7 @@ import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
+import { isAccessChange } from '../../protocol/command.ts';
 import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
@@ -124,7 +125,7 @@ export class RaftActor implements Actor<'raft'> {
 		}
 		if (this.#log !== null && this.#store !== null) {
 			this.#core = new RaftCore(
-				{ ...this.#options.config, defersCommitNotice: this.#defer !== null },
+				{ ...this.#options.config, defersCommitNotice: this.#defer !== null, isAccessChange },
 				bootState(this.#log, this.#store, this.#options.bootstrap),
 				this.#random,
 			);
