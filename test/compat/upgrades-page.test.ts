@@ -1,15 +1,16 @@
 /**
  * Runs the procedures of docs/how-to/upgrades.md verbatim: three members of 0.1.0 are upgraded and downgraded, and one is upgraded again. Each
  * machine is a directory. Shell functions replace systemctl, git and npm: they stop and start a member, and select its release. ETCDCTL=real runs the
- * downgrade commands with etcdctl 3.7.4.
+ * downgrade commands with etcdctl 3.7.4. The full form also returns from this build to each of the other releases.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { buildEtcdctl } from '../support/etcd-from-go.ts';
 import { freePorts } from '../support/free-ports.ts';
+import { fullTest } from '../support/full-form.ts';
 import { withFreshPorts } from '../support/member.ts';
-import { releaseCommand, toShellCommand } from '../support/releases.ts';
+import { type Release, releaseCommand, toShellCommand } from '../support/releases.ts';
 import { blockWith, runScript } from '../support/shell-pages.ts';
 
 const PAGE = readFileSync(new URL('../../docs/how-to/upgrades.md', import.meta.url), 'utf8');
@@ -21,14 +22,14 @@ function inline(fragment: string): string {
 	return found;
 }
 
-const prelude = (old: string, current: string): string => `set -e -o pipefail
+const prelude = ({ release, old, current }: Readonly<Record<string, string>>): string => `set -e -o pipefail
 export PATH="$PWD:$PATH" ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 ETCDCTL_COMMAND_TIMEOUT=60s
 home=$PWD
 declare -A pid installed
 trap 'kill -9 $(jobs -rp) 2> /dev/null || true' EXIT
 old() { exec ${old} "$@"; }
 current() { exec ${current} "$@"; }
-git() { case "$*" in pull) installed[$machine]=current;; 'checkout 97e76144') installed[$machine]=old;; *) false;; esac; }
+git() { case "$*" in pull) installed[$machine]=current;; 'checkout ${release}') installed[$machine]=old;; *) false;; esac; }
 npm() { [ "$*" = install ]; }
 systemctl() {
 	cd $home
@@ -40,7 +41,8 @@ systemctl() {
 }
 healthy() { for try in $(seq 300); do ${inline('endpoint health')} > /dev/null 2>&1 && return; sleep 0.3; done; false; }
 check() { "$@" || [ $? -le 2 ]; }
-data() { etcdctl get --prefix '' --write-out fields | grep -vE 'MemberID|RaftTerm'; quorate ctl tenant list | cut -c1-40; }
+keys() { etcdctl get --prefix '' --write-out fields | grep -vE 'MemberID|RaftTerm'; }
+data() { keys; quorate ctl tenant list | cut -c1-40; }
 `;
 
 /** Prints a marker by which the test finds the output that follows. */
@@ -94,7 +96,7 @@ function steps(ctl: string): readonly string[] {
 		versions,
 		downgrade(blockWith(PAGE, 'downgrade validate')),
 		...MACHINES.map((machine) => `until ${waiting.replace('0.1:', `0.${machine}:`)} | grep -q ' 0$'; do sleep 0.3; done`),
-		...roll('git checkout'),
+		...roll('git checkout 97e76144'),
 		section('downgraded'),
 		'data | diff before -',
 		versions,
@@ -109,17 +111,42 @@ function steps(ctl: string): readonly string[] {
 	];
 }
 
-async function runPage(): Promise<Awaited<ReturnType<typeof runScript>>> {
-	const [old, current] = [toShellCommand(await releaseCommand('97e76144')), toShellCommand(await releaseCommand('current'))];
+/** Starts a cluster of this build with a tenant and a compressed value, and returns to the release. */
+function stepsBackTo(release: Release, ctl: string): readonly string[] {
+	const waiting = inline('compressed_values');
+	const preparation = [
+		inline('tenant remove').replace('NAME', 't'),
+		blockWith(PAGE, 'downgrade validate').replaceAll('quorate ctl', ctl),
+		...MACHINES.map((machine) => `until ${waiting.replace('0.1:', `0.${machine}:`)} | grep -q ' 0$'; do sleep 0.3; done`),
+	];
+	const isPrerelease = release === '9ac9c4e';
+	const example = isPrerelease ? '97e76144' : '2b6cf482';
+	const install = blockWith(PAGE, `git checkout ${example}`).replace(example, release);
+	const dump = isPrerelease ? 'keys' : 'data';
+	return [
+		...MACHINES.flatMap((machine) => [configuration(machine), on(machine, 'git pull; systemctl start quorate')]),
+		'healthy',
+		`until etcdctl put large $(seq -s , -f 'item-%06g' 1000) && ${waiting} | grep -q ' [1-9]'; do sleep 0.3; done`,
+		`quorate ctl tenant set t --prefix /t/ --max-keys 5; ${dump} > before`,
+		...(isPrerelease ? preparation : []),
+		...MACHINES.flatMap((machine) => [on(machine, install), 'healthy']),
+		...MACHINES.map((machine) => `ETCDCTL_ENDPOINTS=http://10.0.0.${machine}:2379 ${dump} | diff before -`),
+		'etcdctl put after downgrade',
+		section('downgraded'),
+	];
+}
+
+async function runPage(release: Release, stepsWith: (ctl: string) => readonly string[]): Promise<Awaited<ReturnType<typeof runScript>>> {
+	const [old, current] = [toShellCommand(await releaseCommand(release)), toShellCommand(await releaseCommand('current'))];
 	const ctl = process.env['ETCDCTL'] === 'real' ? await buildEtcdctl() : 'quorate ctl';
 	const addresses = MACHINES.flatMap((machine) => [`10.0.0.${machine}:2379`, `10.0.0.${machine}:2380`]);
 	const free = await freePorts(addresses.length);
-	const script = `${prelude(old, current)}${steps(ctl).join('\n')}\n`;
+	const script = `${prelude({ release, old, current })}${stepsWith(ctl).join('\n')}\n`;
 	return runScript(addresses.reduce((text, address, i) => text.replaceAll(address, `127.0.0.1:${free[i]}`), script));
 }
 
 test('compat: the upgrades page: its commands upgrade and downgrade a cluster without losing data', async () => {
-	const { stdout, transcript } = await withFreshPorts(runPage);
+	const { stdout, transcript } = await withFreshPorts(() => runPage('97e76144', steps));
 	const output = (name: string): string => stdout.split(`== ${name}\n`)[1]?.split('\n== ')[0]?.replaceAll(/\n +/g, ' ') ?? '';
 	assert.match(output('before'), /no member reports a cluster version[\s\S]*opens the data without converting it/, transcript);
 	assert.match(output('upgraded'), /the cluster version is 5[\s\S]*Downgrade validate success[\s\S]*Downgrade enable success/, transcript);
@@ -131,3 +158,10 @@ test('compat: the upgrades page: its commands upgrade and downgrade a cluster wi
 	const hashes = [...output('again').matchAll(/^http:\S+, (\d+)$/gm)].map(([, hash]) => hash);
 	assert.deepEqual([hashes.length, new Set(hashes).size], [MACHINES.length, 1], transcript);
 });
+
+for (const release of ['2b6cf482', 'c930bd53', '9ac9c4e'] as const) {
+	fullTest(`compat: the upgrades page: its commands return a cluster to ${release} without losing data`, async () => {
+		const { stdout, transcript } = await withFreshPorts(() => runPage(release, (ctl) => stepsBackTo(release, ctl)));
+		assert.match(stdout, /== downgraded/, transcript);
+	});
+}
