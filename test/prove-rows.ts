@@ -91,6 +91,11 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/compat/rolling.test.ts'],
 		environment: { RELEASE: 'c930bd53', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 	},
+	'mixed-2b6cf482': {
+		shows: 'the same as mixed-versions, with commit 2b6cf482; an acknowledged change of users, roles or tenants is enforced by both releases',
+		files: ['test/compat/rolling.test.ts', 'test/cluster/access-changes.test.ts'],
+		environment: { RELEASE: '2b6cf482', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+	},
 	downgrade: {
 		shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
 		files: ['test/compat/upgrades-page.test.ts'],

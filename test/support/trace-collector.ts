@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import * as protobufjs from 'protobufjs';
+import { parse } from 'protobufjs';
 
 const SCHEMA = `
 syntax = "proto3";
@@ -66,7 +66,7 @@ export interface TraceCollector {
 }
 
 export async function startTraceCollector(): Promise<TraceCollector> {
-	const request = protobufjs.default.parse(SCHEMA, { keepCase: true }).root.lookupType('Request');
+	const request = parse(SCHEMA, { keepCase: true }).root.lookupType('Request');
 	const spans: ReceivedSpan[] = [];
 	const server = createServer();
 	server.on('stream', async (stream, headers) => {
