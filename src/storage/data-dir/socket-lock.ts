@@ -38,6 +38,10 @@ const PLATFORM_LOCKS: Partial<Record<NodeJS.Platform, LockKind>> = { linux: 'abs
 /** The directory must exist. */
 export async function lockBySocket(directory: string, self: LockHolder, kind = PLATFORM_LOCKS[process.platform] ?? 'file'): Promise<SocketLock> {
 	const address = addressOf(directory, kind);
+	if (kind === 'file' && Buffer.byteLength(address) > SOCKET_PATH_BYTES_MAX) {
+		// No socket can be bound at this path. The file lock (lock.ts) protects the directory by itself, as it does between containers.
+		return { release: async () => {} };
+	}
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const server = await bind(address, self);
 		if (server !== null) {
@@ -62,14 +66,8 @@ function addressOf(directory: string, kind: LockKind): string {
 			return `\0quorate:${dev}:${ino}`;
 		case 'pipe':
 			return `\\\\.\\pipe\\quorate-${dev}-${ino}`;
-		case 'file': {
-			const path = join(directory, LOCK_SOCKET);
-			if (Buffer.byteLength(path) > SOCKET_PATH_BYTES_MAX) {
-				const rule = `the path of ${LOCK_SOCKET} must be at most ${SOCKET_PATH_BYTES_MAX} bytes, got ${Buffer.byteLength(path)}`;
-				throw new FatalError('data_dir_unusable', `--data-dir=${directory}: ${rule}`);
-			}
-			return path;
-		}
+		case 'file':
+			return join(directory, LOCK_SOCKET);
 	}
 }
 

@@ -7,7 +7,6 @@ import { once } from 'node:events';
 import {
 	chmodSync,
 	chownSync,
-	existsSync,
 	mkdirSync,
 	mkdtempSync,
 	readdirSync,
@@ -186,9 +185,10 @@ test('directory lock: a holder that sends garbage still holds the lock', async (
 	server.close();
 });
 
-test('directory lock: a socket path that is too long is rejected with the limit', async () => {
+test('directory lock: a directory whose path is too long for a socket is still locked', async () => {
 	const path = join(base, 'x'.repeat(120));
 	mkdirSync(path);
-	await assert.rejects(lock(path, 'm1', 'file'), { reason: 'data_dir_unusable', message: /at most 103 bytes/ });
-	assert.equal(existsSync(join(path, 'lock.sock')), false);
+	const first = await lock(path, 'm1', 'file');
+	assert.deepEqual(await lock(path, 'm2', 'file'), { lock: null, holder: { pid: process.pid, name: 'm1', host: 'here' } });
+	await first.lock?.release();
 });
