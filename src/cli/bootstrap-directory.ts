@@ -13,6 +13,7 @@ import type { BootstrapBody } from '../state/members/commands.ts';
 import { describeRestoredState, type ImportedState } from '../state/members/restored-state.ts';
 import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-directory.ts';
 import { removePartialData } from '../storage/data-dir/partial-data.ts';
+import { noteRestoreInBarrier } from '../storage/data-dir/restore-guard.ts';
 import { writeLine } from './fatal-exit.ts';
 
 /** `fill` creates the log and the store. If it fails, its files are removed so that a retry can succeed. `stateOf` describes the imported data. */
@@ -36,7 +37,9 @@ export async function bootstrapDirectory<T>(
 			removePartialData(directory.path);
 			throw error;
 		}
-		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot, restoredState: describeRestoredState(stateOf(filled)) });
+		const restoredState = describeRestoredState(stateOf(filled));
+		directory.writeIdentity({ memberId, clusterId, name, initialClusterToken, slot, restoredState });
+		noteRestoreInBarrier(directory.path, restoredState);
 		await placeWal(directory);
 		return filled;
 	} finally {

@@ -5,8 +5,6 @@ import { join } from 'node:path';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { fileArgument, importFlagsOf, status as printStatus } from '../../admin/ctl/maintenance/snapshot.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
-import { inspectDirectory } from '../../storage/data-dir/data-directory.ts';
-import { noteRestoreInBarrier } from '../../storage/data-dir/etcd-barrier.ts';
 import { readV2Default } from '../../storage/data-dir/v2-default.ts';
 import { exportSnapshot } from '../../storage/etcd/export.ts';
 import { readImportArguments } from '../arguments/import.ts';
@@ -31,11 +29,6 @@ export async function restore(context: Context): Promise<void> {
 	const summary = await withSnapshotFile(context, path, (file, isExported) =>
 		importFile({ ...args, file, skipHashCheck: args.skipHashCheck || isExported }),
 	);
-	const { dataDir, name } = args.config;
-	const restoredState = inspectDirectory({ path: dataDir, name, takesOver: false }).identity?.restoredState;
-	if (restoredState !== undefined) {
-		noteRestoreInBarrier(dataDir, restoredState);
-	}
 	context.warn(summary.trimEnd());
 }
 

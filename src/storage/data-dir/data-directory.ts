@@ -14,11 +14,12 @@ import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { createDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
 import { LOCAL_WAL, WAL_RECORD } from '../wal/files/location.ts';
-import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles, restoreInBarrier } from './etcd-barrier.ts';
+import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
 import { type DirectoryLock, hasLockFile, isLockEntry, lockDirectory } from './lock.ts';
 import { decodeIdentity, encodeIdentity, IDENTITY_FILE, type MemberIdentity } from './member-identity.ts';
+import { barrierWarnings, refuseMovedBarrier } from './restore-guard.ts';
 import { describeHolder } from './socket-lock.ts';
 import { ETCD_WAL_RECORD, readTakeoverRecord, TAKEOVER_FILE } from './takeover-record.ts';
 import { V2_DISABLED_FILE } from './v2-default.ts';
@@ -75,7 +76,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 		if (inspected.identity === null) {
 			removeMatching(path, isLeftOver);
 		}
-		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, makePrivate(path, flag));
+		const warnings = [...makePrivate(path, flag), ...barrierWarnings(path, flag, inspected.identity)];
+		return new DataDirectory({ path, walDir: options.walDir ?? '', ...inspected }, lock, warnings);
 	} catch (error) {
 		await lock.release();
 		throw asUnusable(error, flag);
@@ -116,7 +118,7 @@ export class DataDirectory {
 	readonly isFromEtcd: boolean;
 	/** Unrelated entries found on first boot, such as certificates, shell dotfiles or a file server's snapshot folder. They are left alone. */
 	readonly otherFiles: readonly string[];
-	/** Warnings about safeguards that could not be set up, such as private permissions. The member runs anyway. */
+	/** Warnings about safeguards that could not be set up, such as private permissions, and about a moved or deleted barrier. The member runs anyway. */
 	readonly warnings: string[];
 	#identity: MemberIdentity | null;
 	readonly #lock: DirectoryLock;
@@ -251,15 +253,6 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Dir
 		throw new FatalError('data_dir_unusable', `${flag}: found data in ${withData.join(', ')}, but no ${IDENTITY_FILE}${hint}`);
 	}
 	return { identity: null, needsTakeover, isFromEtcd: false, otherFiles: foreign.filter((name) => !withData.includes(name) && !holdsWalDir(name)) };
-}
-
-function refuseMovedBarrier(path: string, flag: string, identity: MemberIdentity | null): void {
-	const restored = restoreInBarrier(path);
-	if (restored !== null && restored !== identity?.restoredState) {
-		const fact = `the file ${ETCD_FOLDER} comes from a restored directory (${restored}), but the restored data is not here`;
-		const choice = `unlike etcd, quorate keeps no data in ${ETCD_FOLDER}: move the whole restored directory here, or delete the file to start without that data`;
-		throw new FatalError('data_dir_foreign', `${flag}: ${fact}; ${choice}`);
-	}
 }
 
 /** True for a temporary file left by an interrupted first boot. */

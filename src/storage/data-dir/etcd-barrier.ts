@@ -3,9 +3,9 @@
  * a directory of that name and exits if it cannot create one. Older quorate releases ignore the file. The barrier is not created while etcd's own
  * data is still present, because that data is needed for a rollback.
  */
-import { lstatSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { lstatSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fsyncDirectory, isSystemError, replaceFile } from '../fs/durable-files.ts';
+import { fsyncDirectory, isSystemError } from '../fs/durable-files.ts';
 import { TAKEOVER_FILE } from './takeover-record.ts';
 
 /** The folder in which etcd keeps its data. */
@@ -15,7 +15,6 @@ export const ETCD_WAL_FILE = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const TEXT = `This data directory belongs to quorate. etcd cannot read it, and would start on it with an empty store.
 This file is here to make etcd fail instead. Do not delete it. To move the data to etcd, restore a snapshot into a new directory.
 `;
-const RESTORED = /^Restored from: (.+)$/m;
 const LEVELS_MAX = 4;
 
 /** Any regular file counts, because a crash may have truncated the text. */
@@ -56,21 +55,6 @@ export function createEtcdBarrier(directory: string): string | null {
 		}
 		throw error;
 	}
-}
-
-/**
- * Notes in the barrier what the directory was restored from. Restore procedures for etcd often move only `member` to the real data directory. Without
- * the note, the member would then start without an error, on its old data or on an empty store.
- */
-export function noteRestoreInBarrier(directory: string, restoredState: string): void {
-	if (hasEtcdBarrier(directory)) {
-		replaceFile(join(directory, ETCD_FOLDER), Buffer.from(`${TEXT}Restored from: ${restoredState}\n`));
-	}
-}
-
-/** Returns the note that noteRestoreInBarrier wrote, or null. */
-export function restoreInBarrier(directory: string): string | null {
-	return hasEtcdBarrier(directory) ? (RESTORED.exec(readFileSync(join(directory, ETCD_FOLDER), 'utf8'))?.[1] ?? null) : null;
 }
 
 export function holdsFiles(folder: string, levels = LEVELS_MAX): boolean {

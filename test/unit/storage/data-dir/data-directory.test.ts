@@ -221,3 +221,28 @@ test('data directory: mode: a directory that cannot be made private is opened wi
 		syncBuiltinESMExports();
 	}
 });
+
+for (const [deleted, warning] of [
+	['member', /starts with its existing data/],
+	['member.json', /starts empty/],
+] as const) {
+	test(`data directory: etcd: a directory that has lost ${deleted} opens with a warning`, async () => {
+		const path = freshPath();
+		await initialize(path);
+		rmSync(join(path, deleted));
+		const directory = await open(path);
+		await directory.close();
+		assert.match(directory.warnings.join(), warning);
+	});
+}
+
+test('data directory: etcd: a directory that an earlier release restored opens without a restore ID', async () => {
+	const path = freshPath();
+	const restored = await open(path);
+	restored.writeIdentity({ memberId: 'a1', clusterId: 'c1', name: 'm1', initialClusterToken: 'token', slot: 1, restoredState: 'a snapshot' });
+	await restored.close();
+	writeFileSync(join(path, 'member'), 'Restored from: a snapshot\n', { flag: 'a' });
+	const directory = await open(path);
+	await directory.close();
+	assert.deepEqual(directory.warnings, []);
+});

@@ -1,0 +1,66 @@
+/**
+ * Detects procedures for etcd that move or delete only `member`. That is all of etcd's data, but here it is only the barrier (etcd-barrier.ts). Without
+ * these checks, the member would start silently on its old data or on an empty store.
+ */
+import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FatalError } from '../../base/exit-codes.ts';
+import { replaceFile, unlessMissing } from '../fs/durable-files.ts';
+import { ETCD_FOLDER, hasEtcdBarrier } from './etcd-barrier.ts';
+import type { MemberIdentity } from './member-identity.ts';
+import { TAKEOVER_FILE } from './takeover-record.ts';
+
+/** The ID is not in the identity file, because older releases drop unknown fields when they rewrite that file. */
+const RESTORE_ID_FILE = 'restore-id';
+const STATE_LINE = /^Restored from: (.+)$/m;
+const ID_LINE = /^Restore ID: (.+)$/m;
+const NO_DATA = `unlike etcd, quorate keeps no data in ${ETCD_FOLDER}`;
+
+/** Ties the barrier to the restored data beside it. The random ID distinguishes two restores of the same snapshot. Durable on return. */
+export function noteRestoreInBarrier(directory: string, restoredState: string): void {
+	if (hasEtcdBarrier(directory)) {
+		const id = randomUUID();
+		// The barrier is written last, so that a crash cannot leave it with an ID that the directory lacks.
+		replaceFile(join(directory, RESTORE_ID_FILE), Buffer.from(`${id}\n`));
+		replaceFile(join(directory, ETCD_FOLDER), Buffer.from(`${readBarrier(directory)}\nRestored from: ${restoredState}\nRestore ID: ${id}\n`));
+	}
+}
+
+/** Throws if the barrier comes from a restore whose data is not in this directory. `flag` is the prefix of the message. */
+export function refuseMovedBarrier(directory: string, flag: string, identity: MemberIdentity | null): void {
+	const barrier = readBarrier(directory);
+	const restoredState = STATE_LINE.exec(barrier)?.[1];
+	if (restoredState === undefined) {
+		return;
+	}
+	const notedId = ID_LINE.exec(barrier)?.[1] ?? null;
+	const ownId = unlessMissing(() => readFileSync(join(directory, RESTORE_ID_FILE), 'utf8').trim());
+	// Releases before 0.5.1 wrote no ID.
+	const isSameRestore = notedId === null && ownId === null ? restoredState === identity?.restoredState : notedId === ownId;
+	if (identity === null || !isSameRestore) {
+		const fact = `the file ${ETCD_FOLDER} comes from a restored directory (${restoredState}), but the restored data is not here`;
+		const choice = 'move the whole restored directory here, or delete the file to start without that data';
+		throw new FatalError('data_dir_foreign', `${flag}: ${fact}; ${NO_DATA}: ${choice}`);
+	}
+}
+
+/** Warns of a barrier without data, and of data without a barrier. The latter cannot be an error, because early releases wrote no barrier. */
+export function barrierWarnings(directory: string, flag: string, identity: MemberIdentity | null): readonly string[] {
+	const hasBarrier = hasEtcdBarrier(directory);
+	if (identity === null && hasBarrier) {
+		return [
+			`${flag}: found the file ${ETCD_FOLDER} but no data, so this member starts empty; ${NO_DATA}: to move the data, move the whole directory`,
+		];
+	}
+	// After a takeover, the operator is expected to delete etcd's folder.
+	if (identity !== null && !hasBarrier && !existsSync(join(directory, TAKEOVER_FILE))) {
+		const fact = `the file ${ETCD_FOLDER} was missing, and this member starts with its existing data`;
+		return [`${flag}: ${fact}; ${NO_DATA}: to discard the data, delete the whole directory`];
+	}
+	return [];
+}
+
+function readBarrier(directory: string): string {
+	return hasEtcdBarrier(directory) ? readFileSync(join(directory, ETCD_FOLDER), 'utf8') : '';
+}
