@@ -5,18 +5,25 @@
  *
  * Some threads must keep running if the data disk hangs. They write to log files on that disk through libuv's thread pool.
  */
-import { closeSync, constants, fstatSync, openSync, write, writeSync } from 'node:fs';
+import { closeSync, constants, fstatSync, mkdirSync, openSync, write, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { backoffMs } from '../../base/duration.ts';
 import { unblocked, waitWhile, wouldBlock } from './non-blocking.ts';
 
-export type OutputTarget = { readonly descriptor: number } | { readonly file: string };
+export interface FileTarget {
+	readonly file: string;
+	readonly isRotated?: boolean;
+}
+
+export type OutputTarget = { readonly descriptor: number } | FileTarget;
 
 /** The buffer limit, per thread and destination. */
 const WAITING_BYTES_MAX = 2 ** 20;
 /** Approximate memory overhead of a buffered line. */
 const LINE_BYTES = 128;
 const BACKOFF = { firstMs: 10, maxMs: 1_000 };
-const OWNER_ONLY = 0o600;
+/** The modes that etcd's logs get, before the umask is applied. */
+const MODES = { file: 0o644, rotatedFile: 0o600, directory: 0o755 };
 /** With O_NONBLOCK, a write to a full named pipe fails instead of blocking. */
 const FOR_APPENDING = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | (constants.O_NONBLOCK ?? 0);
 
@@ -50,7 +57,7 @@ export class LineOutput {
 	constructor(target: OutputTarget, reportLost: (lines: number) => void) {
 		this.#target = target;
 		this.#reportLostLines = reportLost;
-		this.#descriptor = 'file' in target ? openSync(target.file, FOR_APPENDING, OWNER_ONLY) : unblocked(target.descriptor);
+		this.#descriptor = 'file' in target ? openLogFile(target) : unblocked(target.descriptor);
 		const stats = unsafeDevice === null ? null : fstatSync(this.#descriptor);
 		this.#isOffThread = stats?.isFile() === true && stats.dev === unsafeDevice;
 	}
@@ -93,7 +100,7 @@ export class LineOutput {
 		}
 		const old = this.#descriptor;
 		try {
-			this.#descriptor = openSync(this.#target.file, FOR_APPENDING, OWNER_ONLY);
+			this.#descriptor = openLogFile(this.#target);
 		} catch {
 			return;
 		}
@@ -182,4 +189,12 @@ export class LineOutput {
 			this.#writeWaiting();
 		}, pause).unref();
 	}
+}
+
+/** As in etcd, a missing directory is created only for a rotated log. */
+function openLogFile({ file, isRotated = false }: FileTarget): number {
+	if (isRotated) {
+		mkdirSync(dirname(file), { recursive: true, mode: MODES.directory });
+	}
+	return openSync(file, FOR_APPENDING, isRotated ? MODES.rotatedFile : MODES.file);
 }

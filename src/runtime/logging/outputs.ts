@@ -5,7 +5,7 @@
 import { FatalError } from '../../base/exit-codes.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { LogSettings } from '../../config/settings/log.ts';
-import { LineOutput } from './line-output.ts';
+import { type FileTarget, LineOutput } from './line-output.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT } from './non-blocking.ts';
 
 /** `output` is the name used in --log-outputs. */
@@ -26,7 +26,7 @@ export class LogOutputs {
 		this.#outputs = [
 			...(settings.standardError ? [standard('stderr', STANDARD_ERROR)] : []),
 			...(settings.standardOutput ? [standard('stdout', STANDARD_OUTPUT)] : []),
-			...settings.files.map((file) => openFile(file, reportLost)),
+			...settings.files.map((file) => openFile({ file, isRotated: settings.rotation !== null }, reportLost)),
 		];
 	}
 
@@ -61,9 +61,10 @@ export class LogOutputs {
 	}
 }
 
-function openFile(file: string, reportLost: ReportLost): LineOutput {
+function openFile(target: FileTarget, reportLost: ReportLost): LineOutput {
+	const { file } = target;
 	try {
-		return new LineOutput({ file }, (lines) => reportLost(file, lines));
+		return new LineOutput(target, (lines) => reportLost(file, lines));
 	} catch (error) {
 		const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
 		throw new FatalError(

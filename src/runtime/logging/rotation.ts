@@ -34,6 +34,8 @@ export class LogRotation {
 	#timer: NodeJS.Timeout | null = null;
 	#isChecking = false;
 	#hasFailed = false;
+	/** The file's inode at the last check. */
+	#inode: number | null = null;
 
 	constructor(file: string, settings: RotationSettings, ports: RotationPorts) {
 		this.#file = file;
@@ -51,7 +53,7 @@ export class LogRotation {
 
 	/** Rotates the file if it has reached the size limit, then deletes or compresses old files. */
 	async check(): Promise<void> {
-		const current = await stat(this.#file);
+		const current = await this.#reopenIfReplaced();
 		if (current.size >= this.#settings.megabytesMax * MEBIBYTE) {
 			const old = path.join(path.dirname(this.#file), `${this.#prefix}${stampOf(this.#ports.now(), this.#settings)}${this.#extension}`);
 			await rename(this.#file, old);
@@ -65,6 +67,18 @@ export class LogRotation {
 			this.#ports.reopen();
 		}
 		await this.#cleanUp();
+	}
+
+	/** If another program has deleted or replaced the file, the threads would keep writing to a file that is never rotated. */
+	async #reopenIfReplaced(): Promise<Stats> {
+		const found = await stat(this.#file).catch(() => null);
+		if (found?.ino === this.#inode) {
+			return found;
+		}
+		this.#ports.reopen();
+		const reopened = await stat(this.#file);
+		this.#inode = reopened.ino;
+		return reopened;
 	}
 
 	/** Prevents overlapping checks, since compression can take longer than a second. */

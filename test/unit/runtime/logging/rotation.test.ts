@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmodSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
@@ -108,4 +108,35 @@ test('log outputs: a line goes to every file, and a file that cannot be opened i
 test('log outputs: the console format has columns, and the other fields as JSON', () => {
 	const line = '{"level":"info","caller":"main","ts":"2026-11-23T10:00:00.000Z","n":1,"msg":"two\\nlines"}\n';
 	assert.equal(consoleLine(line), '2026-11-23T10:00:00.000Z\tinfo\tmain\ttwo\\nlines\t{"n":1}\n');
+});
+
+test('log rotation: a missing directory is created', () => {
+	const file = join(makeTempDirectory('log'), 'new', 'q.log');
+	openOutputs({ ...SETTINGS, files: [file], rotation: ROTATION }).write('line\n');
+	assert.equal(readFileSync(file, 'utf8'), 'line\n');
+});
+
+for (const change of ['deleted', 'replaced']) {
+	test(`log rotation: logging continues under the same name after the file is ${change}`, async () => {
+		const { file, outputs, rotate } = setUp({});
+		await rotate.check();
+		rmSync(file);
+		if (change === 'replaced') {
+			writeFileSync(file, '');
+		}
+		await rotate.check();
+		outputs.write('line\n');
+		assert.equal(readFileSync(file, 'utf8'), 'line\n');
+	});
+}
+
+test('log outputs: as in etcd, a new file has mode 0644, or 0600 with rotation', (t) => {
+	const umask = process.umask(0o022);
+	t.after(() => process.umask(umask));
+	const modes = [null, ROTATION].map((rotation) => {
+		const file = join(makeTempDirectory('log'), 'q.log');
+		openOutputs({ ...SETTINGS, files: [file], rotation });
+		return statSync(file).mode & 0o777;
+	});
+	assert.deepEqual(modes, [0o644, 0o600]);
 });
