@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
-import { Agent, type Dispatcher, interceptors, ProxyAgent } from 'undici';
+import { Agent, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
 import { withSystemCas } from '../trust/system-cas.ts';
 
 export { buildConnector, Client, type Dispatcher, Pool } from 'undici';
@@ -97,6 +97,12 @@ export async function sendRequest(url: URL, request: HttpOptions & HttpRequest):
 		client.close();
 		throw error;
 	}
+}
+
+/** Returns the options that make Node's `fetch` use a proxy. Requests that share these options also share their connections. */
+export function proxyFetchOptions(proxy: URL): RequestInit {
+	// Node's fetch comes from an older undici, whose interface to the dispatcher the wrapper translates.
+	return { dispatcher: new Dispatcher1Wrapper(new ProxyAgent({ uri: proxy.href })) } as unknown as RequestInit;
 }
 
 export async function readPage({ status, body }: HttpResponse, limit: SizeLimit): Promise<Page> {

@@ -9,9 +9,10 @@ import { backoffMs } from '../../../base/duration.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { systemCas } from '../../../net/trust/system-cas.ts';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
-import { type CredentialSource, type Credentials, withoutToken } from './credentials.ts';
+import { type CredentialSource, type Credentials, type Environment, withoutToken } from './credentials.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
+import { proxyOptions } from './proxy.ts';
 
 export interface BucketOptions {
 	/** http(s)://HOST:PORT */
@@ -53,16 +54,18 @@ export class BucketTarget implements BackupTarget {
 	readonly #url: string;
 	readonly #region: string;
 	readonly #credentials: CredentialSource;
+	readonly #environment: Environment;
 	readonly #prefix: string;
 
 	/** Gets the credentials before every request, so an upload can outlast the credentials that it began with. */
-	constructor({ endpoint, region, bucket, folder, urlStyle }: BucketOptions, credentials: CredentialSource) {
+	constructor({ endpoint, region, bucket, folder, urlStyle }: BucketOptions, credentials: CredentialSource, environment: Environment) {
 		const { protocol, host } = new URL(endpoint);
 		this.location = `s3://${[bucket, folder].filter((part) => part !== '').join('/')} at ${endpoint}`;
 		this.#prefix = folder === '' ? '' : `${folder}/`;
 		this.#url = urlStyle === 'virtual-host' ? `${protocol}//${bucket}.${host}` : `${protocol}//${host}/${bucket}`;
 		this.#region = region;
 		this.#credentials = credentials;
+		this.#environment = environment;
 		if (protocol === 'https:') {
 			// fetch has no CA option, so set the default CAs. This affects only the current thread, which makes no other kind of request.
 			tls.setDefaultCACertificates(systemCas());
@@ -174,7 +177,8 @@ export class BucketTarget implements BackupTarget {
 	}
 
 	#client({ accessKeyId, secretAccessKey, sessionToken }: Credentials): S3mini {
-		const send: typeof fetch = (input, init) => fetchWithoutRedirects(input, init, sessionToken);
+		const proxy = proxyOptions(new URL(this.#url), this.#environment);
+		const send: typeof fetch = (input, init) => fetchWithoutRedirects(input, { ...init, ...proxy }, sessionToken);
 		const client = new Client({ endpoint: this.#url, region: this.#region, accessKeyId, secretAccessKey, fetch: send });
 		if (sessionToken !== null) {
 			// s3mini has no option for a session token, and S3 requires the header to be signed, so it cannot be added in `send`.

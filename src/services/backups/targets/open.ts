@@ -39,7 +39,7 @@ export function createTarget(settings: BackupTargetSettings, environment: Enviro
 	const raw =
 		isBucket === undefined
 			? new DirectoryTarget(resolve(target))
-			: new BucketTarget({ endpoint, region, bucket, folder, urlStyle }, credentialSource(settings, environment));
+			: new BucketTarget({ endpoint, region, bucket, folder, urlStyle }, credentialSource(settings, environment), environment);
 	return { raw, target: keyFile === '' ? raw : new EncryptedTarget(raw, () => readKeys(keyFile)) };
 }
 

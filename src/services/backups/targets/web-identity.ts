@@ -7,6 +7,7 @@ import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { type CredentialService, type Failure, type ResponseFields, requiredVariable, urlVariable } from './credential-service.ts';
 import type { Environment } from './credentials.ts';
 import { TargetError } from './error.ts';
+import { proxyOptions } from './proxy.ts';
 
 type Bucket = Pick<BackupTargetSettings, 's3Endpoint' | 's3Region'>;
 
@@ -25,13 +26,15 @@ export function webIdentityService(bucket: Bucket, environment: Environment): Cr
 	const role = requiredVariable(environment, { name: 'AWS_ROLE_ARN', auth: AUTH });
 	const tokenFile = requiredVariable(environment, { name: TOKEN_VARIABLE, auth: AUTH });
 	const parameters = { Action: 'AssumeRoleWithWebIdentity', Version: '2011-06-15', RoleArn: role, RoleSessionName: sessionName(environment) };
+	const url = stsUrl(bucket, environment);
+	const proxy = proxyOptions(url, environment);
 	return {
 		name: `STS for the role ${role}`,
-		url: stsUrl(bucket, environment),
+		url,
 		tokenVariable: TOKEN_VARIABLE,
 		tokenFile,
 		// The token goes in the body, because servers and proxies log URLs.
-		request: (token) => ({ method: 'POST', body: new URLSearchParams({ ...parameters, WebIdentityToken: token }) }),
+		request: (token) => ({ ...proxy, method: 'POST', body: new URLSearchParams({ ...parameters, WebIdentityToken: token }) }),
 		readFields,
 		readError,
 	};
