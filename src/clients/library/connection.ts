@@ -14,6 +14,7 @@ import { connect as connectPlain } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
+import { anySignal } from './any-signal.ts';
 import { GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
 
 export interface CallOptions {
@@ -364,7 +365,7 @@ class MessageReader {
 /** Rejects with the outcome `unsent` when the signal aborts or the timeout expires. */
 function endOf(signal: AbortSignal | undefined, timeoutMs: number | undefined): Promise<never> {
 	const time = timeoutMs === undefined ? [] : [AbortSignal.timeout(Math.ceil(timeoutMs))];
-	const end = AbortSignal.any([...(signal === undefined ? [] : [signal]), ...time]);
+	const end = anySignal([...(signal === undefined ? [] : [signal]), ...time]);
 	return new Promise((_, reject) => {
 		const ended = (): void =>
 			reject(new RpcError(signal?.aborted ? GRPC.cancelled : GRPC.deadlineExceeded, 'the call ended before a connection was established', 'unsent'));

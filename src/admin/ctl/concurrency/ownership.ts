@@ -4,6 +4,7 @@
  * if it loses its lease while waiting. The client library's Lock, in contrast, rejoins the queue.
  */
 import type Long from 'long';
+import { anySignal } from '../../../clients/library/any-signal.ts';
 import { type mvccpb, etcdserverpb as pb } from '../../../protocol/etcdpb/generated/messages.js';
 import { hexFromLong, longFromNumber } from '../../../protocol/etcdpb/long-id.ts';
 import { EXIT, Failure } from '../command.ts';
@@ -47,7 +48,7 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 		const key = rawBytes(`${name}/${hexFromLong(id)}`);
 		const { message: put } = await session.call(KV.put, { key, value: rawBytes(value), lease: id });
 		const own = put.header?.revision ?? longFromNumber(0);
-		const either = AbortSignal.any([stop, lost.signal]);
+		const either = anySignal([stop, lost.signal]);
 		const revision = await waitForPredecessors(session, name, own, either);
 		if (lost.signal.aborted) {
 			throw new Failure(EXIT.error, 'the lease expired while waiting for the lock or election');

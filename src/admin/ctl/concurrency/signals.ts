@@ -1,4 +1,5 @@
 /** Signal handling for commands that must release something before they exit. */
+import { anySignal } from '../../../clients/library/any-signal.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
@@ -12,7 +13,7 @@ export function untilSignal(): AbortSignal {
 }
 
 export function aborted(...signals: readonly AbortSignal[]): Promise<void> {
-	const any = AbortSignal.any([...signals]);
+	const any = anySignal(signals);
 	return new Promise((resolve) => {
 		if (any.aborted) {
 			resolve();
@@ -25,6 +26,8 @@ export function aborted(...signals: readonly AbortSignal[]): Promise<void> {
 export function beforeExit(signals: readonly NodeJS.Signals[], cleanUp: () => void): () => void {
 	const onSignal = (signal: NodeJS.Signals): void => {
 		cleanUp();
+		// Remove the listener that ignores SIGHUP without a terminal, because the command cannot continue after its cleanup.
+		process.removeAllListeners('SIGHUP');
 		// This handler is no longer registered, so raising the signal again terminates the process.
 		process.kill(process.pid, signal);
 	};
