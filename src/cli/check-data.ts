@@ -7,6 +7,7 @@ import { writeSync } from 'node:fs';
 import { assert } from '../base/assert.ts';
 import { toFailure } from '../runtime/failure.ts';
 import { collectRegularly } from '../runtime/garbage.ts';
+import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
 import { scanStore } from '../storage/store/integrity-scan.ts';
 import { probeLog, probeStore } from '../storage/store/probe.ts';
 
@@ -43,4 +44,5 @@ async function main([task, directory, extent, copyTo]: readonly string[]): Promi
 	killSelf();
 }
 
+ignoreSignals();
 void main(process.argv.slice(2));

@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
+import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
 import { startChild } from './child.ts';
 import { endProcess } from './fatal-exit.ts';
@@ -21,6 +22,7 @@ const COLORS = { a: 36, b: 33, c: 35 } as const satisfies Record<Name, number>;
 const STOP_MILLISECONDS_MAX = 10_000;
 
 function main(argv: readonly string[]): void {
+	ignoreSignals();
 	boundNaturalExit();
 	const args = argv.filter((arg) => arg !== SECURED);
 	const folder = args.length === argv.length ? 'cluster-3' : 'cluster-3-secured';
@@ -48,7 +50,7 @@ function main(argv: readonly string[]): void {
 			}
 		});
 	}
-	onStopSignals(['SIGINT', 'SIGTERM', 'SIGHUP'], {
+	onStopSignals(isOnTerminal() ? ['SIGINT', 'SIGTERM', 'SIGHUP'] : ['SIGINT', 'SIGTERM'], {
 		requested: () => {
 			stop.isRequested = true;
 			signalAll(running, 'SIGTERM');

@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
 /**
  * The entry point of the `quorate` command and of `npm start`. `quorate ctl` must start quickly, so it loads none of the daemon's code. This file
  * must import only code that old Node versions can run.
@@ -6,6 +7,7 @@
 import { enableCompileCache } from './compile-cache.ts';
 import { normalizeArguments, SHORT_NAMES } from './program-name.ts';
 
+ignoreSignals();
 normalizeArguments();
 if (process.argv[2] === 'ctl' || process.argv[2] === 'etcdctl' || SHORT_NAMES.includes(process.argv[2])) {
 	enableCompileCache('ctl');

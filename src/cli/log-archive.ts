@@ -56,7 +56,16 @@ export class LogArchiveThread {
 
 	/** Must be called after the log and the store have been opened. */
 	start(): void {
-		const pool = openThreadPool(workerUrl('log-archive'));
+		try {
+			this.#run(openThreadPool(workerUrl('log-archive')));
+		} catch (error) {
+			this.#failed(error);
+		}
+	}
+
+	#run(pool: ThreadPool): void {
+		// The task reports the failure of its thread. This event is for the replacement that the pool starts, which is never used.
+		pool.on('error', () => {});
 		const { port1, port2 } = new MessageChannel();
 		const task: ArchiveTask = { ...this.#task, port: port2 };
 		const ended = pool.run(task, { transferList: [port2] }).then(

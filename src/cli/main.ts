@@ -2,12 +2,15 @@
  * Enables the compile caches, then starts the daemon (daemon.ts), a proxy (proxy.ts) or etcdutl. launch.ts has already checked the Node version. All
  * other modules are imported dynamically, because a module loaded before the caches are enabled is recompiled at every startup.
  */
+
+import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
 import { setHeapFloor } from '../runtime/threads/heap-floor.ts';
 import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
+import { startLibuvPool } from './libuv-pool.ts';
 import { programArguments, programName } from './program-name.ts';
 
-/** All actors share libuv's thread pool for fsyncs and file reads. libuv reads this variable on first use, which is after this line. */
-process.env['UV_THREADPOOL_SIZE'] ??= '16';
+ignoreSignals();
+startLibuvPool();
 
 /** The proxies have their own entry point, so that they do not load the member's code. */
 const isProxy = ['grpc-proxy', 'gateway'].includes(programArguments()[0] ?? '');

@@ -6,12 +6,13 @@ import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { exitWith } from '../runtime/process/exit.ts';
+import { isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { LAUNCHER_FD } from '../runtime/process/launcher-pipe.ts';
 import { startChild } from './child.ts';
 import { endProcess, writeLine } from './fatal-exit.ts';
 import { openNotifySocket } from './systemd/notify-socket.ts';
 
-const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR2'] as const;
+const FORWARDED = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const;
 /** The time allowed for relaying the child's last notifications after it has exited. */
 const DRAIN_MILLISECONDS = 1_000;
 
@@ -23,17 +24,18 @@ export function reexec(options: { readonly node: string; readonly script: string
 	for (const signal of FORWARDED) {
 		process.on(signal, forward);
 	}
+	if (isOnTerminal()) {
+		process.on('SIGHUP', forward);
+	}
 	const notifyPath = process.env['NOTIFY_SOCKET'] ?? '';
 	const notifications = child.stdio[LAUNCHER_FD];
 	const relayed = notifyPath !== '' && notifications instanceof Readable ? relay(notifications, notifyPath) : Promise.resolve();
 	child.on('error', (error) => endProcess('bad_config', `cannot start ${options.node}: ${error.message}`));
 	const end = (code: number | null, signal: NodeJS.Signals | null): void => {
-		for (const forwarded of FORWARDED) {
-			process.off(forwarded, forward);
-		}
 		if (signal === null) {
 			exitWith(code ?? 0);
 		}
+		process.removeAllListeners(signal);
 		process.kill(process.pid, signal);
 	};
 	child.on('exit', (code, signal) => {

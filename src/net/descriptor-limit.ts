@@ -4,6 +4,8 @@ import { orNull } from '../base/reason.ts';
 
 /** Descriptors reserved for data files, peers, the runtime and temporary use. */
 const RESERVED = 256;
+/** Under a low limit, connections may use this many of the reserved descriptors. Otherwise a limit of 256 would allow only one client. */
+const BORROWED_MAX = 64;
 
 /** Returns `wanted`, reduced to fit the descriptor limit if that is known. `share` is the number of descriptors that each connection uses. */
 export function affordableConnections(wanted: number, share: number, text: string | null = readLimits()): number {
@@ -11,7 +13,9 @@ export function affordableConnections(wanted: number, share: number, text: strin
 	if (limit === undefined) {
 		return wanted;
 	}
-	return Math.max(1, Math.min(wanted, Math.floor((Number(limit) - RESERVED) / share)));
+	const unreserved = Number(limit) - RESERVED;
+	const available = Math.max(unreserved, Math.min(unreserved + BORROWED_MAX, BORROWED_MAX));
+	return Math.max(1, Math.min(wanted, Math.floor(available / share)));
 }
 
 function readLimits(): string | null {

@@ -1,6 +1,6 @@
 /**
- * The memory and CPUs that this process may use. The limits are read from its cgroup and all parents. Node's own functions miss the limits of parents
- * and the CPU quota of cgroup v1, and mistake a soft memory limit for a hard one.
+ * The memory, CPUs and threads that this process may use, according to its cgroup, all parents and `ulimit`. Node's own functions miss the limits of
+ * parents and the CPU quota of cgroup v1, and mistake a soft memory limit for a hard one.
  */
 
 import { readFileSync } from 'node:fs';
@@ -17,10 +17,23 @@ interface Cgroup {
 	readonly memoryBytes: number;
 	readonly cores: number;
 	readonly cpuFolders: readonly string[];
+	readonly pidsFolders: readonly string[];
+}
+
+/** How much of a limit is unused. */
+export interface Headroom {
+	/** The name and value of the limit, for messages. */
+	readonly limit: string;
+	readonly free: number;
 }
 
 const MACHINE_BYTES = totalmem();
 const SHARED_NAME = 'quorate cgroup';
+const KIBIBYTE = 1_024;
+const VIRTUAL_MEMORY_LIMITS = [
+	{ name: 'ulimit -v (LimitAS=)', limitLabel: 'Max address space', usageLabel: 'VmSize:' },
+	{ name: 'ulimit -d (LimitDATA=)', limitLabel: 'Max data size', usageLabel: 'VmData:' },
+];
 
 /** All bundles and threads share one reading, so that everything derived from it is consistent. The mount table of a busy node is also large. */
 function ownCgroup(): Cgroup {
@@ -54,7 +67,7 @@ export function readCgroup(read: ReadText): Cgroup {
 		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
 		return Number(quota) / Number(period);
 	});
-	return { memoryBytes: lowest(texts.map(Number)), cores: lowest(quotas), cpuFolders };
+	return { memoryBytes: lowest(texts.map(Number)), cores: lowest(quotas), cpuFolders, pidsFolders: cgroupFolders('pids', tables) };
 }
 
 /** Returns the total time for which a CPU quota has kept the process's cgroups from running. */
@@ -63,6 +76,37 @@ export function throttledSeconds({ cpuFolders }: Cgroup = ownCgroup(), read: Rea
 		const [, unit, count = 0] = /^throttled_(usec|time) (\d+)$/m.exec(read(`${folder}/cpu.stat`)) ?? [];
 		return total + Number(count) / (unit === 'usec' ? 1e6 : 1e9);
 	}, 0);
+}
+
+/** Returns the most threads that can still be started, or null without a limit. `ulimit -u` also counts the user's other processes, which are unknown. */
+export function threadHeadroom(): Headroom | null {
+	const ofCgroups = ownCgroup().pidsFolders.map((folder) => {
+		const max = Number.parseInt(readText(`${folder}/pids.max`), 10);
+		return { limit: `pids.max (TasksMax=) is ${max}`, free: max - Number(readText(`${folder}/pids.current`)) };
+	});
+	const max = procNumber('limits', 'Max processes');
+	const ofUser = { limit: `ulimit -u (LimitNPROC=) is ${max}`, free: max - procNumber('status', 'Threads:') };
+	// The kernel does not apply the user's limit to root.
+	return tightest(process.getuid?.() === 0 ? ofCgroups : [...ofCgroups, ofUser]);
+}
+
+/** Returns the bytes of virtual memory that can still be reserved, or null without a limit. */
+export function virtualMemoryHeadroom(): Headroom | null {
+	return tightest(
+		VIRTUAL_MEMORY_LIMITS.map(({ name, limitLabel, usageLabel }) => {
+			const bytesMax = procNumber('limits', limitLabel);
+			return { limit: `${name} is ${bytesMax / KIBIBYTE} KiB`, free: bytesMax - procNumber('status', usageLabel) * KIBIBYTE };
+		}),
+	);
+}
+
+function tightest(headrooms: readonly Headroom[]): Headroom | null {
+	return headrooms.filter(({ free }) => !Number.isNaN(free)).sort((a, b) => a.free - b.free)[0] ?? null;
+}
+
+/** Returns NaN if the value is "unlimited", or if there is no /proc. */
+function procNumber(file: 'limits' | 'status', label: string): number {
+	return Number(new RegExp(`^${label}\\s+(\\d+)`, 'm').exec(readText(`/proc/self/${file}`))?.[1]);
 }
 
 /** A missing limit is read as 0, -1 or NaN. */

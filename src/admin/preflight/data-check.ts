@@ -2,13 +2,12 @@
  * Verifies a member's data in a child process (check-data.ts), because LMDB may crash with a signal on a corrupt file. The check runs at startup
  * after an unclean shutdown. A large store is scanned in the background. The child's last line of output reports either success or corruption.
  */
-import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FatalError, type FatalReason, REBUILD } from '../../base/exit-codes.ts';
 import { parseObject } from '../../base/json.ts';
-import { SMALL_HEAP } from '../../runtime/garbage.ts';
+import { startJobProcess } from '../../runtime/process/job-process.ts';
 
 /** The signals with which LMDB crashes on a corrupt file. Other signals, and V8's abort when it is out of memory, do not indicate corruption. */
 const SIGNALS_OF_DAMAGE: readonly string[] = ['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'];
@@ -45,10 +44,13 @@ function start(args: readonly string[], progress: (records: number) => void = ()
 	// The build puts this code in directories that are siblings of cli/, so one relative path works for all of them.
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../../cli/check-data.ts' : '../cli/check-data.js', import.meta.url));
 	// The child exits when its stdin closes, so it cannot outlive this process.
-	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
-	child.stdin?.on('error', () => {});
+	const started = startJobProcess([script, ...args]);
+	if (!started.ok) {
+		return { done: Promise.resolve(null), cancel: () => {} };
+	}
+	const { child } = started;
 	const output = { stdout: '', isOutOfMemory: false };
-	child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+	child.stdout.setEncoding('utf8').on('data', (text: string) => {
 		output.stdout += text;
 		for (const { scanned } of text.split('\n').map(parseLine)) {
 			if (scanned !== undefined) {
@@ -56,7 +58,7 @@ function start(args: readonly string[], progress: (records: number) => void = ()
 			}
 		}
 	});
-	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+	child.stderr.setEncoding('utf8').on('data', (text: string) => {
 		output.isOutOfMemory ||= OUT_OF_MEMORY.test(text);
 		process.stderr.write(text);
 	});

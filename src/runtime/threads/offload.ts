@@ -64,11 +64,23 @@ class SerialPool {
 	}
 
 	async #do(job: OffloadJob): Promise<OffloadResult> {
-		this.#pool ??= openThreadPool(workerUrl('offload'));
 		try {
+			this.#pool ??= this.#open();
 			return (await this.#pool.run(job)) as OffloadResult;
 		} catch (error) {
 			return { ok: false, reason: reasonOf(error) };
 		}
+	}
+
+	#open(): ThreadPool {
+		const pool = openThreadPool(workerUrl('offload'));
+		// A thread can also fail outside a job, as when it starts without free file descriptors. The next job then opens a new pool.
+		pool.on('error', () => {
+			if (this.#pool === pool) {
+				this.#pool = null;
+				void pool.destroy();
+			}
+		});
+		return pool;
 	}
 }

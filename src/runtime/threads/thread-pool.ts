@@ -1,6 +1,9 @@
 /** Opens worker thread pools for actors (thread-handle.ts) and for offloaded jobs (offload.ts). This is the only importer of piscina. */
-import type { TransferListItem } from 'node:worker_threads';
+import type { ResourceLimits, TransferListItem } from 'node:worker_threads';
 import { Piscina } from 'piscina';
+import { MEBIBYTE } from '../../base/bytes.ts';
+import { FatalError } from '../../base/exit-codes.ts';
+import { threadHeadroom, virtualMemoryHeadroom } from '../process-limits.ts';
 
 export interface ThreadPoolOptions {
 	/** The young generation size of the thread's heap. */
@@ -31,9 +34,38 @@ export function workerUrl(name: string): URL {
 /** Small, because a thread keeps its young generation while it is idle. */
 const YOUNG_MEGABYTES = 3;
 const CLOSE_MILLISECONDS = 2_000;
+/** V8 reserves up to 512 MiB for each thread's compiled code. Under a limit on virtual memory, it gets this much instead. */
+const SMALL_CODE_RANGE_MEGABYTES = 64;
+/** The virtual memory for a new thread's small code range, stack and initial heap. V8 aborts the process if it cannot reserve them. */
+const THREAD_MEGABYTES = 128;
 
-/** The pool has one thread, which starts immediately and is kept while idle. */
+/** The pool has one thread, which starts immediately and is kept while idle. Throws if a process limit does not allow another thread. */
 export function openThreadPool(entry: URL, { youngMegabytes = YOUNG_MEGABYTES, oldMegabytes, data }: ThreadPoolOptions = {}): ThreadPool {
+	const memory = virtualMemoryHeadroom();
+	if (memory !== null && memory.free < THREAD_MEGABYTES * MEBIBYTE) {
+		throw new FatalError('bad_config', `cannot start a thread: ${memory.limit}, which leaves less than ${THREAD_MEGABYTES} MiB; raise the limit`);
+	}
+	try {
+		return openPiscina(entry, data, {
+			maxYoungGenerationSizeMb: youngMegabytes,
+			...(oldMegabytes === undefined ? {} : { maxOldGenerationSizeMb: oldMegabytes }),
+			...(memory === null ? {} : { codeRangeSizeMb: SMALL_CODE_RANGE_MEGABYTES }),
+		});
+	} catch (error) {
+		throw error instanceof Error && error.message.includes('EAGAIN') ? threadLimitError(error) : error;
+	}
+}
+
+function threadLimitError(cause: Error): Error {
+	const threads = threadHeadroom();
+	if (threads !== null && threads.free <= 0) {
+		return new FatalError('bad_config', `cannot start a thread: ${threads.limit}; raise the limit`, { cause });
+	}
+	// Other processes have used up a shared limit, so a restart may help.
+	return new Error('cannot start a thread (EAGAIN): check ulimit -u, pids.max and kernel.threads-max', { cause });
+}
+
+function openPiscina(entry: URL, data: unknown, resourceLimits: ResourceLimits): ThreadPool {
 	return new Piscina({
 		filename: entry.href,
 		minThreads: 1,
@@ -43,7 +75,7 @@ export function openThreadPool(entry: URL, { youngMegabytes = YOUNG_MEGABYTES, o
 		maxQueue: 1,
 		atomics: 'disabled',
 		idleTimeout: 0x7fffffff,
-		resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes, ...(oldMegabytes === undefined ? {} : { maxOldGenerationSizeMb: oldMegabytes }) },
+		resourceLimits,
 		closeTimeout: CLOSE_MILLISECONDS,
 	});
 }

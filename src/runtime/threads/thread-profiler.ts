@@ -12,6 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { writeHeapSnapshot } from 'node:v8';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { Profile, ProfileRequest } from '../../protocol/thread-messages.ts';
+import { threadHeadroom } from '../process-limits.ts';
 import { Broadcast } from './broadcast.ts';
 
 const ACCEPT_MILLISECONDS = 2_000;
@@ -61,6 +62,11 @@ async function makeProfile({ kind, seconds }: ProfileRequest): Promise<Profile> 
 	if (kind === 'heap') {
 		// Use a file, because a heap snapshot can exceed the maximum string length.
 		return { file: writeHeapSnapshot(join(tmpdir(), `quorate-${process.pid}-${randomUUID()}.heapsnapshot`)) };
+	}
+	// V8 takes the samples on a new thread, and aborts the process if that thread cannot be started.
+	const threads = threadHeadroom();
+	if (threads !== null && threads.free <= 0) {
+		return { problem: `cannot start the profiler's thread: ${threads.limit}` };
 	}
 	const session = new Session();
 	session.connect();

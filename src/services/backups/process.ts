@@ -6,6 +6,7 @@
 import { writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { collectRegularly } from '../../runtime/garbage.ts';
+import { ignoreSignals } from '../../runtime/process/ignored-signals.ts';
 import { SYSTEM_CLOCKS } from './clock.ts';
 import type { Job, JobResults, Outcome } from './run.ts';
 import { reasonWithCause, TargetError } from './targets/error.ts';
@@ -66,4 +67,5 @@ async function main(): Promise<void> {
 	exitImmediately();
 }
 
+ignoreSignals();
 void main();

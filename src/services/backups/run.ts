@@ -1,10 +1,10 @@
 /** Runs a job in the backup child process (process.ts) and returns its outcome. */
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import type { Readable } from 'node:stream';
+import type { ChildProcess } from 'node:child_process';
+import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { parseObject } from '../../base/json.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
-import { SMALL_HEAP } from '../../runtime/garbage.ts';
+import { type JobProcess, startJobProcess } from '../../runtime/process/job-process.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
 import type { Dated, ListedBackup } from './work/listing.ts';
@@ -78,17 +78,14 @@ export type Outcome<Value = JobResults[keyof JobResults]> = { readonly ok: true;
 const WORK_MILLISECONDS_MAX = 12 * 3_600_000;
 const OUTPUT_CHARACTERS_MAX = 64 * 2 ** 20;
 
-function startWork(job: Job): ChildProcessWithoutNullStreams {
+function startWork(job: Job): JobProcess {
 	const script = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './process.ts' : '../services/backups/process.js', import.meta.url));
-	const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, script], {
-		stdio: ['pipe', 'pipe', 'pipe'],
-		timeout: WORK_MILLISECONDS_MAX,
-		killSignal: 'SIGKILL',
-	});
-	child.stdin.on('error', () => {});
-	// Leave stdin open. It closes when this process exits, which makes the child exit too.
-	child.stdin.write(`${JSON.stringify(job)}\n`);
-	return child;
+	const started = startJobProcess([script], { timeout: WORK_MILLISECONDS_MAX, killSignal: 'SIGKILL' });
+	if (started.ok) {
+		// Leave stdin open. It closes when this process exits, which makes the child exit too.
+		started.child.stdin.write(`${JSON.stringify(job)}\n`);
+	}
+	return started;
 }
 
 /** Runs the job in a child process. The promise never rejects: failures are reported in the outcome. */
@@ -96,7 +93,11 @@ export function runWork<Task extends Exclude<keyof JobResults, 'send'>>(
 	job: Extract<Job, { readonly task: Task }>,
 	report: ReportBackup = () => {},
 ): Promise<Outcome<JobResults[Task]>> {
-	const child = startWork(job);
+	const started = startWork(job);
+	if (!started.ok) {
+		return Promise.resolve(notStarted(started.reason));
+	}
+	const { child } = started;
 	let output = '';
 	child.stdout.setEncoding('utf8').on('data', (text: string) => {
 		output = takeProgress((output + text).slice(0, OUTPUT_CHARACTERS_MAX), report);
@@ -124,7 +125,11 @@ export interface SentBackup {
 
 /** The child writes the backup to stdout and the outcome to stderr. */
 export function sendWork(job: SendJob): SentBackup {
-	const child = startWork(job);
+	const started = startWork(job);
+	if (!started.ok) {
+		return { content: Readable.from([]), outcome: Promise.resolve(notStarted(started.reason)), end: () => {} };
+	}
+	const { child } = started;
 	return { content: child.stdout, outcome: outcomeOf(child, 10_000), end: () => void child.kill('SIGKILL') };
 }
 
@@ -139,6 +144,10 @@ function outcomeOf<Value>(child: ChildProcess, stderrCharactersMax: number, stdo
 		child.once('error', (error) => resolve(crashed(error.message)));
 		child.once('close', () => resolve(written() ?? crashed(stderr)));
 	});
+}
+
+function notStarted(reason: string): Failed {
+	return { ok: false, kind: 'away', reason: `cannot start the backup process: ${reason}` };
 }
 
 function crashed(stderr: string): Failed {

@@ -4,6 +4,8 @@
  * The store uses a 'checkpointed' engine, which never fsyncs; its durability comes from checkpoints (store/directory.ts). The log uses a 'synced'
  * engine, whose write() returns only after the fsync.
  */
+
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import type { RootDatabase, Transaction } from 'lmdb';
 import { assert, must } from '../../base/assert.ts';
@@ -87,6 +89,10 @@ function openRoot(options: LmdbReaderOptions, flags: { readonly noSync?: boolean
 			overlappingSync: false,
 		});
 	} catch (error) {
+		if (codeOf(error) === constants.errno.ENOMEM) {
+			const rule = `its memory map needs ${Math.ceil(options.mapBytes / 2 ** 30)} GiB of address space, so ulimit -v (LimitAS=) should be unlimited`;
+			throw new FatalError('data_dir_unusable', `lmdb: opening failed in ${options.path}: Cannot allocate memory: ${rule}`, { cause: error });
+		}
 		throw asFatal(error, 'opening', options, 'data_dir_unusable');
 	}
 }
