@@ -79,7 +79,7 @@ for (const [name, setUp, message] of [
 	['threads for file I/O', () => makeCgroup('9').enter, /pids\.max \(TasksMax=\) is 9/],
 	['threads for the actors', () => makeCgroup('14').enter, /pids\.max \(TasksMax=\) is 14/],
 	['data memory', () => `ulimit -d ${KIB_PER_GIB * 0.75}`, /ulimit -d \(LimitDATA=\) is 786432 KiB/],
-	['address space', () => `ulimit -v ${16 * KIB_PER_GIB}`, /ulimit -v/],
+	['address space', () => `ulimit -v ${16 * KIB_PER_GIB}`, /ulimit -v \(LimitAS=\)/],
 ] as const) {
 	test(`cluster: process limits: a start without enough ${name} names the limit`, async (t) => {
 		await assert.rejects(startLimited(t, setUp(), { placement: 'own' }), message);

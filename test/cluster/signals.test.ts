@@ -2,6 +2,7 @@
 // Needs: python3
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { startBucketMock } from '../support/bucket-mock.ts';
 import { startProgram } from '../support/child-process.ts';
 import { type Member, quorateCommand, startMember } from '../support/member.ts';
 import { startGateway, startProxy } from '../support/proxies.ts';
@@ -56,6 +57,19 @@ for (const signal of ['SIGHUP', 'SIGUSR1'] as const) {
 			assert.doesNotMatch(server.lines.join('\n'), /Debugger/);
 		});
 	}
+
+	test(`cluster: signals: the backup process ignores ${signal}`, async () => {
+		const { command, args } = quorateCommand([]);
+		const jobArgs = args.map((arg) => arg.replace('cli/main.', 'services/backups/process.'));
+		const job = startProgram(command, jobArgs, { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' });
+		const bucket = await startBucketMock((_, serve) => {
+			job.process.kill(signal);
+			return serve();
+		});
+		const words = ['--backup-target=s3://bucket', `--backup-s3-endpoint=${bucket.endpoint}`, '--backup-s3-region=us-east-1'];
+		job.writeInput(`${JSON.stringify({ task: 'list', where: { words } })}\n`);
+		assert.match((await job.ended).output, /^\{"ok":true.*\n$/);
+	});
 
 	test(`cluster: signals: ctl watch ignores ${signal}`, async () => {
 		const { command, args } = watchCommand();
