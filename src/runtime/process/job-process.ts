@@ -4,6 +4,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { SMALL_HEAP } from '../garbage.ts';
 import { threadHeadroom } from '../process-limits.ts';
 import { noDebuggerFlags } from './ignored-signals.ts';
+import { findNode } from './pinned-node.ts';
 
 export type JobProcess = { readonly ok: true; readonly child: ChildProcessWithoutNullStreams } | { readonly ok: false; readonly reason: string };
 
@@ -17,7 +18,10 @@ export function startJobProcess(args: readonly string[], options: SpawnOptionsWi
 		return { ok: false, reason: `${threads.limit}, which leaves too few threads` };
 	}
 	try {
-		const child = spawn(process.execPath, [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args], options);
+		// `quorate backup` may run on an old Node, which lacks the TLS and zstd functions that some jobs need.
+		const node = findNode();
+		const path = node.ok ? node.path : process.execPath;
+		const child = spawn(path, [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args], options);
 		// Without free descriptors, Node creates no pipes, and emits an error later.
 		if (!child.stdin) {
 			child.on('error', () => {});
