@@ -233,6 +233,12 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/memory-limit.test.ts'],
 		environment: { KEYS: '100000', SECONDS: '300' },
 	},
+	'large-data': {
+		shows:
+			'revisions and responses of 550 MB arrive whole by gRPC, JSON, SSE, WebSocket and the proxy; a revision above 2 GiB cancels only the watchers that cannot receive it; many small keys fit in a small heap. Needs 16 GiB of memory',
+		files: ['test/proofs/large-data.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+	},
 	'memory-budget': {
 		shows:
 			'a store of 2 GB in 256 MiB (single) and 1 GiB (own) gets unpaged lists, stalled watchers, 1,000 clients with 1 MB puts, a snapshot, a backup, a defragmentation and a deletion of everything: the member survives, and a light client is always served. Needs root',

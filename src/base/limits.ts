@@ -196,6 +196,8 @@ export const WATCH_STREAM_UNACKED_BYTES_MIN = 64 * 2 ** 10;
 export const WATCH_UNACKED_BYTES_MAX = 256 * 2 ** 20;
 /** Bytes of watch responses per iteration, counting a shared response once. Above this, the remaining watchers resume from history later. */
 export const WATCH_ITERATION_BYTES_MAX = 32 * 2 ** 20;
+/** A watch response with more bytes of events is passed to the API workers in pieces of this size. */
+export const WATCH_PIECE_BYTES = 2 * 2 ** 20;
 /** Records and bytes read from history in one step, for both synced and lagging watchers. */
 export const WATCH_SLICE_RECORDS = 1_000;
 export const WATCH_SLICE_BYTES = 2 ** 20;
@@ -222,7 +224,9 @@ export const JSON_DEPTH_MAX = 500;
 export const WEBSOCKET_TOKEN_CHARACTERS_MAX = 8 * 2 ** 10;
 
 /** The size of a frame between actors on different threads. A larger one indicates a bug. */
-export const ACTOR_FRAME_BYTES_MAX = 512 * 2 ** 20;
+export const ACTOR_FRAME_BYTES_MAX = 3 * 2 ** 30;
+/** Bytes of client responses per frame. Further responses go into further frames. */
+export const ACTOR_FRAME_RESPONSE_BYTES = 8 * 2 ** 20;
 
 /** Address space of the two LMDB environments. It is mapped, but not allocated. */
 export const LOG_MAP_BYTES = 64 * 2 ** 30;
@@ -266,7 +270,7 @@ assert(WAL_RECORD_BYTES_MAX + APPEND_BYTES_MAX < WAL_FIRST_SEGMENT_BYTES, 'a typ
 assert(APPLY_BYTES_MAX < APPLY_INFLIGHT_BYTES_MAX, 'an apply message must fit the in-flight limit');
 assert(APPLY_INFLIGHT_BYTES_MAX < ACTOR_FRAME_BYTES_MAX, 'the entries in flight to the store must fit an actor frame');
 assert(WATCH_STREAM_UNACKED_BYTES_MIN <= WATCH_STREAM_UNACKED_BYTES_MAX, 'the minimum unacked limit of a watch stream must not exceed the maximum');
-assert(4 * WATCH_ITERATION_BYTES_MAX <= ACTOR_FRAME_BYTES_MAX, 'the watch responses of an iteration must fit an actor frame');
+assert(RESPONSE_BYTES_MAX < ACTOR_FRAME_BYTES_MAX, 'the largest response must fit an actor frame');
 assert(WATCH_FAR_CATCH_UPS_MAX < WATCH_CATCH_UPS_MAX, 'one catch-up must be reserved for watchers that are almost synced');
 assert(H2_STREAM_WINDOW_BYTES <= H2_CONNECTION_WINDOW_BYTES, 'the stream window must not exceed the connection window');
 assert(2 * WATCH_ACK_BYTES <= WATCH_STREAM_UNACKED_BYTES_MIN, 'a watch stream must not block before its ack is due');

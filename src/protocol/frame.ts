@@ -1,5 +1,5 @@
 /**
- * Encodes messages between threads as MessagePack. A frame holds all messages that one actor sends to another in one iteration of its loop, as
+ * Encodes messages between threads as MessagePack. A frame holds messages that one actor sends to another in one iteration of its loop, as
  * `[version, [tag, field, ...], ...]`. The input is trusted, because bytes from peers and clients are never decoded as frames.
  */
 import { Packr, RESET_BUFFER_MODE, Unpackr } from 'msgpackr';
@@ -9,6 +9,9 @@ import type { AnyMessage, Kind } from './routes.ts';
 import { WIRE } from './wire.ts';
 
 const VERSION = 1;
+/** After a larger frame, the encoder starts again with a small buffer. It would otherwise keep up to 1 GiB forever. */
+const KEPT_BYTES_MAX = 64 * 2 ** 20;
+const FIRST_BYTES = 8 * 2 ** 10;
 /** msgpackr's record and structured clone extensions are disabled, because both let one frame change the meaning of later frames. */
 const OPTIONS = { useRecords: false, structuredClone: false, moreTypes: false, variableMapSize: true } as const;
 
@@ -46,6 +49,9 @@ export function encodeFrame(messages: readonly AnyMessage[]): Uint8Array {
 	// By default, msgpackr fills one large buffer after another, and only a full garbage collection frees them.
 	const packed = packr.pack(rows, RESET_BUFFER_MODE);
 	assert(packed.length <= ACTOR_FRAME_BYTES_MAX, () => `frame is too large: ${packed.length} bytes`);
+	if (packed.length > KEPT_BYTES_MAX) {
+		packr.useBuffer(Buffer.allocUnsafeSlow(FIRST_BYTES));
+	}
 	return packed;
 }
 

@@ -420,6 +420,14 @@ export interface WatchResponses {
 	readonly responses: readonly Uint8Array[];
 }
 
+/** A piece of one large WatchResponse for all `streams`. The pieces of a response are consecutive, and their parts total `length` bytes. */
+export interface WatchPiece {
+	readonly kind: 'watch_piece';
+	readonly streams: readonly WatchStreamId[];
+	readonly length: number;
+	readonly parts: readonly Uint8Array[];
+}
+
 // ---- queries
 
 /** Infrequent queries between actors, at most about one per second. Maps each topic to its result type (see actors/pending-queries.ts). */

@@ -80,7 +80,7 @@ export interface Routes {
 		readonly store: LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
-	readonly watch: { readonly api: m.WatchResponses; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };
+	readonly watch: { readonly api: m.WatchResponses | m.WatchPiece; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };
 }
 
 /** The requests of the main thread to each kind of thread that it starts, and that thread's replies. */

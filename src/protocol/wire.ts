@@ -85,6 +85,7 @@ export const WIRE = {
 	watch_acked: { tag: 44, fields: ['workerId', 'streams', 'bytes'] },
 	watch_close: { tag: 45, fields: ['workerId', 'stream'] },
 	watch_responses: { tag: 46, fields: ['streams', 'responses'] },
+	watch_piece: { tag: 47, fields: ['streams', 'length', 'parts'] },
 	lease_request: { tag: 50, fields: ['requestId', 'by', 'ids', 'renew', 'witness'] },
 	revision_pinned: { tag: 52, fields: ['workerId', 'oldest'] },
 	query: { tag: 76, fields: ['requestId', 'by', 'topic', 'about'] },

@@ -358,6 +358,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				this.#leases.receive(message);
 				break;
 			case 'watch_responses':
+			case 'watch_piece':
 				this.watches.receive(message);
 				break;
 			case 'member_status_changed':

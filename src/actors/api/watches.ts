@@ -9,8 +9,9 @@ import { CODES } from '../../base/error-codes.ts';
 import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import { isCreatedResponse } from '../../protocol/etcdpb/watch-flags.ts';
 import type { Watches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
-import type { WatchResponses, WatchStreamId } from '../../protocol/messages.ts';
+import type { WatchStreamId } from '../../protocol/messages.ts';
 import type { Routes } from '../../protocol/routes.ts';
+import { PieceJoiner } from './piece-joiner.ts';
 
 /** The smallest possible key. As in etcd, it replaces an empty key in a watch request. */
 const FIRST_KEY = Uint8Array.of(0);
@@ -33,6 +34,7 @@ export class WorkerWatches implements Watches {
 	readonly #streams = new Map<WatchStreamId, OpenStream>();
 	/** Streams whose connection has accepted enough bytes (WATCH_ACK_BYTES) that an acknowledgment is due. */
 	#acksDue: OpenStream[] = [];
+	readonly #joiner = new PieceJoiner();
 	#counter = 0;
 	#creating = 0;
 
@@ -56,13 +58,25 @@ export class WorkerWatches implements Watches {
 	}
 
 	/** Delivers the watch worker's responses. Responses for closed streams are dropped. */
-	receive({ streams, responses }: WatchResponses): void {
+	receive(message: Routes['watch']['api']): void {
+		if (message.kind === 'watch_piece') {
+			// The transports take only whole messages.
+			const response = this.#joiner.add(message.length, message.parts);
+			if (response !== null) {
+				this.#deliver(response, message.streams);
+			}
+			return;
+		}
+		const { streams, responses } = message;
 		assert(streams.length === responses.length, 'watch_responses: streams and responses have different lengths');
 		for (let i = 0; i < responses.length; i++) {
-			const response = unpinned(responses[i] as Uint8Array);
-			for (const id of streams[i] as readonly WatchStreamId[]) {
-				this.#streams.get(id)?.deliver(response);
-			}
+			this.#deliver(unpinned(responses[i] as Uint8Array), streams[i] as readonly WatchStreamId[]);
+		}
+	}
+
+	#deliver(response: Uint8Array, streams: readonly WatchStreamId[]): void {
+		for (const id of streams) {
+			this.#streams.get(id)?.deliver(response);
 		}
 	}
 

@@ -8,6 +8,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { decodeJson, isObject } from '../../base/json.ts';
+import { RESPONSE_BYTES_MAX } from '../../base/limits.ts';
 import { orNull } from '../../base/reason.ts';
 import { PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
@@ -242,7 +243,9 @@ function keyspace<Operation extends AlarmCheckedCommand, Result extends { readon
 		if (isRefusal(result)) {
 			return context.ids === null && result.code === CODES.response_too_large.code ? done(EMPTY_BYTES) : refused(result.code);
 		}
-		return done(context.ids === null ? EMPTY_BYTES : encode({ ids: context.ids, revision: result.revision, term: context.term }, result));
+		const response = context.ids === null ? EMPTY_BYTES : encode({ ids: context.ids, revision: result.revision, term: context.term }, result);
+		// The result budget counts neither protobuf framing nor the previous values of puts.
+		return response.length > RESPONSE_BYTES_MAX ? refused(CODES.response_too_large.code) : done(response);
 	});
 }
 

@@ -3,35 +3,39 @@
  * common, because most streams have a single watcher. If a stream has no flow-control credit, its watcher is handed back to feed.ts, along with the
  * revision at which the watcher must resume.
  */
-import { WATCH_ITERATION_BYTES_MAX } from '../../base/limits.ts';
+import { RESPONSE_BYTES_MAX, WATCH_ITERATION_BYTES_MAX, WATCH_PIECE_BYTES } from '../../base/limits.ts';
 import { encodeHeaderField, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
-import { encodeWatchEvents } from '../../protocol/etcdpb/watch-responses.ts';
-import type { WatchResponses } from '../../protocol/messages.ts';
+import { encodeWatchCanceled, encodeWatchEvents, REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
+import type { Routes } from '../../protocol/routes.ts';
 import { type Chunk, cutChunks } from '../../state/watch/chunks.ts';
-import type { WatchEvent } from '../../state/watch/event-encoding.ts';
+import { retainEvents, type WatchEvent } from '../../state/watch/event-encoding.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import { VARIANT_MASK, WATCH_FLAG, type Watcher, type WatchId, type WatchStream } from '../../state/watch/watcher.ts';
+import { encodeWatchPieces, type PiecedResponse } from './pieces.ts';
 import type { WatchStreams } from './streams.ts';
 
+type Response = Uint8Array | PiecedResponse;
+type Message = Routes['watch']['api'];
+
 interface Row {
-	readonly response: Uint8Array;
+	readonly response: Response;
 	/** The streams that receive this response, per API worker. The outgoing message shares these arrays, so appending a stream adds a recipient. */
 	readonly lists: (number[] | undefined)[];
 }
 
 export interface WatchOutbox {
-	post(to: 'api', message: WatchResponses, workerId?: number): void;
+	post(to: 'api', message: Message, workerId?: number): void;
 }
 
 /** A response for many watchers, encoded once per watch ID. */
 export class SharedResponse {
-	readonly #encode: (id: WatchId) => Uint8Array;
+	readonly #encode: (id: WatchId) => Response;
 	#lastId: WatchId = 0;
 	#last: Row | null = null;
 	/** Allocated only once there is more than one watch ID. */
 	#rows: Map<WatchId, Row> | null = null;
 
-	constructor(encode: (id: WatchId) => Uint8Array) {
+	constructor(encode: (id: WatchId) => Response) {
 		this.#encode = encode;
 	}
 
@@ -59,6 +63,8 @@ interface OutgoingChunk {
 }
 
 interface WorkerRows {
+	/** Finished messages, which precede the responses below. */
+	readonly messages: Message[];
 	streams: number[][];
 	responses: Uint8Array[];
 }
@@ -66,8 +72,11 @@ interface WorkerRows {
 interface Rescheduler {
 	/** Called when the stream has no credit or the iteration's byte budget is spent. The watcher later resumes at revision `from`. */
 	reschedule(watcher: Watcher, from: number): void;
+	remove(watcher: Watcher): void;
 }
 
+/** Leaves space for the header and the watch ID. */
+const EVENTS_BYTES_MAX = RESPONSE_BYTES_MAX - 64;
 const NO_CHUNKS: readonly OutgoingChunk[] = [];
 
 export class WatchDelivery {
@@ -105,10 +114,7 @@ export class WatchDelivery {
 
 	/** Responds without flow control. Other modules call this only to reject a stream that exceeds the stream limit. */
 	respondUntracked(workerId: number, number: number, response: Uint8Array): void {
-		const rows = this.#rowsOf(workerId);
-		rows.streams.push([number]);
-		rows.responses.push(response);
-		this.#bytes += response.length;
+		this.#add(workerId, [number], response);
 	}
 
 	send(shared: SharedResponse, { stream, id }: Watcher): void {
@@ -117,10 +123,7 @@ export class WatchDelivery {
 		if (list === undefined) {
 			list = [];
 			row.lists[stream.workerId] = list;
-			const rows = this.#rowsOf(stream.workerId);
-			rows.streams.push(list);
-			rows.responses.push(row.response);
-			this.#bytes += row.response.length;
+			this.#add(stream.workerId, list, row.response);
 		}
 		list.push(stream.number);
 		this.#streams.sent(stream, row.response.length);
@@ -152,10 +155,10 @@ export class WatchDelivery {
 
 	flush(outbox: WatchOutbox): void {
 		for (let workerId = 0; workerId < this.#rowsByWorker.length; workerId++) {
-			const { streams, responses } = this.#rowsOf(workerId);
-			if (responses.length > 0) {
-				this.#rowsByWorker[workerId] = { streams: [], responses: [] };
-				outbox.post('api', { kind: 'watch_responses', streams, responses }, workerId);
+			const rows = this.#rowsOf(workerId);
+			finishMessage(rows);
+			for (const message of rows.messages.splice(0)) {
+				outbox.post('api', message, workerId);
 			}
 		}
 		this.#bytes = 0;
@@ -168,7 +171,7 @@ export class WatchDelivery {
 		}
 		this.#headerField ??= encodeHeaderField(this.#header);
 		const headerField = this.#headerField;
-		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeWatchEvents(headerField, id, chunk)) }));
+		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeChunk(headerField, id, chunk)) }));
 	}
 
 	#sendAll(outgoing: readonly OutgoingChunk[], watcher: Watcher, rescheduler: Rescheduler): void {
@@ -179,6 +182,11 @@ export class WatchDelivery {
 				rescheduler.reschedule(watcher, chunk.firstRevision);
 				return;
 			}
+			if (chunk.bytes > EVENTS_BYTES_MAX) {
+				rescheduler.remove(watcher);
+				this.#cancelTooLarge(watcher, chunk);
+				return;
+			}
 			this.send(shared, watcher);
 			this.events += chunk.events.length;
 			watcher.flags &= ~WATCH_FLAG.quiet;
@@ -186,10 +194,47 @@ export class WatchDelivery {
 		}
 	}
 
+	#cancelTooLarge(watcher: Watcher, { firstRevision, bytes }: Chunk): void {
+		const sizes = `revision ${firstRevision} has ${bytes} bytes, and the limit is ${EVENTS_BYTES_MAX}`;
+		const reason = `${REVISION_TOO_LARGE}: ${sizes}; watch with fragment, or without prev_kv`;
+		this.#streams.removeCompacted(watcher);
+		this.respond(watcher.stream, encodeWatchCanceled(this.#header, watcher.id, reason));
+	}
+
+	#add(workerId: number, streams: number[], response: Response): void {
+		const rows = this.#rowsOf(workerId);
+		this.#bytes += response.length;
+		if (response instanceof Uint8Array) {
+			rows.streams.push(streams);
+			rows.responses.push(response);
+			return;
+		}
+		finishMessage(rows);
+		for (const parts of response.pieces) {
+			rows.messages.push({ kind: 'watch_piece', streams, length: response.length, parts });
+		}
+	}
+
 	#rowsOf(workerId: number): WorkerRows {
 		while (this.#rowsByWorker.length <= workerId) {
-			this.#rowsByWorker.push({ streams: [], responses: [] });
+			this.#rowsByWorker.push({ messages: [], streams: [], responses: [] });
 		}
 		return this.#rowsByWorker[workerId] as WorkerRows;
 	}
+}
+
+function finishMessage(rows: WorkerRows): void {
+	if (rows.responses.length > 0) {
+		rows.messages.push({ kind: 'watch_responses', streams: rows.streams, responses: rows.responses });
+		rows.streams = [];
+		rows.responses = [];
+	}
+}
+
+function encodeChunk(headerField: Uint8Array, id: WatchId, chunk: Chunk): Response {
+	if (chunk.bytes <= WATCH_PIECE_BYTES) {
+		return encodeWatchEvents(headerField, id, chunk);
+	}
+	retainEvents();
+	return encodeWatchPieces(headerField, id, chunk);
 }

@@ -97,7 +97,7 @@ export class WatchStreams {
 		this.#watchers--;
 	}
 
-	/** Removes a watcher whose next revision was compacted. As in etcd, a later request to cancel the watcher still gets a response. */
+	/** Removes a watcher whose next revision was compacted, or is too large. As in etcd, a later request to cancel the watcher still gets a response. */
 	removeCompacted(watcher: Watcher): void {
 		this.remove(watcher);
 		watcher.stream.compacted ??= new Set();

@@ -4,7 +4,7 @@ export type Rows = readonly (readonly string[])[];
 
 export function tableOf(header: readonly string[], rows: Rows): string {
 	const titles = header.map((title) => title.toUpperCase().replaceAll('_', ' '));
-	const widths = titles.map((title, i) => Math.max(widthOf(title), ...rows.map((row) => widthOf(row[i] ?? ''))));
+	const widths = titles.map((title, i) => rows.reduce((widest, row) => Math.max(widest, widthOf(row[i] ?? '')), widthOf(title)));
 	const line = (left: string, middle: string, right: string): string =>
 		`${left}${widths.map((width) => '─'.repeat(width + 2)).join(middle)}${right}\n`;
 	const head = titles.map((title, i) => centered(title, widths[i] ?? 0));

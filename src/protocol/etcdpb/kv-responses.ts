@@ -187,13 +187,13 @@ function bytesOf(pieces: readonly Uint8Array[]): number {
 	return pieces.reduce((sum, piece) => sum + piece.length, 0);
 }
 
-function writeAll(tag: number, kvs: readonly KeyValueBytes[]): void {
+function writeAll(tag: number, kvs: Iterable<KeyValueBytes>): void {
 	for (const kv of kvs) {
 		writer.message(tag, kv);
 	}
 }
 
-function sizeOfAll(kvs: readonly KeyValueBytes[]): number {
+function sizeOfAll(kvs: Iterable<KeyValueBytes>): number {
 	let size = 0;
 	for (const kv of kvs) {
 		size += fieldSize(kv.length);

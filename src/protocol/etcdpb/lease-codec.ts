@@ -104,7 +104,7 @@ export interface TimeToLive {
 	/** -1 if the lease does not exist. */
 	readonly remaining: number;
 	readonly granted: number;
-	readonly keys: readonly Uint8Array[];
+	readonly keys: Iterable<Uint8Array>;
 }
 
 export function encodeLeaseTimeToLiveResponse(header: ResponseHeader, { id, remaining, granted, keys }: TimeToLive): Uint8Array {

@@ -24,6 +24,9 @@ const FRAGMENT_BYTES = 2;
 /** The watch ID in rejections, and in progress notifications for a whole stream. */
 export const NO_WATCH_ID = -1;
 
+/** The start of the cancel reason for a revision that does not fit in a gRPC message. */
+export const REVISION_TOO_LARGE = 'etcdserver: the events of one revision do not fit in a response';
+
 /** Responses are allocated from shared blocks of this size. A small size limits how much memory one queued response can keep alive. */
 const ARENA_BLOCK_BYTES = 4_096;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);

@@ -6,6 +6,7 @@ import { EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import { GRPC, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
+import { decodeWatchTail } from '../../protocol/etcdpb/watch-tail.ts';
 
 /** The cancel reason for watchers after a restore. Do not change it: a proxy that connects through this proxy matches the text. */
 export const RESTORED_REASON = 'quorate: the cluster was restored and has another history: read the keys again';
@@ -20,7 +21,7 @@ export interface Evidence {
 	readonly response: Uint8Array | null;
 }
 
-const { RangeRequest, RangeResponse, WatchResponse } = etcdserverpb;
+const { RangeRequest, RangeResponse } = etcdserverpb;
 
 const RANGE = '/etcdserverpb.KV/Range';
 const TIMEOUT_MILLISECONDS = 5_000;
@@ -39,7 +40,7 @@ export async function findRestore(channel: Channel, { token, key, revision, resp
 		if (current < revision) {
 			return current;
 		}
-		const event = response === null ? undefined : WatchResponse.decode(response).events.at(-1);
+		const event = response === null ? undefined : decodeWatchTail(response, 1).response.events.at(-1);
 		if (!event?.kv) {
 			return null;
 		}

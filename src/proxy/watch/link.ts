@@ -7,6 +7,7 @@ import { backoffMs } from '../../base/duration.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import type { Call } from '../../clients/library/connection.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
+import { REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
 import { findRestore, RESTORED_REASON } from './continuity.ts';
 import type { Source } from './source.ts';
 import { readUpstreamResponse, type UpstreamResponse } from './upstream-response.ts';
@@ -61,6 +62,8 @@ export class WatchLink {
 	readonly #creating = new Set<Source>();
 	/** Sources that have received at least one response from the cluster. */
 	readonly #known = new WeakSet<Source>();
+	/** The sources that have met a revision too large for one response. They request fragments, which are collected here until the last one. */
+	readonly #fragments = new WeakMap<Source, UpstreamResponse[]>();
 	readonly #end = new AbortController();
 	#call: Call | null = null;
 	/** The last encoded response with events. */
@@ -152,7 +155,9 @@ export class WatchLink {
 			range_end: keyspace.rangeEnd(rangeEnd),
 			start_revision: start,
 			prev_kv: withPrevious,
+			fragment: this.#fragments.has(source),
 		};
+		this.#fragments.get(source)?.splice(0);
 		if (this.#call !== null) {
 			this.#creating.add(source);
 			this.#call.write(WatchRequest.encode({ create_request } as never).finish());
@@ -234,6 +239,22 @@ export class WatchLink {
 			this.#creating.delete(source);
 			this.#known.add(source);
 			this.#lastEvents = response.events.length > 0 ? message : this.#lastEvents;
+			this.#collect(source, response);
+		}
+	}
+
+	/** A revision that is too large for a source may still fit the watchers of fewer keys, so the source reads it again in fragments. */
+	#collect(source: Source, response: UpstreamResponse): void {
+		const fragments = this.#fragments.get(source);
+		if (fragments !== undefined) {
+			fragments.push(response);
+			if (!response.fragment) {
+				this.#forward(source, { ...response, events: fragments.splice(0).flatMap(({ events }) => events) });
+			}
+		} else if (response.reason.startsWith(REVISION_TOO_LARGE)) {
+			this.#fragments.set(source, []);
+			this.add(source);
+		} else {
 			this.#forward(source, response);
 		}
 	}

@@ -17,12 +17,14 @@ export interface UpstreamResponse {
 	readonly term: number;
 	readonly created: boolean;
 	readonly canceled: boolean;
+	/** True if the events of the last revision continue in the next response. */
+	readonly fragment: boolean;
 	readonly compactRevision: number;
 	readonly reason: string;
 	readonly events: readonly KeyedEvent[];
 }
 
-const RESPONSE = { header: 1, watchId: 2, created: 3, canceled: 4, compactRevision: 5, reason: 6, events: 11 } as const;
+const RESPONSE = { header: 1, watchId: 2, created: 3, canceled: 4, compactRevision: 5, reason: 6, fragment: 7, events: 11 } as const;
 const HEADER = { revision: 3, term: 4 } as const;
 const EVENT = { type: 1, kv: 2, previous: 3 } as const;
 const KV = { key: 1, modRevision: 3 } as const;
@@ -37,6 +39,7 @@ export function readUpstreamResponse(bytes: Uint8Array, prefixBytes: number): Up
 	const numbers = { watchId: 0, revision: 0, term: 0, created: 0, canceled: 0, compactRevision: 0 };
 	const events: KeyedEvent[] = [];
 	let reason = '';
+	let fragment = false;
 	while (fields.next()) {
 		switch (fields.number) {
 			case RESPONSE.header:
@@ -57,6 +60,9 @@ export function readUpstreamResponse(bytes: Uint8Array, prefixBytes: number): Up
 			case RESPONSE.reason:
 				reason = decoder.decode(bytes.subarray(fields.lo, fields.hi));
 				break;
+			case RESPONSE.fragment:
+				fragment = fields.value === 1;
+				break;
 			case RESPONSE.events:
 				events.push(readEvent(bytes, fields, prefixBytes));
 				break;
@@ -68,7 +74,15 @@ export function readUpstreamResponse(bytes: Uint8Array, prefixBytes: number): Up
 	}
 	const { watchId, created, canceled, ...others } = numbers;
 	// A watch ID of -1 is a ten-byte varint, which decodes to a number above Number.MAX_SAFE_INTEGER.
-	return { ...others, watchId: Number.isSafeInteger(watchId) ? watchId : null, created: created === 1, canceled: canceled === 1, reason, events };
+	return {
+		...others,
+		watchId: Number.isSafeInteger(watchId) ? watchId : null,
+		created: created === 1,
+		canceled: canceled === 1,
+		fragment,
+		reason,
+		events,
+	};
 }
 
 function readHeader(bytes: Uint8Array, { lo, hi }: FieldReader, numbers: { revision: number; term: number }): void {

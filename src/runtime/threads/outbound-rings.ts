@@ -1,5 +1,6 @@
-/** The outgoing ring buffers of one thread. Messages accumulate until `publish` writes them as one batch (a frame) per receiver. */
+/** The outgoing ring buffers of one thread. Messages accumulate until `publish` writes them in batches (frames). */
 import { encodeFrame } from '../../protocol/frame.ts';
+import { splitIntoFrames } from '../../protocol/frame-splitting.ts';
 import type { AnyMessage } from '../../protocol/routes.ts';
 import { wakesReceiver } from '../../protocol/wake-ups.ts';
 import type { Channel } from './channel.ts';
@@ -57,6 +58,8 @@ export class OutboundRings {
 }
 
 function write(outbound: Outbound): void {
-	outbound.isWaking = outbound.ring.write(encodeFrame(outbound.pending), outbound.isWaking);
+	for (const messages of splitIntoFrames(outbound.pending)) {
+		outbound.isWaking = outbound.ring.write(encodeFrame(messages), outbound.isWaking);
+	}
 	outbound.pending = [];
 }

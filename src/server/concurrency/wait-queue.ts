@@ -122,8 +122,8 @@ export class WaitQueue {
 
 	/** Passes `done` the oldest key (null if the queue is empty) and the revision of the read. */
 	first(done: Done<{ readonly revision: number; readonly kv: mvccpb.KeyValue.$Properties | null }>): void {
-		this.#keys.linearizable(this.#oldest(), ({ revision, kvs }) => {
-			done({ revision, kv: kvs[0] === undefined ? null : mvccpb.KeyValue.decode(kvs[0]) });
+		this.#keys.linearizable(this.#oldest(), ({ revision, kvs: [oldest] }) => {
+			done({ revision, kv: oldest === undefined ? null : mvccpb.KeyValue.decode(oldest) });
 		});
 	}
 

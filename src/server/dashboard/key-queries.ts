@@ -144,7 +144,7 @@ export function readHistory(view: ReadView, key: Uint8Array): KeyHistory {
 	let isWhole = false;
 	while (versions.length < VERSIONS_MAX && at > 0 && at >= compactRevision) {
 		const found = readRange(view, { ...rangeOf(key), revision: at, limit: 1 });
-		const body = found.kind === 'range' ? found.kvs[0] : undefined;
+		const [body] = found.kind === 'range' ? found.kvs : [];
 		if (body === undefined) {
 			break;
 		}

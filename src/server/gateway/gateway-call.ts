@@ -2,7 +2,6 @@
  * One call through the JSON gateway: transcodes the request, invokes the same handler as gRPC, and writes JSON responses to a sink. It implements the
  * call interfaces of protocol/interfaces/rpc-engine.ts, as http2/call.ts does for HTTP/2.
  */
-import { must } from '../../base/assert.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { GRPC } from '../../base/error-codes.ts';
 import type { ResponseLoad, ResponseSink } from '../../protocol/interfaces/response-load.ts';
@@ -10,8 +9,9 @@ import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../proto
 import { type BytesEncoding, messageFromJson } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
 import type { GatewayPeer } from './peer.ts';
+import { ResponseWriter } from './response-writer.ts';
 import type { PartSink, Sink } from './sinks.ts';
-import { messageToJson, PiecewiseJson } from './to-json.ts';
+import { PiecewiseJson } from './to-json.ts';
 
 export interface CallOptions {
 	readonly method: GatewayMethod;
@@ -23,8 +23,8 @@ export interface CallOptions {
 export interface CallPorts {
 	readonly caller: GatewayPeer;
 	readonly sink: Sink;
-	/** Writes a large response of a unary call. Null for a streaming call. */
-	readonly pieces: PartSink | null;
+	/** Writes a large response. */
+	readonly pieces: PartSink;
 	/** True while the connection has too much unsent data. */
 	readonly isClogged: () => boolean;
 	/** Tracks the connection's large unsent responses. */
@@ -38,6 +38,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	readonly certificateName = null;
 	readonly #options: CallOptions;
 	readonly #ports: CallPorts;
+	readonly #writer: ResponseWriter;
 	readonly #begunAt = performance.now();
 	#method: RpcMethod | null = null;
 	#events: RpcStreamEvents | null = null;
@@ -46,10 +47,12 @@ export class GatewayCall implements RpcCall, RpcStream {
 	/** The request of a unary call, kept for slow-call diagnostics. */
 	#request: Uint8Array | null = null;
 	#responseBytes = 0;
+	#whenSent: (() => void) | null = null;
 
 	constructor(options: CallOptions, ports: CallPorts) {
 		this.#options = options;
 		this.#ports = ports;
+		this.#writer = new ResponseWriter(options, ports);
 		this.connection = ports.caller.connection;
 		this.remoteAddress = ports.caller.remoteAddress;
 	}
@@ -77,7 +80,11 @@ export class GatewayCall implements RpcCall, RpcStream {
 			const response = rest.length === 0 ? first : Buffer.concat([first, ...rest]);
 			this.#count(response.length);
 			this.#finish(GRPC.ok);
-			this.#ports.sink.message(this.#print(response), response);
+			this.#writer.message(response);
+			if (this.#writer.hasQueue) {
+				// The writer counts the response against the memory budget from here on.
+				this.#sent();
+			}
 		}
 	}
 
@@ -91,11 +98,12 @@ export class GatewayCall implements RpcCall, RpcStream {
 		load.track(wholeBytes, output);
 		this.#count(wholeBytes);
 		this.#finish(GRPC.ok);
-		writePieces(pieces.toReversed(), new PiecewiseJson(method.response, encoding), must(sink, 'the sink of a unary call'));
+		writePieces(pieces.toReversed(), new PiecewiseJson(method.response, encoding), sink);
 	}
 
 	onSent(done: () => void): void {
-		this.#ports.output.once('close', done);
+		this.#whenSent = done;
+		this.#ports.output.once('close', () => this.#sent());
 	}
 
 	fail(status: number, message: string): void {
@@ -108,13 +116,13 @@ export class GatewayCall implements RpcCall, RpcStream {
 			return true;
 		}
 		this.#count(message.length);
-		return this.#ports.sink.message(this.#print(message), message);
+		return this.#writer.message(message);
 	}
 
 	end(status: number, message: string): void {
 		if (!this.#isOver) {
 			this.#finish(status);
-			this.#ports.sink.end({ status, message });
+			this.#writer.end({ status, message });
 		}
 	}
 
@@ -171,7 +179,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	}
 
 	drained(): void {
-		if (!this.#isOver) {
+		if (this.#writer.resume() && !this.#isOver) {
 			this.#events?.drained();
 		}
 	}
@@ -185,6 +193,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	}
 
 	disconnected(): void {
+		this.#writer.discard();
 		if (!this.#isOver) {
 			this.#finish(GRPC.canceled);
 			this.#events?.canceled();
@@ -201,8 +210,9 @@ export class GatewayCall implements RpcCall, RpcStream {
 		}
 	}
 
-	#print(response: Uint8Array): string {
-		return messageToJson(this.#options.method.response, response, this.#options.encoding);
+	#sent(): void {
+		this.#whenSent?.();
+		this.#whenSent = null;
 	}
 
 	#finish(status: number): void {

@@ -75,8 +75,8 @@ function withBody({ request, response, options }: Exchange, done: (json: string)
 /** Starts a call that takes a single request message. The HTTP body is that message. */
 function openSingleRequest(exchange: Exchange): void {
 	withBody(exchange, (json) => {
-		const body = exchange.method.shape === 'unary' ? new BodySink(exchange.response) : null;
-		const call = makeCall(exchange, body ?? new LinesSink(exchange.response), body);
+		const sink = exchange.method.shape === 'unary' ? new BodySink(exchange.response) : new LinesSink(exchange.response);
+		const call = makeCall(exchange, sink);
 		call.begin(exchange.handler);
 		call.message(json);
 		call.halfClosed();
@@ -85,7 +85,7 @@ function openSingleRequest(exchange: Exchange): void {
 
 function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {
 	const { request, response } = exchange;
-	const openWith = (json: string): void => openWatchEvents(exchange, json, (sink) => makeCall(exchange, sink, null), awaitRevision);
+	const openWith = (json: string): void => openWatchEvents(exchange, json, (sink) => makeCall(exchange, sink), awaitRevision);
 	if (request.method === 'POST') {
 		withBody(exchange, openWith);
 		return;
@@ -102,7 +102,7 @@ function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {
 /** Starts a bidirectional stream. Headers are sent with the first response, so an error in the first request can still set the HTTP status. */
 function openBidi(exchange: Exchange): void {
 	const { request, response, options } = exchange;
-	const call = makeCall(exchange, new LinesSink(response), null);
+	const call = makeCall(exchange, new LinesSink(response));
 	const messages = new JsonMessages(textBytesMax(options));
 	call.begin(exchange.handler);
 	response.once('close', () => {
@@ -127,13 +127,13 @@ function openBidi(exchange: Exchange): void {
 	request.on('error', () => call.disconnected());
 }
 
-function makeCall({ request, response, method, encoding, load, options }: Exchange, sink: Sink, pieces: PartSink | null): GatewayCall {
+function makeCall({ request, response, method, encoding, load, options }: Exchange, sink: Sink & PartSink): GatewayCall {
 	const call = new GatewayCall(
 		{ method, encoding, messageBytesMax: options.messageBytesMax },
 		{
 			caller: new GatewayPeer(request),
 			sink,
-			pieces,
+			pieces: sink,
 			isClogged: () => request.socket.writableLength > H2_SOCKET_BYTES_PAUSE,
 			load,
 			output: response,

@@ -10,8 +10,16 @@ export interface Sink {
 	end(failure: Failure): void;
 }
 
+/** The text around the JSON of one message. */
+export interface Envelope {
+	readonly before: string;
+	readonly after: string;
+}
+
 /** Writes one message in parts. */
 export interface PartSink {
+	/** Called before the first part of a message. If omitted, the messages of a stream are wrapped in `{"result":...}`. */
+	envelopeOf?(bytes: Uint8Array): Envelope;
 	/** Returns false if the caller must wait for `onDrain`. */
 	part(text: string, isLast: boolean): boolean;
 	onDrain(listener: () => void): void;
@@ -62,7 +70,7 @@ export class BodySink implements Sink, PartSink {
 }
 
 /** Writes one `{"result":...}` line per message, and a final `{"error":...}` line on failure. */
-export class LinesSink implements Sink {
+export class LinesSink implements Sink, PartSink {
 	readonly #response: ServerResponse;
 
 	constructor(response: ServerResponse) {
@@ -70,10 +78,18 @@ export class LinesSink implements Sink {
 	}
 
 	message(json: string): boolean {
+		return this.part(`{"result":${json}}`, true);
+	}
+
+	part(text: string, isLast: boolean): boolean {
 		if (!this.#response.headersSent) {
 			this.#response.writeHead(200, { ...JSON_TYPE, ...GRPC_HEADERS });
 		}
-		return this.#response.write(`{"result":${json}}\n`);
+		return this.#response.write(isLast ? `${text}\n` : text);
+	}
+
+	onDrain(listener: () => void): void {
+		this.#response.once('drain', listener);
 	}
 
 	end(failure: Failure): void {

@@ -9,8 +9,24 @@ import { DELIMITED, FieldReader, VARINT } from '../../protocol/etcdpb/proto-read
 import type { BytesEncoding } from './from-json.ts';
 import type { FieldShape, MessageShape, ScalarType } from './message-shape.ts';
 
+/** The approximate size of one part of a large message. */
+const PART_SIZE = 256 * 2 ** 10;
+
 export function messageToJson(shape: MessageShape, bytes: Uint8Array, encoding: BytesEncoding): string {
 	return new Printer(bytes, encoding).message(shape, new FieldReader(bytes));
+}
+
+/** Like messageToJson, but yields the text in parts. The elements of a repeated field must be consecutive. */
+export function* messageToJsonParts(shape: MessageShape, bytes: Uint8Array, encoding: BytesEncoding): Generator<string, void> {
+	let part = '';
+	for (const text of new Printer(bytes, encoding).texts(shape, new FieldReader(bytes))) {
+		if (part.length >= PART_SIZE) {
+			yield part;
+			part = '';
+		}
+		part += text;
+	}
+	yield part;
 }
 
 /** Transcodes a message that arrives in pieces. A piece may end inside a field's value. Concatenating the returned strings yields the JSON. */
@@ -106,11 +122,29 @@ class Printer {
 		return `{${all}}`;
 	}
 
+	/** Yields one text per field, in wire order. A large nested message is yielded field by field too. */
+	*texts(shape: MessageShape, reader: FieldReader): Generator<string, void> {
+		let last: FieldShape | null = null;
+		yield '{';
+		while (reader.next()) {
+			const field = fieldAt(shape, reader);
+			const isLarge = field.kind === 'message' && reader.hi - reader.lo > PART_SIZE;
+			const text = isLarge ? '' : this.#value(field, reader);
+			if (isLarge || text !== '') {
+				yield textBetween(last, field) + text;
+				last = field;
+			}
+			if (isLarge) {
+				yield* this.texts(field.message(), new FieldReader(this.#bytes, reader.lo, reader.hi));
+			}
+		}
+		assert(!reader.isBroken, () => `a field of ${shape.name} is malformed or overruns the message`);
+		yield last?.repeated === true ? ']}' : '}';
+	}
+
 	fields(shape: MessageShape, reader: FieldReader, found: (field: FieldShape, text: string) => void): void {
 		while (reader.next()) {
-			const { number, wireType } = reader;
-			const field = shape.byNumber.get(number);
-			assert(field !== undefined && wireType === (field.tag & 7), () => `${shape.name} has no field ${number} of wire type ${wireType}`);
+			const field = fieldAt(shape, reader);
 			const text = this.#value(field, reader);
 			if (text !== '') {
 				found(field, text);
@@ -164,4 +198,19 @@ class Printer {
 				return String(field.type === 'int32' ? BigInt.asIntN(32, BigInt(value)) : value);
 		}
 	}
+}
+
+function fieldAt(shape: MessageShape, { number, wireType }: FieldReader): FieldShape {
+	const field = shape.byNumber.get(number);
+	assert(field !== undefined && wireType === (field.tag & 7), () => `${shape.name} has no field ${number} of wire type ${wireType}`);
+	return field;
+}
+
+/** Returns the JSON between the values of two consecutive fields. `last` is null before the first field. */
+function textBetween(last: FieldShape | null, next: FieldShape): string {
+	if (last === next) {
+		return ',';
+	}
+	const closing = last === null ? '' : `${last.repeated ? ']' : ''},`;
+	return `${closing}"${next.name}":${next.repeated ? '[' : ''}`;
 }

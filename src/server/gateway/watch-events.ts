@@ -7,13 +7,14 @@ import type { ServerResponse } from 'node:http';
 import { GRPC } from '../../base/error-codes.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
+import { decodeWatchTail } from '../../protocol/etcdpb/watch-tail.ts';
 import { readLastEventId, startHeartbeat } from '../http/event-stream.ts';
 import { parametersOf } from '../http/router.ts';
 import type { Exchange } from './exchange.ts';
 import { type Failure, failureBody, httpStatusOf } from './failures.ts';
 import { messageFromJson } from './from-json.ts';
 import type { GatewayCall } from './gateway-call.ts';
-import { type Sink, sendFailure } from './sinks.ts';
+import { type Envelope, type PartSink, type Sink, sendFailure } from './sinks.ts';
 
 const TEXTS: ReadonlySet<string> = new Set(['key', 'range_end', 'start_revision']);
 const BOOLEANS: ReadonlySet<string> = new Set(['prev_kv', 'progress_notify']);
@@ -38,7 +39,7 @@ export function watchOfParameters(url: string): string | null {
 /** Calls back with the revision that this member has applied. */
 export type AwaitRevision = (done: (revision: number) => void) => void;
 
-export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sink: Sink) => GatewayCall, awaitRevision: AwaitRevision): void {
+export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sink: EventsSink) => GatewayCall, awaitRevision: AwaitRevision): void {
 	const { request, response, method, handler, encoding } = exchange;
 	const last = readLastEventId(request);
 	const refuse = (message: string): void => sendFailure(response, 400, { status: GRPC.invalidArgument, message });
@@ -67,9 +68,10 @@ export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sin
 	});
 }
 
-export class EventsSink implements Sink {
+export class EventsSink implements Sink, PartSink {
 	readonly #response: ServerResponse;
 	readonly #before: bigint;
+	#isCanceled = false;
 
 	/** `before` is the start revision minus one. */
 	constructor(response: ServerResponse, before: bigint) {
@@ -78,16 +80,31 @@ export class EventsSink implements Sink {
 	}
 
 	message(json: string, bytes: Uint8Array): boolean {
-		const watched = etcdserverpb.WatchResponse.decode(bytes);
+		const { before, after } = this.envelopeOf(bytes);
+		return this.part(before + json + after, true);
+	}
+
+	envelopeOf(bytes: Uint8Array): Envelope {
+		const watched = decodeWatchTail(bytes, 1).response;
 		const id = sentUpTo(watched, this.#before);
+		this.#isCanceled = watched.canceled;
+		return { before: `${id === null ? '' : `id: ${id}\n`}data: `, after: '\n\n' };
+	}
+
+	/** No heartbeat can fall between two parts: a message pauses only under backpressure, which suppresses heartbeats too. */
+	part(text: string, isLast: boolean): boolean {
 		if (!this.#response.headersSent) {
 			this.#begin();
 		}
-		const isWritable = this.#response.write(`${id === null ? '' : `id: ${id}\n`}data: ${json}\n\n`);
-		if (watched.canceled) {
+		const isWritable = this.#response.write(text);
+		if (isLast && this.#isCanceled) {
 			this.#response.end();
 		}
 		return isWritable;
+	}
+
+	onDrain(listener: () => void): void {
+		this.#response.once('drain', listener);
 	}
 
 	end(failure: Failure): void {

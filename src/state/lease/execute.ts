@@ -42,6 +42,9 @@ export interface Checkpoint {
 	readonly remaining: number;
 }
 
+/** All keys of a large lease would not fit in the heap at once. */
+const REVOKE_BATCH_KEYS = 1_024;
+
 export function executeGrant({ view, state, changes }: LeaseContext, { id, ttl }: GrantOperation): GrantResult | Refusal {
 	if (id === 0n) {
 		return refuse(CODES.lease_not_found.code);
@@ -65,7 +68,12 @@ export function executeRevoke(context: LeaseContext, { id }: RevokeOperation): R
 		return refuse(CODES.lease_not_found.code);
 	}
 	const mutation = new Mutation(context);
-	mutation.deleteAttached(LEASES.keysOf(view, id), id);
+	for (let hasMore = true; hasMore; ) {
+		// Deleting a key detaches it, so each batch starts at the first remaining key.
+		const keys = [...LEASES.keysOf(view, id, REVOKE_BATCH_KEYS)];
+		mutation.deleteAttached(keys, id);
+		hasMore = keys.length === REVOKE_BATCH_KEYS;
+	}
 	LEASES.remove(view, id);
 	mutation.finish();
 	changes.push({ kind: 'revoked', id });

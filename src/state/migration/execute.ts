@@ -64,7 +64,11 @@ function copyLeases({ view, latest }: KeyspaceContext, { granted, removed, revis
 	for (const id of removed.map(BigInt)) {
 		const keys = LEASES.keysOf(view, id);
 		// A newer key may belong to a new lease with the same ID. Older keys are deleted by records that are still to come.
-		if (keys.every((key) => (latest.get(view, key)?.main ?? 0) <= revision)) {
+		let hasNewerKey = false;
+		for (const key of keys) {
+			hasNewerKey ||= (latest.get(view, key)?.main ?? 0) > revision;
+		}
+		if (!hasNewerKey) {
 			for (const key of keys) {
 				LEASES.detach(view, id, key);
 			}

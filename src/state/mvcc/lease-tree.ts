@@ -12,6 +12,7 @@ import { ENGINE_KEY_BYTES_MAX, type ReadView, type WriteView } from '../../base/
 import { CRC_BYTES, checkRecord, getRecord, putContent, putRecord } from '../../base/store-record.ts';
 import { TREE } from '../../base/store-trees.ts';
 import { readUint32, readUint48, UINT48_MAX, uint32Bytes, writeUint32, writeUint48 } from '../../base/uint48.ts';
+import { ByteList } from './byte-list.ts';
 import { endOfPrefix, keyAfter } from './key-range.ts';
 import { scratchBytes } from './scratch.ts';
 
@@ -105,14 +106,16 @@ export class LeaseTree {
 		});
 	}
 
-	/** Returns copies of all keys of a lease. */
-	keysOf(view: ReadView, id: bigint): Uint8Array[] {
-		const keys: Uint8Array[] = [];
+	/** Returns copies of the first `countMax` keys of a lease. */
+	keysOf(view: ReadView, id: bigint, countMax = Number.POSITIVE_INFINITY): Iterable<Uint8Array> {
+		const keys = new ByteList();
+		let count = 0;
 		this.scanKeys(view, id, (key) => {
 			keys.push(copyBytes(key));
-			return true;
+			count += 1;
+			return count < countMax;
 		});
-		return keys;
+		return keys.items;
 	}
 
 	/** Visits the leases after `afterId` (all leases if it is null) in storage order, until `visit` returns false. */

@@ -7,13 +7,14 @@ import { ByteArena } from '../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { missingRecord } from '../../base/store-record.ts';
+import { ByteList } from './byte-list.ts';
 import type { ValueCompressor } from './compression/value-compressor.ts';
 import { type KeyObserver, liveBytes } from './key-observer.ts';
 import { type KeyRange, keyAfter, toKeyRange } from './key-range.ts';
 import type { KeyspaceCounts } from './keyspace-counts.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree, VisitLatest } from './latest-tree.ts';
-import type { DeleteRangeOperation, DeleteRangeResult, KeyValueBytes, PutOperation, PutResult } from './operations.ts';
+import type { DeleteRangeOperation, DeleteRangeResult, PutOperation, PutResult } from './operations.ts';
 import { type ReadPoint, readLatestKeyValue } from './range.ts';
 import { type AppendContext, appendRecord, moveToLease } from './record-append.ts';
 import { ResultBudget } from './result-budget.ts';
@@ -106,7 +107,7 @@ export class Mutation {
 
 	/** Deletes in batches, so that temporary objects are short-lived and cheap to garbage-collect. */
 	deleteRange(operation: DeleteRangeOperation): DeleteRangeResult {
-		const prevKvs: KeyValueBytes[] = [];
+		const prevKvs = new ByteList();
 		let deleted = 0;
 		for (let remaining: KeyRange | null = toKeyRange(operation.key, operation.rangeEnd); remaining !== null; ) {
 			const batch = this.#liveKeys(remaining, deleted > 0);
@@ -120,7 +121,7 @@ export class Mutation {
 			const last = batch.length < DELETE_BATCH_KEYS ? undefined : batch.at(-1);
 			remaining = last === undefined ? null : { lo: keyAfter(last.key), hi: remaining.hi, single: false };
 		}
-		return { kind: 'delete_range', revision: this.revision, deleted, prevKvs };
+		return { kind: 'delete_range', revision: this.revision, deleted, prevKvs: this.results.finish(prevKvs) };
 	}
 
 	/** Returns the first batch of live keys in the range. */

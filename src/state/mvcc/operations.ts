@@ -99,14 +99,14 @@ export interface DeleteRangeResult {
 	readonly kind: 'delete_range';
 	readonly revision: number;
 	readonly deleted: number;
-	readonly prevKvs: readonly KeyValueBytes[];
+	readonly prevKvs: Iterable<KeyValueBytes>;
 }
 
 export interface RangeResult {
 	readonly kind: 'range';
 	/** The store revision at the time of the read, not the requested revision. */
 	readonly revision: number;
-	readonly kvs: readonly KeyValueBytes[];
+	readonly kvs: Iterable<KeyValueBytes>;
 	readonly more: boolean;
 	/** Number of live keys in the range, regardless of limit and filters. */
 	readonly count: number;

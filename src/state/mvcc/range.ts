@@ -6,6 +6,7 @@
 import { ByteArena } from '../../base/byte-arena.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { ByteList } from './byte-list.ts';
 import type { KeyCounts } from './key-counts.ts';
 import type { LatestRecord } from './latest-record.ts';
 import { LATEST, type LatestTree } from './latest-tree.ts';
@@ -62,13 +63,13 @@ export function rangeAt(
 	if (!(reader instanceof RangeReader)) {
 		return reader;
 	}
-	const kvs: KeyValueBytes[] = [];
-	const take = (kv: KeyValueBytes): unknown => kvs.push(budget.count(arena.copy(kv)));
+	const kvs = new ByteList();
+	const take = (kv: KeyValueBytes): void => kvs.push(budget.count(arena.copy(kv)));
 	for (let isDone = false; !isDone && !budget.isExceeded; ) {
 		isDone = reader.step(view, STEP_COST, take);
 		budget.require(reader.heldBytes);
 	}
-	return { kind: 'range', revision: point.revision, kvs, more: reader.more, count: reader.count };
+	return { kind: 'range', revision: point.revision, kvs: budget.finish(kvs), more: reader.more, count: reader.count };
 }
 
 /** Returns a reader for the range, or an error if the range cannot be read. */

@@ -2,11 +2,14 @@
  * Bounds the memory that the results of one request can take. The store's size is no such bound, because values can be compressed. Once the budget is
  * exceeded, no more key-values are read. The request's writes still take effect, as they do in etcd when a response is too large to send.
  */
+
 import { RESPONSE_BYTES_MAX } from '../../base/limits.ts';
+import { BYTE_LIST_BATCH, type ByteList } from './byte-list.ts';
 import type { KeyValueBytes } from './operations.ts';
 
 export class ResultBudget {
 	#left: number;
+	#keyValues = 0;
 
 	constructor(bytesMax = RESPONSE_BYTES_MAX) {
 		this.#left = bytesMax;
@@ -24,6 +27,15 @@ export class ResultBudget {
 	/** Counts a key-value of the results, and returns it. */
 	count(kv: KeyValueBytes): KeyValueBytes {
 		this.#left -= kv.length;
+		this.#keyValues += 1;
 		return kv;
+	}
+
+	/** Returns the key-values of one result. A transaction can have thousands of results, so even short ones are packed once the total is large. */
+	finish(kvs: ByteList): Iterable<KeyValueBytes> {
+		if (this.#keyValues > BYTE_LIST_BATCH) {
+			kvs.pack();
+		}
+		return kvs.items;
 	}
 }

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { ByteList } from './byte-list.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { decodeKeyValue } from './stored-key-value.ts';
 
@@ -27,14 +28,17 @@ interface Ranked extends Row {
 }
 
 interface Run {
-	readonly rows: readonly Ranked[];
-	next: number;
+	head: Ranked;
+	readonly rest: Iterator<Ranked, void>;
 }
 
 type Comparison = (a: Ranked, b: Ranked) => number;
 
 const RUN_ROWS = 2_048;
-/** An estimate of the heap that a row takes. */
+/** Further runs are stored outside the heap, whose limit is below the memory budget for responses. */
+const UNPACKED_RUNS_MAX = 8;
+const NUMBERS_PER_ROW = 5;
+/** An estimate of the memory that a row takes. */
 const ROW_BYTES = 200;
 
 export class SortedRows {
@@ -75,9 +79,11 @@ export class SortedRows {
 		if (run === undefined || this.#taken === this.#rowsMax) {
 			return null;
 		}
-		const row = run.rows[run.next] as Ranked;
-		run.next++;
-		if (run.next === run.rows.length) {
+		const row = run.head;
+		const next = run.rest.next();
+		if (next.done !== true) {
+			run.head = next.value;
+		} else {
 			const last = this.#heap.pop() as Run;
 			if (last !== run) {
 				this.#heap[0] = last;
@@ -94,8 +100,9 @@ export class SortedRows {
 		for (const row of rows.splice(this.#rowsMax)) {
 			this.bytes -= bytesOf(row);
 		}
-		if (rows.length > 0) {
-			this.#runs.push({ rows, next: 0 });
+		const head = rows.shift();
+		if (head !== undefined) {
+			this.#runs.push({ head, rest: this.#runs.length < UNPACKED_RUNS_MAX ? rows.values() : packRows(rows) });
 		}
 	}
 
@@ -127,7 +134,29 @@ export class SortedRows {
 	}
 
 	#isBefore(a: Run, b: Run): boolean {
-		return this.#compare(a.rows[a.next] as Ranked, b.rows[b.next] as Ranked) < 0;
+		return this.#compare(a.head, b.head) < 0;
+	}
+}
+
+function packRows(rows: readonly Ranked[]): Iterator<Ranked, void> {
+	const numbers = new Float64Array(NUMBERS_PER_ROW * rows.length);
+	const arrays = new ByteList();
+	rows.forEach(({ main, sub, create, version, at, key, body }, i) => {
+		numbers.set([main, sub, create, version, at], NUMBERS_PER_ROW * i);
+		arrays.push(key);
+		arrays.push(body ?? EMPTY_BYTES);
+	});
+	arrays.pack();
+	return unpackRows(numbers, arrays[Symbol.iterator]());
+}
+
+function* unpackRows(numbers: Float64Array, arrays: Iterator<Uint8Array, void>): Generator<Ranked, void> {
+	for (let lo = 0; lo < numbers.length; lo += NUMBERS_PER_ROW) {
+		const [main = 0, sub = 0, create = 0, version = 0, at = 0] = numbers.subarray(lo, lo + NUMBERS_PER_ROW);
+		const key = arrays.next().value as Uint8Array;
+		const bytes = arrays.next().value as Uint8Array;
+		const body = bytes.length === 0 ? null : bytes;
+		yield { main, sub, create, version, key, body, at, value: body === null ? EMPTY_BYTES : decodeKeyValue(body).value };
 	}
 }
 

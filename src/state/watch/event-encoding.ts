@@ -40,6 +40,11 @@ export function releaseEvents(): void {
 	memory.free();
 }
 
+/** Keeps the events that were encoded so far valid for as long as they are referenced. */
+export function retainEvents(): void {
+	memory.retain();
+}
+
 export function encodeEvent({ revision, isDelete, kv, previous }: EventContent): EventBytes {
 	const kvBytes = kv.length + (isDelete ? 1 + varintSize(revision) : 0);
 	const eventBytes = (isDelete ? 2 : 0) + fieldSize(kvBytes) + (previous === null ? 0 : fieldSize(previous.length));

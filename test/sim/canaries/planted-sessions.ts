@@ -86,7 +86,7 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		name: 'keys-outlive-their-lease',
 		about: 'the keys of a lease are not deleted when it ends',
 		file: 'src/state/lease/execute.ts',
-		find: 'mutation.deleteAttached(LEASES.keysOf(view, id), id);',
+		find: 'mutation.deleteAttached(keys, id);',
 		replace: '',
 		seedsMax: 100,
 		caughtBy: 1,

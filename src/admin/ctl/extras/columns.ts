@@ -12,7 +12,7 @@ const GAP = '  ';
 /** Returns the lines of the table, header first. */
 export function tableOf<Row>(columns: readonly Column<Row>[], items: readonly Row[]): readonly string[] {
 	const rows = items.map((item, i) => columns.map(({ cell }) => cell(item, i)));
-	const widths = columns.map(({ title }, i) => Math.max(columnsOf(title), ...rows.map((row) => columnsOf(row[i] ?? ''))));
+	const widths = columns.map(({ title }, i) => rows.reduce((widest, row) => Math.max(widest, columnsOf(row[i] ?? '')), columnsOf(title)));
 	const line = (cells: readonly string[]): string =>
 		columns
 			.map(({ isNumber }, i) => {

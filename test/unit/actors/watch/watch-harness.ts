@@ -1,4 +1,6 @@
 /** A WatchActor on an in-memory keyspace. The test plays the roles of the store, the API worker with its clients, and the clock. */
+
+import { PieceJoiner } from '../../../../src/actors/api/piece-joiner.ts';
 import { WatchActor, type WatchOptions, type WatchPorts } from '../../../../src/actors/watch/watch-actor.ts';
 import type { Term } from '../../../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../../../src/base/engine.ts';
@@ -6,7 +8,7 @@ import { WATCH_SLICE_RECORDS } from '../../../../src/base/limits.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
-import type { WatchCreate, WatchResponses } from '../../../../src/protocol/messages.ts';
+import type { WatchCreate, WatchPiece, WatchResponses } from '../../../../src/protocol/messages.ts';
 import type { Inbox } from '../../../../src/protocol/routes.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
@@ -94,6 +96,7 @@ export class WatchHarness {
 	readonly #received = new Map<string, DecodedResponse[]>();
 	#tasks: (() => void)[] = [];
 	#generation = 1;
+	readonly #joiner = new PieceJoiner();
 
 	/** `engine` defaults to an in-memory engine. */
 	constructor(
@@ -245,7 +248,14 @@ export class WatchHarness {
 		return this.received(stream, workerId).flatMap(({ events }) => events.map(formatEvent));
 	}
 
-	#record(message: WatchResponses, workerId: number): void {
+	#record(message: WatchResponses | WatchPiece, workerId: number): void {
+		if (message.kind === 'watch_piece') {
+			const response = this.#joiner.add(message.length, message.parts);
+			if (response !== null) {
+				this.#record({ kind: 'watch_responses', streams: [message.streams], responses: [response] }, workerId);
+			}
+			return;
+		}
 		this.posts.push({ workerId, message });
 		for (let row = 0; row < message.responses.length; row++) {
 			const response = decodeResponse(message.responses[row] as Uint8Array);

@@ -100,9 +100,9 @@ function toModelResult(result: OperationResult | Refusal): ModelResult {
 		case 'put':
 			return { kind: 'put', revision: result.revision, prevKv: result.prevKv === null ? null : toModelKv(result.prevKv) };
 		case 'delete_range':
-			return { ...result, prevKvs: result.prevKvs.map(toModelKv) };
+			return { ...result, prevKvs: Array.from(result.prevKvs, toModelKv) };
 		case 'range':
-			return { ...result, kvs: result.kvs.map(toModelKv) };
+			return { ...result, kvs: Array.from(result.kvs, toModelKv) };
 		case 'txn':
 			return { ...result, results: result.results.map(toModelResult).map((each) => (each.kind === 'txn' ? { ...each, revision: 0 } : each)) };
 		default:
