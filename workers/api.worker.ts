@@ -108,8 +108,8 @@ async function openFeatures(context: ApiContext) {
 			}
 			reconciler?.begin();
 			migration.refresh();
-			const routes = [...dashboard.routes, ...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
-			frontEnd = await listen({ changes, migration, routes, watchCalls: diagnostics.watch });
+			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
+			frontEnd = await listen({ changes, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
 		},
 		leave: async (state: { readonly isAccepting: boolean }) => reconciler?.depart(state),
 		stopAccepting: (): void => {

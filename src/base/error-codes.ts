@@ -134,6 +134,7 @@ export const CODES = {
 	auth_name_too_long: own(62, GRPC.invalidArgument, 'etcdserver: name of user or role is longer than 1024 bytes', REFUSED),
 	/** Internal, never sent to a client. The password changed after the API worker verified it, so the worker must verify it again. */
 	credential_changed: own(63, GRPC.unavailable, 'etcdserver: password has changed since it was verified', RETRYABLE),
+	auth_unknown: own(150, GRPC.unavailable, 'etcdserver: this member has not caught up with the users and roles of its cluster; try again', RETRYABLE),
 	/** The errors for exceeding a tenant's limits are defined in server/tenants. */
 	tenant_not_found: own(80, GRPC.notFound, 'etcdserver: tenant not found', REFUSED),
 	too_many_tenants: own(81, GRPC.resourceExhausted, 'etcdserver: too many tenants: the limit is 1000', REFUSED),

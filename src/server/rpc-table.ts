@@ -22,6 +22,8 @@ export interface RpcRow {
 	readonly forLeaderless?: true;
 	/** Served while the member's storage is stalled, because the method needs neither a write nor a linearizable read. */
 	readonly whileStalled?: true;
+	/** Served before the member knows the cluster's auth state. The method must reveal no more than /health and /metrics. */
+	readonly isProbe?: true;
 	/** Paths of the JSON gateway, below /v3/, /v3beta/ and /v3alpha/. */
 	readonly json: readonly string[];
 	/** The message name without the `Request` or `Response` suffix. Defaults to the method name. */
@@ -63,7 +65,14 @@ const ROWS = {
 	'/etcdserverpb.Cluster/MemberUpdate': { shape: 'unary', rule: 'root', json: ['cluster/member/update'] },
 	'/etcdserverpb.Cluster/MemberPromote': { shape: 'unary', rule: 'root', json: ['cluster/member/promote'] },
 
-	'/etcdserverpb.Maintenance/Status': { shape: 'unary', rule: 'authenticated', forLearners: true, whileStalled: true, json: ['maintenance/status'] },
+	'/etcdserverpb.Maintenance/Status': {
+		shape: 'unary',
+		rule: 'authenticated',
+		forLearners: true,
+		whileStalled: true,
+		isProbe: true,
+		json: ['maintenance/status'],
+	},
 	/** Any authenticated caller may list alarms. Changing them requires root. */
 	'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', rule: 'checked', json: ['maintenance/alarm'] },
 	'/etcdserverpb.Maintenance/Defragment': { shape: 'unary', rule: 'root', json: ['maintenance/defragment'] },
@@ -128,12 +137,15 @@ const ROWS = {
 	'/quoratepb.Migration/Abort': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationAbort' },
 	'/quoratepb.Migration/Finish': { shape: 'unary', rule: 'root', json: [], messages: 'MigrationFinish' },
 
-	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
-	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
-	'/grpc.health.v1.Health/Watch': { shape: 'server_stream', rule: 'open', forLeaderless: true, whileStalled: true, json: [] },
+	'/grpc.health.v1.Health/Check': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, isProbe: true, json: [] },
+	'/grpc.health.v1.Health/List': { shape: 'unary', rule: 'open', forLeaderless: true, whileStalled: true, isProbe: true, json: [] },
+	'/grpc.health.v1.Health/Watch': { shape: 'server_stream', rule: 'open', forLeaderless: true, whileStalled: true, isProbe: true, json: [] },
 } as const satisfies Readonly<Record<string, RpcRow>>;
 
 export type RpcPath = keyof typeof ROWS;
+
+/** The methods whose permission depends on the request, usually on its keys. */
+export type KeyedPath = { [Path in RpcPath]: (typeof ROWS)[Path]['rule'] extends 'checked' | 'applied' ? Path : never }[RpcPath];
 
 export const RPCS: Readonly<Record<RpcPath, RpcRow>> = ROWS;
 

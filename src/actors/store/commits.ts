@@ -158,19 +158,28 @@ export class StoreCommits {
 		return true;
 	}
 
-	/** Notifies the watch workers before the API workers, so that watches lag behind a write's response by at most one message delay. */
+	/**
+	 * Notifies the watch workers before the API workers, so that watches lag behind a write's response by at most one message delay. A new generation is
+	 * reported to the API workers first, because they must see a snapshot's users and roles before they pass on its events.
+	 */
 	#report(responses: BatchResponses, isUrgent: boolean): void {
 		const { environment, outbox } = this.#ports;
+		const { generation } = environment;
 		// The engine also commits on its own when its transaction grows large.
-		if (!environment.engine.hasUncommitted) {
+		const isCommitted = !environment.engine.hasUncommitted;
+		if (isCommitted) {
 			this.#visible = this.#applied;
 			this.#gets = 0;
+		}
+		if (isCommitted && generation === this.#reported.generation) {
 			this.#reportCommit();
 		}
-		const { generation } = environment;
 		const progress = { upTo: this.#applied, term: this.#term, revision: this.#keyspace.revision, visible: this.#visible, isUrgent, generation };
 		for (let workerId = 0; workerId < this.#options.apiWorkers; workerId++) {
 			outbox.post('api', responses.toSettled(workerId, progress), workerId);
+		}
+		if (isCommitted) {
+			this.#reportCommit();
 		}
 	}
 

@@ -43,7 +43,7 @@ export interface RpcStream extends RpcPeer {
 	 */
 	send(message: Uint8Array): boolean;
 	/** The last `unsent` bytes passed to send() are still in use. Earlier bytes may be overwritten, but only if this property is present. */
-	readonly response?: { readonly unsent: number };
+	readonly response?: { readonly unsent: number } | undefined;
 	/** Ends the call with status 0 or an error, after the messages already sent. */
 	end(status: number, message: string): void;
 }

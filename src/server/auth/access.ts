@@ -12,6 +12,7 @@ import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { Audit } from './audit.ts';
 import { type AuthReader, Callers } from './callers.ts';
 import { type CredentialPorts, Credentials } from './credentials.ts';
+import { AuthFreshness } from './freshness.ts';
 import { type JwtPorts, type JwtSigner, JwtTokens } from './jwt-tokens.ts';
 import { SimpleTokens } from './simple-tokens.ts';
 import type { Tokens } from './tokens.ts';
@@ -28,6 +29,7 @@ export interface AccessPorts extends CredentialPorts {
 }
 
 export interface Access {
+	readonly freshness: AuthFreshness;
 	readonly callers: Callers;
 	readonly tokens: Tokens;
 	readonly credentials: Credentials;
@@ -44,7 +46,9 @@ export function openAccess(settings: AuthSettings, ports: AccessPorts): Access {
 	const readAuth: AuthReader = (work) => worker.reader.read((view) => work({ view, table: tables.of(view) }));
 	const simple = new SimpleTokens(settings.token.kind === 'simple' ? settings.token.ttlSeconds : 1, { ...ports, readAuth });
 	const tokens = settings.token.kind === 'jwt' ? new JwtTokens(settings.token.ttlMs / MILLISECONDS_PER_SECOND, jwtPorts(ports)) : simple;
+	const freshness = new AuthFreshness(ports);
 	return {
+		freshness,
 		callers: new Callers(tokens, readAuth, worker),
 		tokens,
 		credentials: new Credentials(settings.bcryptCost, ports),
@@ -52,6 +56,7 @@ export function openAccess(settings: AuthSettings, ports: AccessPorts): Access {
 		audit,
 		logger,
 		begin: () => {
+			freshness.start();
 			if (tokens === simple) {
 				simple.start();
 			}

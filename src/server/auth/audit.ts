@@ -30,6 +30,7 @@ export interface Audit {
 }
 
 const REFUSALS: readonly CodeRow[] = [
+	CODES.auth_unknown,
 	CODES.user_empty,
 	CODES.auth_failed,
 	CODES.auth_old_revision,

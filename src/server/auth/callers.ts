@@ -6,9 +6,8 @@
 import { CODES } from '../../base/error-codes.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { type AuthTable, NO_AUTH } from '../../state/auth/auth-table.ts';
-import { checkAuthenticated, checkKnown, checkRoot } from '../../state/auth/check-user.ts';
+import { checkKnown, checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
-import type { Rule } from './rules.ts';
 import type { AuthView, Tokens } from './tokens.ts';
 
 export type AuthReader = <T>(work: (auth: AuthView) => T) => T;
@@ -17,7 +16,6 @@ export type AuthReader = <T>(work: (auth: AuthView) => T) => T;
 export const SOURCE_TOKEN_SEPARATOR = '~';
 
 const BEARER = 'Bearer ';
-const CHECKS: Readonly<Partial<Record<Rule, typeof checkKnown>>> = { authenticated: checkAuthenticated, known: checkKnown, root: checkRoot };
 
 export class Callers {
 	readonly #tokens: Tokens;
@@ -35,6 +33,26 @@ export class Callers {
 		this.#tokens = tokens;
 		this.#worker = worker;
 		this.#readAuth = readAuth;
+	}
+
+	get isAuthEnabled(): boolean {
+		return this.#currentTable().enabled;
+	}
+
+	/** Differs after each change to the users or roles. */
+	get authChanges(): number {
+		return this.#currentTable().changes;
+	}
+
+	/** Reads the users and roles again. The store can be slightly ahead of the applied index that this worker knows. */
+	refresh(): AuthTable {
+		this.#cachedAtIndex = this.#worker.applied;
+		this.#table = this.#readAuth(({ table }) => table);
+		return this.#table;
+	}
+
+	#currentTable(): AuthTable {
+		return this.#worker.applied === this.#cachedAtIndex ? this.#table : this.refresh();
 	}
 
 	/** Returns the identity or an error code, or null if the token needs an asynchronous check. */
@@ -99,9 +117,9 @@ export class Callers {
 }
 
 /** Returns the identity if it satisfies `rule`, and otherwise an error code. */
-export function authorize(readAuth: AuthReader, found: Identity | number, rule: Rule): Identity | number {
-	const check = CHECKS[rule];
-	if (typeof found === 'number' || check === undefined) {
+export function authorize(readAuth: AuthReader, found: Identity | number, rule: 'known' | 'root'): Identity | number {
+	const check = rule === 'root' ? checkRoot : checkKnown;
+	if (typeof found === 'number') {
 		return found;
 	}
 	const code = readAuth(({ table }) => check(table, found));

@@ -1,4 +1,4 @@
-/** Defers opening a stream until an asynchronous check, such as authentication, completes. Messages received meanwhile are buffered and replayed. */
+/** Defers opening a stream until an asynchronous check completes. Messages received meanwhile are buffered and replayed. */
 import { CODES } from '../../base/error-codes.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 

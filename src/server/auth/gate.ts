@@ -1,129 +1,97 @@
 /**
  * The interceptor for every gRPC method, on every transport. Depending on the method's row in rpc-table.ts, it checks that storage is not stalled,
- * that this member is a voter or a read replica, and that a leader exists if the client requires one. It then runs the access checks that do not
- * depend on the request body. If an audit log is configured, it also records the outcome of each call.
+ * that this member is a voter or a read replica, and that a leader exists if the client requires one. Each request is then authenticated, authorized
+ * and throttled (request-checks.ts), executed by its handler, and audited. Handlers are reachable only through this gate.
  */
 
 import { NO_MEMBER } from '../../base/brand.ts';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { CODES, codeRow } from '../../base/error-codes.ts';
+import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { RpcCall, RpcMethod, RpcPeer, RpcStream, RpcStreamEvents, StreamMethod, UnaryMethod } from '../../protocol/interfaces/rpc-engine.ts';
-import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import type { RpcCall, RpcMethod, RpcPeer, RpcStream, RpcStreamEvents, StreamMethod } from '../../protocol/interfaces/rpc-engine.ts';
+import type { Identity } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
-import { endWithCode, failWithCode, refuseStream } from '../grpc/service-context.ts';
+import { failWithCode, refuseStream } from '../grpc/service-context.ts';
 import { RPCS, type RpcPath, type RpcRow } from '../rpc-table.ts';
+import type { TenantGate } from '../tenants/tenant-gate.ts';
 import type { Access } from './access.ts';
-import { AuditedCall, auditRequest } from './audit.ts';
-import { authorize } from './callers.ts';
+import { AuditedCall } from './audit.ts';
+import { BidiStream } from './bidi-stream.ts';
 import { openDeferred } from './deferred-stream.ts';
+import { RequestChecks } from './request-checks.ts';
+import type { ServedBidi, ServedMethod, ServedStream, ServedUnary } from './served-methods.ts';
+import { SingleRequestStream } from './single-request-stream.ts';
 
-/** The caller of a stream or long-running call. The caller is identified again for each operation, because its token may have expired. */
-export interface Caller {
-	/** Returns the identity or an error code. */
-	identify(): Identity | number;
-	/** Writes one of the caller's messages to the audit log. `text` is the error text, or empty on success. */
-	audit(request: Uint8Array, text: string): void;
+export interface GatePorts {
+	readonly worker: ApiWorker;
+	/** The worker for reading keys and leases. During a migration, it refuses to read an incomplete store. */
+	readonly keyWorker: ApiWorker;
+	/** Null disables authentication. */
+	readonly access: Access | null;
+	readonly tenants: TenantGate;
 }
 
-/** A method as a service implements it: the signature in protocol/interfaces/rpc-engine.ts, plus an argument that identifies the caller. */
-export interface ServedUnary {
-	readonly shape: 'unary';
-	handle(request: Uint8Array, call: RpcCall, identity: Identity): void;
-}
-
-export interface ServedStream {
-	readonly shape: 'stream';
-	open(stream: RpcStream, caller: Caller): RpcStreamEvents;
-}
-
-export type ServedMethod = ServedUnary | ServedStream;
-
-/** All methods that the RPC table lists for a service. */
-export type Served<Service extends string> = { readonly [Path in Extract<RpcPath, `/${Service}/${string}`>]: ServedMethod };
-
-export function callerOf(identity: Identity): Caller {
-	return { identify: () => identity, audit: () => {} };
-}
+/** An HTTP route that has authenticated its caller passes `identity`. Otherwise the call's own credentials are used. */
+export type GatedUnary = (request: Uint8Array, call: RpcCall, identity?: Identity) => void;
 
 export class Gate {
 	readonly #worker: ApiWorker;
-	readonly #access: Access | null;
-	readonly #path: RpcPath;
+	readonly #keyWorker: ApiWorker;
+	readonly #checks: RequestChecks;
 	readonly #row: RpcRow;
 
-	/** A null `access` disables authentication. */
-	constructor(worker: ApiWorker, access: Access | null, path: RpcPath) {
+	constructor(path: RpcPath, { worker, keyWorker, access, tenants }: GatePorts) {
 		this.#worker = worker;
-		this.#access = access;
-		this.#path = path;
+		this.#keyWorker = keyWorker;
+		this.#checks = new RequestChecks(path, access, tenants);
 		this.#row = RPCS[path];
 	}
 
 	wrap(method: ServedMethod): RpcMethod {
-		return method.shape === 'unary' ? this.#unary(method) : this.#stream(method);
+		return method.shape === 'unary' ? { shape: 'unary', handle: this.unary(method) } : this.#stream(method);
 	}
 
-	#unary(method: ServedUnary): UnaryMethod {
-		const audit = this.#access?.audit ?? null;
-		const serve = (request: Uint8Array, rawCall: RpcCall, found: Identity | number): void => {
-			const call = audit === null ? rawCall : new AuditedCall(audit, { path: this.#path, request, found, from: rawCall.remoteAddress }, rawCall);
-			const identity = this.#authorize(found);
-			if (typeof identity === 'number') {
-				failWithCode(call, identity);
-			} else {
-				method.handle(request, call, identity);
-			}
-		};
-		const enter = (request: Uint8Array, call: RpcCall): void => {
+	unary(method: ServedUnary): GatedUnary {
+		const { path, access } = this.#checks;
+		const audit = access?.audit ?? null;
+		const enter: GatedUnary = (request, call, identity) => {
 			if (this.#isLeaderless && this.#requiresLeader(call)) {
 				failWithCode(call, CODES.no_leader.code);
 				return;
 			}
-			const found = this.#identify(call);
-			if (found === null) {
-				this.#access?.callers.identifyAsync(call, (resolved) => serve(request, call, resolved));
-			} else {
-				serve(request, call, found);
-			}
+			const admitted = (found: Identity): void => {
+				const audited = audit === null ? call : new AuditedCall(audit, { path, request, found, from: call.remoteAddress }, call);
+				method.handle(request, audited, found);
+			};
+			this.#checks.admit({ request, peer: call, identity }, { admitted, refused: ({ grpc, text }) => call.fail(grpc, text) });
 		};
-		const handle = (request: Uint8Array, call: RpcCall): void => {
+		return (request, call, identity) => {
 			if (this.#isStalled) {
 				failWithCode(call, CODES.storage_stalled.code);
 			} else if (this.#meetsVoterRule) {
-				enter(request, call);
+				enter(request, call, identity);
 			} else {
-				checkIsVoter(this.#worker, (hasVote) => (hasVote ? enter(request, call) : failWithCode(call, CODES.not_for_learner.code)));
+				checkIsVoter(this.#worker, (hasVote) => (hasVote ? enter(request, call, identity) : failWithCode(call, CODES.not_for_learner.code)));
 			}
 		};
-		return { shape: 'unary', handle };
 	}
 
-	#stream(method: ServedStream): StreamMethod {
-		const audit = this.#access?.audit ?? null;
-		const serve = (stream: RpcStream, found: Identity | number): RpcStreamEvents => {
-			const auditMessage = (request: Uint8Array, text: string): void => {
-				if (audit !== null) {
-					auditRequest(audit, { path: this.#path, request, found, from: stream.remoteAddress }, text);
-				}
-			};
-			const identity = this.#authorize(found);
-			if (typeof identity === 'number') {
-				auditMessage(EMPTY_BYTES, (codeRow(identity) ?? CODES.timeout).text);
-				return refuseStream(stream, identity);
-			}
-			// If the token has left the cache (jwt-tokens.ts) and needs an asynchronous check, use the identity found when the stream was opened.
-			return method.open(stream, { identify: () => this.#identify(stream) ?? identity, audit: auditMessage });
-		};
-		const identify = (stream: RpcStream): RpcStreamEvents => {
-			const found = this.#identify(stream);
-			return found === null ? openDeferred(stream, (done) => this.#access?.callers.identifyAsync(stream, done), serve) : serve(stream, found);
-		};
+	#stream(method: ServedStream | ServedBidi): StreamMethod {
 		const enter = (stream: RpcStream): RpcStreamEvents => {
-			if (!this.#requiresLeader(stream)) {
-				return identify(stream);
+			const requiresLeader = this.#requiresLeader(stream);
+			if (requiresLeader && this.#isLeaderless) {
+				return refuseStream(stream, CODES.no_leader.code);
 			}
-			return this.#isLeaderless ? refuseStream(stream, CODES.no_leader.code) : untilLeaderless(this.#worker, stream, identify);
+			const gated =
+				method.shape === 'bidi'
+					? new BidiStream(this.#checks, stream, method, this.#keyWorker)
+					: new SingleRequestStream(this.#checks, stream, method);
+			if (requiresLeader) {
+				gated.requireLeader(this.#worker);
+			}
+			if (gated instanceof BidiStream) {
+				gated.start();
+			}
+			return gated;
 		};
 		const open = (stream: RpcStream): RpcStreamEvents => {
 			if (this.#isStalled) {
@@ -159,15 +127,6 @@ export class Gate {
 	#requiresLeader(peer: RpcPeer): boolean {
 		return this.#row.forLeaderless !== true && peer.metadata('hasleader') === 'true';
 	}
-
-	/** Returns the identity or an error code, or null if the token needs an asynchronous check. */
-	#identify(peer: RpcPeer): Identity | number | null {
-		return this.#access === null || this.#row.rule === 'open' ? ANONYMOUS : this.#access.callers.identify(peer);
-	}
-
-	#authorize(found: Identity | number): Identity | number {
-		return this.#access === null ? found : authorize(this.#access.readAuth, found, this.#row.rule);
-	}
 }
 
 /**
@@ -181,32 +140,4 @@ export function checkIsVoter(worker: ApiWorker, done: (hasVote: boolean) => void
 	}
 	const isVoter = (): boolean => worker.reader.read(list).some(({ slot, learner }) => slot === worker.selfSlot && !learner);
 	worker.awaitLinearizable((code) => done(code === CODES.ok.code && isVoter()));
-}
-
-/** Opens the stream, and ends it if this member has had no leader for three election timeouts. */
-function untilLeaderless(worker: ApiWorker, stream: RpcStream, open: StreamMethod['open']): RpcStreamEvents {
-	const unsubscribe = worker.onLeaderless(() => {
-		endWithCode(stream, CODES.no_leader.code);
-		events.canceled();
-	});
-	const events = open({
-		send: (message) => stream.send(message),
-		metadata: (name) => stream.metadata(name),
-		connection: stream.connection,
-		remoteAddress: stream.remoteAddress,
-		certificateName: stream.certificateName,
-		end: (status, message) => {
-			unsubscribe();
-			stream.end(status, message);
-		},
-	});
-	return {
-		message: (bytes) => events.message(bytes),
-		halfClosed: () => events.halfClosed(),
-		drained: () => events.drained(),
-		canceled: () => {
-			unsubscribe();
-			events.canceled();
-		},
-	};
 }

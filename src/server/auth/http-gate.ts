@@ -11,7 +11,7 @@ import { type HttpRoute, pathOf, sendText } from '../http/router.ts';
 import type { Access } from './access.ts';
 import { authorize } from './callers.ts';
 import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
-import { type HttpRule, httpRuleOf } from './rules.ts';
+import { httpRuleOf } from './rules.ts';
 
 const UNAUTHORIZED: ReadonlySet<number> = new Set([CODES.user_empty.code, CODES.invalid_auth_token.code, CODES.auth_failed.code]);
 
@@ -23,11 +23,35 @@ export interface HttpAccess extends Access {
 export function gateRoutes(access: HttpAccess, routes: readonly HttpRoute[]): readonly HttpRoute[] {
 	return routes.map((route) => {
 		const rule = must(httpRuleOf(route.path), `a rule for route ${route.path} in server/auth/rules.ts`);
-		return rule === 'open' || rule === 'delegated' ? route : { path: route.path, handle: gatedHandle(access, rule, route.handle) };
+		if (rule === 'open' || rule === 'rpc') {
+			return route;
+		}
+		return { path: route.path, handle: whenAuthIsKnown(access, rule === 'v2' ? route.handle : gatedHandle(access, rule, route.handle)) };
 	});
 }
 
-function gatedHandle(access: HttpAccess, rule: Exclude<HttpRule, 'open' | 'delegated'>, handle: HttpRoute['handle']): HttpRoute['handle'] {
+function whenAuthIsKnown(access: HttpAccess, handle: HttpRoute['handle']): HttpRoute['handle'] {
+	const { freshness } = access;
+	return (request, response) => {
+		if (freshness.isKnown) {
+			handle(request, response);
+			return;
+		}
+		const from = addressOf(request.socket);
+		freshness.catchUp(0, () => {
+			if (!freshness.isKnown) {
+				const { code, text } = CODES.auth_unknown;
+				auditHttpRequest(access, { request, from, found: code }, code);
+				request.resume();
+				sendText(response, 503, `${text}\n`, { 'Retry-After': '1' });
+			} else if (!response.destroyed) {
+				handle(request, response);
+			}
+		});
+	};
+}
+
+function gatedHandle(access: HttpAccess, rule: 'known' | 'root', handle: HttpRoute['handle']): HttpRoute['handle'] {
 	return (request, response) => {
 		const from = addressOf(request.socket);
 		const serve = (found: Identity | number): void => {

@@ -9,13 +9,13 @@
  *   authenticated  any user, or any trusted certificate with a common name
  *   known          any existing user
  *   root           a user with the root role
- *   checked        the method checks permissions itself, in the transaction that reads the data
- *   applied        every member checks permissions when it applies the command (actors/store/command-execution.ts)
+ *   checked        depends on the request (permissions.ts)
+ *   applied        the same, and every member checks again when it applies the command (actors/store/command-execution.ts)
  */
 export type Rule = 'open' | 'authenticated' | 'known' | 'root' | 'checked' | 'applied';
 
-/** `delegated` means that the handler checks access itself. The JSON gateway applies the RPC rules, and the v2 API uses its own users and roles. */
-export type HttpRule = 'open' | 'known' | 'root' | 'delegated';
+/** `rpc` is for the JSON gateway, whose calls pass the gate of their gRPC method. `v2` is for the v2 API, which has its own users and roles. */
+export type HttpRule = 'open' | 'known' | 'root' | 'rpc' | 'v2';
 
 /** Rules by route path. A path that ends in a slash covers everything below it. The first match wins. */
 export const HTTP_RULES: readonly (readonly [string, HttpRule])[] = [
@@ -34,12 +34,12 @@ export const HTTP_RULES: readonly (readonly [string, HttpRule])[] = [
 	/** The dashboard shows only the keys that the user may read. */
 	['/dashboard/', 'known'],
 	['/mod/dashboard/', 'known'],
-	['/v3/', 'delegated'],
-	['/v3beta/', 'delegated'],
-	['/v3alpha/', 'delegated'],
-	['/v2/', 'delegated'],
-	['/mod/', 'delegated'],
-	['/new', 'delegated'],
+	['/v3/', 'rpc'],
+	['/v3beta/', 'rpc'],
+	['/v3alpha/', 'rpc'],
+	['/v2/', 'v2'],
+	['/mod/', 'v2'],
+	['/new', 'v2'],
 	/** The route's handler requires a join token instead of a user. */
 	['/join/', 'open'],
 ];

@@ -15,7 +15,7 @@ import type { Watches } from '../../protocol/interfaces/watches.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import { type RangeOperation, type RangeResult, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
-import type { Caller } from '../auth/gate.ts';
+import type { Caller } from '../auth/served-methods.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
 
 const { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } = etcdserverpb;

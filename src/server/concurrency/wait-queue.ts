@@ -2,7 +2,7 @@
  * The wait queue behind a lock or an election: one key per session (lease) under a prefix, ordered by create revision. The oldest key holds the lock
  * or is the leader. The keys match those of etcd's concurrency package, so clients of that package and of the gRPC services share one queue.
  */
-import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { etcdserverpb, mvccpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -10,13 +10,10 @@ import { COMPARE_RESULT, COMPARE_TARGET, type RangeOperation, SORT_ORDER, SORT_T
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import { WATCH_DEFAULTS } from '../grpc/watch-requests.ts';
 import { type Done, type LocalKv, rangeOf } from './local-kv.ts';
+import { queueKeyOf, queueRangeOf } from './queue-keys.ts';
 
 type Header = etcdserverpb.ResponseHeader.$Properties;
 type Compare = etcdserverpb.Compare.$Properties;
-
-const SLASH = new TextEncoder().encode('/');
-/** The byte after "/", which is the range end of the prefix. */
-const AFTER_SLASH = new TextEncoder().encode('0');
 
 /** A key in the queue. `revision` is its create revision, which distinguishes it from a recreated key and serves as the fencing token. */
 export interface QueueEntry {
@@ -39,17 +36,20 @@ export interface QueueKey {
 export class WaitQueue {
 	readonly prefix: Uint8Array;
 	readonly rangeEnd: Uint8Array;
+	readonly #name: Uint8Array;
 	readonly #keys: LocalKv;
 
 	constructor(name: Uint8Array, keys: LocalKv) {
-		this.prefix = concatBytes([name, SLASH]);
-		this.rangeEnd = concatBytes([name, AFTER_SLASH]);
+		const { key, rangeEnd } = queueRangeOf(name);
+		this.prefix = key;
+		this.rangeEnd = rangeEnd;
+		this.#name = name;
 		this.#keys = keys;
 	}
 
 	/** Creates the session's key or finds its existing one, and reads the head of the queue in the same transaction. */
 	join(lease: bigint, value: Uint8Array, done: Done<QueueEntry>): void {
-		const key = concatBytes([this.prefix, new TextEncoder().encode(lease.toString(16))]);
+		const key = queueKeyOf(this.#name, lease);
 		const oldest = { request_range: toRequest(this.#oldest()) };
 		const put = { request_put: { key, value, lease: longFromBigint(lease) } };
 		const request = { compare: [createdAt({ key, revision: 0 })], success: [put, oldest], failure: [{ request_range: { key } }, oldest] };

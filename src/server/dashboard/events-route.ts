@@ -5,7 +5,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { ClusterState, SlowLists } from '../../protocol/interfaces/dashboard-state.ts';
 import type { TailBatch } from '../../protocol/interfaces/key-tail.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
@@ -13,17 +12,16 @@ import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
-import { CLIENT_FLOOD } from './alerts.ts';
 import type { ClusterStates } from './cluster-states.ts';
 import { rangeOfPrefix } from './key-queries.ts';
 import { KeyTail, startAfter } from './key-tail.ts';
+import { redact } from './redaction.ts';
 import { type LastSent, StateEvents } from './state-events.ts';
 
 /** The limit on open dashboards per API worker. */
 const PAGES_MAX = 100;
 /** Events are dropped while a dashboard has this many unsent bytes, so that a slow dashboard does not delay anything else. */
 const UNSENT_MAX = 2 ** 20;
-const NO_CALLS: SlowLists = { minute: [], hour: [] };
 
 export interface EventStreams {
 	readonly route: HttpRoute;
@@ -34,12 +32,16 @@ export interface EventStreams {
 export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStreams {
 	const tables = new AuthTableCache();
 	const pages = new Set<ServerResponse>();
-	// Slow requests and busy clients reveal keys and addresses. With auth enabled, only root may see them (the same rule as for /debug/slow).
 	const whole = new StateEvents((state) => state);
 	const redacted = new StateEvents(redact);
 	const eventsFor = (identity: Identity): StateEvents => {
 		const code = worker.reader.read((view) => checkRoot(tables.of(view), identity));
 		return code === CODES.ok.code ? whole : redacted;
+	};
+	/** The result changes if auth is enabled, or if the user is deleted or gets another password. */
+	const loginOf = ({ user }: Identity): number | 'no auth' | 'no user' => {
+		const table = worker.reader.read((view) => tables.of(view));
+		return table.enabled ? (table.user(user)?.credential ?? 'no user') : 'no auth';
 	};
 	const openTail = (prefix: string, after: number, response: ServerResponse, identity: Identity): KeyTail => {
 		const range = rangeOfPrefix(new Uint8Array(Buffer.from(prefix, 'base64')));
@@ -57,7 +59,13 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStr
 		response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
 		response.flushHeaders();
 		let lastSent: LastSent | null = null;
+		const login = loginOf(identity);
 		const unsubscribe = states.subscribe((state) => {
+			// The dashboard reconnects, and is then authenticated again.
+			if (login === 'no user' || loginOf(identity) !== login) {
+				response.end();
+				return;
+			}
 			const by = eventsFor(identity);
 			// A dashboard that misses an event gets the full state next time.
 			lastSent = send(response, by.eventOf(state, lastSent)) ? { by, state } : null;
@@ -78,14 +86,6 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStr
 		}
 	};
 	return { route: methodRoute('GET', '/dashboard/events', handle), close };
-}
-
-function redact(state: ClusterState): ClusterState {
-	const hidden = { slow: NO_CALLS, callers: [], prefixes: [] };
-	const members = state.members.map((row) => (row.state === null ? row : { ...row, state: { ...row.state, ...hidden } }));
-	// Every user may see that a member is flooded, but not by which client.
-	const alerts = state.alerts.map((alert) => (alert.name === CLIENT_FLOOD ? { ...alert, what: 'A client is flooding a member', cause: '' } : alert));
-	return { ...state, members, alerts };
 }
 
 /** Returns false if the event was dropped because of backpressure. */

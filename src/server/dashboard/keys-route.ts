@@ -2,21 +2,21 @@
  * The key browser's routes: GET /dashboard/keys, /dashboard/totals, /dashboard/search and /dashboard/history. --dashboard-writes adds POST
  * /dashboard/write, which puts or deletes a key only if it is unchanged since it was displayed. Keys and values are base64.
  */
-import type { ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES, codeRow } from '../../base/error-codes.ts';
 import { parseObject } from '../../base/json.ts';
-import { COMMAND_KIND } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
-import { decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import { checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
+import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { checkRange } from '../../state/auth/check.ts';
-import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import { ANONYMOUS } from '../../state/auth/identity.ts';
+import type { GatedUnary } from '../auth/gate.ts';
 import { readBody } from '../http/body.ts';
+import { routeCall } from '../http/route-call.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendJson, sendText } from '../http/router.ts';
 import { type KeyRange, listKeys, rangeOfPrefix, readHistory, searchKeys, totalKeys } from './key-queries.ts';
 
@@ -36,12 +36,11 @@ interface Write {
 
 /** The body may be this many times `maxRequestBytes`, to allow for the overhead of base64 and JSON. */
 const BODY_FACTOR = 2;
-const OPS_MAX = 2;
 
 /** Checks the user's permissions in the same read transaction that reads the keys. */
 type MayRead = (view: ReadView, key: Uint8Array, rangeEnd: Uint8Array) => boolean;
 
-export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions): readonly HttpRoute[] {
+export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions, txn: GatedUnary): readonly HttpRoute[] {
 	const tables = new AuthTableCache();
 	const readRoute = (path: string, read: (parameters: URLSearchParams, mayRead: MayRead) => object | null): HttpRoute =>
 		methodRoute('GET', path, (request, response, identity = ANONYMOUS) => {
@@ -76,46 +75,35 @@ export function keyRoutes(worker: ApiWorker, options: KeyRouteOptions): readonly
 				? { error: CODES.empty_key.text }
 				: worker.reader.read((view) => (mayRead(view, key, EMPTY_BYTES) ? readHistory(view, key) : null));
 		}),
-		...(options.writes ? [methodRoute('POST', '/dashboard/write', writeHandler(worker, options))] : []),
+		...(options.writes ? [methodRoute('POST', '/dashboard/write', writeHandler(txn, options))] : []),
 	];
 }
 
-function writeHandler(worker: ApiWorker, { maxRequestBytes }: KeyRouteOptions): HttpRoute['handle'] {
+function writeHandler(txn: GatedUnary, { maxRequestBytes }: KeyRouteOptions): HttpRoute['handle'] {
 	return (request, response, identity = ANONYMOUS) => {
 		readBody(request, maxRequestBytes * BODY_FACTOR, (body) => {
 			const write = body === null ? null : parseWrite(body.toString('utf8'));
 			if (write === null) {
 				sendJson(response, 400, JSON.stringify({ error: 'the write request is malformed or too large' }));
 			} else {
-				propose(worker, write, identity, maxRequestBytes, response);
+				txn(encodeWrite(write), callOf(write, request, response), identity);
 			}
 		});
 	};
 }
 
-function propose(worker: ApiWorker, write: Write, identity: Identity, maxRequestBytes: number, response: ServerResponse): void {
-	const txn = encodeWrite(write);
-	const isNew = write.modRevision === 0;
-	const operation = decodeTxn(txn);
-	const code = operation === null || txn.length > maxRequestBytes ? CODES.request_too_large.code : checkTxn(operation, OPS_MAX);
-	const refuse = (refusal: number): void => sendJson(response, 409, JSON.stringify({ error: codeRow(refusal)?.text ?? CODES.timeout.text }));
-	if (code !== CODES.ok.code) {
-		refuse(code);
-		return;
-	}
-	const respond = (outcome: number, bytes: Uint8Array): void => {
-		if (outcome !== CODES.ok.code) {
-			refuse(outcome);
-		} else if (TxnResponse.decode(bytes).succeeded) {
+function callOf({ modRevision }: Write, request: IncomingMessage, response: ServerResponse): RpcCall {
+	const failed = (error: string): void => sendJson(response, 409, JSON.stringify({ error }));
+	const succeeded = (bytes: Uint8Array): void => {
+		if (TxnResponse.decode(bytes).succeeded) {
 			sendJson(response, 200, '{}');
+		} else if (modRevision === 0) {
+			failed('the key already exists: select it to edit it');
 		} else {
-			const error = isNew
-				? 'the key already exists: select it to edit it'
-				: 'the key was modified concurrently: review its current value and try again';
-			sendJson(response, 409, JSON.stringify({ error }));
+			failed('the key was modified concurrently: review its current value and try again');
 		}
 	};
-	worker.propose(COMMAND_KIND.txn, txn, respond, identity);
+	return routeCall(request, { succeeded, failed });
 }
 
 function encodeWrite({ key, value, modRevision }: Write): Uint8Array {

@@ -6,6 +6,7 @@ import type { Activity } from '../../protocol/thread-messages.ts';
 import { throttledSeconds } from '../../runtime/process-limits.ts';
 import { addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { hasFixedAddon } from '../../storage/lmdb/library.ts';
+import type { GatedUnary } from '../auth/gate.ts';
 import { readDashboardFiles } from '../transport/dashboard-files.ts';
 import type { ApiContext } from '../wiring.ts';
 import { ClusterStates, type PolledMember } from './cluster-states.ts';
@@ -48,7 +49,7 @@ export async function openWorkerDashboard({ config, self, worker, workers, reade
 	});
 	const pages = pageRoutes(await readDashboardFiles());
 	return {
-		routes: [streams.route, history, ...keyRoutes(worker, { writes, maxRequestBytes }), spaceRoute(worker), ...pages],
+		routesOf: (txn: GatedUnary) => [streams.route, history, ...keyRoutes(worker, { writes, maxRequestBytes }, txn), spaceRoute(worker), ...pages],
 		/** Returns this member's report as JSON for another member's dashboard, or an empty string if it is unavailable. */
 		describe: (done: (json: string) => void): void => {
 			void own.report().then(async (state) => {

@@ -15,7 +15,7 @@ import { PERMISSION, type Permission, ROOT } from '../../state/auth/operations.t
 import { currentRevision } from '../../state/mvcc/store-state.ts';
 import type { Access } from '../auth/access.ts';
 import { isTooLongToHash } from '../auth/credentials.ts';
-import type { Served, ServedMethod } from '../auth/gate.ts';
+import type { Served, ServedMethod } from '../auth/served-methods.ts';
 import type { AuthView } from '../auth/tokens.ts';
 import { type AuthContext, authenticate } from './login.ts';
 import { failMalformed, failWithCode, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
@@ -37,14 +37,14 @@ export function authMethods(ports: ServiceContext, access: Access): Served<'etcd
 		'/etcdserverpb.Auth/Authenticate': unaryMethod(context, etcdserverpb.AuthenticateRequest, authenticate),
 		'/etcdserverpb.Auth/UserAdd': unaryMethod(context, etcdserverpb.AuthUserAddRequest, userAdd),
 		'/etcdserverpb.Auth/UserGet': unaryMethod(context, etcdserverpb.AuthUserGetRequest, userGet),
-		'/etcdserverpb.Auth/UserList': { shape: 'unary', handle: (_request, call) => userList(context, call) },
+		'/etcdserverpb.Auth/UserList': { shape: 'unary', handle: (_request, call, identity) => userList(context, call, identity) },
 		'/etcdserverpb.Auth/UserDelete': change(context, COMMAND_KIND.auth_user_delete, codec.decodeUserDelete),
 		'/etcdserverpb.Auth/UserChangePassword': unaryMethod(context, etcdserverpb.AuthUserChangePasswordRequest, changePassword),
 		'/etcdserverpb.Auth/UserGrantRole': change(context, COMMAND_KIND.auth_user_grant_role, codec.decodeGrantRole),
 		'/etcdserverpb.Auth/UserRevokeRole': change(context, COMMAND_KIND.auth_user_revoke_role, codec.decodeRevokeRole),
 		'/etcdserverpb.Auth/RoleAdd': change(context, COMMAND_KIND.auth_role_add, codec.decodeRoleAdd),
 		'/etcdserverpb.Auth/RoleGet': unaryMethod(context, etcdserverpb.AuthRoleGetRequest, roleGet),
-		'/etcdserverpb.Auth/RoleList': { shape: 'unary', handle: (_request, call) => roleList(context, call) },
+		'/etcdserverpb.Auth/RoleList': { shape: 'unary', handle: (_request, call, identity) => roleList(context, call, identity) },
 		'/etcdserverpb.Auth/RoleDelete': change(context, COMMAND_KIND.auth_role_delete, codec.decodeRoleDelete),
 		'/etcdserverpb.Auth/RoleGrantPermission': change(context, COMMAND_KIND.auth_role_grant_permission, codec.decodeGrantPermission),
 		'/etcdserverpb.Auth/RoleRevokePermission': change(context, COMMAND_KIND.auth_role_revoke_permission, codec.decodeRevokePermission),
@@ -137,6 +137,11 @@ function read({ worker, access }: AuthContext, call: RpcCall, work: (auth: AuthV
 	});
 }
 
+/** The linearizable read can bring a revocation that the gate has not seen. */
+function readAsRoot(context: AuthContext, call: RpcCall, identity: Identity, work: (auth: AuthView) => Uint8Array): void {
+	read(context, call, (auth) => checkRoot(auth.table, identity) || work(auth));
+}
+
 function header(context: AuthContext, { view }: AuthView): etcdserverpb.ResponseHeader {
 	return headerMessage(context, currentRevision(view));
 }
@@ -160,8 +165,8 @@ function userGet(context: AuthContext, parsed: etcdserverpb.AuthUserGetRequest, 
 	});
 }
 
-function userList(context: AuthContext, call: RpcCall): void {
-	read(context, call, (auth) => {
+function userList(context: AuthContext, call: RpcCall, identity: Identity): void {
+	readAsRoot(context, call, identity, (auth) => {
 		const users = auth.table.users().map(({ name }) => name);
 		return AuthUserListResponse.encode({ header: header(context, auth), users }).finish();
 	});
@@ -183,8 +188,8 @@ function roleGet(context: AuthContext, parsed: etcdserverpb.AuthRoleGetRequest, 
 	});
 }
 
-function roleList(context: AuthContext, call: RpcCall): void {
-	read(context, call, (auth) => {
+function roleList(context: AuthContext, call: RpcCall, identity: Identity): void {
+	readAsRoot(context, call, identity, (auth) => {
 		const roles = auth.table.roles().map(({ name }) => name);
 		return AuthRoleListResponse.encode({ header: header(context, auth), roles }).finish();
 	});

@@ -8,7 +8,7 @@ import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
-import type { Served } from '../auth/gate.ts';
+import type { Served } from '../auth/served-methods.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import { failWithCode, headerMessage, type ServiceContext } from './service-context.ts';
 import { unaryMethod } from './unary-method.ts';

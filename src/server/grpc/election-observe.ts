@@ -4,22 +4,22 @@
  */
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { etcdserverpb, type mvccpb, v3electionpb } from '../../protocol/etcdpb/generated/messages.js';
-import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
-import type { Caller, ServedStream } from '../auth/gate.ts';
+import { OBSERVE_CLOSED } from '../auth/permissions.ts';
+import type { Caller, ServedStream, SingleRequestEvents } from '../auth/served-methods.ts';
 import { LocalKv } from '../concurrency/local-kv.ts';
 import { WaitQueue } from '../concurrency/wait-queue.ts';
 import { decoded, endWithCode, headerMessage, refuseStream, type ServiceContext, UNREADABLE_MESSAGE } from './service-context.ts';
 import { WATCH_DEFAULTS } from './watch-requests.ts';
 
 const { LeaderRequest, LeaderResponse } = v3electionpb;
-const CLOSED_EARLY = 'election: observe closed early';
 const DELETE = 1;
 const ONE_KEY = new Uint8Array(0);
 
 export function observeMethod(context: ServiceContext, max: number): ServedStream {
 	let count = 0;
-	const open = (stream: RpcStream, caller: Caller): RpcStreamEvents => {
+	const open = (stream: RpcStream, caller: Caller): SingleRequestEvents => {
 		if (count >= max) {
 			return refuseStream(stream, CODES.too_many_requests.code);
 		}
@@ -31,22 +31,18 @@ export function observeMethod(context: ServiceContext, max: number): ServedStrea
 	return { shape: 'stream', open };
 }
 
-class Observation implements RpcStreamEvents {
+class Observation implements SingleRequestEvents {
 	readonly #context: ServiceContext;
 	readonly #keys: LocalKv;
 	readonly #stream: RpcStream;
-	readonly #caller: Caller;
 	readonly #onClosed: () => void;
-	#request: Uint8Array = ONE_KEY;
-	#queue: WaitQueue | null = null;
 	#watch: WatchStream | null = null;
 	#isOver = false;
 
 	constructor(context: ServiceContext, { stream, caller }: { readonly stream: RpcStream; readonly caller: Caller }, onClosed: () => void) {
 		this.#context = context;
-		this.#keys = new LocalKv(context, caller, { isOver: false, fail: (_status, text) => this.#readFailed(text) });
+		this.#keys = new LocalKv(context, caller, { isOver: false, fail: () => this.#end(OBSERVE_CLOSED.grpc, OBSERVE_CLOSED.text) });
 		this.#stream = stream;
-		this.#caller = caller;
 		this.#onClosed = onClosed;
 	}
 
@@ -54,16 +50,8 @@ class Observation implements RpcStreamEvents {
 		const request = decoded(() => LeaderRequest.decode(bytes));
 		if (request === null) {
 			this.#end(GRPC.internal, UNREADABLE_MESSAGE);
-		} else if (this.#queue === null) {
-			this.#request = bytes;
-			this.#queue = new WaitQueue(request.name, this.#keys);
-			this.#readLeader(this.#queue);
-		}
-	}
-
-	halfClosed(): void {
-		if (this.#queue === null) {
-			this.#end(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
+		} else {
+			this.#readLeader(new WaitQueue(request.name, this.#keys));
 		}
 	}
 
@@ -82,7 +70,6 @@ class Observation implements RpcStreamEvents {
 			if (this.#isOver) {
 				return;
 			}
-			this.#caller.audit(this.#request, '');
 			if (kv === null) {
 				this.#awaitLeader(queue, revision + 1);
 			} else {
@@ -90,13 +77,6 @@ class Observation implements RpcStreamEvents {
 				this.#follow(queue, kv.key ?? ONE_KEY, revision + 1);
 			}
 		});
-	}
-
-	#readFailed(text: string): void {
-		if (!this.#isOver) {
-			this.#caller.audit(this.#request, text);
-			this.#end(GRPC.unknown, CLOSED_EARLY);
-		}
 	}
 
 	/** With no leader, the first key created under the prefix becomes the leader. */
@@ -128,6 +108,10 @@ class Observation implements RpcStreamEvents {
 		request: Pick<WatchRequest, 'key' | 'rangeEnd' | 'startRevision' | 'noDelete'>,
 		onEvent: (event: mvccpb.Event.$Properties) => boolean,
 	): void {
+		// The gate can cancel the call while it sends.
+		if (this.#isOver) {
+			return;
+		}
 		const watch = this.#context.worker.watches.open({
 			response: (bytes) => {
 				const { events, canceled } = etcdserverpb.WatchResponse.decode(bytes);

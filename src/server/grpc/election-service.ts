@@ -6,7 +6,7 @@ import { v3electionpb } from '../../protocol/etcdpb/generated/messages.js';
 import { bigintFromLong, longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
-import { type Caller, callerOf, type Served } from '../auth/gate.ts';
+import { type Caller, callerOf, type Served } from '../auth/served-methods.ts';
 import { Waiters } from '../concurrency/candidacy.ts';
 import { LocalKv } from '../concurrency/local-kv.ts';
 import { type QueueKey, WaitQueue } from '../concurrency/wait-queue.ts';

@@ -4,8 +4,8 @@
  */
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { grpc } from '../../protocol/etcdpb/generated/messages.js';
-import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
-import type { Served } from '../auth/gate.ts';
+import type { RpcCall, RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
+import type { Served, SingleRequestEvents } from '../auth/served-methods.ts';
 import { decoded, decodeFor, endWithCode, type ServiceContext } from './service-context.ts';
 
 const { HealthCheckRequest, HealthCheckResponse } = grpc.health.v1;
@@ -31,7 +31,7 @@ function check(context: ServiceContext, request: Uint8Array, call: RpcCall): voi
 }
 
 /** Sends the status, and then every change. A stopping member reports NOT_SERVING and ends the stream rather than wait for the client. */
-class HealthWatch implements RpcStreamEvents {
+class HealthWatch implements SingleRequestEvents {
 	readonly #context: ServiceContext;
 	readonly #stream: RpcStream;
 	#service: string | null = null;
@@ -44,22 +44,12 @@ class HealthWatch implements RpcStreamEvents {
 	}
 
 	message(bytes: Uint8Array): void {
-		if (this.#service !== null) {
-			return;
-		}
 		this.#service = decoded(() => HealthCheckRequest.decode(bytes).service);
 		if (this.#service === null) {
 			this.#ended = true;
 			this.#stream.end(GRPC.internal, 'grpc: error unmarshalling request');
 		} else {
 			this.#poll();
-		}
-	}
-
-	halfClosed(): void {
-		if (this.#service === null && !this.#ended) {
-			this.#ended = true;
-			this.#stream.end(GRPC.internal, 'EOF');
 		}
 	}
 

@@ -20,13 +20,15 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { isReadOnly, readTxn } from '../../state/mvcc/execute.ts';
 import type { PutOperation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import { checkIsVoter, type Served } from '../auth/gate.ts';
+import { checkIsVoter } from '../auth/gate.ts';
+import type { Served } from '../auth/served-methods.ts';
 import { callerName, type FairCaller, FairLimiter, type FairRequest } from '../fairness/fair-limiter.ts';
 import { LongReads } from '../fairness/long-reads.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import type { Request } from '../overload/overload-guard.ts';
+import { keysOfTxn } from '../tenants/charged-keys.ts';
 import { failForTenant } from '../tenants/refusals.ts';
-import { ADMITTED, putsOf } from '../tenants/tenant-gate.ts';
+import { ADMITTED } from '../tenants/tenant-gate.ts';
 import { whenDeletionFits } from './deletion-check.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { isGet, sendFoundKey, sendWithinBudget, serveRange } from './range-call.ts';
@@ -110,7 +112,7 @@ function put(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		failMalformed(call);
 	} else if (isAccepted(call, checkPut(operation))) {
 		const proposal = { kind: COMMAND_KIND.put, cost: putCost(operation), identity, key: operation.key, operation };
-		throttled(context, 'write', proposal, call, () => propose(context, proposal, request, call));
+		unlessShed(context, 'write', proposal, call, () => propose(context, proposal, request, call));
 	}
 }
 
@@ -130,7 +132,7 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 	if (operation === null) {
 		failMalformed(call);
 	} else if (isAccepted(call, checkTxn(operation, context.options.maxTxnOps))) {
-		const key = context.tenants.isOn ? firstKeyOf(operation) : EMPTY_BYTES;
+		const key = context.tenants.isOn ? (keysOfTxn(operation)[0] ?? EMPTY_BYTES) : EMPTY_BYTES;
 		if (isReadOnly(operation)) {
 			const params = { kind: 'read', identity, key, serializable: isSerializable(operation), isGet: false, scheduler: context.scheduler } as const;
 			whenReadable(context, params, call, () => serveReadOnlyTxn(context, operation, call, identity));
@@ -138,11 +140,11 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		}
 		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, key, operation };
 		const proceed = (): void => whenDeletionFits(context, { operation, call, identity }, () => propose(context, proposal, request, call));
-		// A transaction that only deletes frees space, so it is never throttled.
+		// A transaction that only deletes frees space, so it is never shed.
 		if (proposal.cost === 0) {
 			proceed();
 		} else {
-			throttled(context, 'write', proposal, call, proceed);
+			unlessShed(context, 'write', proposal, call, proceed);
 		}
 	}
 }
@@ -164,22 +166,13 @@ interface Sender {
 	readonly key: Uint8Array;
 }
 
-/** Admission control: calls `proceed` immediately unless a tenant's rate limit or load shedding delays or rejects the request. */
-function throttled({ tenants, overload }: KvContext, kind: Request, { identity, key }: Sender, call: RpcCall, proceed: () => void): void {
+/** Calls `proceed`, unless the member sheds this kind of request. */
+function unlessShed({ tenants, overload }: KvContext, kind: Request, { identity }: Sender, call: RpcCall, proceed: () => void): void {
 	if (overload.level > 0 && !tenants.isRoot(identity) && !overload.admits(kind)) {
 		overload.refuse(call);
-	} else if (tenants.isOn) {
-		const begin = (): void => (call.isOver ? undefined : proceed());
-		tenants.pace(identity, key, begin, (refusal) => failForTenant(call, refusal));
 	} else {
 		proceed();
 	}
-}
-
-/** The key that determines the transaction's tenant. */
-function firstKeyOf({ compares, success, failure }: TxnOperation): Uint8Array {
-	const first = [...success, ...failure, ...compares].find((each) => 'key' in each);
-	return first !== undefined && 'key' in first ? first.key : EMPTY_BYTES;
 }
 
 interface Proposed extends Sender {
@@ -201,7 +194,7 @@ function propose(context: KvContext, { kind, cost, identity, key, operation }: P
 	}
 	const begin = (caller: FairCaller): void => {
 		// Reserve the tenant's quota only when the request starts, so that queued requests do not hold any.
-		const admission = operation !== undefined && context.tenants.isOn ? context.tenants.admitPuts(identity, putsOf(operation)) : ADMITTED;
+		const admission = operation !== undefined && context.tenants.isOn ? context.tenants.admitPuts(identity, [operation]) : ADMITTED;
 		if (admission.kind === 'refused') {
 			failForTenant(call, admission.refusal);
 			context.writes.leave(caller);
@@ -248,7 +241,7 @@ function whenReadable(context: KvContext, params: ReadParams, call: RpcCall, rea
 			reads.leave(caller);
 		}, key);
 	};
-	throttled(context, params.kind, params, call, () =>
+	unlessShed(context, params.kind, params, call, () =>
 		params.serializable ? worker.awaitApplied(ready, key) : runFairly(context, reads, params, { call, bytes: 0, begin }),
 	);
 }

@@ -21,7 +21,7 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { TTL_SECONDS_MAX } from '../../state/lease/ttl-bounds.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import { currentRevision } from '../../state/mvcc/store-state.ts';
-import type { Served } from '../auth/gate.ts';
+import type { Served } from '../auth/served-methods.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { KeepAliveStream } from './lease-keep-alive.ts';
@@ -39,7 +39,7 @@ export function leaseMethods(ports: LimitedContext): Served<'etcdserverpb.Lease'
 	return {
 		'/etcdserverpb.Lease/LeaseGrant': { shape: 'unary', handle: (request, call, identity) => grant(context, request, call, identity) },
 		'/etcdserverpb.Lease/LeaseRevoke': { shape: 'unary', handle: (request, call, identity) => revoke(context, request, call, identity) },
-		'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'stream', open: (stream, caller) => new KeepAliveStream(context, stream, caller) },
+		'/etcdserverpb.Lease/LeaseKeepAlive': { shape: 'bidi', open: (stream) => new KeepAliveStream(context, stream) },
 		'/etcdserverpb.Lease/LeaseTimeToLive': { shape: 'unary', handle: (request, call, identity) => timeToLive(context, request, call, identity) },
 		'/etcdserverpb.Lease/LeaseLeases': {
 			shape: 'unary',
@@ -88,12 +88,7 @@ function timeToLive(context: LeaseContext, request: Uint8Array, call: RpcCall, i
 		failMalformed(call);
 		return;
 	}
-	const { worker, tables } = context;
-	const code = worker.reader.read((view) => checkTimeToLive(tables.of(view), identity, view, parsed));
-	if (code !== CODES.ok.code) {
-		failWithCode(call, code);
-		return;
-	}
+	const { worker } = context;
 	worker.requestLease(parsed.id, false, (code, remaining, granted) => {
 		if (code !== CODES.ok.code) {
 			failWithCode(call, code);

@@ -3,11 +3,10 @@
  * of cancellation. On the wire it is an ordinary unary call.
  */
 
-import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { GRPC } from '../../base/error-codes.ts';
 import type { ClientCall } from '../../protocol/interfaces/proposal-done.ts';
-import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
-import type { Caller, ServedStream } from '../auth/gate.ts';
+import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
+import type { Caller, ServedStream, SingleRequestEvents } from '../auth/served-methods.ts';
 import { decodeFor } from './service-context.ts';
 import type { RequestType } from './unary-method.ts';
 
@@ -24,8 +23,7 @@ export function longMethod<Request>(type: RequestType<Request>, handle: HandleLo
 	return { shape: 'stream', open: (stream, caller) => openLong(stream, caller, type, handle) };
 }
 
-function openLong<Request>(stream: RpcStream, caller: Caller, type: RequestType<Request>, handle: HandleLong<Request>): RpcStreamEvents {
-	let request: Uint8Array | null = null;
+function openLong<Request>(stream: RpcStream, caller: Caller, type: RequestType<Request>, handle: HandleLong<Request>): SingleRequestEvents {
 	let abandon: (() => void) | null = null;
 	let isCanceled = false;
 	const call: LongCall = {
@@ -33,31 +31,15 @@ function openLong<Request>(stream: RpcStream, caller: Caller, type: RequestType<
 			return isCanceled;
 		},
 		succeed: (response) => {
-			caller.audit(request ?? EMPTY_BYTES, '');
 			stream.send(response);
 			stream.end(GRPC.ok, '');
 		},
-		fail: (status, message) => {
-			caller.audit(request ?? EMPTY_BYTES, message);
-			stream.end(status, message);
-		},
+		fail: (status, message) => stream.end(status, message),
 	};
 	return {
 		message: (bytes) => {
-			if (request === null) {
-				request = bytes;
-			} else {
-				stream.end(GRPC.internal, 'cardinality violation: received multiple request messages for a unary method');
-			}
-		},
-		halfClosed: () => {
-			if (request === null) {
-				stream.end(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
-			} else {
-				const bytes = request;
-				const parsed = decodeFor(call, () => type.decode(bytes));
-				abandon = parsed === null ? null : handle(parsed, call, caller);
-			}
+			const request = decodeFor(call, () => type.decode(bytes));
+			abandon = request === null ? null : handle(request, call, caller);
 		},
 		drained: () => {},
 		canceled: () => {

@@ -21,7 +21,7 @@ import { findCompactionHash, LastCompactionHash } from '../../state/mvcc/compact
 import { HashKv, hashSmallTrees } from '../../state/mvcc/hash-kv.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import type { Served } from '../auth/gate.ts';
+import type { Served } from '../auth/served-methods.ts';
 import { downgrade, downgradeInfo } from './downgrade-call.ts';
 import { failMalformed, failWithCode, headerAt, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
 import { SnapshotCall } from './snapshot-service.ts';

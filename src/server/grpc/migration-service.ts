@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
-import type { Served, ServedUnary } from '../auth/gate.ts';
+import type { Served, ServedUnary } from '../auth/served-methods.ts';
 import type { MigrationControl, MigrationResult, MigrationStatus } from './migration-control.ts';
 import { failWithCode, failWithDetail, type ServiceContext } from './service-context.ts';
 import { type RequestType, unaryMethod } from './unary-method.ts';

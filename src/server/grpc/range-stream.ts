@@ -3,15 +3,14 @@
  * target but no sort order is sorted by that target. A sorted range is read in full before its first chunk is sent. Only the last chunk has the
  * header, `more` and `count`. As in etcd, the stream fails if its revision is compacted before the last chunk.
  */
-import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { decodeRange } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeRangeStreamResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import { checkRange } from '../../protocol/etcdpb/validate-kv.ts';
-import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import { type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { hasFilter } from '../../state/mvcc/range-reader.ts';
-import type { Caller, ServedStream } from '../auth/gate.ts';
+import type { Caller, ServedStream, SingleRequestEvents } from '../auth/served-methods.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 import { PagedRange } from './paged-range.ts';
 import type { RangeContext } from './range-call.ts';
@@ -21,7 +20,7 @@ export function rangeStreamMethod(context: RangeContext): ServedStream {
 	return { shape: 'stream', open: (stream, caller) => new RangeStreamCall(context, stream, caller) };
 }
 
-class RangeStreamCall implements RpcStreamEvents, LongRead {
+class RangeStreamCall implements SingleRequestEvents, LongRead {
 	readonly mustWait = false;
 	readonly connection: object;
 	readonly remoteAddress: string;
@@ -30,8 +29,6 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 	readonly #caller: Caller;
 	/** Null until the request has arrived and reading can begin. */
 	#range: PagedRange | null = null;
-	#hasRequest = false;
-	#request: Uint8Array = EMPTY_BYTES;
 	/** False while the stream is under backpressure. */
 	#isWritable = true;
 	#isOver = false;
@@ -49,16 +46,11 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 	}
 
 	message(bytes: Uint8Array): void {
-		if (this.#hasRequest || this.#isOver) {
-			return;
-		}
-		this.#hasRequest = true;
 		const operation = decodeRange(bytes);
 		if (operation === null) {
 			this.#end(GRPC.internal, UNREADABLE_MESSAGE);
 			return;
 		}
-		this.#request = bytes;
 		const code = checkRange(operation);
 		const unsupported = findUnsupported(operation);
 		if (code !== CODES.ok.code) {
@@ -73,12 +65,6 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 			} else {
 				worker.awaitLinearizable(ready);
 			}
-		}
-	}
-
-	halfClosed(): void {
-		if (!this.#hasRequest) {
-			this.#end(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
 		}
 	}
 
@@ -138,7 +124,6 @@ class RangeStreamCall implements RpcStreamEvents, LongRead {
 		if (!this.#isOver) {
 			this.#isOver = true;
 			this.#range?.release();
-			this.#caller.audit(this.#request, message);
 			this.#stream.end(status, message);
 		}
 	}

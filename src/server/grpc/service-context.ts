@@ -60,15 +60,25 @@ export interface ServiceContext extends ServicePorts {
 	readonly tables: AuthTableCache;
 }
 
+/** An error as the client receives it. */
+export interface Failure {
+	readonly grpc: number;
+	readonly text: string;
+}
+
+export function failureOf(code: number): Failure {
+	return codeRow(code) ?? CODES.timeout;
+}
+
 /** Fails the call with the gRPC status and text of an error code. */
 export function failWithCode(call: Pick<RpcCall, 'fail'>, code: number): void {
-	const row = codeRow(code) ?? CODES.timeout;
+	const row = failureOf(code);
 	call.fail(row.grpc, row.text);
 }
 
 /** Like `failWithCode`, but appends `detail` to the text unless it is empty. After one of etcd's texts, it is sent as advice (`splitAdvice`). */
 export function failWithDetail(call: RpcCall, code: number, detail: string): void {
-	const row = codeRow(code) ?? CODES.timeout;
+	const row = failureOf(code);
 	call.fail(row.grpc, detail === '' ? row.text : `${row.text}: ${detail}`);
 }
 
@@ -87,7 +97,7 @@ export function responderFor(call: RpcCall): ProposalDone {
 
 /** Ends the stream with the gRPC status and text of an error code. */
 export function endWithCode(stream: RpcStream, code: number): void {
-	const row = codeRow(code) ?? CODES.timeout;
+	const row = failureOf(code);
 	stream.end(row.grpc, row.text);
 }
 

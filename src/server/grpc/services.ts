@@ -1,5 +1,6 @@
 /** Assembles the gRPC services of one API worker, and wraps each method with access checks (server/auth/gate.ts) and metrics. */
 
+import { assert } from '../../base/assert.ts';
 import { CallMeter } from '../../base/call-meter.ts';
 import { WATCH_REQUEST_MILLISECONDS } from '../../base/limits.ts';
 import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
@@ -7,7 +8,8 @@ import type { RpcMethod, RpcServices } from '../../protocol/interfaces/rpc-engin
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { Access } from '../auth/access.ts';
-import { Gate, type ServedMethod } from '../auth/gate.ts';
+import { Gate, type GatedUnary } from '../auth/gate.ts';
+import type { ServedMethod } from '../auth/served-methods.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
 import { OverloadGuard } from '../overload/overload-guard.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
@@ -28,10 +30,14 @@ import { tenantMethods } from './tenant-service.ts';
 import { watchMethods } from './watch-service.ts';
 
 export interface MeteredServices extends RpcServices {
+	/** KV.Txn, for HTTP routes that write keys. */
+	readonly txn: GatedUnary;
 	readonly metered: readonly MeteredMethod[];
 	readonly tenants: TenantGate;
 	readonly overload: OverloadGuard;
 }
+
+const TXN = '/etcdserverpb.KV/Txn';
 
 type AuthPath = Extract<RpcPath, `/etcdserverpb.Auth/${string}`>;
 
@@ -62,17 +68,21 @@ export function createServices(context: ServiceContext, { changes, access, snaps
 		...tenantMethods({ ...limited, worker: context.worker }),
 		...migrationMethods(context),
 	};
+	const gatePorts = { worker: context.worker, keyWorker: keyspace.worker, access, tenants };
 	const methods = new Map<string, RpcMethod>();
 	const metered: MeteredMethod[] = [];
 	for (const [path, method] of Object.entries(served) as [RpcPath, ServedMethod][]) {
 		const meter = new CallMeter(timesOf(path));
 		metered.push(meteredMethod(path, meter));
-		const gated = new Gate(context.worker, access, path).wrap(method);
+		const gated = new Gate(path, gatePorts).wrap(method);
 		const isPaced = path === '/etcdserverpb.Watch/Watch' && gated.shape === 'stream';
 		methods.set(path, isPaced ? { ...gated, meter, messageMilliseconds: WATCH_REQUEST_MILLISECONDS } : { ...gated, meter });
 	}
+	const servedTxn = served[TXN];
+	assert(servedTxn.shape === 'unary', 'Txn must be a unary method');
+	const txn = new Gate(TXN, gatePorts).unary(servedTxn);
 	// Paths must match exactly, without normalization or decoding.
-	return { find: (path) => methods.get(path) ?? describeUnknown(path), metered, tenants, overload };
+	return { find: (path) => methods.get(path) ?? describeUnknown(path), txn, metered, tenants, overload };
 }
 
 const SERVICES: ReadonlySet<string> = new Set(Object.keys(RPCS).map((path) => path.slice(1, path.lastIndexOf('/'))));

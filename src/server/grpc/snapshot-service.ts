@@ -2,11 +2,12 @@
  * Maintenance.Snapshot: streams an etcd database file in blobs, followed by its SHA-256. The member keeps serving meanwhile. The snapshot is a
  * consistent copy of the store, taken when the call arrives. If another snapshot is being created, the copy is taken slightly later.
  */
-import { CODES, GRPC } from '../../base/error-codes.ts';
+import { CODES } from '../../base/error-codes.ts';
 import { varintSize, writeVarint } from '../../base/varint.ts';
-import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { SnapshotExports, SnapshotFile } from '../../protocol/interfaces/snapshot-exports.ts';
 import { ETCD_FILE_VERSION } from '../../storage/etcd/bbolt/etcd-schema.ts';
+import type { SingleRequestEvents } from '../auth/served-methods.ts';
 import { endWithCode } from './service-context.ts';
 
 /** etcd uses 32 KiB. Larger blobs reduce the client's overhead per message. */
@@ -18,7 +19,7 @@ interface Piece {
 	readonly bytes: Uint8Array | null;
 }
 
-export class SnapshotCall implements RpcStreamEvents {
+export class SnapshotCall implements SingleRequestEvents {
 	readonly #exports: SnapshotExports;
 	readonly #stream: RpcStream;
 	#cancel: (() => void) | null = null;
@@ -38,9 +39,6 @@ export class SnapshotCall implements RpcStreamEvents {
 
 	/** The request has no fields, so it is not decoded. */
 	message(): void {
-		if (this.#cancel !== null || this.#isOver) {
-			return;
-		}
 		this.#cancel = this.#exports.begin((outcome) => {
 			if (typeof outcome === 'number') {
 				this.#fail(outcome);
@@ -51,13 +49,6 @@ export class SnapshotCall implements RpcStreamEvents {
 				this.#readNext(outcome, new SnapshotMessage(BLOB_BYTES));
 			}
 		});
-	}
-
-	halfClosed(): void {
-		if (this.#cancel === null && !this.#isOver) {
-			this.#isOver = true;
-			this.#stream.end(GRPC.internal, 'grpc: snapshot stream was closed without a request');
-		}
 	}
 
 	drained(): void {
@@ -101,6 +92,10 @@ export class SnapshotCall implements RpcStreamEvents {
 			return;
 		}
 		this.#isWritable = this.#stream.send(next.bytes);
+		// The gate can cancel the call while it sends.
+		if (this.#isOver) {
+			return;
+		}
 		const message = this.#takeFree(next.bytes.length);
 		this.#sent = [next, ...this.#sent.slice(0, 1)];
 		this.#readNext(file, message);

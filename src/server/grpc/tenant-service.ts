@@ -6,7 +6,7 @@ import { quoratepb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { TenantRequests } from '../../protocol/thread-messages.ts';
 import { encodeTenant, encodeTenantName, type Tenant, validateTenant } from '../../state/tenants/tenant.ts';
-import type { Served } from '../auth/gate.ts';
+import type { Served } from '../auth/served-methods.ts';
 import type { TenantState } from '../tenants/tenant-gate.ts';
 import { failWithCode, type LimitedContext, responderFor } from './service-context.ts';
 import { unaryMethod } from './unary-method.ts';

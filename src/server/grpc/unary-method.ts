@@ -1,7 +1,7 @@
 /** Builds a unary method from a request type and a handler for the decoded request. */
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
-import type { ServedUnary } from '../auth/gate.ts';
+import type { ServedUnary } from '../auth/served-methods.ts';
 import { decodeFor } from './service-context.ts';
 
 /** A generated message class. */

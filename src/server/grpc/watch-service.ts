@@ -3,31 +3,33 @@
  * from the watch actor already encoded. Watch semantics are implemented in actors/watch/watch-actor.ts.
  */
 
-import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
+import { GRPC } from '../../base/error-codes.ts';
 import { encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
-import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
-import { checkRange } from '../../state/auth/check.ts';
-import type { Caller, Served } from '../auth/gate.ts';
+import type { Identity } from '../../state/auth/identity.ts';
+import type { BidiEvents, Served } from '../auth/served-methods.ts';
 import { refusalText } from '../tenants/refusals.ts';
 import { WatchCharges } from '../tenants/watch-charges.ts';
 import { formatRpcError } from './code-names.ts';
-import { endWithCode, headerAt, type LimitedContext, refuseStream, UNREADABLE_MESSAGE } from './service-context.ts';
+import { endWithCode, type Failure, headerAt, type LimitedContext, UNREADABLE_MESSAGE } from './service-context.ts';
 import { decodeWatchRequest } from './watch-requests.ts';
 
 export function watchMethods(context: LimitedContext): Served<'etcdserverpb.Watch'> {
-	return { '/etcdserverpb.Watch/Watch': { shape: 'stream', open: (stream, caller) => openWatch(context, stream, caller) } };
+	const encodeRefusal = ({ grpc, text }: Failure): Uint8Array =>
+		encodeWatchRefused(headerAt(context, context.worker.revision), formatRpcError(grpc, text));
+	return { '/etcdserverpb.Watch/Watch': { shape: 'bidi', open: (stream) => openWatch(context, stream), encodeRefusal } };
 }
 
-function openWatch(context: LimitedContext, stream: RpcStream, caller: Caller): RpcStreamEvents {
+function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | number {
 	const charges = new WatchCharges();
 	const watch = context.worker.watches.open(new StreamListener(stream, charges));
 	if (typeof watch === 'number') {
-		return refuseStream(stream, watch);
+		return watch;
 	}
-	const watcher: Watcher = { context, caller, stream, watch, charges };
+	const watcher: Watcher = { context, stream, watch, charges };
 	return {
-		message: (bytes) => handleRequest(bytes, watcher),
+		request: (bytes, identity) => handleRequest(watcher, bytes, identity),
 		// As in etcd, a client that half-closes the stream keeps its watches.
 		halfClosed: () => {},
 		drained: () => watch.drained(),
@@ -60,19 +62,17 @@ class StreamListener implements WatchListener {
 
 interface Watcher {
 	readonly context: LimitedContext;
-	readonly caller: Caller;
 	readonly stream: RpcStream;
 	readonly watch: WatchStream;
 	readonly charges: WatchCharges;
 }
 
-function handleRequest(bytes: Uint8Array, watcher: Watcher): void {
+function handleRequest(watcher: Watcher, bytes: Uint8Array, identity: Identity): Failure | null {
 	const { watch, stream } = watcher;
 	const message = decodeWatchRequest(bytes);
 	switch (message?.kind) {
 		case 'create':
-			create(watcher, message.request, bytes);
-			break;
+			return create(watcher, message.request, identity);
 		case 'cancel':
 			watcher.charges.canceled(message.watchId);
 			watch.cancel(message.watchId);
@@ -87,23 +87,15 @@ function handleRequest(bytes: Uint8Array, watcher: Watcher): void {
 			watch.close();
 			stream.end(GRPC.internal, UNREADABLE_MESSAGE);
 	}
+	return null;
 }
 
-/** Authorizes the key range as sent, before any normalization (GHSA-xg4h-6gfc-h4m8). As in etcd, an open watch is never checked again. */
-function create({ context, caller, stream, watch, charges }: Watcher, request: WatchRequest, bytes: Uint8Array): void {
-	const { worker, tables } = context;
-	const identity = caller.identify();
-	const code = typeof identity === 'number' ? identity : worker.reader.read((view) => checkRange(tables.of(view), identity, request));
-	const isLimited = code === CODES.ok.code && typeof identity !== 'number' && context.tenants.isOn;
-	const admitted = isLimited ? context.tenants.admitWatch(identity, request.key) : null;
-	if (code === CODES.ok.code && (admitted === null || typeof admitted === 'function')) {
-		charges.onCreate(admitted);
-		caller.audit(bytes, '');
-		watch.create(request);
-		return;
+function create({ context: { tenants }, watch, charges }: Watcher, request: WatchRequest, identity: Identity): Failure | null {
+	const admitted = tenants.isOn ? tenants.admitWatch(identity, request.key) : null;
+	if (admitted !== null && typeof admitted !== 'function') {
+		return { grpc: GRPC.resourceExhausted, text: refusalText(admitted) };
 	}
-	const isFull = admitted !== null && typeof admitted !== 'function';
-	const { grpc, text } = isFull ? { grpc: GRPC.resourceExhausted, text: refusalText(admitted) } : (codeRow(code) ?? CODES.permission_denied);
-	caller.audit(bytes, text);
-	stream.send(encodeWatchRefused(headerAt(context, worker.revision), formatRpcError(grpc, text)));
+	charges.onCreate(admitted);
+	watch.create(request);
+	return null;
 }

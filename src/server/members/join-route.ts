@@ -12,7 +12,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
-import { callerOf } from '../auth/gate.ts';
+import { callerOf } from '../auth/served-methods.ts';
 import { LocalKv, rangeOf } from '../concurrency/local-kv.ts';
 import { rangeOfPrefix } from '../dashboard/key-queries.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';

@@ -13,14 +13,13 @@ import type { Counts, Times } from '../../runtime/shared-limits/replicas.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { Identity } from '../../state/auth/identity.ts';
-import { liveBytes } from '../../state/mvcc/key-observer.ts';
-import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
-import type { PutOperation, TxnOperation } from '../../state/mvcc/operations.ts';
+import type { Operation, PutOperation } from '../../state/mvcc/operations.ts';
 import { type NextTime, RequestRate } from '../../state/tenants/request-rate.ts';
 import { LIMIT_NAMES, type LimitName, type StoredTenant } from '../../state/tenants/tenant.ts';
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import { readWatched } from '../../state/usage/watched-prefixes.ts';
+import { exactGrowth, type Growth, growthIfNew, largestGrowth, NO_GROWTH, putsOf } from './growth.ts';
 import { RATE_WAIT_SECONDS_MAX, secondsToRefusal, type TenantRefusal } from './refusals.ts';
 import { TenantIndex } from './tenant-index.ts';
 
@@ -52,12 +51,6 @@ export interface TenantState {
 	readonly leases: number;
 	/** Across all workers. */
 	readonly watches: number;
-}
-
-/** The keys and bytes that a request's puts add to one tenant's usage. */
-interface Growth {
-	keys: number;
-	bytes: number;
 }
 
 /** An admitted request reserves quota for the keys and bytes that it may add. `release` must be called when the request completes. */
@@ -98,14 +91,14 @@ export class TenantGate {
 
 	/** Returns the name of the tenant that the request is charged to, or null if there is none. */
 	nameOf(identity: Identity, key: Uint8Array): string | null {
-		return this.#chargedTenants(identity, key)[0]?.tenant.name ?? null;
+		return this.#chargedTenants(identity, [key])[0]?.tenant.name ?? null;
 	}
 
 	/** Throttles a request. Calls `proceed` once the rate limits allow it. If the wait would be too long, calls `refuse` after a delay. */
-	pace(identity: Identity, key: Uint8Array, proceed: () => void, refuse: (refusal: TenantRefusal) => void): void {
+	pace(identity: Identity, keys: readonly Uint8Array[], proceed: () => void, refuse: (refusal: TenantRefusal) => void): void {
 		const { clock, later } = this.#ports;
 		let wait = 0;
-		for (const use of this.#chargedTenants(identity, key)) {
+		for (const use of this.#chargedTenants(identity, keys)) {
 			const more = use.rate === null ? 0 : use.rate.take(clock(), RATE_WAIT_SECONDS_MAX);
 			if (more === null) {
 				const refusal = this.#refuse(use, 'requests');
@@ -122,24 +115,20 @@ export class TenantGate {
 		}
 	}
 
-	/** Checks the puts against the quotas of the tenants that own their keys. Overwritten keys are looked up only near the quota. */
-	admitPuts(identity: Identity, puts: readonly PutOperation[]): Admission {
-		const growths = new Map<TenantUsage, Growth>();
-		for (const put of puts) {
-			for (const use of this.#index.ofKey(put.key)) {
-				const { bytes, keys } = use.tenant.limits;
-				if (bytes !== null || keys !== null) {
-					const growth = growths.get(use) ?? { keys: 0, bytes: 0 };
-					growths.set(use, { keys: growth.keys + 1, bytes: growth.bytes + put.key.length + put.value.length });
-				}
-			}
-		}
-		if (growths.size === 0 || this.isRoot(identity)) {
+	/** Checks the puts among the operations against the quotas of the tenants that own their keys. */
+	admitPuts(identity: Identity, operations: readonly Operation[]): Admission {
+		const owners = new Set(putsOf(operations).flatMap(({ key }) => this.#index.ofKey(key)));
+		const limited = [...owners].filter(({ tenant: { limits } }) => limits.bytes !== null || limits.keys !== null);
+		if (limited.length === 0 || this.isRoot(identity)) {
 			return ADMITTED;
 		}
-		const refusal = this.#ports.worker.reader.read((view) => this.#findFull(view, growths, puts));
-		if (refusal !== null) {
-			return { kind: 'refused', refusal };
+		const growths = new Map<TenantUsage, Growth>();
+		for (const use of limited) {
+			const growth = this.#ports.worker.reader.read((view) => this.#growthWithin(view, use, operations));
+			if (typeof growth === 'string') {
+				return { kind: 'refused', refusal: this.#refuse(use, growth) };
+			}
+			growths.set(use, growth);
 		}
 		reserve(growths, 1);
 		return { kind: 'admitted', release: () => reserve(growths, -1) };
@@ -158,7 +147,7 @@ export class TenantGate {
 
 	/** Returns a function that must be called when the watch ends, or a refusal if a tenant has reached its watch limit. */
 	admitWatch(identity: Identity, key: Uint8Array): (() => void) | TenantRefusal {
-		const uses = this.#chargedTenants(identity, key);
+		const uses = this.#chargedTenants(identity, [key]);
 		const full = uses.find(({ tenant }) => this.#watches.get(tenant.name) >= (tenant.limits.watches ?? Number.POSITIVE_INFINITY));
 		if (full !== undefined) {
 			return this.#refuse(full, 'watches');
@@ -212,15 +201,15 @@ export class TenantGate {
 	}
 
 	/**
-	 * Returns the tenants that the request is charged to: the caller's tenants, plus any tenant without a user or role whose prefix matches the key.
+	 * Returns the tenants that the request is charged to: the caller's tenants, plus any tenant without a user or role whose prefix matches a key.
 	 */
-	#chargedTenants(identity: Identity, key: Uint8Array): readonly TenantUsage[] {
+	#chargedTenants(identity: Identity, keys: readonly Uint8Array[]): readonly TenantUsage[] {
 		const users = this.#tenantsOfCaller(identity);
-		if (users === null) {
+		if (users === null || keys.length === 0) {
 			return [];
 		}
-		const free = this.#index.ofKey(key).filter(({ tenant: { user, role } }) => user === '' && role === '');
-		return [...free, ...users];
+		const free = keys.flatMap((key) => this.#index.ofKey(key)).filter(({ tenant: { user, role } }) => user === '' && role === '');
+		return [...new Set([...free, ...users])];
 	}
 
 	/** Returns the tenants that match the caller's user or roles, or null for root, which is exempt. */
@@ -239,35 +228,24 @@ export class TenantGate {
 		return user !== '' && this.#ports.worker.reader.read((view) => this.#ports.tables.of(view).grantsOf(user)?.isRoot === true);
 	}
 
-	#findFull(view: ReadView, growths: ReadonlyMap<TenantUsage, Growth>, puts: readonly PutOperation[]): TenantRefusal | null {
-		for (const [use, growth] of growths) {
-			const { limits, prefix } = use.tenant;
-			const counted = readWatched(view, prefix) ?? { keys: 0, bytes: 0 };
-			const remaining = {
-				keys: (limits.keys ?? Number.POSITIVE_INFINITY) - counted.keys - use.pendingKeys,
-				bytes: (limits.bytes ?? Number.POSITIVE_INFINITY) - counted.bytes - use.pendingBytes,
-			};
-			if (growth.keys > remaining.keys || growth.bytes > remaining.bytes) {
-				this.#subtract(view, { use, growth }, puts);
-				// A tenant that is already over its limit may still make writes that add nothing.
-				const full = (['keys', 'bytes'] as const).find((each) => growth[each] > Math.max(0, remaining[each]));
-				if (full !== undefined) {
-					return this.#refuse(use, full);
-				}
-			}
+	/** Returns the growth to reserve, or the limit that it would exceed. Overwritten keys are looked up only near the quota. */
+	#growthWithin(view: ReadView, use: TenantUsage, operations: readonly Operation[]): Growth | keyof Growth {
+		const { limits, prefix } = use.tenant;
+		const counted = readWatched(view, prefix) ?? NO_GROWTH;
+		const remaining = {
+			keys: (limits.keys ?? Number.POSITIVE_INFINITY) - counted.keys - use.pendingKeys,
+			bytes: (limits.bytes ?? Number.POSITIVE_INFINITY) - counted.bytes - use.pendingBytes,
+		};
+		const isOwned = ({ key }: PutOperation): boolean => this.#index.ofKey(key).includes(use);
+		const bound = largestGrowth(operations, (put) => (isOwned(put) ? growthIfNew(put) : NO_GROWTH));
+		if (bound.keys <= remaining.keys && bound.bytes <= remaining.bytes) {
+			return bound;
 		}
-		return null;
-	}
-
-	/** Subtracts the keys and bytes that the puts overwrite. */
-	#subtract(view: ReadView, { use, growth }: { readonly use: TenantUsage; readonly growth: Growth }, puts: readonly PutOperation[]): void {
-		for (const { key } of puts) {
-			const record = this.#index.ofKey(key).includes(use) ? LATEST.get(view, key) : null;
-			if (record !== null && !record.tombstone) {
-				growth.keys -= 1;
-				growth.bytes -= liveBytes(view, key, record);
-			}
-		}
+		const growth = largestGrowth(operations, (put) => (isOwned(put) ? exactGrowth(view, put) : NO_GROWTH));
+		// A tenant that is already over its limit may still make writes that add nothing.
+		const full = (['keys', 'bytes'] as const).find((each) => growth[each] > Math.max(0, remaining[each]));
+		// A write that would free bytes can still fail, so other writes must not count on those bytes.
+		return full ?? { keys: growth.keys, bytes: Math.max(0, growth.bytes) };
 	}
 
 	#leasesOf({ number }: StoredTenant, max: number): number {
@@ -314,19 +292,4 @@ function countLeases(view: ReadView, number: number, max: number): number {
 		return isTheirs && count < max;
 	});
 	return count;
-}
-
-/** Returns an operation's puts. For a transaction, it is not yet known which branch will run, so the one that writes more bytes is used. */
-export function putsOf(operation: PutOperation | TxnOperation): readonly PutOperation[] {
-	if (operation.kind === 'put') {
-		return [operation];
-	}
-	const [first, second] = [operation.success, operation.failure].map((branch) =>
-		branch.flatMap((each) => (each.kind === 'put' || each.kind === 'txn' ? putsOf(each) : [])),
-	);
-	return sizeOf(first) >= sizeOf(second) ? (first ?? []) : (second ?? []);
-}
-
-function sizeOf(puts: readonly PutOperation[] = []): number {
-	return puts.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 }

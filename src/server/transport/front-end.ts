@@ -93,6 +93,8 @@ export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> 
 	readonly watchCalls?: (methods: readonly MeteredMethod[]) => void;
 	/** Additional HTTP/1.1 routes, such as /v2/. */
 	readonly routes: readonly HttpRoute[];
+	/** Builds further routes, which write v3 keys through the gate of KV.Txn. */
+	readonly writingRoutes?: (txn: MeteredServices['txn']) => readonly HttpRoute[];
 	readonly logger: Logger;
 }
 
@@ -117,7 +119,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
-	const transport = { ...transportOf(options, ports), messageBytesMax, largeResponses, isReady: readinessOf(worker) };
+	const transport = { ...transportOf(options, ports), messageBytesMax, largeResponses, isReady: readinessOf(worker, account) };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
@@ -132,7 +134,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		logger: ports.logger,
 	});
 	const listeners = listenersOf(options, {
-		client: serveRoutes(guard([versionRoute, ...monitoringRoutes, ...ports.routes, joining.route, ...gateway.routes]), gateway.handleUpgrade),
+		client: serveRoutes(guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]), gateway.handleUpgrade),
 		monitoring: serveRoutes(guard(monitoringRoutes)),
 		joining: joining.service,
 	});
@@ -205,12 +207,12 @@ function transportOf(options: FrontEndOptions, { account, callers }: FrontEndPor
 }
 
 /** A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. */
-function readinessOf(worker: ApiWorker): () => boolean {
+function readinessOf(worker: ApiWorker, account: WorkerAccess | null): () => boolean {
 	let isLeaderless = false;
 	worker.onLeaderless(() => {
 		isLeaderless = true;
 	});
-	return () => isLeaderless || worker.isServing;
+	return () => isLeaderless || (worker.isServing && account?.freshness.isKnown !== false);
 }
 
 /** Sets up the join route. A joining member has no certificate yet, so while a join token is outstanding, this one route requires none. */

@@ -20,7 +20,7 @@ import type { FrontEnd, FrontEndPorts } from './front-end.ts';
 import { openApiFrontEnd } from './front-end.ts';
 import { LargeResponses } from './limits/large-responses.ts';
 
-type Features = Pick<FrontEndPorts, 'changes' | 'migration' | 'routes' | 'watchCalls'>;
+type Features = Pick<FrontEndPorts, 'changes' | 'migration' | 'routes' | 'writingRoutes' | 'watchCalls'>;
 
 /** Reads the keys and certificates, so that an unusable file ends the member before any worker calls `listen`. */
 export async function prepareClientPort(context: ApiContext) {

@@ -26,8 +26,8 @@ const CALLERS_OF: Readonly<Partial<Record<RpcPath, string>>> = {
 };
 
 const BY_V2 = 'see [the v2 API](#the-v2-api)';
-const CALLERS_OF_HTTP: Readonly<Record<HttpRule, string>> = { open: 'any client', known: 'any user', root: '`root`', delegated: BY_V2 };
 const BY_METHOD = 'same as the corresponding gRPC method';
+const CALLERS_OF_HTTP: Readonly<Record<HttpRule, string>> = { open: 'any client', known: 'any user', root: '`root`', rpc: BY_METHOD, v2: BY_V2 };
 const PATHS: Readonly<Record<string, string>> = {
 	'/version': 'Server and cluster versions',
 	'/health': "etcd's health check",
@@ -85,7 +85,7 @@ The first row that matches the request path applies. A path that ends in a slash
 
 ${table(
 	['Path', 'Purpose', 'Allowed callers'],
-	HTTP_RULES.map(([path, rule]) => [code(path), aboutOf(path), path.startsWith('/v3') ? BY_METHOD : CALLERS_OF_HTTP[rule]]),
+	HTTP_RULES.map(([path, rule]) => [code(path), aboutOf(path), CALLERS_OF_HTTP[rule]]),
 )}
 ### The v2 API
 

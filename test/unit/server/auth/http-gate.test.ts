@@ -17,6 +17,7 @@ test('http gate: a password guess is audited with its address even if the client
 	});
 	const table = { enabled: true, revision: 1n, user: () => null };
 	const access = {
+		freshness: { isKnown: true },
 		readAuth: (work: (auth: unknown) => unknown) => work({ table }),
 		audit: { record: (entry: AuditEntry) => void entries.push(entry) },
 		credentials: {

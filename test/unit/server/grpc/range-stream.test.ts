@@ -7,7 +7,7 @@ import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/me
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import type { RpcStream } from '../../../../src/protocol/interfaces/rpc-engine.ts';
-import { callerOf } from '../../../../src/server/auth/gate.ts';
+import { callerOf } from '../../../../src/server/auth/served-methods.ts';
 import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
 import { rangeStreamMethod } from '../../../../src/server/grpc/range-stream.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
@@ -44,7 +44,6 @@ class Fixture {
 	request(request: pb.RangeRequest.$Properties): ReturnType<typeof this.open> {
 		const events = this.open();
 		events.message(pb.RangeRequest.encode(request).finish());
-		events.halfClosed();
 		return events;
 	}
 

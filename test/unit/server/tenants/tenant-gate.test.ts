@@ -54,7 +54,7 @@ function paceOf({ gate, waiting }: ReturnType<typeof open>, identity: Identity, 
 	const before = waiting.length;
 	gate.pace(
 		identity,
-		bytes(key),
+		[bytes(key)],
 		() => void outcomes.push('now'),
 		(refusal) => void outcomes.push(refusalText(refusal)),
 	);

@@ -1,0 +1,137 @@
+/**
+ * The checks that every request of one gRPC method passes before its handler runs, on every transport and in this order:
+ *
+ *   1. The member knows the cluster's auth state (freshness.ts).
+ *   2. The caller is authenticated (callers.ts).
+ *   3. The caller is authorized (permissions.ts).
+ *   4. The request fits the request rates of its tenants (tenants/charged-keys.ts).
+ *
+ * A request that fails a check reaches no later one, so it is charged to no tenant, and its error reveals nothing about keys or limits.
+ */
+import { CODES, GRPC } from '../../base/error-codes.ts';
+import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
+import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import { type Failure, failureOf } from '../grpc/service-context.ts';
+import { RPCS, type RpcPath } from '../rpc-table.ts';
+import { type ChargedKeys, chargedKeysOf } from '../tenants/charged-keys.ts';
+import { refusalText } from '../tenants/refusals.ts';
+import type { TenantGate } from '../tenants/tenant-gate.ts';
+import type { Access } from './access.ts';
+import { auditRequest } from './audit.ts';
+import { type Permission, permissionOf } from './permissions.ts';
+
+/** Receives the result of the checks. At most one method is called, once. A refusal has already been written to the audit log. */
+export interface Verdict {
+	admitted(identity: Identity): void;
+	refused(failure: Failure): void;
+}
+
+export interface Incoming {
+	readonly request: Uint8Array;
+	readonly peer: RpcPeer & { readonly isOver?: boolean };
+	/** Set if an HTTP route has already authenticated the caller. */
+	readonly identity?: Identity | undefined;
+}
+
+export class RequestChecks {
+	readonly path: RpcPath;
+	/** Null disables authentication. */
+	readonly access: Access | null;
+	readonly permission: Permission | null;
+	readonly #tenants: TenantGate;
+	readonly #chargedKeys: ChargedKeys | null;
+	readonly #isProbe: boolean;
+	/** True if the permission is checked again when the request is executed. */
+	readonly #isCheckedTwice: boolean;
+
+	constructor(path: RpcPath, access: Access | null, tenants: TenantGate) {
+		this.path = path;
+		this.access = access;
+		this.permission = permissionOf(path);
+		this.#tenants = tenants;
+		this.#chargedKeys = chargedKeysOf(path);
+		const { isProbe, shape, rule } = RPCS[path];
+		this.#isProbe = isProbe === true;
+		this.#isCheckedTwice = shape === 'unary' && (rule === 'checked' || rule === 'applied');
+	}
+
+	/**
+	 * Runs all checks. This member may not yet have applied a grant that another member has acknowledged, so it catches up once before it refuses a
+	 * request for lack of permission.
+	 */
+	admit(incoming: Incoming, verdict: Verdict, mayCatchUp = true): void {
+		this.authenticate(incoming, (found) => {
+			const code = this.authorize(found, incoming.request);
+			if (typeof found !== 'number' && code === CODES.ok.code) {
+				this.#throttle(incoming, found, verdict);
+			} else if (typeof found !== 'number' && mayCatchUp && this.access !== null) {
+				this.access.freshness.catchUp(incoming.request.length, () => this.admit(incoming, verdict, false));
+			} else {
+				verdict.refused(this.refuse(incoming, found, code));
+			}
+		});
+	}
+
+	/** Runs the first two checks. `done` receives the identity or an error code, usually at once. */
+	authenticate(incoming: Incoming, done: (found: Identity | number) => void): void {
+		const { access } = this;
+		if (access !== null && !access.freshness.isKnown && !this.#isProbe) {
+			const resume = (): void => (access.freshness.isKnown ? this.authenticate(incoming, done) : done(CODES.auth_unknown.code));
+			access.freshness.catchUp(incoming.request.length, resume);
+			return;
+		}
+		const found = incoming.identity ?? this.identify(incoming.peer);
+		if (found === null) {
+			access?.callers.identifyAsync(incoming.peer, done);
+		} else {
+			done(found);
+		}
+	}
+
+	/** Returns the identity or an error code, or null if the token needs an asynchronous check. */
+	identify(peer: RpcPeer): Identity | number | null {
+		return this.access === null || this.permission === null ? ANONYMOUS : this.access.callers.identify(peer);
+	}
+
+	/** Returns 0 or an error code. */
+	authorize(found: Identity | number, request: Uint8Array): number {
+		const { access, permission } = this;
+		if (typeof found === 'number') {
+			return found;
+		}
+		// The cached flag saves gets and puts a read transaction. It can lag behind the store for an instant, which their second check covers.
+		if (access === null || permission === null || (this.#isCheckedTwice && !access.callers.isAuthEnabled)) {
+			return CODES.ok.code;
+		}
+		return access.readAuth(({ table, view }) => (table.enabled ? permission.check({ auth: table, identity: found, view }, request) : CODES.ok.code));
+	}
+
+	/** Audits a refusal, and returns the error for the client. */
+	refuse(incoming: Incoming, found: Identity | number, code: number): Failure {
+		const failure = failureOf(code);
+		this.audit(incoming, found, failure.text);
+		return typeof found === 'number' ? failure : (this.permission?.report?.(failure) ?? failure);
+	}
+
+	/** `text` is the error text, or empty on success. */
+	audit({ request, peer }: Incoming, found: Identity | number, text: string): void {
+		const audit = this.access?.audit ?? null;
+		if (audit !== null) {
+			auditRequest(audit, { path: this.path, request, found, from: peer.remoteAddress }, text);
+		}
+	}
+
+	#throttle(incoming: Incoming, identity: Identity, verdict: Verdict): void {
+		// A write must not start after its client has given up.
+		const proceed = (): void => (incoming.peer.isOver === true ? undefined : verdict.admitted(identity));
+		if (this.#chargedKeys === null || !this.#tenants.isOn) {
+			proceed();
+			return;
+		}
+		this.#tenants.pace(identity, this.#chargedKeys(incoming.request), proceed, (refusal) => {
+			const text = refusalText(refusal);
+			this.audit(incoming, identity, text);
+			verdict.refused({ grpc: GRPC.resourceExhausted, text });
+		});
+	}
+}

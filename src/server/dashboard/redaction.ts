@@ -1,0 +1,56 @@
+/**
+ * Reduces the cluster state to what a user without the root role may see. Only listed fields are shown, so a field that a later release adds is hidden.
+ * Slow requests, busy clients, backups and migrations reveal keys, addresses and locations, and their own routes require root too.
+ */
+import type { Alert, ClusterState, MemberState } from '../../protocol/interfaces/dashboard-state.ts';
+import { CLIENT_FLOOD, findAlerts } from './alerts.ts';
+
+const SHOWN_FIELDS = [
+	'id',
+	'version',
+	'startedAt',
+	'role',
+	'term',
+	'leader',
+	'learner',
+	'heartbeatMs',
+	'electionMs',
+	'lastIndex',
+	'commit',
+	'applied',
+	'revision',
+	'fileBytes',
+	'usedBytes',
+	'quotaBytes',
+	'isV2Exposed',
+	'overload',
+	'cpuWaitMs',
+	'isShortOfCpu',
+	'isCpuThrottled',
+	'addonRemedy',
+	'alarms',
+	'links',
+	'progress',
+	'elections',
+	'placement',
+	'metrics',
+] as const;
+
+export function redact({ clusterId, at, writes, members: rows, alerts, causes }: ClusterState): ClusterState {
+	const members = rows.map((row) => (row.state === null ? row : { ...row, state: redactMember(row.state) }));
+	// An alert quotes the fields from which it was derived, so the alerts are derived again from the fields that remain.
+	const shown = findAlerts({ members, causes, floods: [], now: at });
+	const floods = alerts.filter(({ name }) => name === CLIENT_FLOOD).map(redactFlood);
+	const rankOf = (alert: Alert): number => alerts.findIndex(({ name }) => name === alert.name);
+	return { clusterId, at, writes, members, causes, alerts: [...shown, ...floods].sort((a, b) => rankOf(a) - rankOf(b)) };
+}
+
+function redactMember(state: MemberState): MemberState {
+	const shown = Object.fromEntries(SHOWN_FIELDS.map((name) => [name, state[name]])) as Pick<MemberState, (typeof SHOWN_FIELDS)[number]>;
+	return { ...shown, slow: { minute: [], hour: [] }, callers: [], prefixes: [] };
+}
+
+/** Every user may see that a member is flooded, but not by which client. */
+function redactFlood(alert: Alert): Alert {
+	return { ...alert, what: 'A client is flooding a member', cause: '' };
+}
