@@ -9,6 +9,7 @@ import type { Identity } from '../../state/auth/identity.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { type HttpRoute, pathOf, sendText } from '../http/router.ts';
 import type { Access } from './access.ts';
+import { truncated } from './audit-keys.ts';
 import { authorize } from './callers.ts';
 import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
 import { httpRuleOf } from './rules.ts';
@@ -100,7 +101,7 @@ function auditHttpRequest({ audit }: Access, { request, from, found }: AuditedHt
 	const what = `${request.method ?? 'GET'} ${pathOf(request.url ?? '/')}`;
 	audit?.record({
 		user,
-		...(claimed === undefined ? {} : { claimed }),
+		...(claimed === undefined ? {} : { claimed: truncated(claimed) }),
 		from,
 		what,
 		keys: [],
