@@ -44,6 +44,16 @@ const BYTES_MIN = 4 * MEBIBYTE;
 /** The code and heap of an idle member, and of a child process for a backup or an integrity scan. */
 export const RESERVED_BYTES = 160 * MEBIBYTE;
 
+/** Returns the sizes of the two pools that the API workers share (protocol/interfaces/memory-pool.ts). */
+export function poolSizes(
+	memoryBytes: number,
+	{ maxRequestBytes }: Pick<Consumers, 'maxRequestBytes'>,
+): Readonly<Record<'input' | 'output', number>> {
+	const budget = (memoryBytes - RESERVED_BYTES) / 3;
+	const share = (fraction: number): number => Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor(budget * fraction));
+	return { input: share(1 / 4), output: share(3 / 4) };
+}
+
 export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {
 	const share = (divisor: number, bytesMax: number): number =>
 		Math.min(bytesMax, Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor((memoryBytes - RESERVED_BYTES) / divisor)));

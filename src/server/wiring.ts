@@ -3,6 +3,7 @@
 import type { ApiActor } from '../actors/api/api-actor.ts';
 import type { PeerClient } from '../net/peers/wiring.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
+import type { MemoryPools } from '../protocol/interfaces/memory-pool.ts';
 import type { WorkerGroup } from '../runtime/shared-limits/worker-group.ts';
 import type { ActorContext } from '../runtime/threads/actor-thread.ts';
 import type { LmdbReaders } from '../storage/lmdb/reader-provider.ts';
@@ -10,6 +11,7 @@ import type { LmdbReaders } from '../storage/lmdb/reader-provider.ts';
 export interface ApiContext extends ActorContext<'api'> {
 	readonly worker: ApiActor;
 	readonly workers: WorkerGroup;
+	readonly pools: MemoryPools;
 	readonly readers: LmdbReaders;
 	readonly peers: PeerClient;
 	readonly logger: Logger;

@@ -5,6 +5,7 @@ import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { encodeHeader, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
+import type { MemoryPools } from '../../protocol/interfaces/memory-pool.ts';
 import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
@@ -45,6 +46,8 @@ export interface ServicePorts {
 	readonly clock?: Clock;
 	/** If omitted, large responses are not limited. */
 	readonly changeResponseBytes?: ChangeResponseBytes | undefined;
+	/** If omitted, memory is not limited. */
+	readonly pools?: MemoryPools | undefined;
 	/** If omitted, a migration from etcd is not possible. */
 	readonly migration?: MigrationControl | undefined;
 }

@@ -134,7 +134,10 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		logger: ports.logger,
 	});
 	const listeners = listenersOf(options, {
-		client: serveRoutes(guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]), gateway.handleUpgrade),
+		client: serveRoutes(
+			guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]),
+			gateway.handleUpgrade,
+		),
 		monitoring: serveRoutes(guard(monitoringRoutes)),
 		joining: joining.service,
 	});
@@ -235,7 +238,7 @@ function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {
 	return urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, loads }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, loads, pools }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -243,6 +246,7 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 		tables: account?.tables ?? new AuthTableCache(),
 		storeSizes,
 		migration,
+		pools,
 		changeResponseBytes: loads?.changeTotal,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,

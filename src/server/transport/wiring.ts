@@ -28,7 +28,7 @@ export async function prepareClientPort(context: ApiContext) {
 	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
 	const loads = new LargeResponses(limitSharedBytes(divideMemory(memoryBytes(), config).responses));
-	const ports = { worker, workers, account, loads, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
+	const ports = { worker, workers, pools: context.pools, account, loads, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
 	const options = { ...frontEndOptions(context), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: peers.tls };
 	const listen = async (features: Features): Promise<FrontEnd> => {
 		// SO_REUSEPORT would let a second member listen on the same port without an error. The main thread has already checked that the ports are

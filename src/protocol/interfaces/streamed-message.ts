@@ -1,0 +1,24 @@
+/** A protobuf message whose size is known in advance, and whose bytes are produced page by page as the client reads them. */
+
+export interface MessagePage {
+	/** Not empty. A piece may end anywhere, even inside a tag or a length. */
+	readonly pieces: readonly Uint8Array[];
+	/** Called once when the pieces are no longer needed, so that their buffers can be reused. */
+	readonly recycle?: () => void;
+}
+
+/** The usual size of a page. A page may exceed it by one key-value or event. */
+export const MESSAGE_PAGE_BYTES = 256 * 2 ** 10;
+
+/** The elements of each repeated field must be consecutive, so that the JSON gateway can transcode the message as it passes. */
+export interface StreamedMessage {
+	/** The total size of all pages. */
+	readonly bytes: number;
+	/**
+	 * Requests the next page. The transport has reserved memory for it in the output pool. Only one request is outstanding at a time. `done` may be
+	 * called at once or later. An error code means that the message cannot be completed, and ends the call.
+	 */
+	read(done: (page: MessagePage | number) => void): void;
+	/** Called exactly once: after the last page or an error, or when the call has ended early. A page that arrives afterward is dropped. */
+	close(): void;
+}
