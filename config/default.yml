@@ -147,6 +147,10 @@ snapshot-catchup-entries: 5000
 # Maximum size of a client request. From 1024 to 33554432 bytes.
 max-request-bytes: 1572864
 
+# Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
+# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 281474976710656 bytes.
+memory-budget: 0
+
 # Serve the JSON gateway at /v3.
 enable-grpc-gateway: true
 

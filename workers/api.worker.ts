@@ -20,7 +20,7 @@ import { openDiagnostics } from '../src/server/diagnostics/wiring.ts';
 import { guardDisk } from '../src/server/disk/wiring.ts';
 import { factsRoute } from '../src/server/http/facts-route.ts';
 import { maybePromoteSelf, openChanges } from '../src/server/members/wiring.ts';
-import { openPools } from '../src/server/memory/wiring.ts';
+import { followMemoryLimit, openPools, poolMetrics } from '../src/server/memory/wiring.ts';
 import type { FrontEnd } from '../src/server/transport/front-end.ts';
 import { prepareClientPort } from '../src/server/transport/wiring.ts';
 import { openV2, watchV2Exposure } from '../src/server/v2/wiring.ts';
@@ -61,7 +61,9 @@ export const open: OpenActor<'api'> = async (thread) => {
 	const workers = new WorkerGroup({ name: config.dataDir, worker: workerId, workers: config.apiLanes });
 	const pools = openPools(thread, logger);
 	const closing = new AbortController();
-	const features = await openFeatures({ ...thread, worker: actor, workers, pools, readers, peers, logger, closed: closing.signal });
+	const context = { ...thread, worker: actor, workers, pools, readers, peers, logger, closed: closing.signal };
+	const features = await openFeatures(context);
+	followMemoryLimit(context, pools);
 	const close = async (): Promise<void> => {
 		cancelCheck?.();
 		closing.abort();
@@ -70,7 +72,8 @@ export const open: OpenActor<'api'> = async (thread) => {
 		peers.close();
 		actor.close();
 	};
-	const { metrics, accept, leave, stopAccepting } = features;
+	const metrics = () => [...features.metrics(), ...poolMetrics(pools)];
+	const { accept, leave, stopAccepting } = features;
 	return { actor, facts: null, afterIteration: null, metrics, accept, leave, stopAccepting, close };
 };
 

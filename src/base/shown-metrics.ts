@@ -21,6 +21,7 @@ const SHOWN = [
 	'quorate_certificate_',
 	'quorate_leases',
 	'quorate_member_slot',
+	'quorate_memory_pool_',
 	'quorate_migration_lag_revisions',
 	'quorate_raft_',
 	'quorate_read_stage_seconds',

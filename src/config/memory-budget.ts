@@ -47,9 +47,9 @@ export const RESERVED_BYTES = 160 * MEBIBYTE;
 /** Returns the sizes of the two pools that the API workers share (protocol/interfaces/memory-pool.ts). */
 export function poolSizes(
 	memoryBytes: number,
-	{ maxRequestBytes }: Pick<Consumers, 'maxRequestBytes'>,
+	{ maxRequestBytes, memoryBudget }: { readonly maxRequestBytes: number; readonly memoryBudget: number },
 ): Readonly<Record<'input' | 'output', number>> {
-	const budget = (memoryBytes - RESERVED_BYTES) / 3;
+	const budget = memoryBudget > 0 ? memoryBudget : (memoryBytes - RESERVED_BYTES) / 3;
 	const share = (fraction: number): number => Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor(budget * fraction));
 	return { input: share(1 / 4), output: share(3 / 4) };
 }

@@ -16,6 +16,7 @@ type ReadText = (path: string) => string;
 interface Cgroup {
 	readonly memoryBytes: number;
 	readonly cores: number;
+	readonly memoryFolders: readonly string[];
 	readonly cpuFolders: readonly string[];
 	readonly pidsFolders: readonly string[];
 }
@@ -47,6 +48,12 @@ export function memoryBytes(): number {
 	return Math.min(ownCgroup().memoryBytes, MACHINE_BYTES);
 }
 
+/** Like `memoryBytes`, but reads the limit again, because a container can be resized. A limit that cannot be read counts as that of the start. */
+export function currentMemoryBytes(): number {
+	const limit = memoryLimitOf(ownCgroup().memoryFolders, readText);
+	return Number.isFinite(limit) ? Math.min(limit, MACHINE_BYTES) : memoryBytes();
+}
+
 /** Returns the number of threads that can run at once. */
 export function cores(): number {
 	return Math.min(Math.max(1, Math.floor(ownCgroup().cores)), availableParallelism());
@@ -54,20 +61,31 @@ export function cores(): number {
 
 export function readCgroup(read: ReadText): Cgroup {
 	const tables = { groups: read('/proc/self/cgroup'), mounts: read('/proc/self/mountinfo') };
-	const texts = cgroupFolders('memory', tables).flatMap((folder) => [
-		read(`${folder}/memory.max`),
-		// The kernel stalls a process above this limit.
-		read(`${folder}/memory.high`),
-		// In v1, this includes the limits of parents that a container cannot see.
-		/^hierarchical_memory_limit (\d+)$/m.exec(read(`${folder}/memory.stat`))?.[1] ?? read(`${folder}/memory.limit_in_bytes`),
-	]);
+	const memoryFolders = cgroupFolders('memory', tables);
 	const cpuFolders = cgroupFolders('cpu', tables);
 	const quotas = cpuFolders.map((folder) => {
 		const v1 = (): string => `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
 		const [quota, period] = (read(`${folder}/cpu.max`) || v1()).split(/\s+/);
 		return Number(quota) / Number(period);
 	});
-	return { memoryBytes: lowest(texts.map(Number)), cores: lowest(quotas), cpuFolders, pidsFolders: cgroupFolders('pids', tables) };
+	return {
+		memoryBytes: memoryLimitOf(memoryFolders, read),
+		cores: lowest(quotas),
+		memoryFolders,
+		cpuFolders,
+		pidsFolders: cgroupFolders('pids', tables),
+	};
+}
+
+function memoryLimitOf(folders: readonly string[], read: ReadText): number {
+	const texts = folders.flatMap((folder) => [
+		read(`${folder}/memory.max`),
+		// The kernel stalls a process above this limit.
+		read(`${folder}/memory.high`),
+		// In v1, this includes the limits of parents that a container cannot see.
+		/^hierarchical_memory_limit (\d+)$/m.exec(read(`${folder}/memory.stat`))?.[1] ?? read(`${folder}/memory.limit_in_bytes`),
+	]);
+	return lowest(texts.map(Number));
 }
 
 /** Returns the total time for which a CPU quota has kept the process's cgroups from running. */

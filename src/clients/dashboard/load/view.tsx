@@ -8,6 +8,7 @@ import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
 import { levelsOf, ratesOf, Sparkline } from '../parts/sparkline.tsx';
 import { Table } from '../parts/table.tsx';
+import { MemoryPools } from './memory-pools.tsx';
 import { SlowRequests } from './slow-requests.tsx';
 
 const MILLISECONDS_PER_SECOND = 1_000;
@@ -47,6 +48,7 @@ export function LoadView({ state, live, params }: { readonly state: ClusterState
 					cells: cellsOf(member, live.scrapes.get(member.id) ?? []),
 				}))}
 			/>
+			<MemoryPools members={state.members} live={live} />
 			<h2>Busiest clients and prefixes</h2>
 			<Table
 				columns={BUSIEST_COLUMNS}

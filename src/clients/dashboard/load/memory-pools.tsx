@@ -1,0 +1,51 @@
+/** The use of each member's memory budget, and the streams that wait for it or were evicted. */
+import type { ComponentChildren } from 'preact';
+import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { showBytes } from '../../status/format.ts';
+import { titleOf } from '../../status/member-title.ts';
+import { type Samples, type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
+import type { Live } from '../data/live.ts';
+import { levelsOf, Sparkline } from '../parts/sparkline.tsx';
+import { Table } from '../parts/table.tsx';
+
+const USED = 'quorate_memory_pool_used_bytes';
+const LIMIT = 'quorate_memory_pool_limit_bytes';
+const WAITERS = 'quorate_memory_pool_waiters';
+const COLUMNS = [
+	{ title: 'member' },
+	{ title: 'requests', isNumber: true },
+	{ title: 'responses', isNumber: true },
+	{ title: 'waiting streams', isNumber: true },
+	{ title: 'evicted streams', isNumber: true },
+];
+
+export function MemoryPools({ members, live }: { readonly members: readonly MemberRow[]; readonly live: Live }) {
+	const rows = members.map((member) => ({ key: member.id, cells: [titleOf(member), ...cellsOf(live.scrapes.get(member.id) ?? [])] }));
+	return (
+		<>
+			<h2>Memory budget</h2>
+			<Table columns={COLUMNS} rows={rows} />
+		</>
+	);
+}
+
+function cellsOf(scrapes: readonly Scrape[]): readonly ComponentChildren[] {
+	const samples = scrapes.at(-1)?.samples;
+	// Members of earlier releases have no pools.
+	if (samples === undefined || totalOf(samples, LIMIT) === 0) {
+		return COLUMNS.slice(1).map(() => '–');
+	}
+	return [
+		showUse(samples, 'input'),
+		showUse(samples, 'output'),
+		<>
+			<Sparkline values={levelsOf(scrapes, WAITERS)} /> {totalOf(samples, WAITERS)}
+		</>,
+		totalOf(samples, 'quorate_memory_pool_evictions_total'),
+	];
+}
+
+function showUse(samples: Samples, pool: string): string {
+	const bytesOf = (name: string): number => samplesOf(samples, name).find(([, { labels }]) => labels['pool'] === pool)?.[1].value ?? 0;
+	return `${showBytes(bytesOf(USED))} of ${showBytes(bytesOf(LIMIT))}`;
+}
