@@ -148,6 +148,8 @@ export const H2_SOCKET_BYTES_LIST = 2 ** 20;
 export const H2_STREAM_WRITES_PER_SLICE = 48;
 /** Unsent bytes of one stream. Above this, backpressure is applied to the RPC handler. */
 export const H2_STREAM_UNSENT_BYTES_MAX = 64 * 2 ** 10;
+/** A request or response up to this size never waits for a memory pool. */
+export const SMALL_MESSAGE_BYTES_MAX = 64 * 2 ** 10;
 /** Larger messages are sent uncompressed even if the client uses gzip. */
 export const GZIP_RESPONSE_BYTES_MAX = 64 * 2 ** 10;
 /** Bytes of incomplete requests, over all connections of an API worker. */

@@ -125,7 +125,7 @@ test('large data: a revision with 600 MB of JSON', async (parent) => {
 	await parent.test('arrives as a server-sent event', async () => {
 		const response = await fetch(`${url}/v3/watch`, { method: 'POST', body: JSON_WATCH, headers: { accept: 'text/event-stream' } });
 		const text = await readEvents(response);
-		const [, id, data] = [...text.matchAll(/^id: (\d+)\ndata: (.*)$/gm)][1];
+		const [, data, id] = /^data: (.*)\nid: (\d+)$/m.exec(text);
 		assert.deepEqual([Number(id), JSON.parse(data).events.length], [JSON_KEYS + 2, JSON_KEYS]);
 	});
 

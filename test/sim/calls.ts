@@ -1,5 +1,7 @@
 /** Streaming gRPC calls of simulated clients. A call is opened at an API worker and dies with its process. Unary requests are in client.ts. */
+
 import type { RpcStream, RpcStreamEvents } from '../../src/protocol/interfaces/rpc-engine.ts';
+import { withStreamedMessages } from '../support/streamed-messages.ts';
 import type { Process } from './process.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -33,7 +35,7 @@ export function openCall(process: Process, timeline: Timeline, workerId: number,
 		}
 		let isOpen = true;
 		const released = (work: () => void): void => mailbox.whenReleased(() => timeline.after(DELIVERY_DELAY, work));
-		const stream: RpcStream = {
+		const stream: Omit<RpcStream, 'sendStreamed'> = {
 			metadata: () => null,
 			connection: {},
 			remoteAddress: '',
@@ -62,7 +64,7 @@ export function openCall(process: Process, timeline: Timeline, workerId: number,
 				}
 			},
 		};
-		events = method.open(stream);
+		events = method.open(withStreamedMessages(stream, { drained: () => run((open) => open.drained()), canceled: () => events?.canceled() }));
 	});
 	let isBackedUp = false;
 	return {

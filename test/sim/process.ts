@@ -2,6 +2,7 @@
  * One process of a simulated member: the product's actors over simulated ports, on the threads that the plan specifies. It ends with a crash, a fatal
  * error or a graceful shutdown. The member's disks outlive it.
  */
+
 import { ApiActor } from '../../src/actors/api/api-actor.ts';
 import type { StoreActor } from '../../src/actors/store/store-actor.ts';
 import { must } from '../../src/base/assert.ts';
@@ -10,7 +11,9 @@ import { makePlacement } from '../../src/config/placement.ts';
 import { type Address, addressKey } from '../../src/config/settings/roles.ts';
 import type { Logger } from '../../src/protocol/interfaces/logger.ts';
 import type { RpcCall } from '../../src/protocol/interfaces/rpc-engine.ts';
+import { collectMessage } from '../../src/protocol/paged-messages.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
+import { failWithCode } from '../../src/server/grpc/service-context.ts';
 import { type ActorContext, OPEN, OPEN_ORDER, WATCH_WORKERS } from './actors.ts';
 import { SimLinks } from './links.ts';
 import { Mailbox } from './mailbox.ts';
@@ -88,6 +91,8 @@ export class Process implements ProcessContext {
 			hasLargeResponse: false,
 			succeed: (...parts) => mailbox.whenReleased(() => respond(0, '', concatBytes(parts))),
 			succeedInChunks: (pieces) => mailbox.whenReleased(() => respond(0, '', concatBytes(pieces))),
+			succeedStreamed: (message) =>
+				collectMessage(message, (result) => (typeof result === 'number' ? failWithCode(call, result) : call.succeed(result))),
 			fail: (status, errorText) => mailbox.whenReleased(() => respond(status, errorText, null)),
 		};
 		mailbox.run(() => {

@@ -2,7 +2,9 @@
  * The transport-independent interface between the gRPC services (src/server/grpc) and the HTTP/2 layer. Messages are raw bytes in both directions.
  * Implemented by http2/rpc-engine.ts, on quorate's own HTTP/2 framing.
  */
+
 import type { CallMeter } from '../../base/call-meter.ts';
+import type { StreamedMessage } from './streamed-message.ts';
 
 /** Information about the client, common to unary and streaming calls. */
 export interface RpcPeer {
@@ -22,6 +24,8 @@ export interface RpcCall extends RpcPeer {
 	succeed(response: Uint8Array, ...more: readonly Uint8Array[]): void;
 	/** Sends a large response in separate time slices. A chunk must not be empty or end inside a protobuf tag or length. */
 	succeedInChunks(chunks: readonly Uint8Array[]): void;
+	/** Sends a response page by page. `isOver` may be true from here on: the message learns of a cancellation through its `close`. */
+	succeedStreamed(message: StreamedMessage): void;
 	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. */
 	onSent(done: () => void): void;
 	/** Sets the listener for a cancellation, a closed connection or a missed deadline. Not all transports support this. */
@@ -42,6 +46,8 @@ export interface RpcStream extends RpcPeer {
 	 * send() returns false, `drained` is always called once the client resumes reading, even if more messages are sent in between.
 	 */
 	send(message: Uint8Array): boolean;
+	/** Like `send`, for a message that is read page by page. Later messages and the end of the call wait behind it. If it fails, `canceled` follows. */
+	sendStreamed(message: StreamedMessage): boolean;
 	/** The last `unsent` bytes passed to send() are still in use. Earlier bytes may be overwritten, but only if this property is present. */
 	readonly response?: { readonly unsent: number } | undefined;
 	/** Ends the call with status 0 or an error, after the messages already sent. */

@@ -5,6 +5,7 @@
 
 import { CODES, type CodeRow } from '../../base/error-codes.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { RpcPath } from '../rpc-table.ts';
 import { type AuditKey, auditedKeys, claimedName, LOGIN, truncated } from './audit-keys.ts';
@@ -116,6 +117,11 @@ export class AuditedCall implements RpcCall {
 	succeedInChunks(pieces: readonly Uint8Array[]): void {
 		auditRequest(this.#audit, this.#request, '');
 		this.#call.succeedInChunks(pieces);
+	}
+
+	succeedStreamed(message: StreamedMessage): void {
+		auditRequest(this.#audit, this.#request, '');
+		this.#call.succeedStreamed(message);
 	}
 
 	onSent(done: () => void): void {

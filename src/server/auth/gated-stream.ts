@@ -5,9 +5,11 @@
  * therefore provisional until the member has caught up. If the rules have changed in between, the request is checked again before anything more is
  * sent. As in etcd, a change that is made after the request does not affect it.
  */
+
 import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import type { Failure } from '../grpc/service-context.ts';
 import type { Access } from './access.ts';
@@ -86,6 +88,16 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 	send(message: Uint8Array): boolean {
 		this.#recheck();
 		return !this.#isOver && this.#stream.send(message);
+	}
+
+	/** One check is enough, because the content of the message is fixed by now. */
+	sendStreamed(message: StreamedMessage): boolean {
+		this.#recheck();
+		if (this.#isOver) {
+			message.close();
+			return false;
+		}
+		return this.#stream.sendStreamed(message);
 	}
 
 	end(status: number, message: string): void {

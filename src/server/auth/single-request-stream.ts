@@ -2,8 +2,10 @@
  * The gate of a stream that has one request, such as Snapshot or Lock. The request is checked when it arrives, which can be long after the stream was
  * opened. The handler is opened only then, so a stream without an admitted request holds none of the handler's resources.
  */
+
 import { GRPC } from '../../base/error-codes.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { RPCS } from '../rpc-table.ts';
 import { GatedStream } from './gated-stream.ts';
@@ -49,6 +51,12 @@ export class SingleRequestStream extends GatedStream<SingleRequestEvents> {
 
 	override send(message: Uint8Array): boolean {
 		const isWritable = super.send(message);
+		this.#audit('');
+		return isWritable;
+	}
+
+	override sendStreamed(message: StreamedMessage): boolean {
+		const isWritable = super.sendStreamed(message);
 		this.#audit('');
 		return isWritable;
 	}

@@ -2,16 +2,19 @@
  * One call through the JSON gateway: transcodes the request, invokes the same handler as gRPC, and writes JSON responses to a sink. It implements the
  * call interfaces of protocol/interfaces/rpc-engine.ts, as http2/call.ts does for HTTP/2.
  */
+
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { GRPC } from '../../base/error-codes.ts';
+import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
 import type { ResponseLoad, ResponseSink } from '../../protocol/interfaces/response-load.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
+import { bufferedMessage } from '../../protocol/paged-messages.ts';
 import { type BytesEncoding, messageFromJson } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
 import type { GatewayPeer } from './peer.ts';
 import { ResponseWriter } from './response-writer.ts';
-import type { PartSink, Sink } from './sinks.ts';
-import { PiecewiseJson } from './to-json.ts';
+import type { Sink } from './sinks.ts';
 
 export interface CallOptions {
 	readonly method: GatewayMethod;
@@ -23,8 +26,7 @@ export interface CallOptions {
 export interface CallPorts {
 	readonly caller: GatewayPeer;
 	readonly sink: Sink;
-	/** Writes a large response. */
-	readonly pieces: PartSink;
+	readonly pool: MemoryPool;
 	/** True while the connection has too much unsent data. */
 	readonly isClogged: () => boolean;
 	/** Tracks the connection's large unsent responses. */
@@ -52,7 +54,17 @@ export class GatewayCall implements RpcCall, RpcStream {
 	constructor(options: CallOptions, ports: CallPorts) {
 		this.#options = options;
 		this.#ports = ports;
-		this.#writer = new ResponseWriter(options, ports);
+		this.#writer = new ResponseWriter(options, {
+			sink: ports.sink,
+			pool: ports.pool,
+			remoteAddress: ports.caller.remoteAddress,
+			drained: () => {
+				if (!this.#isOver) {
+					this.#events?.drained();
+				}
+			},
+			failed: (status) => this.#cancel(status),
+		});
 		this.connection = ports.caller.connection;
 		this.remoteAddress = ports.caller.remoteAddress;
 	}
@@ -81,10 +93,6 @@ export class GatewayCall implements RpcCall, RpcStream {
 			this.#count(response.length);
 			this.#finish(GRPC.ok);
 			this.#writer.message(response);
-			if (this.#writer.hasQueue) {
-				// The writer counts the response against the memory budget from here on.
-				this.#sent();
-			}
 		}
 	}
 
@@ -92,13 +100,16 @@ export class GatewayCall implements RpcCall, RpcStream {
 		if (this.#isOver) {
 			return;
 		}
-		const { pieces: sink, load, output } = this.#ports;
-		const { method, encoding } = this.#options;
-		const wholeBytes = pieces.reduce((bytes, piece) => bytes + piece.length, 0);
-		load.track(wholeBytes, output);
-		this.#count(wholeBytes);
-		this.#finish(GRPC.ok);
-		writePieces(pieces.toReversed(), new PiecewiseJson(method.response, encoding), sink);
+		const message = bufferedMessage(pieces);
+		this.#ports.load.track(message.bytes, this.#ports.output);
+		this.succeedStreamed(message);
+	}
+
+	succeedStreamed(message: StreamedMessage): void {
+		this.sendStreamed(message);
+		if (!this.#isOver) {
+			this.#finish(GRPC.ok);
+		}
 	}
 
 	onSent(done: () => void): void {
@@ -117,6 +128,16 @@ export class GatewayCall implements RpcCall, RpcStream {
 		}
 		this.#count(message.length);
 		return this.#writer.message(message);
+	}
+
+	sendStreamed(message: StreamedMessage): boolean {
+		if (this.#isOver) {
+			message.close();
+			return true;
+		}
+		this.#count(message.bytes);
+		this.#writer.streamed(message);
+		return false;
 	}
 
 	end(status: number, message: string): void {
@@ -179,9 +200,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	}
 
 	drained(): void {
-		if (this.#writer.resume() && !this.#isOver) {
-			this.#events?.drained();
-		}
+		this.#writer.resume();
 	}
 
 	/** Ends the call from the server side. A proposal in flight is not canceled. */
@@ -194,8 +213,12 @@ export class GatewayCall implements RpcCall, RpcStream {
 
 	disconnected(): void {
 		this.#writer.discard();
+		this.#cancel(GRPC.canceled);
+	}
+
+	#cancel(status: number): void {
 		if (!this.#isOver) {
-			this.#finish(GRPC.canceled);
+			this.#finish(status);
 			this.#events?.canceled();
 		}
 	}
@@ -239,19 +262,4 @@ export class GatewayCall implements RpcCall, RpcStream {
 /** grpc-go's error text. */
 export function tooLarge(bytes: number, bytesMax: number): string {
 	return `grpc: received message larger than max (${bytes} vs. ${bytesMax})`;
-}
-
-/**
- * Streams a large response as JSON, with backpressure, so that its full text is never held in memory. `left` holds the chunks of the protobuf
- * response in reverse order. Each is removed once it is written.
- */
-function writePieces(left: Uint8Array[], json: PiecewiseJson, sink: PartSink): void {
-	for (let piece = left.pop(); piece !== undefined; piece = left.pop()) {
-		const text = json.push(piece);
-		if (text !== '' && !sink.part(text, false)) {
-			sink.onDrain(() => writePieces(left, json, sink));
-			return;
-		}
-	}
-	sink.part(json.end(), true);
 }

@@ -16,13 +16,13 @@ import { GatewayCall, tooLarge } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, PREFIXES } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
-import { BodySink, LinesSink, type PartSink, type Sink, sendFailure } from './sinks.ts';
+import { BodySink, LinesSink, type Sink, sendFailure } from './sinks.ts';
 import { type AwaitRevision, openWatchEvents, watchOfParameters } from './watch-events.ts';
 import { type UpgradeHandler, webSocketBridge } from './websocket-bridge.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 
-function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptions, awaitRevision: AwaitRevision): readonly HttpRoute[] {
+function gatewayRoutes({ services, loadOf, pools }: GatewayPorts, options: GatewayOptions, awaitRevision: AwaitRevision): readonly HttpRoute[] {
 	const handle: HttpRoute['handle'] = (request, response) => {
 		const url = request.url ?? '/';
 		const method = GATEWAY_METHODS.get(pathOf(url));
@@ -42,7 +42,7 @@ function gatewayRoutes({ services, loadOf }: GatewayPorts, options: GatewayOptio
 			if (typeof handler === 'string') {
 				refuse(request, response, 501, GRPC.unimplemented, handler);
 			} else {
-				const exchange = { request, response, method, handler, encoding, load: loadOf(request.socket), options };
+				const exchange = { request, response, method, handler, encoding, load: loadOf(request.socket), pools, options };
 				if (wantsEvents) {
 					openEvents(exchange, awaitRevision);
 				} else if (method.shape === 'bidi_stream') {
@@ -127,13 +127,13 @@ function openBidi(exchange: Exchange): void {
 	request.on('error', () => call.disconnected());
 }
 
-function makeCall({ request, response, method, encoding, load, options }: Exchange, sink: Sink & PartSink): GatewayCall {
+function makeCall({ request, response, method, encoding, load, pools, options }: Exchange, sink: Sink): GatewayCall {
 	const call = new GatewayCall(
 		{ method, encoding, messageBytesMax: options.messageBytesMax },
 		{
 			caller: new GatewayPeer(request),
 			sink,
-			pieces: sink,
+			pool: pools.output,
 			isClogged: () => request.socket.writableLength > H2_SOCKET_BYTES_PAUSE,
 			load,
 			output: response,

@@ -1,13 +1,19 @@
 /**
- * Writes the messages of one gateway call as JSON, in order. A large message is transcoded in parts as the client reads it, because its text could
- * exceed the maximum length of a string. Later messages and the end of the call wait behind it. The service's flow control bounds that queue.
+ * Writes the messages of one gateway call as JSON, in order. A large message is transcoded page by page as the client reads it, so its text is never
+ * in memory as a whole. Later messages and the end of the call wait behind it.
  */
-import type { ResponseLoad } from '../../protocol/interfaces/response-load.ts';
+import { CODES } from '../../base/error-codes.ts';
+import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
+import { MESSAGE_PAGE_BYTES, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
+import { bufferedMessage } from '../../protocol/paged-messages.ts';
+import { failureOf } from '../grpc/service-context.ts';
+import { type PagePosition, ResponseQueue } from '../memory/response-queue.ts';
 import type { Failure } from './failures.ts';
 import type { BytesEncoding } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
-import type { Envelope, PartSink, Sink } from './sinks.ts';
-import { messageToJson, messageToJsonParts } from './to-json.ts';
+import { PiecewiseJson } from './piecewise-json.ts';
+import type { Envelope, Sink } from './sinks.ts';
+import { messageToJson } from './to-json.ts';
 
 export interface WriterOptions {
 	readonly method: GatewayMethod;
@@ -16,22 +22,24 @@ export interface WriterOptions {
 
 export interface WriterPorts {
 	readonly sink: Sink;
-	readonly pieces: PartSink;
-	readonly load: ResponseLoad;
+	readonly pool: MemoryPool;
+	readonly remoteAddress: string;
+	/** Called when more messages may follow, after backpressure. */
+	drained(): void;
+	/** Called when a message could not be completed. The response has been ended. */
+	failed(status: number): void;
 }
 
-/** Up to this many bytes are transcoded ahead of the client. */
-const AHEAD_BYTES_MAX = 4 * 2 ** 20;
-const NO_ENVELOPE: Envelope = { before: '', after: '' };
-const RESULT_ENVELOPE: Envelope = { before: '{"result":', after: '}' };
+const NO_ENVELOPE: Envelope = { before: '', after: () => '' };
+const RESULT_ENVELOPE: Envelope = { before: '{"result":', after: () => '}' };
 
 export class ResponseWriter {
 	readonly #options: WriterOptions;
 	readonly #ports: WriterPorts;
-	/** Each queued write yields false if it must wait for the client. */
-	#queue: Iterator<boolean, void>[] = [];
-	/** Stops counting a queued message against the memory budget. One entry per message, oldest first. */
-	readonly #releases: (() => void)[] = [];
+	#queue: ResponseQueue | null = null;
+	/** Set while a message is partly written. */
+	#json: PiecewiseJson | null = null;
+	#isWritable = true;
 	/** Bytes of the messages that were written since the sink last accepted more. */
 	#aheadBytes = 0;
 
@@ -40,72 +48,79 @@ export class ResponseWriter {
 		this.#ports = ports;
 	}
 
-	get hasQueue(): boolean {
-		return this.#queue.length > 0;
-	}
-
 	/** Returns false to signal backpressure. */
 	message(bytes: Uint8Array): boolean {
 		const { method, encoding } = this.#options;
-		if (this.#queue.length === 0 && this.#aheadBytes + bytes.length <= AHEAD_BYTES_MAX) {
-			const isWritable = this.#ports.sink.message(messageToJson(method.response, bytes, encoding), bytes);
-			this.#aheadBytes = isWritable ? 0 : this.#aheadBytes + bytes.length;
-			return isWritable;
+		if (this.#queue?.isEmpty === false || this.#aheadBytes + bytes.length > MESSAGE_PAGE_BYTES) {
+			this.streamed(bufferedMessage([bytes]));
+			return false;
 		}
-		this.#ports.load.track(bytes.length, { once: (_event, release) => this.#releases.push(release) });
-		return this.#queue.push(this.#writeParts(bytes)) === 1 && this.#run();
+		this.#isWritable = this.#ports.sink.message(messageToJson(method.response, bytes, encoding), bytes);
+		this.#aheadBytes = this.#isWritable ? 0 : this.#aheadBytes + bytes.length;
+		return this.#isWritable;
+	}
+
+	streamed(message: StreamedMessage): void {
+		this.#queue ??= new ResponseQueue(this.#ports.pool, {
+			remoteAddress: this.#ports.remoteAddress,
+			isBusy: () => !this.#isWritable,
+			write: (pieces, position) => this.#writePage(pieces, position),
+			emptied: () => this.#ports.drained(),
+			failed: (code) => this.#fail(code),
+		});
+		this.#queue.add(message);
 	}
 
 	end(failure: Failure): void {
-		if (this.#queue.length === 0) {
+		if (this.#queue === null) {
 			this.#ports.sink.end(failure);
 		} else {
-			this.#queue.push(this.#writeEnd(failure));
+			this.#queue.afterward(() => this.#ports.sink.end(failure));
 		}
 	}
 
-	/** Called when the connection has sent its buffered data. Returns true if no message is left in the queue. */
-	resume(): boolean {
+	/** Called when the connection has sent its buffered data. */
+	resume(): void {
 		this.#aheadBytes = 0;
-		return this.#run();
+		this.#isWritable = true;
+		if (this.#queue?.isEmpty === false) {
+			this.#queue.resume();
+		} else {
+			this.#ports.drained();
+		}
 	}
 
-	/** Called when the client has disconnected. */
+	/** Called when the response has closed. */
 	discard(): void {
-		this.#queue = [];
-		for (const release of this.#releases.splice(0)) {
-			release();
-		}
+		this.#queue?.close();
 	}
 
-	/** Returns true if the queue has become empty. */
-	#run(): boolean {
-		for (let write = this.#queue[0]; write !== undefined; write = this.#queue[0]) {
-			const step = write.next();
-			if (step.done === true) {
-				this.#queue.shift();
-			} else if (!step.value) {
-				return false;
-			}
-		}
-		return true;
-	}
-
-	*#writeParts(bytes: Uint8Array): Generator<boolean, void> {
+	#writePage(pieces: readonly Uint8Array[], { isFirst, isLast }: PagePosition): void {
 		const { method, encoding } = this.#options;
-		const { pieces } = this.#ports;
-		const { before, after } = pieces.envelopeOf?.(bytes) ?? (method.shape === 'unary' ? NO_ENVELOPE : RESULT_ENVELOPE);
-		let prefix = before;
-		for (const text of messageToJsonParts(method.response, bytes, encoding)) {
-			yield pieces.part(prefix + text, false);
-			prefix = '';
+		const { sink } = this.#ports;
+		const envelope = sink.envelope ?? (method.shape === 'unary' ? NO_ENVELOPE : RESULT_ENVELOPE);
+		const json = this.#json ?? new PiecewiseJson(method.response, encoding, sink.envelope !== undefined);
+		this.#json = isLast ? null : json;
+		let text = isFirst ? envelope.before : '';
+		for (const piece of pieces) {
+			text += json.push(piece);
 		}
-		this.#releases.shift()?.();
-		yield pieces.part(after, true);
+		if (isLast) {
+			text += json.end() + envelope.after(json.outline);
+		}
+		if (text !== '') {
+			this.#isWritable = sink.part(text, isLast);
+		}
 	}
 
-	*#writeEnd(failure: Failure): Generator<boolean, void> {
-		this.#ports.sink.end(failure);
-		yield true;
+	/** No error can follow a part of a message, so the connection is closed instead. */
+	#fail(code: number): void {
+		const { grpc: status, text: message } = failureOf(code);
+		if (this.#json !== null || code === CODES.stream_evicted.code) {
+			this.#ports.sink.destroy();
+		} else {
+			this.#ports.sink.end({ status, message });
+		}
+		this.#ports.failed(status);
 	}
 }

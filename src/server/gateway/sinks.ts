@@ -8,28 +8,26 @@ export interface Sink {
 	message(json: string, bytes: Uint8Array): boolean;
 	/** Ends the response. The sink must not be used afterwards. */
 	end(failure: Failure): void;
+	/** Writes a part of a large message. Returns false to signal backpressure. */
+	part(text: string, isLast: boolean): boolean;
+	/** Surrounds a message that is written in parts. If omitted, the messages of a stream are wrapped in `{"result":...}`. */
+	readonly envelope?: Envelope;
+	/** Closes the connection without ending the response, so that the client cannot take it for complete. */
+	destroy(): void;
 }
 
 /** The text around the JSON of one message. */
 export interface Envelope {
 	readonly before: string;
-	readonly after: string;
-}
-
-/** Writes one message in parts. */
-export interface PartSink {
-	/** Called before the first part of a message. If omitted, the messages of a stream are wrapped in `{"result":...}`. */
-	envelopeOf?(bytes: Uint8Array): Envelope;
-	/** Returns false if the caller must wait for `onDrain`. */
-	part(text: string, isLast: boolean): boolean;
-	onDrain(listener: () => void): void;
+	/** `outline` is the message with only the last element of each repeated field. */
+	after(outline: Uint8Array): string;
 }
 
 export const JSON_TYPE: Readonly<Record<string, string>> = { 'Content-Type': 'application/json', 'X-Content-Type-Options': 'nosniff' };
 const GRPC_HEADERS = { 'Grpc-Metadata-Content-Type': 'application/grpc' };
 
 /** Writes a single message as the response body. */
-export class BodySink implements Sink, PartSink {
+export class BodySink implements Sink {
 	readonly #response: ServerResponse;
 
 	constructor(response: ServerResponse) {
@@ -54,8 +52,8 @@ export class BodySink implements Sink, PartSink {
 		return isWritable;
 	}
 
-	onDrain(listener: () => void): void {
-		this.#response.once('drain', listener);
+	destroy(): void {
+		this.#response.destroy();
 	}
 
 	end(failure: Failure): void {
@@ -70,7 +68,7 @@ export class BodySink implements Sink, PartSink {
 }
 
 /** Writes one `{"result":...}` line per message, and a final `{"error":...}` line on failure. */
-export class LinesSink implements Sink, PartSink {
+export class LinesSink implements Sink {
 	readonly #response: ServerResponse;
 
 	constructor(response: ServerResponse) {
@@ -88,8 +86,8 @@ export class LinesSink implements Sink, PartSink {
 		return this.#response.write(isLast ? `${text}\n` : text);
 	}
 
-	onDrain(listener: () => void): void {
-		this.#response.once('drain', listener);
+	destroy(): void {
+		this.#response.destroy();
 	}
 
 	end(failure: Failure): void {

@@ -14,7 +14,7 @@ import type { Exchange } from './exchange.ts';
 import { type Failure, failureBody, httpStatusOf } from './failures.ts';
 import { messageFromJson } from './from-json.ts';
 import type { GatewayCall } from './gateway-call.ts';
-import { type Envelope, type PartSink, type Sink, sendFailure } from './sinks.ts';
+import { type Envelope, type Sink, sendFailure } from './sinks.ts';
 
 const TEXTS: ReadonlySet<string> = new Set(['key', 'range_end', 'start_revision']);
 const BOOLEANS: ReadonlySet<string> = new Set(['prev_kv', 'progress_notify']);
@@ -68,10 +68,13 @@ export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sin
 	});
 }
 
-export class EventsSink implements Sink, PartSink {
+export class EventsSink implements Sink {
 	readonly #response: ServerResponse;
 	readonly #before: bigint;
 	#isCanceled = false;
+	#isInMessage = false;
+	/** The ID of a large message is known only at its end. The order of an event's fields does not matter. */
+	readonly envelope: Envelope = { before: 'data: ', after: (outline) => `\n${this.#idLine(outline)}\n` };
 
 	/** `before` is the start revision minus one. */
 	constructor(response: ServerResponse, before: bigint) {
@@ -80,22 +83,21 @@ export class EventsSink implements Sink, PartSink {
 	}
 
 	message(json: string, bytes: Uint8Array): boolean {
-		const { before, after } = this.envelopeOf(bytes);
-		return this.part(before + json + after, true);
+		return this.part(`${this.#idLine(bytes)}data: ${json}\n\n`, true);
 	}
 
-	envelopeOf(bytes: Uint8Array): Envelope {
+	#idLine(bytes: Uint8Array): string {
 		const watched = decodeWatchTail(bytes, 1).response;
 		const id = sentUpTo(watched, this.#before);
 		this.#isCanceled = watched.canceled;
-		return { before: `${id === null ? '' : `id: ${id}\n`}data: `, after: '\n\n' };
+		return id === null ? '' : `id: ${id}\n`;
 	}
 
-	/** No heartbeat can fall between two parts: a message pauses only under backpressure, which suppresses heartbeats too. */
 	part(text: string, isLast: boolean): boolean {
 		if (!this.#response.headersSent) {
 			this.#begin();
 		}
+		this.#isInMessage = !isLast;
 		const isWritable = this.#response.write(text);
 		if (isLast && this.#isCanceled) {
 			this.#response.end();
@@ -103,8 +105,8 @@ export class EventsSink implements Sink, PartSink {
 		return isWritable;
 	}
 
-	onDrain(listener: () => void): void {
-		this.#response.once('drain', listener);
+	destroy(): void {
+		this.#response.destroy();
 	}
 
 	end(failure: Failure): void {
@@ -117,7 +119,7 @@ export class EventsSink implements Sink, PartSink {
 
 	#begin(): void {
 		this.#response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
-		startHeartbeat(this.#response);
+		startHeartbeat(this.#response, () => this.#isInMessage);
 	}
 }
 

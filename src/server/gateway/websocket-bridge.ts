@@ -16,7 +16,7 @@ import { GatewayCall } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, type GatewayMethod } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
-import { type PartSink, type Sink, sendFailure } from './sinks.ts';
+import { type Sink, sendFailure } from './sinks.ts';
 
 /** Either sends an HTTP response, or detaches the socket and takes it over. `head` holds the bytes received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, response: ServerResponse, head: Buffer) => void;
@@ -29,7 +29,7 @@ const FRAGMENTS_MAX = 64;
 /** The header and mask of a client's ping or pong (RFC 6455, 5.2). */
 const CONTROL_HEAD_BYTES = 6;
 
-export function webSocketBridge({ services, loadOf }: GatewayPorts, options: GatewayOptions): UpgradeHandler {
+export function webSocketBridge({ services, loadOf, pools }: GatewayPorts, options: GatewayOptions): UpgradeHandler {
 	let server: WebSocketServer | null = null;
 	// Created on the first upgrade, so that the ws package is not needed at startup.
 	const open = () =>
@@ -65,7 +65,7 @@ export function webSocketBridge({ services, loadOf }: GatewayPorts, options: Gat
 					{
 						caller: new GatewayPeer(request, token),
 						sink,
-						pieces: sink,
+						pool: pools.output,
 						isClogged: () => socket.writableLength > H2_SOCKET_BYTES_PAUSE,
 						load: loadOf(socket),
 						output: webSocket,
@@ -158,7 +158,7 @@ function keepAlive(webSocket: WebSocket): NodeJS.Timeout {
 }
 
 /** Sends each response as one WebSocket message, and closes the connection when the call ends. */
-class SocketSink implements Sink, PartSink {
+class SocketSink implements Sink {
 	readonly #webSocket: WebSocket;
 	readonly #socket: Socket;
 	readonly #isUnary: boolean;
@@ -182,8 +182,8 @@ class SocketSink implements Sink, PartSink {
 		return !this.#socket.writableNeedDrain;
 	}
 
-	onDrain(listener: () => void): void {
-		this.#socket.once('drain', listener);
+	destroy(): void {
+		this.#webSocket.terminate();
 	}
 
 	end(failure: Failure): void {

@@ -23,10 +23,10 @@ export function readLastEventId(request: IncomingMessage): bigint | null | 'bad'
 }
 
 /** Sends heartbeats until the response closes. Must be called after the headers are sent. */
-export function startHeartbeat(response: ServerResponse): void {
+export function startHeartbeat(response: ServerResponse, isInEvent: () => boolean = () => false): void {
 	const timer = setInterval(() => {
 		// Skip the heartbeat while earlier data is still unsent.
-		if (!response.writableNeedDrain) {
+		if (!response.writableNeedDrain && !response.writableEnded && !isInEvent()) {
 			response.write(HEARTBEAT);
 		}
 	}, HEARTBEAT_MILLISECONDS).unref();

@@ -1,7 +1,10 @@
 /** Lets an HTTP route call a gRPC method with a small response, so that the route's request is subject to the method's checks and limits. */
+
 import type { IncomingMessage } from 'node:http';
 import { concatBytes } from '../../base/bytes.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
+import { collectMessage } from '../../protocol/paged-messages.ts';
+import { failureOf } from '../grpc/service-context.ts';
 import { addressOf } from './connection-caller.ts';
 
 export interface RouteCallListener {
@@ -30,6 +33,8 @@ export function routeCall({ socket }: IncomingMessage, listener: RouteCallListen
 		},
 		succeed: (...chunks) => succeedInChunks(chunks),
 		succeedInChunks,
+		succeedStreamed: (message) =>
+			collectMessage(message, (result) => (typeof result === 'number' ? listener.failed(failureOf(result).text) : succeedInChunks([result]))),
 		fail: (_status, text) => listener.failed(text),
 	};
 }

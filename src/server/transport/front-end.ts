@@ -17,6 +17,7 @@ import type { OverloadState } from '../../protocol/interfaces/dashboard-state.ts
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
+import { unlimitedPools } from '../../runtime/shared-limits/memory-pool.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { list } from '../../state/members/table.ts';
@@ -113,19 +114,19 @@ export interface FrontEnd {
 }
 
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
-	const { worker, changes, snapshots, account, loads: largeResponses = new LargeResponses() } = ports;
+	const { worker, changes, snapshots, account, loads: largeResponses = new LargeResponses(), pools = unlimitedPools() } = ports;
 	account?.begin();
 	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
-	const transport = { ...transportOf(options, ports), messageBytesMax, largeResponses, isReady: readinessOf(worker, account) };
+	const transport = { ...transportOf(options, ports), messageBytesMax, pools, largeResponses, isReady: readinessOf(worker, account) };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
 	const gateway = openGateway(
 		{ enabled: options.gateway ?? true, messageBytesMax },
-		{ services, loadOf: (socket) => largeResponses.of(socket) },
+		{ services, pools, loadOf: (socket) => largeResponses.of(socket) },
 		worker,
 	);
 	const joining = openJoining(context, {

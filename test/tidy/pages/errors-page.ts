@@ -8,7 +8,7 @@ import { cell, code, generatedFrom, table } from './markdown.ts';
 /** Codes that are used only inside a member and never reach a client. */
 const INTERNAL: ReadonlySet<CodeName> = new Set(['ok', 'credential_changed']);
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
-	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped/],
+	['Overload, leadership and timeouts', /timed out|: (?:not|no) leader$|leader changed|too many requests|server stopped|stream stalled/],
 	['Members', /member|learner|re-configuration|Peer URLs|unhealthy|downgrade|transferee/],
 	['Users, roles and permissions', /user|role|auth|permission|password/],
 	['Live migration from etcd', /migrat/],

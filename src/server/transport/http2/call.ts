@@ -2,17 +2,22 @@
  * One gRPC call on one HTTP/2 stream, created by http2/requests.ts. It assembles the request messages, buffers the service's response, and handles
  * cancellation at any point. It does not parse or write frames.
  */
+
 import { NOT_ARRIVED } from '../../../base/arrivals.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
-import { CODES, GRPC, splitAdvice } from '../../../base/error-codes.ts';
+import { CODES, GRPC } from '../../../base/error-codes.ts';
 import { H2_STREAM_UNSENT_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
 import type { HeaderField } from '../../../net/http2/header-field.ts';
 import { ReceiveWindow } from '../../../net/http2/receive-window.ts';
-import { DETAILS_TRAILER, encodeStatusDetails } from '../../../protocol/etcdpb/status-details.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../../protocol/interfaces/streamed-message.ts';
+import { failureOf } from '../../grpc/service-context.ts';
+import { ResponseQueue } from '../../memory/response-queue.ts';
 import { usesGzip } from './grpc-gzip.ts';
 import { GrpcMessageReader, wholeMessage } from './grpc-message-reader.ts';
-import { H2Response, type ResponseEnd } from './response.ts';
+import { isRepeatable } from './repeatable-calls.ts';
+import { endOf, H2Response, type ResponseEnd } from './response.ts';
 import type { H2Stream } from './stream.ts';
 import type { StreamPorts } from './stream-ports.ts';
 
@@ -53,12 +58,16 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isReading = true;
 	#hasResponded = false;
 	#isOver = false;
-	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `written`, which calls `drained`. */
+	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `#maybeUnblock`, which calls `drained`. */
 	#isBlocked = false;
 	/** True while complete messages wait in the reader for the next time slice. */
 	#hasBacklog = false;
 	/** The size of a large range response. It counts toward the connection's `load` until the stream closes, and not toward the outbox. */
 	#heavyBytes = 0;
+	/** Null until the first streamed message. */
+	#queue: ResponseQueue | null = null;
+	/** True while the response holds a page of a streamed message. */
+	#hasPage = false;
 	#whenSent: (() => void) | null = null;
 	#whenCanceled: (() => void) | null = null;
 
@@ -78,7 +87,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	get isHeavy(): boolean {
-		return this.#heavyBytes > 0;
+		return this.#heavyBytes > 0 || this.#hasPage;
 	}
 
 	get isReading(): boolean {
@@ -141,6 +150,13 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
+	succeedStreamed(message: StreamedMessage): void {
+		this.sendStreamed(message);
+		if (!this.isOver) {
+			this.#finish(null, message.bytes);
+		}
+	}
+
 	onSent(done: () => void): void {
 		this.#whenSent = done;
 	}
@@ -157,17 +173,29 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (this.isOver) {
 			return true;
 		}
-		this.#push(message);
-		this.#ports.outbox.enqueueBatched(this);
+		if (this.#queue?.isEmpty === false) {
+			this.#queue.afterward(() => this.#sendNow(message));
+			return false;
+		}
+		this.#sendNow(message);
 		this.#isBlocked ||= this.response.bytes > H2_STREAM_UNSENT_BYTES_MAX;
 		return !this.#isBlocked;
 	}
 
+	sendStreamed(message: StreamedMessage): boolean {
+		if (this.isOver || message.bytes === 0) {
+			message.close();
+			return this.send(EMPTY_BYTES);
+		}
+		this.#method?.meter?.sent(message.bytes);
+		this.#isBlocked = true;
+		this.#queue ??= this.#openQueue();
+		this.#queue.add(message);
+		return false;
+	}
+
 	end(status: number, message: string): void {
-		const split = splitAdvice(message);
-		const details = split.advice === '' ? null : Buffer.from(encodeStatusDetails(status, split)).toString('base64');
-		const fields = details === null ? [] : [{ name: DETAILS_TRAILER, value: details.replace(/=+$/, '') }];
-		this.refuse({ httpStatus: 200, status, message: split.text, fields });
+		this.refuse(endOf(status, message));
 	}
 
 	// ---- Interface for the connection
@@ -256,7 +284,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	closed(): void {
 		this.#isOver = true;
-		if (this.isHeavy) {
+		this.#queue?.close();
+		if (this.#heavyBytes > 0) {
 			this.#ports.load.change(-this.#heavyBytes);
 			this.#heavyBytes = 0;
 		}
@@ -267,6 +296,17 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Called after part of the buffered response has been written. */
 	written(): void {
+		this.#hasPage &&= this.response.bytes > 0;
+		if (this.#queue?.isEmpty === false) {
+			this.#queue.resume();
+		} else {
+			this.#maybeUnblock();
+		}
+	}
+
+	// ---- Internals
+
+	#maybeUnblock(): void {
 		if (this.#isBlocked && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
 			this.#isBlocked = false;
 			if (!this.isOver) {
@@ -275,7 +315,42 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
-	// ---- Internals
+	#openQueue(): ResponseQueue {
+		return new ResponseQueue(this.#ports.pools.output, {
+			remoteAddress: this.remoteAddress,
+			isBusy: () => this.response.bytes > 0,
+			write: (pieces, { messageBytes }) => {
+				this.#hasPage = true;
+				this.response.pushParts(pieces, messageBytes);
+				this.#ports.outbox.enqueue(this);
+			},
+			emptied: () => this.#maybeUnblock(),
+			failed: (code) => this.#interrupt(code),
+		});
+	}
+
+	/** Ends the call at once, even in the middle of a message. */
+	#interrupt(code: number): void {
+		const { grpc, text } = failureOf(code);
+		const hadResponded = this.#hasResponded;
+		this.#hasResponded = true;
+		this.#ports.outbox.unsentChanged(this.isHeavy ? 0 : -this.response.bytes);
+		this.#hasPage = false;
+		this.response.interrupt(endOf(grpc, text), isRepeatable(this.metadata(':path')));
+		this.#queue?.close();
+		this.#ports.outbox.enqueueEnd(this);
+		this.#stopReading();
+		if (!hadResponded) {
+			this.#recordEnd(grpc);
+			this.#whenCanceled?.();
+			this.#events?.canceled();
+		}
+	}
+
+	#sendNow(message: Uint8Array): void {
+		this.#push(message);
+		this.#ports.outbox.enqueueBatched(this);
+	}
 
 	/** Fast path for the usual unary call, whose whole request is one message in one frame. Returns false if it does not apply. */
 	#receiveWhole(bytes: Uint8Array, lo: number, hi: number): boolean {
@@ -381,20 +456,29 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	/** Buffers the parts of the response's only message, and returns its size. */
 	#pushParts(parts: readonly Uint8Array[]): number {
-		const wholeBytes = this.response.pushParts(parts);
+		const wholeBytes = parts.reduce((sum, part) => sum + part.length, 0);
+		this.response.pushParts(parts, wholeBytes);
 		this.#method?.meter?.sent(wholeBytes);
 		return wholeBytes;
 	}
 
-	#finish(end: ResponseEnd | null): void {
+	#finish(end: ResponseEnd | null, responseBytes = this.response.bytes): void {
 		this.#hasResponded = true;
-		this.#recordEnd(end?.status ?? GRPC.ok);
+		this.#recordEnd(end?.status ?? GRPC.ok, responseBytes);
+		if (this.#queue === null) {
+			this.#sendEnd(end);
+		} else {
+			this.#queue.afterward(() => this.#sendEnd(end));
+		}
+	}
+
+	#sendEnd(end: ResponseEnd | null): void {
 		this.response.finish(end);
 		this.#ports.outbox.enqueue(this);
 	}
 
 	/** Called once when the call ends. Updates the method's metrics and notifies the observer of slow calls. */
-	#recordEnd(status: number): void {
+	#recordEnd(status: number, responseBytes = 0): void {
 		const request = this.#handled;
 		const meter = this.#method?.meter;
 		this.#handled = null;
@@ -405,7 +489,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		meter.end(status, seconds);
 		if (request !== null && meter.isObserved(seconds)) {
 			const { remoteAddress } = this;
-			const responseBytes = this.response.bytes;
 			meter.watch?.ended(meter, request, { seconds, status, responseBytes, remoteAddress, metadata: (name) => this.metadata(name) });
 		}
 	}

@@ -17,6 +17,7 @@ import { FloodGuard } from '../../../net/http2/flood-guard.ts';
 import { FrameReader } from '../../../net/http2/frame-reader.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { FRAME, H2_ERROR, H2ConnectionError, SETTING, STREAM_ID_MAX, WINDOW_BYTES_DEFAULT } from '../../../net/http2/frames.ts';
+import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { ConnectionReads, ReadScheduler, SlicedReader } from '../../../runtime/scheduling/read-scheduler.ts';
 import { secureSocketOf } from '../../http/connection-caller.ts';
@@ -51,6 +52,7 @@ export interface ConnectionPorts {
 	readonly socket: Socket;
 	readonly services: RpcServices;
 	readonly ledger: CallLedger;
+	readonly pools: MemoryPools;
 	readonly unsent: UnsentTotal;
 	readonly writer: FrameWriter;
 	readonly origins: OriginCheck;
@@ -121,7 +123,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 			},
 		);
 		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, total: ports.unsent });
-		const shared = { ledger, outbox: this.#outbox, floods: this.#floods, caller, load, backlog: this.#backlog };
+		const shared = { ledger, pools: ports.pools, outbox: this.#outbox, floods: this.#floods, caller, load, backlog: this.#backlog };
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
 		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) }, options.windowBytes);
 		this.ended = new Promise((resolve) => {

@@ -145,6 +145,14 @@ export class H2Outbox implements Flushable {
 		}
 	}
 
+	/** Schedules a call that has dropped its data, and therefore needs no window any more. */
+	enqueueEnd(call: H2Stream): void {
+		if (this.#starved.delete(call)) {
+			call.response.isQueued = false;
+		}
+		this.enqueue(call);
+	}
+
 	/** Called when the call's stream has closed. */
 	forget(call: H2Stream): void {
 		this.#starved.delete(call);

@@ -1,10 +1,13 @@
 /** Buffers and frames the response of one gRPC call: its messages, followed by the trailers. http2/outbox.ts decides when to write. */
+
 import { assert } from '../../../base/assert.ts';
 import { concatBytes } from '../../../base/bytes.ts';
+import { splitAdvice } from '../../../base/error-codes.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
-import { FLAG, FRAME, FRAME_BYTES_MAX } from '../../../net/http2/frames.ts';
+import { FLAG, FRAME, FRAME_BYTES_MAX, H2_ERROR } from '../../../net/http2/frames.ts';
 import { type LiteralField, literalFields } from '../../../net/http2/http-block.ts';
 import type { ResponseEncoder } from '../../../net/http2/response-encoder.ts';
+import { DETAILS_TRAILER, encodeStatusDetails } from '../../../protocol/etcdpb/status-details.ts';
 import { compressGzip } from './grpc-gzip.ts';
 import { encodeGrpcMessage } from './grpc-headers.ts';
 
@@ -25,6 +28,13 @@ export interface ResponseEnd {
 }
 
 const OK_END: ResponseEnd = { httpStatus: 200, status: 0, message: '' };
+
+export function endOf(status: number, message: string): ResponseEnd {
+	const split = splitAdvice(message);
+	const details = split.advice === '' ? null : Buffer.from(encodeStatusDetails(status, split)).toString('base64');
+	const fields = details === null ? [] : [{ name: DETAILS_TRAILER, value: details.replace(/=+$/, '') }];
+	return { httpStatus: 200, status, message: split.text, fields };
+}
 
 /** The connection state that a response needs to write frames. */
 export interface ResponseLink {
@@ -51,6 +61,10 @@ export class H2Response {
 	#others = NONE;
 	/** If nonzero, `#first` and `#others` are parts of a single message of this size. */
 	#wholeBytes = 0;
+	/** The bytes of that message that have not been pushed yet. */
+	#missingBytes = 0;
+	/** True if the response ends with RST_STREAM instead of trailers. */
+	#isRefused = false;
 	/** Index of the first unsent message in `#others`. */
 	#next = 0;
 	#bytes = 0;
@@ -84,16 +98,32 @@ export class H2Response {
 		this.#bytes += PREFIX_BYTES + sent.length;
 	}
 
-	/** Takes ownership of the parts of the response's only message, and returns its size. */
-	pushParts(parts: readonly Uint8Array[]): number {
-		assert(this.#bytes === 0, 'multi-part message pushed after another message');
-		for (const part of parts) {
-			assert(part.length > 0, 'empty part of a message');
-			this.#append(part);
-			this.#wholeBytes += part.length;
+	/** Takes ownership of the next parts of a message of `messageBytes` bytes. All earlier output must have been written. */
+	pushParts(parts: readonly Uint8Array[], messageBytes: number): void {
+		assert(this.#bytes === 0, 'parts pushed behind unwritten output');
+		if (this.#wholeBytes === 0) {
+			this.#wholeBytes = messageBytes;
+			this.#missingBytes = messageBytes;
+			this.#bytes = PREFIX_BYTES;
 		}
-		this.#bytes = PREFIX_BYTES + this.#wholeBytes;
-		return this.#wholeBytes;
+		for (const part of parts) {
+			if (part.length > 0) {
+				this.#append(part);
+				this.#bytes += part.length;
+				this.#missingBytes -= part.length;
+			}
+		}
+	}
+
+	/**
+	 * Discards the unwritten output, and ends the response with an error. If trailers follow a partial message, grpc-go ignores their status and reports
+	 * INTERNAL, which clients do not retry. REFUSED_STREAM is the only reset that it reports as UNAVAILABLE. However, it may then repeat the call by
+	 * itself, so that reset must never end a call that can write.
+	 */
+	interrupt(end: ResponseEnd, isRepeatable: boolean): void {
+		this.#isRefused = isRepeatable && this.#at > 0;
+		this.#end = end;
+		this.#discard();
 	}
 
 	/** Sets the status that follows the messages. Null means OK. */
@@ -106,6 +136,11 @@ export class H2Response {
 	write(link: ResponseLink): void {
 		assert(!this.#isFinished, 'write after the trailers');
 		const { writer, encoder } = link;
+		if (this.#isRefused) {
+			writer.reset(this.streamId, H2_ERROR.refusedStream);
+			this.#isFinished = true;
+			return;
+		}
 		if (!this.#isHeadSent) {
 			this.#isHeadSent = true;
 			if (this.#bytes === 0 && this.#end !== null) {
@@ -136,11 +171,15 @@ export class H2Response {
 
 	/** Discards the buffered output after the stream has closed. */
 	drop(): void {
+		this.#discard();
+		this.#isFinished = true;
+	}
+
+	#discard(): void {
 		this.#first = null;
 		this.#others = NONE;
 		this.#next = 0;
 		this.#bytes = 0;
-		this.#isFinished = true;
 	}
 
 	#compress(message: Uint8Array): Uint8Array {
@@ -216,6 +255,9 @@ export class H2Response {
 			}
 			if (this.#at === PREFIX_BYTES + message.length) {
 				this.#first = this.#takeNext();
+				if (this.#first === null && this.#missingBytes === 0) {
+					this.#wholeBytes = 0;
+				}
 				// Only the first part of a message has a prefix.
 				this.#at = this.#wholeBytes === 0 ? 0 : PREFIX_BYTES;
 			}

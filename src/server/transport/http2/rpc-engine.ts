@@ -9,10 +9,12 @@ import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX, UNS
 import { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { connectionKindOf } from '../../../net/listeners/origin-guard.ts';
 import type { OriginRules } from '../../../net/listeners/origin-rules.ts';
+import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
 import { LOOP_CLOCK } from '../../../runtime/scheduling/loop-clock.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
+import { unlimitedPools } from '../../../runtime/shared-limits/memory-pool.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import type { Callers } from '../callers.ts';
 import { LargeResponses } from '../limits/large-responses.ts';
@@ -39,6 +41,8 @@ export interface RpcEngineOptions {
 	readonly keepAlive?: KeepAlive | undefined;
 	/** Called for each call that the origin rules reject, with the client's address. */
 	readonly refused?: (from: string, path: string, text: string) => void;
+	/** Defaults to pools without a limit. */
+	readonly pools?: MemoryPools | undefined;
 	/** Limit on unsent response bytes across all connections. If it is exceeded, slow readers are disconnected. */
 	readonly unsentMax?: number | undefined;
 	/** Limit on the bytes of incomplete requests. Defaults to RPC_BUFFERED_BYTES_MAX. */
@@ -69,6 +73,7 @@ export class H2RpcEngine {
 	readonly #services: RpcServices;
 	readonly #connections = new Set<H2Connection>();
 	readonly #ledger: CallLedger;
+	readonly #pools: MemoryPools;
 	readonly #unsent: UnsentTotal;
 	readonly #largeResponses: LargeResponses;
 	readonly #writer = new FrameWriter(largeBytes);
@@ -82,6 +87,7 @@ export class H2RpcEngine {
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
+		this.#pools = options.pools ?? unlimitedPools();
 		this.#ledger = new CallLedger({
 			bufferedBytesMax: options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX,
 			timed: (deadline) => this.#scheduleDeadlineCheck(deadline),
@@ -107,6 +113,7 @@ export class H2RpcEngine {
 				socket,
 				services: this.#services,
 				ledger: this.#ledger,
+				pools: this.#pools,
 				unsent: this.#unsent,
 				writer: this.#writer,
 				origins: origins === null ? NO_ORIGIN_CHECK : makeOriginCheck(origins, connectionKindOf(socket), refused),

@@ -1,4 +1,5 @@
 /** The dependencies that all streams of one HTTP/2 connection share. */
+import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { ConnectionLoad } from '../limits/large-responses.ts';
 import type { CallLedger } from './call-ledger.ts';
 import type { H2Outbox } from './outbox.ts';
@@ -6,6 +7,7 @@ import type { H2Outbox } from './outbox.ts';
 export interface StreamPorts {
 	readonly outbox: H2Outbox;
 	readonly ledger: CallLedger;
+	readonly pools: MemoryPools;
 	/** Holds the calls that still have unprocessed messages when the connection's time slice ends. */
 	readonly backlog: CallBacklog;
 	/** Tracks the connection's large responses. */
