@@ -3,12 +3,10 @@
 import { StoreActor } from '../src/actors/store/store-actor.ts';
 import { storeMapBytes } from '../src/base/limits.ts';
 import { gauge } from '../src/base/metric.ts';
-import { divideMemory } from '../src/config/memory-budget.ts';
 import { electionTicks } from '../src/config/ticks.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { maintenanceOptions } from '../src/runtime/maintenance-options.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
-import { memoryBytes } from '../src/runtime/process-limits.ts';
 import { BackgroundBudget } from '../src/runtime/scheduling/background-budget.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { disableFsync } from '../src/storage/fs/fsync.ts';
@@ -41,7 +39,6 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 			electionTicks: electionTicks(config),
 			slowApplyMilliseconds: config.warningApplyDuration,
 			compressesValues: config.valueCompression === 'zstd',
-			resultBytesMax: divideMemory(memoryBytes(), config).results,
 			prefixesMax: config.metricsPrefixes,
 			maintenance: maintenanceOptions(config, () => withWalHeadroom(environment.headroomBytes(), walDirectory)),
 		},

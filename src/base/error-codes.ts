@@ -145,6 +145,10 @@ export const CODES = {
 	/** While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
 	v2_share_exceeded: own(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota', REFUSED),
 	response_too_large: applied(120, 'its response is too large; request fewer key-values at a time'),
+	/** The history that a streamed response needs is gone, or its user has lost a permission. */
+	response_lost: applied(170, 'the key-values of its response are no longer available'),
+	read_interrupted: own(171, GRPC.unavailable, 'etcdserver: the response could not be completed at its revision; try again', RETRYABLE),
+	/** Only earlier releases send this error. Clients still need its outcome. */
 	deletion_too_large: own(
 		136,
 		GRPC.resourceExhausted,

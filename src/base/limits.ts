@@ -165,15 +165,10 @@ export const FAIR_LIGHT_REQUESTS = 12;
 export const FAIR_WINDOW_MAX = WORKER_REQUESTS_MAX;
 export const FAIR_WAITING_MAX = WORKER_REQUESTS_MAX;
 export const FAIR_WAITING_BYTES_MAX = WORKER_BYTES_MAX;
-/** Large range responses that an API worker builds concurrently, in total and per client address. The limit per connection is one. */
-export const LONG_READS_MAX = 4;
-export const LONG_READS_ADDRESS_MAX = 2;
-/** Large range requests that one connection may have queued. At this limit, its other range requests wait too, since they might also be large. */
-export const LONG_READS_WAITING_MAX = 2;
 /** Bytes of large responses in flight to one address from one API worker. Above this, further large responses to that address wait. */
 export const LARGE_RESPONSES_ADDRESS_BYTES_MAX = 8 * 2 ** 20;
-/** Range streams per API worker. Each holds at most one batch of results in memory. */
-export const RANGE_STREAMS_MAX = 16_384;
+/** Streamed KV responses per API worker. A transaction counts once for every eight of its ranges. */
+export const STREAMED_RESPONSES_MAX = 16_384;
 /** As in grpc-go, the length of a message is an int32. */
 export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 /** How many times a range read may restart at the latest revision after its own revision is compacted. */

@@ -6,7 +6,6 @@ import { MEBIBYTE } from '../base/bytes.ts';
 import {
 	APPLY_BYTES_MAX,
 	APPLY_INFLIGHT_BYTES_MAX,
-	RESPONSE_BYTES_MAX,
 	RPC_BUFFERED_BYTES_MAX,
 	TAIL_BYTES_MAX,
 	UNSENT_BYTES_MAX,
@@ -18,8 +17,6 @@ import {
 export interface MemoryBudget {
 	/** Large responses that are being read from the store or sent, over all API workers. */
 	readonly responses: number;
-	/** The key-values in the results of one transaction or deletion. */
-	readonly results: number;
 	/** Per API worker: unsent responses, above which slow readers are disconnected. */
 	readonly unsent: number;
 	/** Per API worker: input that waits for a time slice, requests that have not arrived completely, and requests that are being executed. */
@@ -59,7 +56,6 @@ export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxReq
 		Math.min(bytesMax, Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor((memoryBytes - RESERVED_BYTES) / divisor)));
 	return {
 		responses: share(3, Number.MAX_SAFE_INTEGER),
-		results: share(16, RESPONSE_BYTES_MAX),
 		unsent: share(8 * apiLanes, UNSENT_BYTES_MAX),
 		unread: share(32 * apiLanes, Number.MAX_SAFE_INTEGER),
 		arriving: share(16 * apiLanes, RPC_BUFFERED_BYTES_MAX),

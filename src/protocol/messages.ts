@@ -226,7 +226,7 @@ export interface Settled {
 	/** The store directory (generation) that readers must have open. A snapshot install creates a new one. */
 	readonly generation: number;
 	readonly requestIds: readonly RequestId[];
-	/** Per request: 0 with the encoded response, an error code (base/error-codes.ts) with empty bytes, or RESPONSE_FOLLOWS. */
+	/** Per request: 0 with the encoded response, an error code (base/error-codes.ts) with empty bytes, RESPONSE_FOLLOWS or RESPONSE_OUTLINED. */
 	readonly codes: readonly number[];
 	readonly responses: readonly Uint8Array[];
 }

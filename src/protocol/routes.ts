@@ -1,4 +1,5 @@
 /** Lists every message between the actors and threads of a member. */
+
 import type { Role } from '../config/settings/roles.ts';
 import type { ControlReply, NumberedRequest } from './control-messages.ts';
 import type { StoreMoved, StoreMoveSeen } from './defragment-messages.ts';
@@ -7,6 +8,7 @@ import type { BackupState, SlowLists } from './interfaces/dashboard-state.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage } from './lease-messages.ts';
 import type * as m from './messages.ts';
 import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
+import type { OutlineReceived } from './outline-messages.ts';
 import type * as t from './thread-messages.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
@@ -21,7 +23,14 @@ export interface Routes {
 			| StoreOverdue
 			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
 		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchAcked | m.WatchClose;
-		readonly store: m.AwaitStore | LeaseRequestMessage | m.RevisionPinned | QuorumFreeSpace | StoreMoveSeen | m.Query<'api', 'space' | 'defragment'>;
+		readonly store:
+			| m.AwaitStore
+			| LeaseRequestMessage
+			| m.RevisionPinned
+			| OutlineReceived
+			| QuorumFreeSpace
+			| StoreMoveSeen
+			| m.Query<'api', 'space' | 'defragment'>;
 		readonly peer: DiskChanged | m.Query<'api', 'stats' | 'rtt_history'> | m.QueryResult<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {

@@ -26,6 +26,7 @@ export const WIRE = {
 	persisted: { tag: 13, fields: ['batch', 'lastIndex', 'lastTerm', 'at'] },
 	fetched: { tag: 14, fields: ['first', 'terms', 'kinds', 'payloads', 'member', 'lo', 'hi'] },
 	apply: { tag: 15, fields: ['first', 'terms', 'kinds', 'payloads', 'synced'] },
+	outline_received: { tag: 141, fields: ['requestId'] },
 	wal_synced: { tag: 120, fields: ['upTo'] },
 	restore: { tag: 16, fields: ['index', 'term', 'path'] },
 	spool_snapshot: { tag: 17, fields: ['to'] },

@@ -17,6 +17,7 @@ import type { ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../prot
 import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
+import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import { FEATURES } from '../../protocol/versions/features.ts';
@@ -33,6 +34,7 @@ import { ElectionHistory, LeaderLogger, type ObservedElection } from './election
 import { type LeaseDone, LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
 import type { ApiActorOptions, ApiActorPorts } from './options.ts';
+import { describeMember } from './peer-queries.ts';
 import { type NewProposal, PendingProposals } from './proposals.ts';
 import { type NewRead, PendingReads } from './reads.ts';
 import { RevisionPins } from './revision-pins.ts';
@@ -126,7 +128,10 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			wake,
 		});
 		this.#versions = this.#makeVersions();
-		this.#pins = new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId: options.workerId, oldest }));
+		this.#pins = new RevisionPins(
+			(oldest) => outbox.post('store', { kind: 'revision_pinned', workerId: options.workerId, oldest }),
+			options.disk?.tickMilliseconds,
+		);
 		this.watches = new WorkerWatches(options.workerId, {
 			post: (message) => outbox.post('watch', message, options.watchWorkerId),
 			revision: () => this.revision,
@@ -352,7 +357,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				this.#queries.resolve(message.requestId, message.result);
 				break;
 			case 'query':
-				this.#describe(message);
+				describeMember(message, this.#ports, () => (this.isStopping || this.disk.waitedMilliseconds > 0 ? '' : this.#versions.describe()));
 				break;
 			case 'lease_response':
 				this.#leases.receive(message);
@@ -388,6 +393,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#statusQueries.expire(now);
 		this.#leases.expire(now);
 		this.#status.tick();
+		this.#pins.tick();
 		this.#leaderLogger?.check(this.leaderView, this.reader);
 		if (this.#status.hasLeader) {
 			this.#retry();
@@ -539,23 +545,11 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.stages.settling = upTo;
 		requestIds.forEach((requestId, i) => {
 			this.#proposals.settle(requestId, codes[i] as number, responses[i] as Uint8Array);
+			if (codes[i] === RESPONSE_OUTLINED) {
+				this.#ports.outbox.post('store', { kind: 'outline_received', requestId });
+			}
 		});
 		this.stages.settling = null;
-	}
-
-	/** Responds to another member's query for this member's versions, dashboard state or backup state. */
-	#describe({ requestId, topic, about }: Extract<Inbox<'api'>, { kind: 'query' }>): void {
-		const respond = (json: string): void =>
-			this.#ports.executor.run(() => this.#ports.outbox.post('peer', { kind: 'query_result', requestId, result: json }));
-		const { describe, describeBackups } = this.#ports;
-		const describeTopic = topic === 'backups' ? describeBackups && ((done: typeof respond) => describeBackups(about, done)) : describe;
-		if (topic === 'versions') {
-			respond(this.isStopping || this.disk.waitedMilliseconds > 0 ? '' : this.#versions.describe());
-		} else if (describeTopic === undefined) {
-			respond('');
-		} else {
-			describeTopic(respond);
-		}
 	}
 
 	#roleChanged(message: RoleChanged): void {

@@ -2,38 +2,69 @@
  * Pins the revisions that an API worker's long-running reads use. The store actor is notified of the oldest pin and keeps that revision's data even
  * after compaction. The notification is asynchronous, so a read must still check its revision with isStillReadable (mvcc/compaction.ts).
  */
+
 import { assert } from '../../base/assert.ts';
+import { ticksOf } from '../../base/duration.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
+
+/** Each pin expires separately, so that a stalled read neither blocks the sweep for long nor ends the protection of other reads. */
+const LIFETIME_MILLISECONDS = 120_000;
+/** The store drops a pin that is not repeated within a minute. */
+const REPEAT_MILLISECONDS = 10_000;
+const DEFAULT_TICK_MILLISECONDS = 100;
 
 export class RevisionPins {
 	/** One entry per read. */
-	readonly #pins = new Set<{ readonly revision: number }>();
+	readonly #pins = new Set<{ readonly revision: number; readonly expiresAt: number }>();
 	readonly #report: (oldest: number) => void;
+	readonly #ticksFor: (milliseconds: number) => number;
 	#reported = NO_PIN;
+	#now = 0;
 
 	/** `report` is called whenever the oldest pinned revision changes, with NO_PIN if there is none. */
-	constructor(report: (oldest: number) => void) {
+	constructor(report: (oldest: number) => void, tickMilliseconds = DEFAULT_TICK_MILLISECONDS) {
+		this.#ticksFor = ticksOf(tickMilliseconds);
 		this.#report = report;
 	}
 
-	/** Pins the revision until the returned function is called. */
+	/** Pins the revision until the returned function is called, or the pin expires. */
 	pin(revision: number): () => void {
 		assert(revision > NO_PIN, () => `cannot pin revision ${revision}`);
-		const pin = { revision };
+		const pin = { revision, expiresAt: this.#now + this.#ticksFor(LIFETIME_MILLISECONDS) };
 		this.#pins.add(pin);
-		this.#maybeReport();
+		if (this.#reported === NO_PIN || revision < this.#reported) {
+			this.#send(revision);
+		}
 		return () => {
-			this.#pins.delete(pin);
-			this.#maybeReport();
+			if (this.#pins.delete(pin) && revision === this.#reported && this.#oldest() !== revision) {
+				this.#send(this.#oldest());
+			}
 		};
 	}
 
-	/** A linear scan is fine: few long reads run at the same time. */
-	#maybeReport(): void {
-		const oldest = this.#pins.size === 0 ? NO_PIN : Math.min(...Array.from(this.#pins, ({ revision }) => revision));
-		if (oldest !== this.#reported) {
-			this.#reported = oldest;
-			this.#report(oldest);
+	tick(): void {
+		this.#now += 1;
+		if (this.#pins.size === 0 || this.#now % this.#ticksFor(REPEAT_MILLISECONDS) !== 0) {
+			return;
 		}
+		for (const pin of this.#pins) {
+			if (pin.expiresAt <= this.#now) {
+				this.#pins.delete(pin);
+			}
+		}
+		this.#send(this.#oldest());
+	}
+
+	#oldest(): number {
+		let oldest = NO_PIN;
+		for (const { revision } of this.#pins) {
+			oldest = oldest === NO_PIN ? revision : Math.min(oldest, revision);
+		}
+		return oldest;
+	}
+
+	#send(oldest: number): void {
+		this.#reported = oldest;
+		this.#report(oldest);
 	}
 }

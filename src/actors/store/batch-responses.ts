@@ -1,7 +1,9 @@
 /** Collects the responses of one applied batch: one `settled` message per API worker, plus the results of commands that the store actor proposed. */
+
 import { assert } from '../../base/assert.ts';
 import { isEarlyAck, type RequestId, STORE_WORKER_ID, workerIdOf } from '../../base/brand.ts';
 import type { Settled } from '../../protocol/messages.ts';
+import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
 
 export type StoreProgress = Omit<Settled, 'kind' | keyof Columns>;
 
@@ -11,11 +13,18 @@ interface Columns {
 	readonly responses: Uint8Array[];
 }
 
+export interface SentOutline {
+	readonly requestId: RequestId;
+	/** As it was when the write was applied. The response has no key-values of earlier revisions. */
+	readonly compactRevision: number;
+}
+
 export class BatchResponses {
 	readonly #columns: Columns[];
 	readonly #own = emptyColumns();
 	/** True if the batch must be committed to LMDB before the responses are sent, because an API worker will read the results from LMDB. */
 	needsCommit = false;
+	readonly outlines: SentOutline[] = [];
 
 	constructor(apiWorkers: number) {
 		assert(apiWorkers > 0, () => `invalid number of API workers: ${apiWorkers}`);
@@ -32,6 +41,12 @@ export class BatchResponses {
 			columns.responses.push(response);
 			this.needsCommit ||= workerId !== STORE_WORKER_ID && !isEarlyAck(requestId);
 		}
+	}
+
+	addOutline(requestId: RequestId, outline: Uint8Array, compactRevision: number): void {
+		this.add(requestId, RESPONSE_OUTLINED, outline);
+		this.outlines.push({ requestId, compactRevision });
+		this.needsCommit = true;
 	}
 
 	forStore(visit: (requestId: RequestId, code: number, response: Uint8Array) => void): void {

@@ -7,8 +7,7 @@ import type { Index, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { WriteView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { decodeJson, isObject } from '../../base/json.ts';
-import { RESPONSE_BYTES_MAX } from '../../base/limits.ts';
+import { decodeJson, encodeJson, isObject } from '../../base/json.ts';
 import { orNull } from '../../base/reason.ts';
 import { PROTOCOL_VERSION_MIN } from '../../base/version.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf, isCommandKind } from '../../protocol/command.ts';
@@ -25,6 +24,7 @@ import {
 	encodeLeaseGrantResponse,
 } from '../../protocol/etcdpb/lease-codec.ts';
 import { encodeHeaderField, type HeaderIds, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
+import type { WriteOutline } from '../../protocol/outline-messages.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
 import { type ActiveAlarms, type AlarmCheckedCommand, checkAlarms } from '../../state/alarms/check.ts';
 import { ALARM_ACTION, type AlarmOperation, executeAlarm } from '../../state/alarms/table.ts';
@@ -58,7 +58,7 @@ import { decodeStep, type Step } from '../../state/migration/steps.ts';
 import { executeCompact, executeDeleteRange, executePut, executeTxn } from '../../state/mvcc/execute.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import type { KeyspaceContext } from '../../state/mvcc/mutation.ts';
-import type { CompactOperation, Refusal } from '../../state/mvcc/operations.ts';
+import type { CompactOperation, Outline, Refusal } from '../../state/mvcc/operations.ts';
 import { executeTenant, type PrefixCounts } from '../../state/tenants/tenant-tree.ts';
 import { executeV2Auth } from '../../state/v2/auth/execute.ts';
 import { consumeIndexes } from '../../state/v2/event-history.ts';
@@ -93,6 +93,8 @@ export interface Executed {
 	/** 0 on success, otherwise the error code. */
 	readonly code: number;
 	readonly response: Uint8Array;
+	/** True if the response is only an outline (protocol/outline-messages.ts). */
+	readonly isOutline?: boolean;
 	/** If not null, the response is deferred until the compacted history up to this revision has been physically deleted. */
 	readonly awaitedRevision: number | null;
 	/** The cached state that must be reloaded. */
@@ -231,7 +233,7 @@ function changeMembers<Body extends object>(change: (view: WriteView, body: Body
 function keyspace<Operation extends AlarmCheckedCommand, Result extends { readonly kind: string; readonly revision: number }>(
 	decode: (body: Uint8Array) => Operation | null,
 	check: (judge: AuthContext, operation: Operation) => number,
-	execute: (context: LeaseContext, operation: Operation) => Result | Refusal,
+	execute: (context: LeaseContext, operation: Operation) => NoInfer<Result> | Outline | Refusal,
 	encode: (header: ResponseHeader, result: Result) => Uint8Array,
 ): Execute {
 	return decoding(decode, (context, operation) => {
@@ -241,11 +243,15 @@ function keyspace<Operation extends AlarmCheckedCommand, Result extends { readon
 		}
 		const result = execute(leaseContext(context), operation);
 		if (isRefusal(result)) {
-			return context.ids === null && result.code === CODES.response_too_large.code ? done(EMPTY_BYTES) : refused(result.code);
+			return refused(result.code);
 		}
-		const response = context.ids === null ? EMPTY_BYTES : encode({ ids: context.ids, revision: result.revision, term: context.term }, result);
-		// The result budget counts neither protobuf framing nor the previous values of puts.
-		return response.length > RESPONSE_BYTES_MAX ? refused(CODES.response_too_large.code) : done(response);
+		const { ids, term } = context;
+		if (ids === null) {
+			return done(EMPTY_BYTES);
+		}
+		return isOutline(result)
+			? { ...done(encodeJson<WriteOutline>({ ...result, term })), isOutline: true }
+			: done(encode({ ids, revision: result.revision, term }, result));
 	});
 }
 
@@ -275,6 +281,10 @@ function expireLeases(context: ExecutionContext, ids: readonly bigint[]): Execut
 
 function isRefusal(result: { readonly kind: string }): result is Refusal {
 	return result.kind === 'refusal';
+}
+
+function isOutline(result: { readonly kind: string }): result is Outline {
+	return result.kind === 'outline';
 }
 
 function compact(context: ExecutionContext, operation: CompactOperation): Executed {

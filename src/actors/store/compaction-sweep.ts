@@ -1,14 +1,17 @@
 /**
  * Runs the compaction sweep, which deletes compacted history in time slices so that entries can be applied in between. A Compact request with
  * `physical` set gets its response once the sweep reaches its revision. The sweep pauses at the oldest revision that a read has pinned.
+ * A slow client can hold its pin for minutes, so physical compactions and defragmentations wait only briefly for a paused sweep.
  */
 
+import type { RequestId } from '../../base/brand.ts';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
 import { SWEPT_PER_WRITTEN } from '../../base/pacing.ts';
 import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
 import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
+import type { SentOutline } from './batch-responses.ts';
 import type { DeferredResponse } from './entries.ts';
 import type { StoreMeter } from './metrics.ts';
 import type { JobPorts } from './ports.ts';
@@ -25,27 +28,52 @@ interface Pin {
 	ticks: number;
 }
 
+/** A pin that its worker does not repeat expires after this long. */
+const PIN_MILLISECONDS_MAX = 60_000;
+/** How long maintenance waits for pinned revisions. It is well below etcdctl's timeout of 5 s. */
+const BLOCKED_MILLISECONDS_MAX = 2_000;
+
 export class CompactionSweep {
 	readonly #pinTicksMax: number;
+	readonly #blockedTicksMax: number;
 	readonly #ports: CompactionSweepPorts;
 	readonly #pins = new Map<number, Pin>();
+	/** The pins for the outlines that are on their way to the API workers. */
+	readonly #outlines = new Map<RequestId, Pin>();
 	#pending = false;
 	/** The records that the sweep must still visit to keep up with client writes. #written is the write count when this was last updated. */
 	#owed = 0;
 	#written = 0;
 	/** True while a pin prevents further progress. */
 	#isBlocked = false;
+	/** The revision at which the sweep was last blocked, and the total time for which the latest compaction has been blocked. */
+	#blockedAt = 0;
+	#blockedTicks = 0;
+	#compactRevision = -1;
 	readonly #scheduleSlice: () => void;
 	#deferred: readonly DeferredResponse[] = [];
 
-	constructor(pinTicksMax: number, ports: CompactionSweepPorts) {
-		this.#pinTicksMax = pinTicksMax;
+	constructor(ticksFor: (milliseconds: number) => number, ports: CompactionSweepPorts) {
+		this.#pinTicksMax = ticksFor(PIN_MILLISECONDS_MAX);
+		this.#blockedTicksMax = ticksFor(BLOCKED_MILLISECONDS_MAX);
 		this.#ports = ports;
 		this.#scheduleSlice = schedulerOf(ports.executor, () => this.#run());
 	}
 
+	/** True if the sweep has deleted all that the pins allow, and has waited long enough for them. */
+	get isHeldBack(): boolean {
+		return this.#isBlocked && this.#blockedTicks > this.#blockedTicksMax;
+	}
+
 	/** Called after each batch. */
-	executed(state: StoreState, deferred: readonly DeferredResponse[]): void {
+	executed(state: StoreState, deferred: readonly DeferredResponse[], outlines: readonly SentOutline[]): void {
+		for (const { requestId, compactRevision } of outlines) {
+			this.#outlines.set(requestId, { oldest: Math.max(1, compactRevision), ticks: 0 });
+		}
+		if (this.#deferred.length === 0 && state.compactRevision !== this.#compactRevision) {
+			this.#blockedTicks = 0;
+		}
+		this.#compactRevision = state.compactRevision;
 		const { written } = this.#ports.meter.space;
 		this.#owed = this.#pending ? this.#owed + SWEPT_PER_WRITTEN * (written - this.#written) : 0;
 		this.#written = written;
@@ -64,7 +92,6 @@ export class CompactionSweep {
 
 	/** Sets the oldest revision that a worker is reading. NO_PIN removes its pin. */
 	pin(workerId: number, oldest: number): void {
-		this.#isBlocked = false;
 		if (oldest === NO_PIN) {
 			this.#pins.delete(workerId);
 		} else {
@@ -72,23 +99,41 @@ export class CompactionSweep {
 		}
 	}
 
+	outlineReceived(requestId: RequestId): void {
+		this.#outlines.delete(requestId);
+	}
+
 	tick(): void {
-		for (const [workerId, pin] of this.#pins) {
+		this.#expire(this.#pins);
+		this.#expire(this.#outlines);
+		this.#blockedTicks += this.#isBlocked ? 1 : 0;
+		if (this.isHeldBack && this.#ports.mayRun()) {
+			this.#releaseUpTo(Number.POSITIVE_INFINITY);
+		}
+	}
+
+	#expire<Key>(pins: Map<Key, Pin>): void {
+		for (const [key, pin] of pins) {
 			pin.ticks++;
 			if (pin.ticks > this.#pinTicksMax) {
-				this.pin(workerId, NO_PIN);
+				pins.delete(key);
 			}
 		}
 	}
 
+	#oldestPin(): number {
+		return [...this.#pins.values(), ...this.#outlines.values()].reduce((least, { oldest }) => Math.min(least, oldest), Number.MAX_SAFE_INTEGER);
+	}
+
 	schedule(): void {
+		this.#isBlocked &&= this.#oldestPin() <= this.#blockedAt;
 		if (this.#pending && !this.#isBlocked && !this.#ports.environment.sweepMustWait) {
 			this.#scheduleSlice();
 		}
 	}
 
 	#run(): void {
-		const { environment, slice, meter, mayRun, release } = this.#ports;
+		const { environment, slice, meter, mayRun } = this.#ports;
 		if (!this.#pending || !mayRun() || environment.mustWait || environment.sweepMustWait) {
 			return;
 		}
@@ -98,7 +143,8 @@ export class CompactionSweep {
 			return slice.isSpent(records);
 		};
 		const began = meter.now();
-		const heldAt = Math.min(Number.MAX_SAFE_INTEGER, ...[...this.#pins.values()].map(({ oldest }) => oldest));
+		const heldAt = this.#oldestPin();
+		this.#blockedAt = heldAt;
 		const hashesBase = environment.usedBytes() <= STORE_WHOLE_CHECK_BYTES_MAX;
 		const state = environment.engine.write((view) => {
 			const before = readStoreState(view);
@@ -108,10 +154,14 @@ export class CompactionSweep {
 		});
 		this.#pending = isSweepPending(state);
 		meter.sweptSlice(began, !this.#pending);
-		const swept = this.#deferred.filter((response) => response.awaitedRevision <= state.sweptRevision);
+		this.#releaseUpTo(state.sweptRevision);
+	}
+
+	#releaseUpTo(revision: number): void {
+		const swept = this.#deferred.filter((response) => response.awaitedRevision <= revision);
 		if (swept.length > 0) {
-			this.#deferred = this.#deferred.filter((response) => response.awaitedRevision > state.sweptRevision);
-			release(swept);
+			this.#deferred = this.#deferred.filter((response) => response.awaitedRevision > revision);
+			this.#ports.release(swept);
 		}
 	}
 }

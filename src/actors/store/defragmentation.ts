@@ -13,6 +13,8 @@ export interface DefragmentationPorts extends StorePorts {
 	readonly moves: ReaderMoves;
 	/** False during shutdown, because a scheduled time slice could run after the store is closed. */
 	readonly mayRun: () => boolean;
+	/** True while slow reads keep the sweep from finishing. The copy then includes the history that they need. */
+	readonly isSweepHeldBack: () => boolean;
 	/** Reports the store's latest LMDB commit, and with it the new generation, to the workers. */
 	readonly announce: () => void;
 }
@@ -37,8 +39,11 @@ export class StoreDefragmentation {
 	}
 
 	tick(): void {
-		const { defragmenter, environment, mayRun } = this.#ports;
-		if (this.#awaitedCompaction === null || !mayRun() || environment.engine.read(readStoreState).sweptRevision < this.#awaitedCompaction) {
+		const { defragmenter, environment, mayRun, isSweepHeldBack } = this.#ports;
+		if (this.#awaitedCompaction === null || !mayRun()) {
+			return;
+		}
+		if (environment.engine.read(readStoreState).sweptRevision < this.#awaitedCompaction && !isSweepHeldBack()) {
 			return;
 		}
 		this.#awaitedCompaction = null;

@@ -36,8 +36,6 @@ export interface Self {
 	/** Member ID in hex. */
 	readonly id: string;
 	readonly boot: number;
-	/** The limit on the key-values in the responses of one batch. Defaults to gRPC's limit for each response. */
-	readonly resultBytesMax?: number | undefined;
 }
 
 /** The response to a physical compaction, held until the compacted history has been deleted. */
@@ -76,8 +74,9 @@ const DEFERRABLE: ReadonlySet<number> = new Set([
 /** The changes that can affect the cluster version. */
 const VERSION_CHANGES: ReadonlySet<Changed> = new Set(['members', 'upgrade', 'versions']);
 
-/** Results of this size, such as one key-value, are returned even after large ones have used up the limit of their batch. */
-const SMALL_RESULT_BYTES = 2 * 2 ** 20;
+/** The key-values that the store reads for one response, and for the responses of one batch. Beyond these sizes, it returns outlines. */
+const RESULT_BYTES_MAX = 64 * 2 ** 10;
+const BATCH_RESULT_BYTES_MAX = 4 * 2 ** 20;
 
 export class StoreEntries {
 	readonly #self: Self;
@@ -253,7 +252,7 @@ export class StoreEntries {
 						counts: this.#meter.keyspace,
 						watched: this.#meter.space.watched,
 						compressor: this.#formatGoal === 'compress' ? this.#compressor : undefined,
-						resultBytesMax: this.#resultBytesLeft(),
+						resultBytesMax: this.#batchResponseBytes < BATCH_RESULT_BYTES_MAX ? RESULT_BYTES_MAX : 0,
 					},
 					command.kind,
 					command.body,
@@ -271,6 +270,8 @@ export class StoreEntries {
 			this.#batchResponseBytes += executed.response.length;
 			if (command.kind === COMMAND_KIND.replace_member && executed.changed === 'members') {
 				this.#replacing = { requestId, response: executed.response };
+			} else if (executed.isOutline === true) {
+				entry.responses.addOutline(requestId, executed.response, state.compactRevision);
 			} else if (executed.awaitedRevision === null) {
 				entry.responses.add(requestId, executed.code, executed.response);
 			} else {
@@ -279,11 +280,6 @@ export class StoreEntries {
 			}
 		}
 		return executed.changed;
-	}
-
-	#resultBytesLeft(): number | undefined {
-		const { resultBytesMax } = this.#self;
-		return resultBytesMax === undefined ? undefined : Math.max(SMALL_RESULT_BYTES, resultBytesMax - this.#batchResponseBytes);
 	}
 
 	#isOwn(command: Command): boolean {

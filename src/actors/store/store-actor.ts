@@ -54,16 +54,12 @@ export interface StoreOptions extends WorkerCounts {
 	readonly prefixesMax?: number;
 	/** --value-compression. Defaults to false. */
 	readonly compressesValues?: boolean;
-	/** From the memory budget. Defaults to gRPC's limit. */
-	readonly resultBytesMax?: number;
 }
 
 type StoreQuery = Extract<Inbox<'store'>, { readonly kind: 'query' }>;
 
 /** Raft stops sending entries once APPLY_INFLIGHT_BYTES_MAX bytes are in flight, but its last message may overshoot that limit. */
 const QUEUE_BYTES_MAX = 2 * APPLY_INFLIGHT_BYTES_MAX;
-/** Maximum time for which a long-running read may block the sweep by pinning a revision. */
-const PIN_MILLISECONDS_MAX = 60_000;
 
 export class StoreActor implements Actor<'store'> {
 	readonly #options: StoreOptions;
@@ -97,12 +93,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits = new StoreCommits(options, { ...ports, originals: compressor?.originals });
 		this.#checkpoints = new StoreCheckpoints(ports);
 		this.#meter = new StoreMeter(ports.clock ?? STOPPED_CLOCK);
-		this.#entries = new StoreEntries(
-			{ id: options.selfId, boot: options.boot, resultBytesMax: options.resultBytesMax },
-			ports.logger,
-			this.#meter,
-			compressor,
-		);
+		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter, compressor);
 		this.#commands = new LeaderCommands({
 			boot: options.boot,
 			slot: () => this.#entries.slot,
@@ -122,7 +113,7 @@ export class StoreActor implements Actor<'store'> {
 			},
 			announce: () => this.#announceAll(),
 		});
-		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds)(PIN_MILLISECONDS_MAX), {
+		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds), {
 			...background,
 			meter: this.#meter,
 			release: (deferred) => this.#release(deferred),
@@ -131,6 +122,7 @@ export class StoreActor implements Actor<'store'> {
 			...background,
 			moves: this.#moves,
 			mayRun: () => !this.#draining,
+			isSweepHeldBack: () => this.#sweep.isHeldBack,
 			announce: () => this.#release([]),
 		});
 		this.#maintenance = new StoreMaintenance(options.selfId, options.maintenance, {
@@ -184,6 +176,9 @@ export class StoreActor implements Actor<'store'> {
 				break;
 			case 'revision_pinned':
 				this.#sweep.pin(message.workerId, message.oldest);
+				break;
+			case 'outline_received':
+				this.#sweep.outlineReceived(message.requestId);
 				break;
 			case 'await_store':
 				this.#commits.request(message);
@@ -349,7 +344,7 @@ export class StoreActor implements Actor<'store'> {
 			this.#applied.index === this.#queuedUpTo,
 			() => `applied index ${this.#applied.index} differs from the last queued index ${this.#queuedUpTo}`,
 		);
-		this.#sweep.executed(batch.state, batch.deferred);
+		this.#sweep.executed(batch.state, batch.deferred, responses.outlines);
 		this.#commands.applied(this.#applied.term);
 		this.#lessor.applied(this.#applied.index, batch.leaseChanges);
 		if (batch.changes.includes('tenants')) {

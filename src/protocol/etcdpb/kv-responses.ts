@@ -10,7 +10,15 @@
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import type { HashKvResult } from '../../state/mvcc/hash-record.ts';
-import type { DeleteRangeResult, KeyValueBytes, OperationResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/operations.ts';
+import type {
+	DeleteRangeResult,
+	KeyValueBytes,
+	OperationResult,
+	PutResult,
+	RangeResult,
+	ResultOutline,
+	TxnResult,
+} from '../../state/mvcc/operations.ts';
 import { numberFieldSize } from '../../state/mvcc/stored-key-value.ts';
 import { fieldSize, ProtoWriter } from './proto-writer.ts';
 import { type ResponseHeader, writeHeader, writeRevisionHeader } from './response-header.ts';
@@ -23,6 +31,8 @@ const TAG_NUMBER_2 = 0x10;
 const TAG_NUMBER_3 = 0x18;
 const TAG_NUMBER_4 = 0x20;
 
+export const KEY_VALUE_TAGS = { range: TAG_MESSAGE_2, put: TAG_MESSAGE_2, delete_range: TAG_MESSAGE_3 } as const;
+
 /** One writer per thread is enough, because encoding is never reentrant. */
 const writer = new ProtoWriter();
 
@@ -30,7 +40,7 @@ export function encodePutResponse(header: ResponseHeader, result: PutResult): Ui
 	return finish(header, () => writePutBody(result));
 }
 
-/** `framed` holds key-values that range-part.ts has already encoded. They are written before the key-values in `result`. */
+/** `framed` holds key-values that page-writer.ts has already encoded. They are written before the key-values in `result`. */
 export function encodeRangeResponse(header: ResponseHeader, result: RangeResult, framed: readonly Uint8Array[] = []): Uint8Array {
 	writer.reserve(bytesOf(framed) + rangeBodySize(result) + 64);
 	return finish(header, () => {
@@ -39,9 +49,20 @@ export function encodeRangeResponse(header: ResponseHeader, result: RangeResult,
 	});
 }
 
-/** Encodes the start of a RangeResponse that is sent in pieces. The encoded key-values follow, and then the output of encodeRangeTail. */
-export function encodeRangeHead(header: ResponseHeader): Uint8Array {
-	return finish(header, () => {});
+/** Encodes the fields between the header of a result and its key-values or nested results. */
+export function encodeResultHead(result: ResultOutline): Uint8Array {
+	writer.number(TAG_NUMBER_2, result.kind === 'delete_range' ? result.deleted : Number(result.kind === 'txn' && result.succeeded));
+	return writer.take();
+}
+
+/** Encodes the start of one result of a txn, up to and including its header. `bodyBytes` is the size of the fields that follow. */
+export function encodeInnerHeader(result: ResultOutline, bodyBytes: number): Uint8Array {
+	const revision = result.kind === 'txn' ? 0 : result.revision;
+	const size = fieldSize(numberFieldSize(revision)) + bodyBytes;
+	writer.head(TAG_MESSAGE_3, fieldSize(size));
+	writer.head(INNER_TAGS[result.kind], size);
+	writeRevisionHeader(writer, TAG_HEADER, revision);
+	return writer.take();
 }
 
 export function encodeRangeTail({ more, count }: Pick<RangeResult, 'more' | 'count'>): Uint8Array {

@@ -47,7 +47,8 @@ export interface ApiWorker {
 	 * Proposes a validated command. If the command was applied, `done` receives code 0 and the encoded response. Any other code (base/error-codes.ts)
 	 * means a timeout, or a rejection by the store or by Raft. After a timeout, the command may still be applied. If there is no leader, the proposal
 	 * is retried until the request times out or `done.clientCall` is over. Every member checks the permissions of `identity` at apply time
-	 * (actors/store/command-execution.ts). The default identity, ANONYMOUS, has no permissions once authentication is enabled.
+	 * (actors/store/command-execution.ts). The default identity, ANONYMOUS, has no permissions once authentication is enabled. A write that returns
+	 * key-values can also succeed with RESPONSE_OUTLINED (outline-messages.ts).
 	 */
 	propose(kind: CommandKind, body: Uint8Array, done: ProposalDone, identity?: Identity): void;
 	/** Like propose(), but faster: `done` may run before the write is committed to LMDB. For callers that only relay the response. */
@@ -66,7 +67,7 @@ export interface ApiWorker {
 	requestLease(id: bigint, renew: boolean, done: (code: number, remaining: number, granted: number) => void): void;
 	/**
 	 * Pins a revision for a long read, so that compaction does not delete its data. The pin lasts until the returned function is called, or for at most
-	 * a minute. It is sent to the store actor asynchronously, so data can still be deleted before the pin takes effect.
+	 * two minutes. It is sent to the store actor asynchronously, so data can still be deleted before the pin takes effect.
 	 */
 	pinRevision(revision: number): () => void;
 	/**

@@ -3,7 +3,7 @@
  * those of any other client.
  */
 
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { must } from '../../base/assert.ts';
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
@@ -12,10 +12,12 @@ import { encodeLeaseGrant } from '../../protocol/etcdpb/lease-codec.ts';
 import { checkDelete, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { Watches } from '../../protocol/interfaces/watches.ts';
+import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
 import { checkRange } from '../../state/auth/check.ts';
-import { type RangeOperation, type RangeResult, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
+import type { RangeOperation, RangeResult } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import type { Caller } from '../auth/served-methods.ts';
+import { readWhole, writeSource } from '../grpc/response-source.ts';
 import type { ServiceContext } from '../grpc/service-context.ts';
 
 const { DeleteRangeRequest, DeleteRangeResponse, TxnRequest, TxnResponse } = etcdserverpb;
@@ -115,6 +117,11 @@ export class LocalKv {
 		}
 	}
 
+	/** Only the txns of this client return key-values, and only a few. */
+	#completeOutline(request: Uint8Array, outline: Uint8Array): Uint8Array | number {
+		return readWhole(this.#context, writeSource(this.#context, must(decodeTxn(request), 'the txn that was proposed'), outline));
+	}
+
 	#propose<T>(kind: CommandKind, body: Uint8Array, refusal: number, decode: (response: Uint8Array) => T, done: Done<T>): void {
 		const identity = this.#caller.identify();
 		if (refusal !== CODES.ok.code) {
@@ -124,27 +131,15 @@ export class LocalKv {
 		} else if (body.length > this.#context.options.maxRequestBytes) {
 			this.refuse(CODES.request_too_large.code);
 		} else {
-			const respond = (code: number, response: Uint8Array): void => (code === CODES.ok.code ? done(decode(response)) : this.refuse(code));
+			const respond = (code: number, response: Uint8Array): void => {
+				const result = code === RESPONSE_OUTLINED ? this.#completeOutline(body, response) : code === CODES.ok.code ? response : code;
+				if (typeof result === 'number') {
+					this.refuse(result);
+				} else {
+					done(decode(result));
+				}
+			};
 			this.#context.worker.propose(kind, body, forCall(this.#call, respond), identity);
 		}
 	}
-}
-
-export function rangeOf(key: Uint8Array, rangeEnd: Uint8Array = EMPTY_BYTES): RangeOperation {
-	return {
-		kind: 'range',
-		key,
-		rangeEnd,
-		limit: 0,
-		revision: 0,
-		sortOrder: SORT_ORDER.none,
-		sortTarget: SORT_TARGET.key,
-		serializable: false,
-		keysOnly: false,
-		countOnly: false,
-		minModRevision: 0,
-		maxModRevision: 0,
-		minCreateRevision: 0,
-		maxCreateRevision: 0,
-	};
 }

@@ -6,10 +6,10 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { etcdserverpb, mvccpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import type { WatchStream } from '../../protocol/interfaces/watches.ts';
-import { COMPARE_RESULT, COMPARE_TARGET, type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
+import { COMPARE_RESULT, COMPARE_TARGET, type RangeOperation, rangeOf, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { decodeKeyValue } from '../../state/mvcc/stored-key-value.ts';
 import { WATCH_DEFAULTS } from '../grpc/watch-requests.ts';
-import { type Done, type LocalKv, rangeOf } from './local-kv.ts';
+import type { Done, LocalKv } from './local-kv.ts';
 import { queueKeyOf, queueRangeOf } from './queue-keys.ts';
 
 type Header = etcdserverpb.ResponseHeader.$Properties;

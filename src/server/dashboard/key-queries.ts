@@ -7,11 +7,11 @@ import type { ReadView } from '../../base/engine.ts';
 import type { KeyHistory, KeyListing, KeyRow, KeySearch, KeyTotals } from '../../protocol/interfaces/dashboard-state.ts';
 import { endOfPrefix } from '../../state/mvcc/key-range.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
+import { rangeOf } from '../../state/mvcc/operations.ts';
 import { readRange } from '../../state/mvcc/range.ts';
 import { readBodyAt } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { decodeKeyValue, type KeyValue } from '../../state/mvcc/stored-key-value.ts';
-import { rangeOf } from '../concurrency/local-kv.ts';
 
 const ROWS_MAX = 200;
 /** The maximum number of keys and tombstones that one request scans. A scan of this size takes a few milliseconds. */

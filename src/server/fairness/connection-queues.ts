@@ -10,10 +10,6 @@ export class ConnectionQueues<T extends { readonly connection: object }> {
 		return this.#size;
 	}
 
-	countOf(connection: object): number {
-		return this.#queues.get(connection)?.length ?? 0;
-	}
-
 	add(item: T): void {
 		const queue = this.#queues.get(item.connection) ?? [];
 		queue.push(item);

@@ -26,15 +26,12 @@ const CLOGGED_MILLISECONDS = 10;
 
 export class ResponseScheduler {
 	readonly #later: ServicePorts['later'];
-	readonly #mustWait: (call: Call) => boolean;
 	readonly #deferred = new ConnectionQueues<Deferred>();
 	#spent = 0;
 	#isScheduled = false;
 
-	/** A call is also deferred for as long as `mustWait` returns true for it. */
-	constructor({ later }: Pick<ServicePorts, 'later'>, mustWait: (call: Call) => boolean = () => false) {
+	constructor({ later }: Pick<ServicePorts, 'later'>) {
 		this.#later = later;
-		this.#mustWait = mustWait;
 	}
 
 	/** Runs `read` now if the time slice has budget left and the client is keeping up. Otherwise defers it, and drops it if the call ends first. */
@@ -50,7 +47,7 @@ export class ResponseScheduler {
 	}
 
 	#mayRun(call: Call): boolean {
-		return this.#spent < READ_SLICE_BYTES_MAX && !call.isBackedUp && !this.#mustWait(call);
+		return this.#spent < READ_SLICE_BYTES_MAX && !call.isBackedUp;
 	}
 
 	#read(read: Read): void {

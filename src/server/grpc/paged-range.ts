@@ -1,12 +1,13 @@
 /**
- * Reads a range in pages (batches of keys) on an API worker. Each page uses a new read transaction, but all pages are read at the same revision. The
- * caller can pin that revision to protect it from compaction. Reading a page takes a few milliseconds at most, unless a value is very large.
+ * Reads the range of a RangeStream call in pages (batches of keys). Each page uses a new read transaction, but all pages are read at the same
+ * revision. Reading a page takes a few milliseconds at most, unless a value is very large.
  */
 
 import { assert } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
-import { RangePartWriter } from '../../protocol/etcdpb/range-part.ts';
-import { checkRange } from '../../state/auth/check.ts';
+import { KEY_VALUE_TAGS } from '../../protocol/etcdpb/kv-responses.ts';
+import { PageWriter } from '../../protocol/etcdpb/page-writer.ts';
+import type { MessagePage } from '../../protocol/interfaces/streamed-message.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { isStillReadable } from '../../state/mvcc/compaction.ts';
 import { LATEST } from '../../state/mvcc/latest-tree.ts';
@@ -14,42 +15,34 @@ import type { RangeOperation } from '../../state/mvcc/operations.ts';
 import { beginRange } from '../../state/mvcc/range.ts';
 import { PAGE_COST, RangeReader } from '../../state/mvcc/range-reader.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import type { ResponseSource } from './response-source.ts';
+import { authorizerOf } from './response-source.ts';
 import type { ServiceContext } from './service-context.ts';
 
 /** The work limit for each page after the first, about 0.5 ms. It is low because other requests wait while a page is read. */
 const LATER_PAGE_COST = 700;
 
-/** A large range up to this size continues while other responses exhaust the memory budget. The limits on long reads bound their number. */
-const UNREFUSED_BYTES = 4 * 2 ** 20;
-
-/** Rows that wait to be sorted count several times, because each thread keeps them as garbage for a while after their range has ended. */
-const SORTED_WEIGHT = 3;
-
 /** Shared by all ranges on the thread. This is safe because `page()` fills and empties the writer in one synchronous call. */
-const writer = new RangePartWriter();
+const writer = new PageWriter();
 
-export interface Page {
-	/** The encoded key-values. */
-	readonly pieces: readonly Uint8Array[];
+/** The pieces are the encoded key-values. */
+export interface Page extends Required<MessagePage> {
 	readonly isLast: boolean;
 }
 
-export type RangePorts = Pick<ServiceContext, 'worker' | 'tables' | 'changeResponseBytes'>;
+export type RangePorts = Pick<ServiceContext, 'worker' | 'tables'>;
 
 export class PagedRange {
 	readonly #ports: RangePorts;
 	readonly #operation: RangeOperation;
-	readonly #identity: Identity;
+	readonly #authorize: ResponseSource['authorize'];
 	#reading: RangeReader | null = null;
 	#revision = 0;
-	/** The bytes that this range has added to the member's large responses. */
-	#charged = 0;
-	#release: (() => void) | null = null;
 
 	constructor(ports: RangePorts, operation: RangeOperation, identity: Identity) {
 		this.#ports = ports;
 		this.#operation = operation;
-		this.#identity = identity;
+		this.#authorize = authorizerOf(ports, operation, identity);
 	}
 
 	/** The store's revision when the first page was read, regardless of the requested revision. */
@@ -65,9 +58,9 @@ export class PagedRange {
 		return this.#opened.more;
 	}
 
-	/** The work done so far, in the cost units of `RangeReader`. */
-	get cost(): number {
-		return this.#reading?.cost ?? 0;
+	/** The memory of the rows that wait to be sorted. */
+	get heldBytes(): number {
+		return this.#reading?.heldBytes ?? 0;
 	}
 
 	get #opened(): RangeReader {
@@ -75,17 +68,10 @@ export class PagedRange {
 		return this.#reading;
 	}
 
-	/**
-	 * Returns the next page or an error code. A later page fails with `compacted` if a compaction ran before the pin took effect. `keptBytes` is the
-	 * size of the earlier pages that the caller still holds. They count against the memory budget until `release`, as do rows that wait to be sorted.
-	 */
-	page(keptBytes = 0): Page | number {
-		if (this.#reading !== null && !this.#charge(keptBytes + SORTED_WEIGHT * this.#reading.heldBytes)) {
-			return CODES.over_memory_budget.code;
-		}
+	/** Returns the next page or an error code. */
+	page(): Page | number {
 		return this.#ports.worker.reader.read((view) => {
-			// Check permissions in each page's read transaction, so that revoking a permission stops the read.
-			const refusal = checkRange(this.#ports.tables.of(view), this.#identity, this.#operation);
+			const refusal = this.#authorize(view);
 			if (refusal !== CODES.ok.code) {
 				return refusal;
 			}
@@ -100,27 +86,14 @@ export class PagedRange {
 			} else if (!isStillReadable(state, this.#reading.revision)) {
 				return CODES.compacted.code;
 			}
-			const isLast = this.#reading.step(view, this.cost === 0 ? PAGE_COST : LATER_PAGE_COST, writer.add);
-			return { pieces: writer.take(), isLast };
+			const costMax = this.#reading.cost === 0 ? PAGE_COST : LATER_PAGE_COST;
+			const isLast = this.#reading.step(view, costMax, (kv) => writer.field(KEY_VALUE_TAGS.range, kv));
+			return { ...writer.take(), isLast };
 		});
 	}
 
-	/** Pins the revision, so that compaction does not delete the records that have not been read yet. */
-	pin(): void {
-		this.#release ??= this.#ports.worker.pinRevision(this.#opened.revision);
-	}
-
-	/** Unpins the revision. Must be called when the range is finished or canceled. */
-	release(): void {
-		this.#release?.();
-		this.#release = null;
-		this.#charge(0);
-	}
-
-	/** Returns false if the range has grown beyond UNREFUSED_BYTES, and the budget is exceeded. */
-	#charge(bytes: number): boolean {
-		const more = bytes - this.#charged;
-		this.#charged = bytes;
-		return more === 0 || (this.#ports.changeResponseBytes?.(more) ?? true) || more < 0 || bytes <= UNREFUSED_BYTES;
+	/** Drops the rows of a sort. The next page is the first one again. */
+	rewind(): void {
+		this.#reading = null;
 	}
 }

@@ -1,53 +1,82 @@
-/**
- * KV.Range. Nearly all ranges fit in one page (batch of keys) and are served immediately. A larger range is read and encoded page by page, and sent
- * without copying the pages. If its revision is compacted meanwhile, the read restarts, unless the client requested a specific revision.
- */
+/** Sends the KV responses that an API worker reads from the store. Nearly all are small and are sent at once. The others are streamed. */
 
-import { CODES, GRPC } from '../../base/error-codes.ts';
-import { GZIP_RESPONSE_BYTES_MAX, RANGE_RESTARTS_MAX, RESPONSE_BYTES_MAX } from '../../base/limits.ts';
-import { encodeRangeHead, encodeRangeResponse, encodeRangeTail } from '../../protocol/etcdpb/kv-responses.ts';
-import { recyclerOf } from '../../protocol/etcdpb/range-part.ts';
+import type { ReadView } from '../../base/engine.ts';
+import { CODES } from '../../base/error-codes.ts';
+import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
+import { encodeRangeResponse } from '../../protocol/etcdpb/kv-responses.ts';
+import { type PagedResponse, WHOLE_RESPONSE } from '../../protocol/etcdpb/paged-response.ts';
 import type { FoundKey } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { checkRange } from '../../state/auth/check.ts';
 import type { Identity } from '../../state/auth/identity.ts';
+import { LATEST } from '../../state/mvcc/latest-tree.ts';
 import type { RangeOperation } from '../../state/mvcc/operations.ts';
 import { checkRangeShape } from '../../state/mvcc/range.ts';
-import { hasFilter } from '../../state/mvcc/range-reader.ts';
-import type { LongRead, LongReads } from '../fairness/long-reads.ts';
-import { type Page, PagedRange } from './paged-range.ts';
+import { COST_BODY, hasFilter, PAGE_COST, peekBodyAt } from '../../state/mvcc/range-reader.ts';
+import { currentRevision } from '../../state/mvcc/store-state.ts';
+import { type ResponseSource, readSource } from './response-source.ts';
 import { failWithCode, headerAt, type ServiceContext } from './service-context.ts';
+import { type RangeContext, StreamedResponse } from './streamed-response.ts';
 
-export interface RangeContext extends ServiceContext {
-	readonly longReads: LongReads;
+/** Converts the cost of a read to response bytes: one unit of read work takes about as long as sending this many bytes. */
+const COST_BYTES = 1_024;
+/** While most of the output pool is free, a response up to this size is built at once, which saves the pin and the time slices of streaming. */
+const AT_ONCE_BYTES_MAX = 512 * 2 ** 10;
+
+/** Returns the work done so far, expressed in response bytes, which counts against the worker's time slice. */
+export function serveRange(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity): number {
+	const response = isGet(operation) ? context.worker.reader.read((view) => readSmallGet(context, view, operation, identity)) : null;
+	if (response === null) {
+		return serveResponse(context, readSource(context, operation, identity), call);
+	}
+	call.succeed(response);
+	return response.length;
 }
 
-/** Converts `PagedRange.cost` to response bytes: one unit of read work takes about as long as sending this many bytes. */
-const COST_BYTES = 1_024;
-/** A response up to this size is sent even while others exhaust the memory budget. */
-const UNCOUNTED_BYTES = 64 * 2 ** 10;
+/** Like `serveRange`, for any source. */
+export function serveResponse(context: RangeContext, source: ResponseSource, call: RpcCall): number {
+	const begun = context.worker.reader.read((view) => {
+		const response = source.authorize(view) || source.open(view);
+		if (typeof response === 'number') {
+			return response;
+		}
+		// The writes of a batch complete together, outside any time slice, so their responses are always streamed.
+		response.measure(view, source.isApplied ? 1 : PAGE_COST, context.worker.keyCounts);
+		return { response, whole: !source.isApplied && isSentAtOnce(context, response) ? response.read(view, WHOLE_RESPONSE) : null };
+	});
+	if (typeof begun === 'number') {
+		failWithCode(call, begun);
+		return 0;
+	}
+	const { response, whole } = begun;
+	if (whole === null) {
+		new StreamedResponse(context, source, call).start(response);
+		return response.cost * COST_BYTES;
+	}
+	if (whole.pieces.length > 1) {
+		call.onSent(whole.recycle);
+	}
+	call.succeed(...(whole.pieces as [Uint8Array, ...Uint8Array[]]));
+	return response.bytes + (1 + COST_BODY) * response.cost * COST_BYTES;
+}
 
-/** Serves the range. Returns the work done so far, expressed in response bytes, which counts against the worker's time slice. */
-export function serveRange(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity): number {
-	const range = new PagedRange(context, operation, identity);
-	const page = range.page();
-	const spent = operation.rangeEnd.length === 0 ? 0 : range.cost * COST_BYTES;
-	if (typeof page === 'number') {
-		failWithCode(call, page);
-		return spent;
+function isSentAtOnce({ sorts: { pool } }: RangeContext, { isMeasured, bytes }: PagedResponse): boolean {
+	return isMeasured && (bytes <= SMALL_MESSAGE_BYTES_MAX || (bytes <= AT_ONCE_BYTES_MAX && 2 * pool.usedBytes < pool.bytesMax));
+}
+
+/** The fast path for the most common read. Returns null if the read is not permitted, or if the value is large. */
+function readSmallGet(context: ServiceContext, view: ReadView, operation: RangeOperation, identity: Identity): Uint8Array | null {
+	if (checkRange(context.tables.of(view), identity, operation) !== CODES.ok.code) {
+		return null;
 	}
-	if (page.isLast) {
-		return Math.max(spent, sendSinglePage(context, call, range, page));
+	const revision = currentRevision(view);
+	const record = LATEST.get(view, operation.key);
+	if (record !== null && record.valueBytes > SMALL_MESSAGE_BYTES_MAX) {
+		return null;
 	}
-	const large = new LargeRange(context, operation, call, identity);
-	if (context.longReads.isFreeFor(large)) {
-		large.begin(range, page);
-	}
-	if (!context.longReads.add(large)) {
-		large.release();
-		failWithCode(call, CODES.too_many_requests.code);
-	}
-	return spent;
+	const kv = record === null || record.tombstone ? null : peekBodyAt(view, record.main, record.sub);
+	// The records of earlier releases do not have the value's size.
+	return kv !== null && kv.length > SMALL_MESSAGE_BYTES_MAX ? null : encodeFoundKey(context, { revision, kv });
 }
 
 /** True if the request reads only the current value of a single key. */
@@ -57,162 +86,17 @@ export function isGet(operation: RangeOperation): boolean {
 }
 
 /** Responds to a single-key read for which the store actor has already looked up the key. Returns the size of the key-value in bytes. */
-export function sendFoundKey(
-	context: ServiceContext,
-	operation: RangeOperation,
-	{ revision, kv }: FoundKey,
-	call: RpcCall,
-	identity: Identity,
-): number {
+export function sendFoundKey(context: ServiceContext, operation: RangeOperation, found: FoundKey, call: RpcCall, identity: Identity): number {
 	const code = context.worker.reader.read((view) => checkRange(context.tables.of(view), identity, operation));
 	if (code !== CODES.ok.code) {
 		failWithCode(call, code);
 		return 0;
 	}
+	call.succeed(encodeFoundKey(context, found));
+	return found.kv?.length ?? 0;
+}
+
+function encodeFoundKey(context: ServiceContext, { revision, kv }: FoundKey): Uint8Array {
 	const kvs = kv === null ? [] : [kv];
-	call.succeed(encodeRangeResponse(headerAt(context, revision), { kind: 'range', revision, kvs, more: false, count: kvs.length }));
-	return kv?.length ?? 0;
-}
-
-/** Returns the size of the key-values in bytes. */
-function sendSinglePage(context: ServiceContext, call: RpcCall, range: PagedRange, { pieces }: Page): number {
-	const { revision, count, more } = range;
-	const header = headerAt(context, revision);
-	const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-	// Sending the response in parts saves a copy, but rules out compression.
-	if (bytes > GZIP_RESPONSE_BYTES_MAX) {
-		sendWithinBudget(context, call, [encodeRangeHead(header), ...pieces, encodeRangeTail(range)], recyclerOf(pieces));
-	} else {
-		call.succeed(encodeRangeResponse(header, { kind: 'range', revision, kvs: [], more, count }, pieces));
-	}
-	return bytes;
-}
-
-/**
- * Sends the response of a read, and counts a large one against the memory budget until the client has it. Slow readers are detected only after about
- * half a second, in which their requests could exhaust the memory. `free` is called once the parts of a large response are no longer needed.
- */
-export function sendWithinBudget(context: ServiceContext, call: RpcCall, parts: readonly [Uint8Array, ...Uint8Array[]], free?: () => void): void {
-	const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-	if (bytes > UNCOUNTED_BYTES) {
-		const release = (): void => {
-			context.changeResponseBytes?.(-bytes);
-			free?.();
-		};
-		if (context.changeResponseBytes?.(bytes) === false || call.isOver) {
-			release();
-			call.fail(GRPC.resourceExhausted, CODES.too_many_requests.text);
-			return;
-		}
-		call.onSent(release);
-	}
-	call.succeed(...parts);
-}
-
-class LargeRange implements LongRead {
-	readonly connection: object;
-	readonly remoteAddress: string;
-	readonly #context: RangeContext;
-	readonly #operation: RangeOperation;
-	readonly #call: RpcCall;
-	readonly #identity: Identity;
-	#range: PagedRange;
-	#pieces: Uint8Array[] = [];
-	#bytes = 0;
-	#restarts = 0;
-
-	/** Reads nothing yet, so a queued range holds no data. */
-	constructor(context: RangeContext, operation: RangeOperation, call: RpcCall, identity: Identity) {
-		this.connection = call.connection;
-		this.remoteAddress = call.remoteAddress;
-		this.#context = context;
-		this.#operation = operation;
-		this.#call = call;
-		this.#identity = identity;
-		this.#range = new PagedRange(context, operation, identity);
-	}
-
-	get isOver(): boolean {
-		return this.#call.isOver;
-	}
-
-	/** True while this connection is sending another large response, or the client's address has too many large responses in flight. */
-	get mustWait(): boolean {
-		return this.#call.hasLargeResponse;
-	}
-
-	/** Takes over a range whose first page was just read, so that the page is not read again. */
-	begin(range: PagedRange, page: Page): void {
-		range.pin();
-		this.#range = range;
-		this.#take(page);
-	}
-
-	/** Also frees the pages that were not sent. As garbage, they would take memory that the budget no longer counts. */
-	release(): void {
-		this.#range.release();
-		recyclerOf(this.#pieces)();
-		this.#pieces = [];
-		this.#bytes = 0;
-	}
-
-	page(): boolean {
-		const hasMore = !this.#call.isOver && this.#read();
-		if (!hasMore) {
-			this.release();
-		}
-		return hasMore;
-	}
-
-	#read(): boolean {
-		const page = this.#range.page(this.#bytes);
-		if (typeof page === 'number') {
-			return this.#maybeRestart(page);
-		}
-		this.#take(page);
-		if (this.#bytes > RESPONSE_BYTES_MAX) {
-			this.#call.fail(GRPC.resourceExhausted, `grpc: trying to send message larger than max (${this.#bytes} vs. ${RESPONSE_BYTES_MAX})`);
-			return false;
-		}
-		if (!page.isLast) {
-			this.#range.pin();
-			return true;
-		}
-		const tail = encodeRangeTail(this.#range);
-		// The tail is empty if `count` and `more` are both zero, because protobuf omits zero values.
-		if (tail.length > 0) {
-			this.#push(tail);
-		}
-		const pieces = this.#pieces;
-		this.#pieces = [];
-		this.#call.onSent(recyclerOf(pieces));
-		this.#call.succeedInChunks(pieces);
-		return false;
-	}
-
-	/** Restarts the read after a compaction, unless the client requested a specific revision. Returns false if it failed the call instead. */
-	#maybeRestart(code: number): boolean {
-		if (code !== CODES.compacted.code || this.#operation.revision > 0 || this.#restarts === RANGE_RESTARTS_MAX) {
-			failWithCode(this.#call, code);
-			return false;
-		}
-		this.#restarts++;
-		this.release();
-		this.#range = new PagedRange(this.#context, this.#operation, this.#identity);
-		return true;
-	}
-
-	#take(page: Page): void {
-		if (this.#pieces.length === 0) {
-			this.#push(encodeRangeHead(headerAt(this.#context, this.#range.revision)));
-		}
-		for (const piece of page.pieces) {
-			this.#push(piece);
-		}
-	}
-
-	#push(piece: Uint8Array): void {
-		this.#pieces.push(piece);
-		this.#bytes += piece.length;
-	}
+	return encodeRangeResponse(headerAt(context, revision), { kind: 'range', revision, kvs, more: false, count: kvs.length });
 }

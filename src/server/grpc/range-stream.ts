@@ -3,30 +3,34 @@
  * target but no sort order is sorted by that target. A sorted range is read in full before its first chunk is sent. Only the last chunk has the
  * header, `more` and `count`. As in etcd, the stream fails if its revision is compacted before the last chunk.
  */
+
 import { CODES, codeRow, GRPC } from '../../base/error-codes.ts';
 import { decodeRange } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeRangeStreamResponse } from '../../protocol/etcdpb/kv-responses.ts';
 import { checkRange } from '../../protocol/etcdpb/validate-kv.ts';
+import type { PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import { type RangeOperation, SORT_ORDER, SORT_TARGET } from '../../state/mvcc/operations.ts';
 import { hasFilter } from '../../state/mvcc/range-reader.ts';
 import type { Caller, ServedStream, SingleRequestEvents } from '../auth/served-methods.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 import { PagedRange } from './paged-range.ts';
-import type { RangeContext } from './range-call.ts';
 import { headerAt, UNREADABLE_MESSAGE } from './service-context.ts';
+import type { SortOwner } from './sort-memory.ts';
+import type { RangeContext } from './streamed-response.ts';
 
 export function rangeStreamMethod(context: RangeContext): ServedStream {
 	return { shape: 'stream', open: (stream, caller) => new RangeStreamCall(context, stream, caller) };
 }
 
-class RangeStreamCall implements SingleRequestEvents, LongRead {
-	readonly mustWait = false;
+class RangeStreamCall implements SingleRequestEvents, LongRead, SortOwner {
 	readonly connection: object;
 	readonly remoteAddress: string;
 	readonly #context: RangeContext;
 	readonly #stream: RpcStream;
 	readonly #caller: Caller;
+	/** Holds the memory of a sort. */
+	readonly #account: PoolAccount;
 	/** Null until the request has arrived and reading can begin. */
 	#range: PagedRange | null = null;
 	/** False while the stream is under backpressure. */
@@ -39,6 +43,7 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 		this.connection = stream.connection;
 		this.remoteAddress = stream.remoteAddress;
 		this.#caller = caller;
+		this.#account = context.sorts.pool.open(this);
 	}
 
 	get isOver(): boolean {
@@ -71,13 +76,18 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 	drained(): void {
 		if (!this.#isWritable) {
 			this.#isWritable = true;
-			this.#resume();
+			this.resume();
 		}
 	}
 
 	canceled(): void {
 		this.#isOver = true;
-		this.#range?.release();
+		this.#range = null;
+		this.#account.close();
+	}
+
+	evict(): void {
+		this.#fail(CODES.stream_evicted.code);
 	}
 
 	page(): boolean {
@@ -88,6 +98,14 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 		const page = range.page();
 		if (typeof page === 'number') {
 			this.#fail(page);
+			return false;
+		}
+		// A sort no longer grows once it has returned rows, so a stream that must start again has sent nothing.
+		const memory = page.isLast ? 'held' : this.#context.sorts.grow(this, this.#account, range.heldBytes);
+		if (memory === 'too_large') {
+			this.#fail(CODES.over_memory_budget.code);
+		} else if (memory === 'waiting') {
+			range.rewind();
 		} else if (page.isLast) {
 			const { revision, count, more } = range;
 			const result = { kind: 'range', revision, kvs: [], more, count } as const;
@@ -95,8 +113,12 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 			this.#end(CODES.ok.grpc, '');
 		} else if (page.pieces.length > 0) {
 			this.#isWritable = this.#stream.send(encodeRangeStreamResponse(page.pieces, null));
+			if (this.#account.bytes > 0) {
+				this.#account.awaitClient();
+			}
 		}
-		return !this.#isOver && this.#isWritable;
+		page.recycle();
+		return memory === 'held' && !this.#isOver && this.#isWritable;
 	}
 
 	#begin(operation: RangeOperation): void {
@@ -105,11 +127,11 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 			this.#fail(identity);
 		} else if (!this.#isOver) {
 			this.#range = new PagedRange(this.#context, operation, identity);
-			this.#resume();
+			this.resume();
 		}
 	}
 
-	#resume(): void {
+	resume(): void {
 		if (!this.#isOver && !this.#context.longReads.add(this)) {
 			this.#fail(CODES.too_many_requests.code);
 		}
@@ -123,7 +145,8 @@ class RangeStreamCall implements SingleRequestEvents, LongRead {
 	#end(status: number, message: string): void {
 		if (!this.#isOver) {
 			this.#isOver = true;
-			this.#range?.release();
+			this.#range = null;
+			this.#account.close();
 			this.#stream.end(status, message);
 		}
 	}

@@ -23,8 +23,6 @@ export interface ServiceOptions {
 	readonly minLeaseTtlSeconds: number;
 	/** A negative value disables the quota. */
 	readonly quotaBytes: number;
-	/** The limit on the key-values of a read-only transaction. Defaults to gRPC's limit. */
-	readonly resultBytesMax?: number | undefined;
 }
 
 export interface StoreSizes {

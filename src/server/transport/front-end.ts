@@ -66,7 +66,7 @@ export interface FrontEndOptions {
 	/** Defaults to 'off'. */
 	readonly overloadGuard?: OverloadWatch;
 	/** The member's memory, and parts of its budget (config/memory-budget.ts). If omitted, the fixed limits apply. */
-	readonly memory?: Readonly<Record<'total' | 'results' | 'unsent' | 'unread' | 'arriving', number>>;
+	readonly memory?: Readonly<Record<'total' | 'unsent' | 'unread' | 'arriving', number>>;
 	readonly maxConcurrentStreams: number;
 	readonly minLeaseTtlSeconds: number;
 	/** 64-bit IDs in hex. */
@@ -252,7 +252,7 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
 		clock: clock ?? (() => performance.now() / MILLISECONDS_PER_SECOND),
-		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes, resultBytesMax: options.memory?.results },
+		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
 	};
 }
 

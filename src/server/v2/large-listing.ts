@@ -9,7 +9,8 @@ import { LISTING_BYTES_MAX, type V2Listing } from '../../state/v2/read.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
 
 /** The HTTP side of a listing. */
-export interface ListingResponse extends Omit<LongRead, 'page'> {
+export interface ListingResponse extends Required<Omit<LongRead, 'page'>> {
+	readonly remoteAddress: string;
 	/** Counts the listing against the memory budget while it is printed. */
 	readonly changeBytes?: ChangeResponseBytes | undefined;
 	/** Returns null if an error was sent instead, or the request has ended. */
@@ -39,7 +40,7 @@ export const LISTING_PIECE_CHARACTERS = 32 * 2 ** 10;
 const WRITTEN_BYTES = 32 * 2 ** 10;
 
 /** Only one listing runs at a time, because its entire body is held in memory. */
-export const LARGE_LISTINGS_MAX = { all: 1, ofConnection: 1, ofAddress: 1 };
+export const LARGE_LISTINGS_MAX = 1;
 
 export class LargeListing implements LongRead {
 	readonly connection: object;

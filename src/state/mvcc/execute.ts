@@ -1,7 +1,6 @@
 /**
  * Executes the commands of the v3 keyspace. Every decoded command yields the same result or error code on every member. A rejected command changes
- * nothing, but one whose response is too large does (result-budget.ts). Execution must never throw on bad input, because replaying the command would
- * then crash every member on every restart.
+ * nothing. Execution must never throw on bad input, because replaying the command would then crash every member on every restart.
  */
 import { assert, must, unreachable } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
@@ -17,18 +16,20 @@ import {
 	type DeleteRangeResult,
 	type Operation,
 	type OperationResult,
+	type Outline,
 	type PutOperation,
 	type PutResult,
+	type RangeOperation,
 	type Refusal,
+	type ResultOutline,
 	refuse,
 	type TxnOperation,
 	type TxnResult,
 } from './operations.ts';
 import { checkRangeShape, checkRevision, type ReadPoint, rangeAt } from './range.ts';
-import { ResultBudget } from './result-budget.ts';
 import type { StoreState } from './store-state.ts';
 
-export function executePut(context: KeyspaceContext, operation: PutOperation): PutResult | Refusal {
+export function executePut(context: KeyspaceContext, operation: PutOperation): PutResult | Outline | Refusal {
 	// As in etcd, a standalone put checks the lease first, while a put in a txn checks the key first.
 	const code =
 		operation.key.length === 0 ? CODES.empty_key.code : checkLease(context.view, operation) || checkPrevious(context.view, operation, context.latest);
@@ -39,10 +40,10 @@ export function executePut(context: KeyspaceContext, operation: PutOperation): P
 	const result = mutation.put(operation);
 	mutation.finish();
 	context.counts?.put(operation);
-	return result;
+	return outlineIfLarge(result, mutation);
 }
 
-export function executeDeleteRange(context: KeyspaceContext, operation: DeleteRangeOperation): DeleteRangeResult | Refusal {
+export function executeDeleteRange(context: KeyspaceContext, operation: DeleteRangeOperation): DeleteRangeResult | Outline | Refusal {
 	if (operation.key.length === 0) {
 		return refuse(CODES.empty_key.code);
 	}
@@ -50,10 +51,10 @@ export function executeDeleteRange(context: KeyspaceContext, operation: DeleteRa
 	const result = mutation.deleteRange(operation);
 	mutation.finish();
 	countOne(context, 'deletes');
-	return unlessTooLarge(result, mutation.results);
+	return outlineIfLarge(result, mutation);
 }
 
-export function executeTxn(context: KeyspaceContext, operation: TxnOperation): TxnResult | Refusal {
+export function executeTxn(context: KeyspaceContext, operation: TxnOperation): TxnResult | Outline | Refusal {
 	const { view, state, latest } = context;
 	const plan = planTxn(view, operation, latest);
 	const code = checkPlan(view, plan, state, latest);
@@ -66,15 +67,22 @@ export function executeTxn(context: KeyspaceContext, operation: TxnOperation): T
 	if (results.length > 1) {
 		countOne(context, 'txns');
 	}
-	return unlessTooLarge<TxnResult>({ kind: 'txn', revision: mutation.revision, succeeded: plan.succeeded, results }, mutation.results);
+	return outlineIfLarge<TxnResult>({ kind: 'txn', revision: mutation.revision, succeeded: plan.succeeded, results }, mutation);
 }
 
-/** Executes a read-only txn on an API worker, without going through the Raft log. */
-export function readTxn(view: ReadView, state: ReadPoint, operation: TxnOperation, resultBytesMax?: number): TxnResult | Refusal {
-	assert(isReadOnly(operation), 'readTxn called with a txn that may write');
+/** Validates a range or a read-only txn, and evaluates the txn's compares. It runs on an API worker, without going through the Raft log. */
+export function outlineRead(view: ReadView, point: ReadPoint, operation: RangeOperation | TxnOperation): Outline | Refusal {
+	const { revision } = point;
+	const range = { kind: 'range', revision } as const;
+	const unlessRefused = (code: number, result: ResultOutline): Outline | Refusal =>
+		code === CODES.ok.code ? { kind: 'outline', baseRevision: revision, result } : refuse(code);
+	if (operation.kind === 'range') {
+		return unlessRefused(checkRangeShape(operation) || checkRevision(operation.revision, point), range);
+	}
+	assert(isReadOnly(operation), 'outlineRead called with a txn that may write');
 	const plan = planTxn(view, operation, LATEST);
-	const code = checkPlan(view, plan, state, LATEST);
-	return code === CODES.ok.code ? readPlan(view, plan, state, new ResultBudget(resultBytesMax)) : refuse(code);
+	const results = plan.steps.map(() => range);
+	return unlessRefused(checkPlan(view, plan, point, LATEST), { kind: 'txn', revision, succeeded: plan.succeeded, results });
 }
 
 /** True if both branches contain only ranges. As in etcd, a txn with nested txns always goes through the Raft log. */
@@ -189,16 +197,16 @@ function countOne({ counts }: KeyspaceContext, what: 'deletes' | 'ranges' | 'txn
 	}
 }
 
-function readPlan(view: ReadView, plan: TxnPlan, point: ReadPoint, budget: ResultBudget): TxnResult | Refusal {
-	const results = plan.steps.map((step) => {
-		assert(step.kind === 'range', 'read-only txn contains a step that is not a range');
-		return accepted(rangeAt(view, step, point, LATEST, budget));
-	});
-	return budget.isExceeded ? refuse(CODES.over_memory_budget.code) : { kind: 'txn', revision: point.revision, succeeded: plan.succeeded, results };
+function outlineIfLarge<T extends OperationResult>(result: T, { results, baseRevision }: Mutation): T | Outline {
+	return results.isExceeded ? { kind: 'outline', baseRevision, result: outlineOf(result) } : result;
 }
 
-function unlessTooLarge<T>(result: T, budget: ResultBudget): T | Refusal {
-	return budget.isExceeded ? refuse(CODES.response_too_large.code) : result;
+function outlineOf(result: OperationResult): ResultOutline {
+	const { kind, revision } = result;
+	if (kind === 'txn') {
+		return { kind, revision, succeeded: result.succeeded, results: result.results.map(outlineOf) };
+	}
+	return kind === 'delete_range' ? { kind, revision, deleted: result.deleted } : { kind, revision };
 }
 
 function accepted<T extends OperationResult>(result: T | Refusal): T {

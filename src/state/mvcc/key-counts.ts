@@ -79,6 +79,8 @@ export class KeyCounts {
 	#changes: Change[] = [];
 	#changesSince = 0;
 	#changeBytes = 0;
+	/** The changes of this revision did not fit, so counts at earlier revisions must scan. */
+	#oversizedRevision = 0;
 
 	constructor(options: Partial<KeyCountsOptions> = {}) {
 		this.#options = { ...DEFAULTS, ...options };
@@ -134,8 +136,12 @@ export class KeyCounts {
 				cost += COST_CHANGE;
 				this.#applyChange(main, sub, record);
 			}
-			return isDone;
+			return isDone && !this.#isOverfull;
 		});
+		if (this.#isOverfull) {
+			this.#reset(state.revision);
+			return cost;
+		}
 		this.#revision = isDone ? state.revision : this.#revision;
 		this.#trim();
 		return cost;
@@ -144,9 +150,10 @@ export class KeyCounts {
 	/** Loads older changes, back to the task's revision, and returns the cost. It may stop early or do nothing if the work is too expensive. */
 	#loadOlderChanges(view: ReadView, state: StoreState, { revision, costMax, catchUpCostMax }: CountTask): number {
 		const before = this.#changesSince - revision;
-		if (before <= 0 || COST_CHANGE * before > catchUpCostMax || !isUntouched(state, revision + 1)) {
+		if (before <= 0 || revision < this.#oversizedRevision || COST_CHANGE * before > catchUpCostMax || !isUntouched(state, revision + 1)) {
 			return 0;
 		}
+		const bytesBefore = this.#changeBytes;
 		const older: Change[] = [];
 		let cost = 0;
 		let since = this.#changesSince;
@@ -165,11 +172,21 @@ export class KeyCounts {
 				older.push(change);
 				this.#changeBytes += CHANGE_BYTES + change.key.length;
 			}
-			return true;
+			return !this.#isOverfull;
 		});
+		if (this.#isOverfull) {
+			this.#changeBytes = bytesBefore;
+			this.#oversizedRevision = since + 1;
+			return cost;
+		}
 		this.#changes = [...older.reverse(), ...this.#changes];
 		this.#changesSince = isDone ? revision : since;
 		return cost;
+	}
+
+	/** Revisions are loaded whole, but one revision can have millions of changes. */
+	get #isOverfull(): boolean {
+		return this.#changeBytes > 2 * this.#options.changeBytesMax;
 	}
 
 	#applyChange(main: number, sub: number, record: Uint8Array): void {

@@ -30,7 +30,7 @@ export interface KeyspaceContext {
 	readonly counts?: KeyspaceCounts | undefined;
 	/** If omitted, values are stored as they are. */
 	readonly compressor?: ValueCompressor | undefined;
-	/** The limit on the key-values in the results. It may differ between members. Defaults to gRPC's limit. */
+	/** Above this size of its key-values, a result is an outline. It may differ between members. Defaults to gRPC's limit. */
 	readonly resultBytesMax?: number | undefined;
 }
 
@@ -77,6 +77,10 @@ export class Mutation {
 		return this.#changes === 0 ? this.#state.revision : this.#main;
 	}
 
+	get baseRevision(): number {
+		return this.#main - 1;
+	}
+
 	/** Stores the new revision in the store state. Invariant: the revision grows by exactly one, and only if something changed. */
 	finish(): void {
 		assert(this.#state.revision === this.#main - 1, () => `store revision changed to ${this.#state.revision} during transaction ${this.#main}`);
@@ -87,7 +91,7 @@ export class Mutation {
 	put(operation: PutOperation): PutResult {
 		const before = this.#latest.get(this.#view, operation.key);
 		const live = before === null || before.tombstone ? null : before;
-		const wantsOld = live !== null && (operation.prevKv || operation.ignoreValue);
+		const wantsOld = live !== null && ((operation.prevKv && !this.results.isExceeded) || operation.ignoreValue);
 		const prevKv = wantsOld ? readLatestKeyValue(this.#view, live) : null;
 		const value = !operation.ignoreValue ? operation.value : prevKv === null ? EMPTY_BYTES : decodeKeyValue(prevKv).value;
 		const kv: KeyValue = {
@@ -102,7 +106,7 @@ export class Mutation {
 		const { key } = operation;
 		this.#keys?.changed(key, live === null ? 1 : 0, key.length + value.length - (live === null ? 0 : liveBytes(this.#view, key, live)));
 		moveToLease(this.#view, key, live?.lease ?? 0n, kv.lease);
-		return { kind: 'put', revision: this.#main, prevKv: operation.prevKv ? prevKv : null };
+		return { kind: 'put', revision: this.#main, prevKv: operation.prevKv && prevKv !== null ? this.results.count(prevKv) : null };
 	}
 
 	/** Deletes in batches, so that temporary objects are short-lived and cheap to garbage-collect. */

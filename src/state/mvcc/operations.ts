@@ -2,6 +2,7 @@
  * Types of the keyspace operations and their results, with the same fields as in etcd. protocol/etcdpb/kv-codec.ts decodes the operations. Validation
  * and execution must both tolerate out-of-range numbers from the client. Byte fields may be views into a larger buffer.
  */
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 
 export interface PutOperation {
 	readonly kind: 'put';
@@ -121,6 +122,20 @@ export interface TxnResult {
 
 export type OperationResult = PutResult | DeleteRangeResult | RangeResult | TxnResult;
 
+/** A result without the parts that can be read from the history later: its key-values, and the counts of its ranges. */
+export type ResultOutline =
+	| Pick<PutResult | RangeResult, 'kind' | 'revision'>
+	| Omit<DeleteRangeResult, 'prevKvs'>
+	| (Omit<TxnResult, 'results'> & { readonly results: readonly ResultOutline[] });
+
+/** The result of a request that was executed, but whose key-values were not read. */
+export interface Outline {
+	readonly kind: 'outline';
+	/** The store revision before the request. */
+	readonly baseRevision: number;
+	readonly result: ResultOutline;
+}
+
 /** An expected rejection, with a code from base/error-codes.ts. Nothing was changed. */
 export interface Refusal {
 	readonly kind: 'refusal';
@@ -129,4 +144,23 @@ export interface Refusal {
 
 export function refuse(code: number): Refusal {
 	return { kind: 'refusal', code };
+}
+
+export function rangeOf(key: Uint8Array, rangeEnd: Uint8Array = EMPTY_BYTES): RangeOperation {
+	return {
+		kind: 'range',
+		key,
+		rangeEnd,
+		limit: 0,
+		revision: 0,
+		sortOrder: SORT_ORDER.none,
+		sortTarget: SORT_TARGET.key,
+		serializable: false,
+		keysOnly: false,
+		countOnly: false,
+		minModRevision: 0,
+		maxModRevision: 0,
+		minCreateRevision: 0,
+		maxCreateRevision: 0,
+	};
 }

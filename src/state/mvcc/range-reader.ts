@@ -2,37 +2,46 @@
  * Reads one range in pages (steps of bounded cost), scanning the `latest` tree in key order. Each page uses its own read transaction, but all pages
  * read the same revision. Results are emitted immediately unless they must be sorted. Between pages, the caller must check isStillReadable.
  */
+
 import { assert } from '../../base/assert.ts';
+import { ByteArena } from '../../base/byte-arena.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { ReadView } from '../../base/engine.ts';
-import { mustGetHistory, mustPeekHistory, peekBody, readBody } from './history.ts';
+import { keyValueSizeAt, mustGetHistory, mustPeekHistory, peekBody, readBody, verifyRecord } from './history.ts';
 import type { CountTask, KeyCounts } from './key-counts.ts';
 import { keyAfter, toKeyRange } from './key-range.ts';
-import type { LatestRecord } from './latest-record.ts';
-import type { LatestTree } from './latest-tree.ts';
+import { type LatestRecord, UNKNOWN_BYTES } from './latest-record.ts';
+import type { LatestTree, VisitLatest } from './latest-tree.ts';
 import { type KeyValueBytes, type RangeOperation, SORT_ORDER, SORT_TARGET } from './operations.ts';
 import { type Row, SortedRows } from './sorted-rows.ts';
 import { readStoreState } from './store-state.ts';
-import { decodeKeyValue, encodeKeyValue, type KeyValue } from './stored-key-value.ts';
-import { findVisible } from './visible.ts';
+import { decodeKeyValue, type KeyValue, keyValueSize, latestKeyValueSize, writeKeyValue } from './stored-key-value.ts';
+import { findVisible, type ReadPosition } from './visible.ts';
 
 /** The bytes are valid only during the call. */
 export type TakeKeyValue = (kv: KeyValueBytes) => void;
 
+/** Returns the cost of handling the row, whose key and body are valid only during the call. */
+export type TakeRow = (row: Row) => number;
+
 /** Work is measured in cost units of about a microsecond each. Scanning a key costs 1. History lookups and value reads cost more. */
 export const COST_OLD = 4;
 export const COST_BODY = 2;
-const COST_BYTES_SHIFT = 8;
+export const COST_BYTES_SHIFT = 8;
 /** A page takes a few milliseconds. */
 export const PAGE_COST = 2_000;
 /** The number of keys to count by scanning before switching to the count cache (key-counts.ts), which can be expensive to bring up to date. */
 const COUNT_CACHE_THRESHOLD = 1_000;
+/** From this many keys on, a scan is faster with buffers of its own. */
+const LONG_SCAN_KEYS = 100;
 
 const MISSING_REASON = 'it is the newest version of a key';
+const arena = new ByteArena(2 ** 14);
 
 export class RangeReader {
 	/** The revision being read. */
 	readonly revision: number;
+	readonly #changes: number;
 	readonly #operation: RangeOperation;
 	readonly #latest: LatestTree;
 	readonly #counts: KeyCounts | null;
@@ -56,19 +65,21 @@ export class RangeReader {
 	/** `counts` is the count cache of the store being read. If it is null, every key is scanned. */
 	constructor(
 		operation: RangeOperation,
-		revision: number,
+		{ revision, changes }: ReadPosition,
 		latest: LatestTree,
 		counts: KeyCounts | null = null,
 		cacheThreshold = COUNT_CACHE_THRESHOLD,
 	) {
-		const { sortOrder, sortTarget, limit, countOnly } = operation;
+		const { sortOrder, limit, countOnly } = operation;
 		this.revision = revision;
 		this.#operation = operation;
 		this.#latest = latest;
-		this.#counts = counts;
-		this.#cacheThreshold = counts === null ? Number.MAX_SAFE_INTEGER : cacheThreshold;
+		this.#changes = changes;
+		// The cache has no counts for a part of a revision.
+		this.#counts = changes === 0 ? counts : null;
+		this.#cacheThreshold = this.#counts === null ? Number.MAX_SAFE_INTEGER : cacheThreshold;
 		this.#filtered = hasFilter(operation);
-		const inOrder = sortTarget === SORT_TARGET.key && sortOrder !== SORT_ORDER.descend;
+		const inOrder = isInKeyOrder(operation);
 		this.#sorted = inOrder ? null : new SortedRows(operation);
 		// As in etcd, the limit ends the scan if no sort order is given, even if the results are then sorted by the sort target.
 		const cut = limit > 0 && !this.#filtered && (inOrder || sortOrder === SORT_ORDER.none);
@@ -97,6 +108,15 @@ export class RangeReader {
 
 	/** Reads the next page, at a cost of about `costMax`. Returns true when the read is complete. */
 	step(view: ReadView, costMax: number, take: TakeKeyValue): boolean {
+		return this.stepRows(view, costMax, (row) => {
+			const kv = this.#operation.keysOnly ? encodeKeyOnly(this.#operation, row) : (row.body ?? peekBodyAt(view, row.main, row.sub));
+			take(kv);
+			return this.#operation.keysOnly ? 1 + (kv.length >>> COST_BYTES_SHIFT) : costOf(kv);
+		});
+	}
+
+	/** Like `step`, but reads values only where the request needs them to select or sort the rows. */
+	stepRows(view: ReadView, costMax: number, take: TakeRow): boolean {
 		assert(!this.#finished, 'step called on a finished range read');
 		const end = this.#cost + costMax;
 		if (!this.#scanned) {
@@ -108,7 +128,7 @@ export class RangeReader {
 		return this.#finished;
 	}
 
-	#scan(view: ReadView, end: number, take: TakeKeyValue): void {
+	#scan(view: ReadView, end: number, take: TakeRow): void {
 		const range = toKeyRange(this.#operation.key, this.#operation.rangeEnd);
 		if (!range.single && this.#counts?.isReadyFor(readStoreState(view), this.revision) === true) {
 			this.#cacheThreshold = 1;
@@ -120,12 +140,13 @@ export class RangeReader {
 				continue;
 			}
 			let last: Uint8Array | null = null;
-			this.#latest.scan(view, { ...range, lo }, (found, record) => {
+			const visit: VisitLatest = (found, record) => {
 				this.#countedKeys += this.#found >= this.#rowsMax ? 1 : 0;
 				this.#cost += this.#visit(view, found, record, take);
 				last = range.single || (this.#cost < end && this.#countedKeys < this.#cacheThreshold) ? null : copyBytes(found);
 				return last === null;
-			});
+			};
+			this.#latest.scan(view, { ...range, lo }, visit, this.#next !== null || this.#operation.limit >= LONG_SCAN_KEYS);
 			this.#next = last === null ? null : keyAfter(last);
 			this.#scanned = last === null;
 		}
@@ -146,18 +167,20 @@ export class RangeReader {
 	}
 
 	/** Processes one scanned key and returns the cost. */
-	#visit(view: ReadView, key: Uint8Array, record: LatestRecord, take: TakeKeyValue): number {
+	#visit(view: ReadView, key: Uint8Array, record: LatestRecord, take: TakeRow): number {
 		if (record.main <= this.revision) {
 			if (record.tombstone) {
 				return 1;
 			}
 			this.#count++;
 			const { main, sub, create, version } = record;
-			return this.#found < this.#rowsMax && this.#passes(main, create)
-				? 1 + this.#add(view, { main, sub, create, version, key: this.#keep(key), body: null }, take)
-				: 1;
+			if (this.#found >= this.#rowsMax || !this.#passes(main, create)) {
+				return 1;
+			}
+			const bytes = record.valueBytes === UNKNOWN_BYTES ? UNKNOWN_BYTES : latestKeyValueSize(key, record);
+			return 1 + this.#add(view, { main, sub, create, version, bytes, key, body: null }, take);
 		}
-		const visible = findVisible(view, record, this.revision);
+		const visible = findVisible(view, record, this.revision, this.#changes);
 		if (visible === null) {
 			return COST_OLD;
 		}
@@ -166,52 +189,42 @@ export class RangeReader {
 			return COST_OLD;
 		}
 		const { main, sub } = visible;
-		const body = readBodyAt(view, main, sub);
-		const { createRevision, version } = decodeKeyValue(body);
-		return this.#passes(main, createRevision)
-			? COST_OLD + COST_BODY + this.#add(view, { main, sub, create: createRevision, version, key: this.#keep(key), body }, take)
-			: COST_OLD + COST_BODY;
+		if (!this.#filtered && this.#sorted === null && !this.#operation.keysOnly) {
+			return COST_OLD + this.#add(view, { main, sub, create: 0, version: 0, bytes: UNKNOWN_BYTES, key, body: null }, take);
+		}
+		const body = peekBodyAt(view, main, sub);
+		const { createRevision: create, version } = decodeKeyValue(body);
+		const row = { main, sub, create, version, bytes: body.length, key, body };
+		return COST_OLD + costOf(body) + (this.#passes(main, create) ? this.#add(view, row, take) : 0);
 	}
 
 	/** Emits a matching row, or queues it for sorting. Returns the cost. */
-	#add(view: ReadView, row: Row, take: TakeKeyValue): number {
+	#add(view: ReadView, row: Row, take: TakeRow): number {
 		this.#found++;
-		const { limit, sortTarget } = this.#operation;
+		const { limit, sortTarget, keysOnly } = this.#operation;
 		if (this.#sorted === null) {
-			return limit > 0 && this.#found > limit ? 0 : this.#emitRow(view, row, take);
+			return limit > 0 && this.#found > limit ? 0 : take(row);
 		}
-		const body = sortTarget === SORT_TARGET.value ? (row.body ?? readBodyAt(view, row.main, row.sub)) : null;
-		// Unless sorting by value, discard the body (the encoded key-value) and read it again later. Keeping all bodies could take too much memory.
-		this.#sorted.add({ ...row, body });
+		const body = sortTarget === SORT_TARGET.value ? copyBytes(row.body ?? peekBodyAt(view, row.main, row.sub)) : null;
+		this.#sorted.add({ ...row, bytes: body?.length ?? row.bytes, key: keysOnly ? copyBytes(row.key) : EMPTY_BYTES, body });
 		return 1 + costOf(body);
 	}
 
 	/** Emits sorted rows until the total cost reaches `end`. Returns true if no rows are left. */
-	#emit(view: ReadView, sorted: SortedRows, end: number, take: TakeKeyValue): boolean {
+	#emit(view: ReadView, sorted: SortedRows, end: number, take: TakeRow): boolean {
+		const readAgain = ({ main, sub }: Row): KeyValueBytes => {
+			const body = copyBytes(peekBodyAt(view, main, sub));
+			this.#cost += costOf(body);
+			return body;
+		};
 		while (this.#cost < end) {
-			const row = sorted.take();
+			const row = sorted.take(readAgain);
 			if (row === null) {
 				return true;
 			}
-			this.#cost += 1 + this.#emitRow(view, row, take);
+			this.#cost += 1 + take(row);
 		}
 		return false;
-	}
-
-	#emitRow(view: ReadView, row: Row, take: TakeKeyValue): number {
-		if (this.#operation.keysOnly) {
-			take(this.#encodeKeyOnly(row));
-			return 1;
-		}
-		const body = row.body ?? peekBody(view, row.main, row.sub, mustPeekHistory(view, row.main, row.sub, MISSING_REASON));
-		take(body);
-		return costOf(body);
-	}
-
-	/** Encodes a keys-only result. As in etcd 3.7, the lease is omitted too, unless the range is sorted by value. */
-	#encodeKeyOnly({ key, create, main, version, body }: Row): KeyValueBytes {
-		const lease = this.#operation.sortTarget === SORT_TARGET.value && body !== null ? decodeKeyValue(body).lease : 0n;
-		return encodeKeyValue({ key, createRevision: create, modRevision: main, version, value: EMPTY_BYTES, lease } satisfies KeyValue);
 	}
 
 	#passes(mod: number, create: number): boolean {
@@ -224,10 +237,19 @@ export class RangeReader {
 				(maxCreateRevision === 0 || create <= maxCreateRevision))
 		);
 	}
+}
 
-	#keep(key: Uint8Array): Uint8Array {
-		return this.#operation.keysOnly ? copyBytes(key) : EMPTY_BYTES;
-	}
+/** Encodes a keys-only result. As in etcd 3.7, the lease is omitted too, unless the range is sorted by value. */
+export function encodeKeyOnly({ sortTarget }: RangeOperation, { key, create, main, version, body }: Row): KeyValueBytes {
+	const lease = sortTarget === SORT_TARGET.value && body !== null ? decodeKeyValue(body).lease : 0n;
+	const kv: KeyValue = { key, createRevision: create, modRevision: main, version, value: EMPTY_BYTES, lease };
+	const bytes = arena.takeToFill(keyValueSize(kv));
+	writeKeyValue(bytes, 0, kv);
+	return bytes;
+}
+
+export function isInKeyOrder({ sortTarget, sortOrder }: RangeOperation): boolean {
+	return sortTarget === SORT_TARGET.key && sortOrder !== SORT_ORDER.descend;
 }
 
 /** True if the request has a revision filter, which requires scanning the whole range. */
@@ -237,6 +259,18 @@ export function hasFilter(operation: RangeOperation): boolean {
 
 export function readBodyAt(view: ReadView, main: number, sub: number): KeyValueBytes {
 	return readBody(view, main, sub, mustGetHistory(view, main, sub, MISSING_REASON));
+}
+
+/** The bytes are valid only until this thread's next read from the store. */
+export function peekBodyAt(view: ReadView, main: number, sub: number): KeyValueBytes {
+	return peekBody(view, main, sub, mustPeekHistory(view, main, sub, MISSING_REASON));
+}
+
+/** Returns the size of a key-value without decompressing it. */
+export function bodySizeAt(view: ReadView, main: number, sub: number): number {
+	const record = mustPeekHistory(view, main, sub, MISSING_REASON);
+	verifyRecord(main, sub, record, 0, record.length);
+	return keyValueSizeAt(record, 0, record.length);
 }
 
 /** The cost of looking up and returning a key-value. */

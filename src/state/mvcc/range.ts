@@ -21,8 +21,8 @@ export interface ReadPoint {
 	readonly compactRevision: number;
 }
 
-/** The budget for results is checked after this much work, which is about 1 MiB of values (range-reader.ts). */
-const STEP_COST = 2 ** 12;
+/** The budget for results is checked after this much work, which is about 128 KiB of values (range-reader.ts). */
+const STEP_COST = 2 ** 9;
 const ARENA_BLOCK_BYTES = 2 ** 16;
 const arena = new ByteArena(ARENA_BLOCK_BYTES);
 
@@ -81,7 +81,7 @@ export function beginRange(
 ): RangeReader | Refusal {
 	const code = checkRangeShape(operation) || checkRevision(operation.revision, point);
 	return code === CODES.ok.code
-		? new RangeReader(operation, operation.revision > 0 ? operation.revision : point.revision, latest, counts)
+		? new RangeReader(operation, { revision: operation.revision > 0 ? operation.revision : point.revision, changes: 0 }, latest, counts)
 		: refuse(code);
 }
 

@@ -1,11 +1,14 @@
 /**
  * Bounds the memory that the results of one request can take. The store's size is no such bound, because values can be compressed. Once the budget is
- * exceeded, no more key-values are read. The request's writes still take effect, as they do in etcd when a response is too large to send.
+ * exceeded, no more key-values are read. The request's writes still take effect, and its result is an outline (operations.ts).
  */
 
 import { RESPONSE_BYTES_MAX } from '../../base/limits.ts';
 import { BYTE_LIST_BATCH, type ByteList } from './byte-list.ts';
 import type { KeyValueBytes } from './operations.ts';
+
+/** A sort with a small limit, such as that of a lock, holds up to this much, even if its result is one key. */
+const SORT_BYTES_MIN = 2 ** 20;
 
 export class ResultBudget {
 	#left: number;
@@ -21,7 +24,7 @@ export class ResultBudget {
 
 	/** Exceeds the budget if these bytes do not fit beside the results. Otherwise they are not counted. */
 	require(bytes: number): void {
-		this.#left = bytes > this.#left ? -1 : this.#left;
+		this.#left = bytes > Math.max(SORT_BYTES_MIN, this.#left) ? -1 : this.#left;
 	}
 
 	/** Counts a key-value of the results, and returns it. */

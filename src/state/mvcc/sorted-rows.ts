@@ -1,6 +1,8 @@
 /**
  * Sorts the rows of a range that is not returned in key order. Rows are sorted in small batches (runs) during the scan, so that no single step takes
  * long. The runs are merged afterwards. Each run is truncated to the request's limit.
+ *
+ * A finished run is packed outside the heap, without its values. A sort by value reads them again during the merge, and so holds one value per run.
  */
 import { assert } from '../../base/assert.ts';
 import { compareBytes, EMPTY_BYTES } from '../../base/bytes.ts';
@@ -12,9 +14,12 @@ import { decodeKeyValue } from './stored-key-value.ts';
 export interface Row {
 	readonly main: number;
 	readonly sub: number;
+	/** These two may be 0 if the request is neither filtered, sorted nor keys-only. */
 	readonly create: number;
 	readonly version: number;
-	/** Empty unless the request is keys-only. */
+	/** The size of the encoded key-value, or UNKNOWN_BYTES. */
+	readonly bytes: number;
+	/** May be empty unless the request is keys-only. */
 	readonly key: Uint8Array;
 	/** The encoded key-value, or null if it has not been read yet. */
 	readonly body: KeyValueBytes | null;
@@ -35,20 +40,21 @@ interface Run {
 type Comparison = (a: Ranked, b: Ranked) => number;
 
 const RUN_ROWS = 2_048;
-/** Further runs are stored outside the heap, whose limit is below the memory budget for responses. */
-const UNPACKED_RUNS_MAX = 8;
-const NUMBERS_PER_ROW = 5;
+const RUN_BYTES = 4 * 2 ** 20;
+const NUMBERS_PER_ROW = 6;
+/** The numbers of a packed row, and the length of its key. */
+const PACKED_ROW_BYTES = NUMBERS_PER_ROW * Float64Array.BYTES_PER_ELEMENT + Uint32Array.BYTES_PER_ELEMENT;
 /** An estimate of the memory that a row takes. */
 const ROW_BYTES = 200;
 
 export class SortedRows {
-	/** The memory of the rows that were added and not cut by the limit. */
-	bytes = 0;
 	readonly #compare: Comparison;
 	readonly #byValue: boolean;
 	readonly #rowsMax: number;
 	readonly #runs: Run[] = [];
 	#gathered: Ranked[] = [];
+	#gatheredBytes = 0;
+	#packedBytes = 0;
 	#added = 0;
 	#taken = 0;
 	/** A heap of the unfinished runs, ordered by their next row. Null while rows are still being added. */
@@ -60,20 +66,25 @@ export class SortedRows {
 		this.#rowsMax = operation.limit > 0 ? operation.limit : Number.MAX_SAFE_INTEGER;
 	}
 
+	/** The memory that the sort holds. It does not grow during the merge. */
+	get bytes(): number {
+		return this.#gatheredBytes + this.#packedBytes;
+	}
+
 	add(row: Row): void {
 		assert(this.#heap === null, 'row added after merging started');
 		assert(!this.#byValue || row.body !== null, 'row has no body, but the range is sorted by value');
 		const value = this.#byValue && row.body !== null ? decodeKeyValue(row.body).value : EMPTY_BYTES;
 		this.#gathered.push({ ...row, at: this.#added, value });
 		this.#added++;
-		this.bytes += bytesOf(row);
-		if (this.#gathered.length === RUN_ROWS) {
+		this.#gatheredBytes += bytesOf(row);
+		if (this.#gathered.length === RUN_ROWS || this.#gatheredBytes >= RUN_BYTES) {
 			this.#seal();
 		}
 	}
 
 	/** Returns the next row, or null if no rows are left or the limit is reached. No rows may be added after the first call. */
-	take(): Row | null {
+	take(readBody: (row: Row) => KeyValueBytes): Row | null {
 		this.#heap ??= this.#merge();
 		const run = this.#heap[0];
 		if (run === undefined || this.#taken === this.#rowsMax) {
@@ -82,7 +93,8 @@ export class SortedRows {
 		const row = run.head;
 		const next = run.rest.next();
 		if (next.done !== true) {
-			run.head = next.value;
+			const body = this.#byValue && next.value.body === null ? readBody(next.value) : null;
+			run.head = body === null ? next.value : { ...next.value, body, value: decodeKeyValue(body).value };
 		} else {
 			const last = this.#heap.pop() as Run;
 			if (last !== run) {
@@ -94,20 +106,31 @@ export class SortedRows {
 		return row;
 	}
 
+	/** Ends the current run, unless the limit leaves so few of its rows that more can join them. */
 	#seal(): void {
-		const rows = this.#gathered.sort(this.#compare);
+		const rows = this.#sortGathered();
+		if (2 * rows.length <= RUN_ROWS && 2 * this.#gatheredBytes <= RUN_BYTES) {
+			return;
+		}
+		this.#packedBytes += Math.max(...rows.map(bytesOf)) + rows.reduce((sum, { key }) => sum + PACKED_ROW_BYTES + key.length, 0);
+		this.#runs.push({ head: rows.shift() as Ranked, rest: packRows(rows) });
 		this.#gathered = [];
-		for (const row of rows.splice(this.#rowsMax)) {
-			this.bytes -= bytesOf(row);
+		this.#gatheredBytes = 0;
+	}
+
+	#sortGathered(): Ranked[] {
+		for (const row of this.#gathered.sort(this.#compare).splice(this.#rowsMax)) {
+			this.#gatheredBytes -= bytesOf(row);
 		}
-		const head = rows.shift();
-		if (head !== undefined) {
-			this.#runs.push({ head, rest: this.#runs.length < UNPACKED_RUNS_MAX ? rows.values() : packRows(rows) });
-		}
+		return this.#gathered;
 	}
 
 	#merge(): Run[] {
-		this.#seal();
+		const rows = this.#sortGathered();
+		const head = rows.shift();
+		if (head !== undefined) {
+			this.#runs.push({ head, rest: rows.values() });
+		}
 		const heap = this.#runs.splice(0);
 		for (let at = Math.floor(heap.length / 2) - 1; at >= 0; at--) {
 			this.#siftDown(heap, at);
@@ -140,23 +163,20 @@ export class SortedRows {
 
 function packRows(rows: readonly Ranked[]): Iterator<Ranked, void> {
 	const numbers = new Float64Array(NUMBERS_PER_ROW * rows.length);
-	const arrays = new ByteList();
-	rows.forEach(({ main, sub, create, version, at, key, body }, i) => {
-		numbers.set([main, sub, create, version, at], NUMBERS_PER_ROW * i);
-		arrays.push(key);
-		arrays.push(body ?? EMPTY_BYTES);
+	const keys = new ByteList();
+	rows.forEach(({ main, sub, create, version, bytes, at, key }, i) => {
+		numbers.set([main, sub, create, version, bytes, at], NUMBERS_PER_ROW * i);
+		keys.push(key);
 	});
-	arrays.pack();
-	return unpackRows(numbers, arrays[Symbol.iterator]());
+	keys.pack();
+	return unpackRows(numbers, keys[Symbol.iterator]());
 }
 
-function* unpackRows(numbers: Float64Array, arrays: Iterator<Uint8Array, void>): Generator<Ranked, void> {
+function* unpackRows(numbers: Float64Array, keys: Iterator<Uint8Array, void>): Generator<Ranked, void> {
 	for (let lo = 0; lo < numbers.length; lo += NUMBERS_PER_ROW) {
-		const [main = 0, sub = 0, create = 0, version = 0, at = 0] = numbers.subarray(lo, lo + NUMBERS_PER_ROW);
-		const key = arrays.next().value as Uint8Array;
-		const bytes = arrays.next().value as Uint8Array;
-		const body = bytes.length === 0 ? null : bytes;
-		yield { main, sub, create, version, key, body, at, value: body === null ? EMPTY_BYTES : decodeKeyValue(body).value };
+		const [main = 0, sub = 0, create = 0, version = 0, bytes = 0, at = 0] = numbers.subarray(lo, lo + NUMBERS_PER_ROW);
+		const key = keys.next().value as Uint8Array;
+		yield { main, sub, create, version, bytes, key, body: null, at, value: EMPTY_BYTES };
 	}
 }
 

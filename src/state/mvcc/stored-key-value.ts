@@ -4,9 +4,11 @@
  *
  *   key = 1 · create_revision = 2 · mod_revision = 3 · version = 4 · value = 5 · lease = 6
  */
+
 import { assert } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { VarintReader, varint64Size, varintSize, writeVarint, writeVarint64 } from '../../base/varint.ts';
+import type { LatestRecord } from './latest-record.ts';
 
 export interface KeyValue {
 	readonly key: Uint8Array;
@@ -26,13 +28,19 @@ const TAG_LEASE = 0x30;
 
 export function keyValueSize(kv: KeyValue): number {
 	return (
-		bytesFieldSize(kv.key) +
+		bytesFieldSize(kv.key.length) +
 		numberFieldSize(kv.createRevision) +
 		numberFieldSize(kv.modRevision) +
 		numberFieldSize(kv.version) +
-		bytesFieldSize(kv.value) +
-		(kv.lease === 0n ? 0 : 1 + varint64Size(kv.lease))
+		bytesFieldSize(kv.value.length) +
+		leaseFieldSize(kv.lease)
 	);
+}
+
+/** Returns the size of a live key's newest key-value without reading it. The record must have the value's size. */
+export function latestKeyValueSize(key: Uint8Array, { create, main, version, valueBytes, lease }: LatestRecord): number {
+	const numbers = numberFieldSize(create) + numberFieldSize(main) + numberFieldSize(version);
+	return bytesFieldSize(key.length) + numbers + bytesFieldSize(valueBytes) + leaseFieldSize(lease);
 }
 
 /** Writes the key-value at offset `at` and returns the end offset. */
@@ -115,8 +123,12 @@ function takeBytes(bytes: Uint8Array, reader: VarintReader): Uint8Array {
 	return field;
 }
 
-function bytesFieldSize(field: Uint8Array): number {
-	return field.length === 0 ? 0 : 1 + varintSize(field.length) + field.length;
+function bytesFieldSize(length: number): number {
+	return length === 0 ? 0 : 1 + varintSize(length) + length;
+}
+
+function leaseFieldSize(lease: bigint): number {
+	return lease === 0n ? 0 : 1 + varint64Size(lease);
 }
 
 export function numberFieldSize(value: number): number {

@@ -11,15 +11,22 @@ export interface RevisionPoint {
 	readonly sub: number;
 }
 
+/** What a read sees: all of `revision`, and the first `changes` records of the next one. Only a read inside a transaction sees such records. */
+export interface ReadPosition {
+	readonly revision: number;
+	readonly changes: number;
+}
+
 /** Guards against endless searches. A search takes fewer than 4 * log2(DEPTH_MAX) steps, about 124. */
 const STEPS_MAX = 1_000;
 
 /**
  * Returns the key's newest record at or below `revision`, or null if the key did not exist at that revision. `revision` must not be compacted. The
- * search reads only records above `revision`, so compaction cannot have dropped any of them.
+ * search reads only records above `revision`, so compaction cannot have dropped any of them. `changes` is as in `ReadPosition`.
  */
-export function findVisible(view: ReadView, latest: LatestRecord, revision: number): RevisionPoint | null {
-	if (latest.main <= revision) {
+export function findVisible(view: ReadView, latest: LatestRecord, revision: number, changes = 0): RevisionPoint | null {
+	const isHidden = (main: number, sub: number): boolean => main > revision && (main > revision + 1 || sub >= changes);
+	if (!isHidden(latest.main, latest.sub)) {
 		return latest.tombstone ? null : { main: latest.main, sub: latest.sub };
 	}
 	let main = latest.main;
@@ -29,10 +36,10 @@ export function findVisible(view: ReadView, latest: LatestRecord, revision: numb
 		if (header === null) {
 			throw missingRecord('history', revisionKey(main, sub), `it is above revision ${revision} and a newer version of the key points to it`);
 		}
-		if (header.jumpMain > revision) {
+		if (isHidden(header.jumpMain, header.jumpSub)) {
 			main = header.jumpMain;
 			sub = header.jumpSub;
-		} else if (header.previousMain > revision) {
+		} else if (isHidden(header.previousMain, header.previousSub)) {
 			main = header.previousMain;
 			sub = header.previousSub;
 		} else if (header.previousMain === 0 || header.previousIsTombstone) {

@@ -336,7 +336,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#hasResponded = true;
 		this.#ports.outbox.unsentChanged(this.isHeavy ? 0 : -this.response.bytes);
 		this.#hasPage = false;
-		this.response.interrupt(endOf(grpc, text), isRepeatable(this.metadata(':path')));
+		// Only a read fails with read_interrupted, so that code identifies a read-only transaction.
+		this.response.interrupt(endOf(grpc, text), code === CODES.read_interrupted.code || isRepeatable(this.metadata(':path')));
 		this.#queue?.close();
 		this.#ports.outbox.enqueueEnd(this);
 		this.#stopReading();

@@ -4,6 +4,7 @@ import { RevisionPins } from '../../../../src/actors/api/revision-pins.ts';
 import type { Slot } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
+import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { encodeCompact } from '../../../../src/protocol/etcdpb/kv-codec.ts';
 import { NO_PIN, RESPONSE_FOLLOWS } from '../../../../src/protocol/messages.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
@@ -92,6 +93,30 @@ test('api: pinned revisions: the oldest pinned revision is reported whenever it 
 	same();
 	newer();
 	assert.deepEqual(reported, [7, 5, 7, 9, NO_PIN]);
+});
+
+test('api: pinned revisions: an old pin expires, and a younger pin of the same worker is still repeated', () => {
+	const reported: number[] = [];
+	const pins = new RevisionPins((oldest) => reported.push(oldest), 10_000);
+	for (const revision of [5, 7]) {
+		pins.pin(revision);
+		Array.from({ length: 7 }, () => pins.tick());
+	}
+	assert.deepEqual(reported.slice(-4), [5, 7, 7, 7]);
+});
+
+test('store: pinned revisions: the history of an outline is kept until its worker has received the outline', () => {
+	const harness = StoreHarness.bootstrapped();
+	const key = Buffer.from('a');
+	const origin = { slot: 2 as Slot, boot: 0xb007, requestId: requestId(0, 9) };
+	harness.apply([
+		command({ kind: COMMAND_KIND.put, body: pb.PutRequest.encode({ key, value: Buffer.alloc(100_000) }).finish() }),
+		command({ kind: COMMAND_KIND.delete_range, body: pb.DeleteRangeRequest.encode({ key, prev_kv: true }).finish(), origin }),
+		command({ kind: COMMAND_KIND.compact, body: encodeCompact(3) }),
+	]);
+	assert.ok(sweepAll(harness) < 3);
+	harness.actor.receive({ kind: 'outline_received', requestId: origin.requestId });
+	assert.equal(sweepAll(harness), 3);
 });
 
 test('api: proposals: an executed proposal waits for its deferred response without a deadline', () => {

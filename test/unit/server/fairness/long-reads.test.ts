@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { READS_DEFERRED_MAX } from '../../../../src/base/limits.ts';
-import { type LongRead, LongReads, type LongReadsMax } from '../../../../src/server/fairness/long-reads.ts';
+import { type LongRead, LongReads } from '../../../../src/server/fairness/long-reads.ts';
 
 /** Records the pages that are read, by name. The test runs each time slice. */
 class Fixture {
@@ -9,11 +9,11 @@ class Fixture {
 	readonly reads: LongReads;
 	readonly #works: (() => void)[] = [];
 
-	constructor(all: number, max: Partial<LongReadsMax> = {}) {
-		this.reads = new LongReads((_milliseconds, work) => void this.#works.push(work), { all, ofConnection: all, ofAddress: all, ...max });
+	constructor(all: number) {
+		this.reads = new LongReads((_milliseconds, work) => void this.#works.push(work), all);
 	}
 
-	/** `from` overrides the connection or address. By default each read has its own. */
+	/** `from` overrides the connection. By default each read has its own. */
 	add(name: string, pages: number, mustWait = false, from: Partial<LongRead> = {}): { mustWait: boolean; isOver: boolean } & LongRead {
 		let left = pages;
 		const page = (): boolean => {
@@ -21,7 +21,7 @@ class Fixture {
 			left--;
 			return left > 0 && !read.isOver;
 		};
-		const read = { mustWait, isOver: false, connection: {}, remoteAddress: name, page, ...from };
+		const read = { mustWait, isOver: false, connection: {}, page, ...from };
 		assert.equal(this.reads.add(read), true);
 		return read;
 	}
@@ -74,7 +74,7 @@ test('grpc: long reads: the number of waiting reads is limited', () => {
 	for (let i = 0; i < READS_DEFERRED_MAX; i++) {
 		fixture.add('a', 1);
 	}
-	assert.equal(fixture.reads.add({ mustWait: false, isOver: false, connection: {}, remoteAddress: '', page: () => false }), false);
+	assert.equal(fixture.reads.add({ mustWait: false, isOver: false, connection: {}, page: () => false }), false);
 });
 
 test('grpc: long reads: pages are shared round-robin by connection, however many reads one has', () => {
@@ -97,51 +97,10 @@ test('grpc: long reads: a waiting read starts before the next read of a connecti
 	assert.equal(fixture.run(), 'azbc');
 });
 
-test('grpc: long reads: concurrent reads are limited per connection', () => {
-	const fixture = new Fixture(4, { ofConnection: 1 });
-	const connection = {};
-	fixture.add('a', 2, false, { connection });
-	fixture.add('b', 2, false, { connection });
-	fixture.add('z', 2);
-	assert.equal(fixture.run(), 'azazbb');
-});
-
-test('grpc: long reads: concurrent reads are limited per address, over all its connections', () => {
-	const fixture = new Fixture(4, { ofAddress: 2 });
-	for (const name of ['a', 'b', 'c']) {
-		fixture.add(name, 2, false, { remoteAddress: '192.0.2.1' });
-	}
-	fixture.add('z', 2);
-	assert.equal(fixture.run(), 'abzabzcc');
-});
-
-test('grpc: long reads: the addresses of one IPv6 network count as one', () => {
-	const fixture = new Fixture(4, { ofAddress: 2 });
-	for (const name of ['a', 'b', 'c']) {
-		fixture.add(name, 2, false, { remoteAddress: `2001:db8:1:2::${name}` });
-	}
-	fixture.add('z', 2, false, { remoteAddress: '2001:db8:1:3::1' });
-	assert.equal(fixture.run(), 'abzabzcc');
-});
-
 test('grpc: long reads: a canceled read releases its resources even if it must wait', () => {
 	const fixture = new Fixture(1);
 	const waiting = fixture.add('a', 2, true);
 	fixture.runSlice();
 	waiting.isOver = true;
 	assert.equal(fixture.run(), 'a');
-});
-
-test('grpc: long reads: there is no free capacity while another read waits or the only slot is in use', () => {
-	const fixture = new Fixture(1);
-	const other: LongRead = { mustWait: false, isOver: false, connection: {}, remoteAddress: '', page: () => false };
-	assert(fixture.reads.isFreeFor(other));
-	const first = fixture.add('a', 2);
-	assert(!fixture.reads.isFreeFor(other));
-	assert.equal(fixture.reads.waitingOf(first.connection), 1);
-	fixture.runSlice();
-	assert(!fixture.reads.isFreeFor(other));
-	fixture.runSlice();
-	assert(fixture.reads.isFreeFor(other));
-	assert.equal(fixture.reads.waitingOf(first.connection), 0);
 });

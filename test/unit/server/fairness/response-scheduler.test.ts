@@ -28,9 +28,9 @@ function makeCaller(connection: object = {}): Caller {
 }
 
 /** Returns a scheduler whose time slices the test runs with `next`. */
-function makeScheduler(mustWait?: (call: RpcCall) => boolean): { readonly scheduler: ResponseScheduler; readonly next: () => void } {
+function makeScheduler(): { readonly scheduler: ResponseScheduler; readonly next: () => void } {
 	const works: (() => void)[] = [];
-	const scheduler = new ResponseScheduler({ later: (_milliseconds, work) => works.push(work) }, mustWait);
+	const scheduler = new ResponseScheduler({ later: (_milliseconds, work) => works.push(work) });
 	return { scheduler, next: () => works.shift()?.() };
 }
 
@@ -119,18 +119,4 @@ test('api: response scheduler: connections are served round-robin, however many 
 		next();
 	}
 	assert.equal(done.join(''), 'abzcd');
-});
-
-test('api: response scheduler: a call is skipped while mustWait is true for it', () => {
-	let mustWait = true;
-	const greedy = {};
-	const { scheduler, next } = makeScheduler(({ connection }) => mustWait && connection === greedy);
-	const done: string[] = [];
-	scheduler.run(makeCaller(greedy), () => done.push('greedy'));
-	scheduler.run(makeCaller(), () => done.push('other'));
-	next();
-	assert.deepEqual(done, ['other']);
-	mustWait = false;
-	next();
-	assert.deepEqual(done, ['other', 'greedy']);
 });

@@ -4,8 +4,7 @@ import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
-import { limitSharedBytes } from '../../../../src/runtime/shared-limits/shared-bytes.ts';
-import { LargeResponses } from '../../../../src/server/transport/limits/large-responses.ts';
+import { SharedPool, unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
@@ -17,13 +16,13 @@ const KEYS = 6_000;
 const VALUE_BYTES = 1_000;
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 
-const BUDGET_BYTES = 2 ** 30;
-const responseBytes = new BigInt64Array(1);
+const POOL_BYTES = 8 * 2 ** 20;
+const output = new SharedPool({ name: 'output', bytesMax: POOL_BYTES });
 
 let harness: FrontEndHarness;
 
 before(async () => {
-	harness = await FrontEndHarness.open([], {}, { loads: new LargeResponses(limitSharedBytes(BUDGET_BYTES, responseBytes)) });
+	harness = await FrontEndHarness.open([], {}, { pools: { ...unlimitedPools(), output } });
 	for (let i = 0; i < KEYS; i++) {
 		put(i, `${i}`);
 	}
@@ -109,26 +108,40 @@ test('grpc: large ranges: small reads of other clients finish first', async () =
 	assert.deepEqual(order, ['small', 'large']);
 });
 
+const BY_VALUE = { ...ALL, sort_target: pb.RangeRequest.SortTarget.VALUE, sort_order: pb.RangeRequest.SortOrder.ASCEND };
+
 for (const [what, request] of [
-	['its key-values', ALL],
-	[
-		'the values that it sorts',
-		{ ...ALL, sort_target: pb.RangeRequest.SortTarget.VALUE, sort_order: pb.RangeRequest.SortOrder.ASCEND, keys_only: true },
-	],
+	['a range', ALL],
+	['a sort', BY_VALUE],
+	['a short range', { ...ALL, limit: 100 }],
 ] as const) {
-	test(`grpc: large ranges: a range is refused if ${what} exceed the memory that other responses leave, and frees its part`, async (t) => {
-		const others = BigInt(BUDGET_BYTES - 500_000);
-		await eventually(() => responseBytes[0] === 0n, { what: 'earlier responses to be released' });
-		responseBytes[0] = others;
-		t.after(() => responseBytes.fill(0n));
-		const { status, message } = await harness.kv('Range', pb.RangeRequest, request);
-		assert.deepEqual([status, message, responseBytes[0], harness.worker.held], [8, CODES.over_memory_budget.text, others, []]);
+	test(`grpc: large ranges: ${what} waits while the pool is full`, async () => {
+		const others = output.open({ remoteAddress: '', evict: () => {} });
+		others.charge(POOL_BYTES);
+		const response = range(request);
+		await eventually(() => output.waiters > 0, { what: 'the range to wait' });
+		others.close();
+		assert.equal((await response).kvs.length, request.limit ?? KEYS);
 	});
 }
 
-test('grpc: large ranges: a response counts against the memory budget only until it is sent', async () => {
-	await range(ALL);
-	await eventually(() => responseBytes[0] === 0n, { what: 'the response to be released' });
+test('grpc: large ranges: sorts that together exceed the pool all complete, and return their memory', async () => {
+	const expected = (await range(ALL)).kvs.toSorted((a, b) => Buffer.compare(a.value, b.value)).map(({ key }) => text(key));
+	for (const { kvs } of await Promise.all(Array.from({ length: 6 }, () => range(BY_VALUE)))) {
+		assert.deepEqual(
+			kvs.map(({ key }) => text(key)),
+			expected,
+		);
+	}
+	await eventually(() => output.usedBytes === 0, { what: 'the pool to be empty' });
+});
+
+test('grpc: large ranges: only a sort is refused if it exceeds the whole pool', async (t) => {
+	output.resize(2 ** 20);
+	t.after(() => output.resize(POOL_BYTES));
+	const { status, message } = await harness.kv('Range', pb.RangeRequest, BY_VALUE);
+	assert.deepEqual([status, message, output.usedBytes, harness.worker.held], [8, CODES.over_memory_budget.text, 0, []]);
+	assert.equal((await range(ALL)).kvs.length, KEYS);
 });
 
 /** Runs `work` between the range's first and second page. */

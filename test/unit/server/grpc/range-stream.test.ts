@@ -7,9 +7,11 @@ import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/me
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import type { RpcStream } from '../../../../src/protocol/interfaces/rpc-engine.ts';
+import { unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { callerOf } from '../../../../src/server/auth/served-methods.ts';
 import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
 import { rangeStreamMethod } from '../../../../src/server/grpc/range-stream.ts';
+import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -32,7 +34,7 @@ class Fixture {
 		const later = (_milliseconds: number, work: () => void): void => void this.#works.push(work);
 		const sizes = { fileBytes: 0, usedBytes: 0, freeBytes: null };
 		const context = { worker: this.worker, options, later, randomId: () => 1n, storeSizes: () => sizes, tables: new AuthTableCache() };
-		this.#method = rangeStreamMethod({ ...context, longReads: new LongReads(later, { all: 10, ofConnection: 10, ofAddress: 10 }) });
+		this.#method = rangeStreamMethod({ ...context, longReads: new LongReads(later), sorts: new SortMemory(unlimitedPools().output, later) });
 	}
 
 	async fill(keys: number): Promise<void> {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { test } from 'node:test';
-import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { LargeResponses } from '../../../../src/server/transport/limits/large-responses.ts';
 import { executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
@@ -15,7 +14,6 @@ import { openRawServer, RawCaller } from './http2/raw-connection.ts';
 const PLENTY = 2 ** 30;
 const KEYS = 20;
 const VALUE = Buffer.alloc(100_000, 'v');
-const GET = { key: Buffer.from('k0') };
 
 async function open(t, { responses = PLENTY, arriving = PLENTY } = {}) {
 	const used = { bytes: 0, peak: 0 };
@@ -24,7 +22,7 @@ async function open(t, { responses = PLENTY, arriving = PLENTY } = {}) {
 		used.peak = Math.max(used.peak, used.bytes);
 		return used.bytes <= responses;
 	});
-	const memory = { total: PLENTY, results: PLENTY, unsent: PLENTY, unread: PLENTY, arriving };
+	const memory = { total: PLENTY, unsent: PLENTY, unread: PLENTY, arriving };
 	const harness = await FrontEndHarness.open([], { memory }, { loads });
 	t.after(() => harness.close());
 	harness.worker.reader.write((view) => {
@@ -41,23 +39,6 @@ async function open(t, { responses = PLENTY, arriving = PLENTY } = {}) {
 	};
 	return { harness, used, post };
 }
-
-for (const [method, type, message] of [
-	['Range', pb.RangeRequest, GET],
-	['Txn', pb.TxnRequest, { success: [{ request_range: GET }] }],
-] as const) {
-	test(`memory budget: a ${method} of a large value is refused if other responses leave no memory`, async (t) => {
-		const { harness, used } = await open(t, { responses: 0 });
-		const outcome = await harness.kv(method, type, message);
-		assert.deepEqual([outcome.status, outcome.message, used.bytes], [8, 'etcdserver: too many requests', 0]);
-	});
-}
-
-test('memory budget: a large value counts until it is sent, over gRPC and as JSON', async (t) => {
-	const { harness, used, post } = await open(t);
-	assert.deepEqual([(await harness.kv('Range', pb.RangeRequest, GET)).status, await post('{"key":"azA="}')], [0, 200]);
-	await eventually(() => used.peak > VALUE.length && used.bytes === 0, { what: 'the responses to be released' });
-});
 
 test('memory budget: a large list over a WebSocket arrives as one message', async (t) => {
 	const { harness } = await open(t);

@@ -46,7 +46,7 @@ function countInPages(
 	if (!(begun instanceof RangeReader)) {
 		return null;
 	}
-	const reading = new RangeReader(operation, begun.revision, subject.latest, counts, 1);
+	const reading = new RangeReader(operation, { revision: begun.revision, changes: 0 }, subject.latest, counts, 1);
 	const page = (): boolean => subject.engine.read((view) => reading.step(view, request.cost, () => {}));
 	for (let pages = 0; !page(); pages++) {
 		assert.ok(pages < 1_000, 'the count does not terminate');

@@ -51,7 +51,7 @@ function readInPages(
 	if (!(begun instanceof RangeReader)) {
 		return null;
 	}
-	const reading = new RangeReader(operation, begun.revision, subject.latest, counts, 1);
+	const reading = new RangeReader(operation, { revision: begun.revision, changes: 0 }, subject.latest, counts, 1);
 	const kvs: KeyValueBytes[] = [];
 	const page = (cost: number): boolean => subject.engine.read((view) => reading.step(view, cost, (kv) => kvs.push(kv)));
 	let isOver = page(1);

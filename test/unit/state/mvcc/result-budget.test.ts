@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CODES } from '../../../../src/base/error-codes.ts';
 import { executeDeleteRange, executeTxn } from '../../../../src/state/mvcc/execute.ts';
 import { SORT_ORDER, SORT_TARGET } from '../../../../src/state/mvcc/operations.ts';
 import { Subject } from './subject.ts';
@@ -15,12 +14,12 @@ for (const [name, execute] of [
 	['a deletion with previous values', (context) => executeDeleteRange(context, DELETE)],
 	['a txn with a range', (context) => executeTxn(context, TXN)],
 ] as const) {
-	test(`mvcc: results: ${name} takes effect even if its response is too large`, () => {
+	test(`mvcc: results: ${name} takes effect and returns an outline if its response is large`, () => {
 		const subject = new Subject();
 		for (const key of 'abc') {
 			subject.raw({ kind: 'put', key: Buffer.from(key), value: Buffer.alloc(100), lease: 0n });
 		}
-		const { code } = subject.write((view, state) => execute({ view, state, latest: subject.latest, resultBytesMax: 150 }));
-		assert.deepEqual([code, subject.raw(RANGE).count], [CODES.response_too_large.code, 0]);
+		const { kind } = subject.write((view, state) => execute({ view, state, latest: subject.latest, resultBytesMax: 150 }));
+		assert.deepEqual([kind, subject.raw(RANGE).count], ['outline', 0]);
 	});
 }

@@ -1,0 +1,18 @@
+/** Responds to another member's query for this member's versions, dashboard state or backup state. An empty response means "unavailable". */
+import type { Inbox } from '../../protocol/routes.ts';
+import type { ApiActorPorts } from './options.ts';
+
+type PeerQuery = Extract<Inbox<'api'>, { kind: 'query' }>;
+
+export function describeMember({ requestId, topic, about }: PeerQuery, ports: ApiActorPorts, describeVersions: () => string): void {
+	const { executor, outbox, describe, describeBackups } = ports;
+	const respond = (json: string): void => executor.run(() => outbox.post('peer', { kind: 'query_result', requestId, result: json }));
+	const describeTopic = topic === 'backups' ? describeBackups && ((done: typeof respond) => describeBackups(about, done)) : describe;
+	if (topic === 'versions') {
+		respond(describeVersions());
+	} else if (describeTopic === undefined) {
+		respond('');
+	} else {
+		describeTopic(respond);
+	}
+}
