@@ -26,6 +26,20 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: [],
 		environment: {},
 	},
+	everyday: {
+		shows:
+			'stock clients with large transfers, bursts, idle connections and slow links get no error and no reconnection; prints their times as ratios to etcd 3.7. Needs root',
+		files: ['test/everyday/everyday.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+		programs: [GO],
+	},
+	'large-transfers': {
+		shows:
+			'members with 512 MiB serve lists of 1.5 GB, 1,000 writers of 1 MB, a watched deletion of 1 GB and leases with a million keys; the memory of a list does not grow with its size. Needs root',
+		files: ['test/everyday/large-transfers.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+		programs: [GO],
+	},
 	ctl: {
 		shows: 'quorate ctl and etcdctl 3.7.4 give the same output and exit codes, against both quorate and etcd',
 		files: ['test/clients/ctl-examples.test.ts'],

@@ -53,6 +53,7 @@ const EXTENDED = [
 	'cluster/different-imports',
 	'cluster/discovery-*',
 	'cluster/erratic-watchers',
+	'cluster/everyday',
 	'cluster/follower-snapshot',
 	'cluster/force-new-cluster',
 	'cluster/full-disk',

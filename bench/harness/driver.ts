@@ -126,15 +126,15 @@ export class Driver {
 }
 
 /** The binary is cached by a hash of its source, and shared by all checkouts on the machine. */
-export function buildDriver(): string {
+export function buildDriver(source: string = SOURCE): string {
 	const hash = createHash('sha256');
-	for (const name of readdirSync(SOURCE).sort()) {
-		hash.update(readFileSync(join(SOURCE, name)));
+	for (const name of readdirSync(source).sort()) {
+		hash.update(readFileSync(join(source, name)));
 	}
 	const program = join(tmpdir(), `quorate-stock-client-${hash.digest('hex').slice(0, 12)}`);
 	if (!existsSync(program)) {
 		try {
-			execFileSync('go', ['build', '-o', `${program}.${process.pid}`, '.'], { cwd: SOURCE, stdio: ['ignore', 'inherit', 'inherit'] });
+			execFileSync('go', ['build', '-o', `${program}.${process.pid}`, '.'], { cwd: source, stdio: ['ignore', 'inherit', 'inherit'] });
 		} catch (cause) {
 			throw new Error('the load generator could not be built; it needs Go 1.26 or newer: https://go.dev/dl', { cause });
 		}

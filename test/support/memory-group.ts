@@ -52,6 +52,10 @@ export class MemoryGroup {
 		return { command: '/bin/sh', args: ['-c', 'echo $$ > "$0" && exec "$@"', join(this.#path, 'cgroup.procs'), command, ...args] };
 	}
 
+	setLimit(limitBytes: number): void {
+		writeFileSync(join(this.#path, this.#layout.limit), String(limitBytes));
+	}
+
 	/** The peak usage, including reclaimable page cache. */
 	get peakBytes(): number {
 		return Number(readFileSync(join(this.#path, this.#layout.current), 'utf8'));
