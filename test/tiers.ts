@@ -59,6 +59,7 @@ const EXTENDED = [
 	'cluster/full-disk',
 	'cluster/http2-over-tls',
 	'cluster/import',
+	'cluster/large-revisions',
 	'cluster/learner-endpoints',
 	'cluster/lease-expiry',
 	'cluster/many-keys',

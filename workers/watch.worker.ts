@@ -1,5 +1,6 @@
 /** Entry point of a watch worker: the watch actor with its own store reader. */
 
+import { RevisionPins } from '../src/actors/api/revision-pins.ts';
 import type { NotifyStore } from '../src/actors/watch/subscription.ts';
 import { WatchActor } from '../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../src/base/bytes.ts';
@@ -19,6 +20,7 @@ const FRAGMENT_OVERHEAD_BYTES = 512 * 1_024;
 
 export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, outbox, runNow }) => {
 	const notifyStore: NotifyStore = (kind) => outbox.post('store', { kind, workerId });
+	const reportPin = (oldest: number): void => outbox.post('store', { kind: 'revision_pinned', workerId: config.apiLanes + workerId, oldest });
 	// Catch-up work for lagging watchers yields to socket I/O, so that a client can read one batch of events while the next is built.
 	const executor: Executor = { run: (slice) => fairQueue.add(() => runNow(slice)) };
 	const actor = new WatchActor(
@@ -30,7 +32,14 @@ export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, 
 			sliceRecords: WATCH_SLICE_RECORDS,
 			unackedBytesMax: divideMemory(memoryBytes(), config).events,
 		},
-		{ outbox, readers: new LmdbReaders(config.dataDir), executor, clock: processClock, notifyStore },
+		{
+			outbox,
+			readers: new LmdbReaders(config.dataDir),
+			executor,
+			clock: processClock,
+			notifyStore,
+			pins: new RevisionPins(reportPin, config.heartbeatInterval),
+		},
 	);
 	return {
 		actor,

@@ -193,8 +193,12 @@ export const WATCH_STREAM_UNACKED_BYTES_MIN = 64 * 2 ** 10;
 export const WATCH_UNACKED_BYTES_MAX = 256 * 2 ** 20;
 /** Bytes of watch responses per iteration, counting a shared response once. Above this, the remaining watchers resume from history later. */
 export const WATCH_ITERATION_BYTES_MAX = 32 * 2 ** 20;
-/** A watch response with more bytes of events is passed to the API workers in pieces of this size. */
-export const WATCH_PIECE_BYTES = 2 * 2 ** 20;
+/** A revision with more records, or more bytes of events, is large: its events are streamed from the store. */
+export const WATCH_REVISION_RECORDS_MAX = 10_000;
+export const WATCH_REVISION_BYTES_MAX = 4 * 2 ** 20;
+/** The pages of large revisions that a watch actor keeps for other watchers of the same events. The oldest are dropped. */
+export const WATCH_PAGE_CACHE_BYTES_MAX = 8 * 2 ** 20;
+export const WATCH_PAGE_CACHE_PAGES_MAX = 1_024;
 /** Records and bytes read from history in one step, for both synced and lagging watchers. */
 export const WATCH_SLICE_RECORDS = 1_000;
 export const WATCH_SLICE_BYTES = 2 ** 20;

@@ -20,7 +20,7 @@ function responseBytesOf(message: AnyMessage): number {
 	if (message.kind === 'settled' || message.kind === 'watch_responses') {
 		return totalLength(message.responses);
 	}
-	return message.kind === 'watch_piece' ? totalLength(message.parts) : 0;
+	return message.kind === 'watch_page' ? message.events.length : 0;
 }
 
 function totalLength(arrays: readonly Uint8Array[]): number {

@@ -187,6 +187,7 @@ export const NO_PIN = 0;
 /** The oldest revision that an API worker is still reading, or NO_PIN. Compaction waits for these reads before it deletes the data. */
 export interface RevisionPinned {
 	readonly kind: 'revision_pinned';
+	/** Watch workers pin revisions too, and are numbered after the API workers here. */
 	readonly workerId: number;
 	readonly oldest: number;
 }
@@ -358,74 +359,6 @@ export interface Subscribe {
 export interface Unsubscribe {
 	readonly kind: 'unsubscribe';
 	readonly workerId: number;
-}
-
-// ---- api -> watch
-
-/** Assigned by the API worker and never reused in a process. The watch worker creates a stream when it first sees its ID. */
-export type WatchStreamId = number;
-
-/** Creates a watcher. The WatchResponse has `created` set. If creation failed, it also has `canceled` set. */
-export interface WatchCreate {
-	readonly kind: 'watch_create';
-	readonly workerId: number;
-	readonly stream: WatchStreamId;
-	/** An int64. If it is 0, the watch worker assigns the next free ID. */
-	readonly watchId: bigint;
-	readonly key: Uint8Array;
-	/** As in etcd's API: empty for a single key, and one zero byte for all keys from `key` on. */
-	readonly rangeEnd: Uint8Array;
-	/** If 0, the watch starts after revision `stamp`. A negative revision is rejected as compacted, as in etcd. */
-	readonly startRevision: number;
-	/** The API worker's current revision when the request arrived. */
-	readonly stamp: number;
-	readonly noPut: boolean;
-	readonly noDelete: boolean;
-	readonly prevKv: boolean;
-	readonly fragment: boolean;
-	readonly progressNotify: boolean;
-}
-export interface WatchCancel {
-	readonly kind: 'watch_cancel';
-	readonly workerId: number;
-	readonly stream: WatchStreamId;
-	readonly watchId: bigint;
-}
-/** Requests a progress notification for the stream's watchers. */
-export interface WatchProgress {
-	readonly kind: 'watch_progress';
-	readonly workerId: number;
-	readonly stream: WatchStreamId;
-}
-/** Flow-control credit: the connection of streams[i] has accepted bytes[i] bytes of responses. The watch worker may send that many more. */
-export interface WatchAcked {
-	readonly kind: 'watch_acked';
-	readonly workerId: number;
-	readonly streams: readonly WatchStreamId[];
-	readonly bytes: readonly number[];
-}
-/** The stream is closed. The API worker drops any responses still in flight. */
-export interface WatchClose {
-	readonly kind: 'watch_close';
-	readonly workerId: number;
-	readonly stream: WatchStreamId;
-}
-
-// ---- watch -> api
-
-/** responses[i] is an encoded etcdserverpb.WatchResponse for all streams in streams[i]. Each stream's responses are in order. */
-export interface WatchResponses {
-	readonly kind: 'watch_responses';
-	readonly streams: readonly (readonly WatchStreamId[])[];
-	readonly responses: readonly Uint8Array[];
-}
-
-/** A piece of one large WatchResponse for all `streams`. The pieces of a response are consecutive, and their parts total `length` bytes. */
-export interface WatchPiece {
-	readonly kind: 'watch_piece';
-	readonly streams: readonly WatchStreamId[];
-	readonly length: number;
-	readonly parts: readonly Uint8Array[];
 }
 
 // ---- queries

@@ -10,6 +10,7 @@ import type * as m from './messages.ts';
 import type { OffloadJob, OffloadResult } from './offload-jobs.ts';
 import type { OutlineReceived } from './outline-messages.ts';
 import type * as t from './thread-messages.ts';
+import type * as w from './watch-messages.ts';
 
 /** The routing table between actors: Routes[sender][receiver] lists the allowed messages. Posting any other message is a compile error. */
 export interface Routes {
@@ -22,7 +23,7 @@ export interface Routes {
 			| DiskChanged
 			| StoreOverdue
 			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
-		readonly watch: m.WatchCreate | m.WatchCancel | m.WatchProgress | m.WatchAcked | m.WatchClose;
+		readonly watch: w.WatchCreate | w.WatchCancel | w.WatchProgress | w.WatchAcked | w.WatchRead | w.WatchClose;
 		readonly store:
 			| m.AwaitStore
 			| LeaseRequestMessage
@@ -89,7 +90,10 @@ export interface Routes {
 		readonly store: LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
-	readonly watch: { readonly api: m.WatchResponses | m.WatchPiece; readonly store: m.Subscribe | m.Unsubscribe | StoreMoveSeen };
+	readonly watch: {
+		readonly api: w.WatchResponses | w.WatchStreamed | w.WatchPage;
+		readonly store: m.Subscribe | m.Unsubscribe | m.RevisionPinned | StoreMoveSeen;
+	};
 }
 
 /** The requests of the main thread to each kind of thread that it starts, and that thread's replies. */

@@ -363,7 +363,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				this.#leases.receive(message);
 				break;
 			case 'watch_responses':
-			case 'watch_piece':
+			case 'watch_streamed':
+			case 'watch_page':
 				this.watches.receive(message);
 				break;
 			case 'member_status_changed':

@@ -8,10 +8,11 @@ import { copyBytes } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
 import { isCreatedResponse } from '../../protocol/etcdpb/watch-flags.ts';
+import type { MessagePage, StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { Watches, WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
-import type { WatchStreamId } from '../../protocol/messages.ts';
 import type { Routes } from '../../protocol/routes.ts';
-import { PieceJoiner } from './piece-joiner.ts';
+import type { WatchPage, WatchStreamId } from '../../protocol/watch-messages.ts';
+import { WholeResponses } from './whole-responses.ts';
 
 /** The smallest possible key. As in etcd, it replaces an empty key in a watch request. */
 const FIRST_KEY = Uint8Array.of(0);
@@ -34,7 +35,6 @@ export class WorkerWatches implements Watches {
 	readonly #streams = new Map<WatchStreamId, OpenStream>();
 	/** Streams whose connection has accepted enough bytes (WATCH_ACK_BYTES) that an acknowledgment is due. */
 	#acksDue: OpenStream[] = [];
-	readonly #joiner = new PieceJoiner();
 	#counter = 0;
 	#creating = 0;
 
@@ -59,12 +59,14 @@ export class WorkerWatches implements Watches {
 
 	/** Delivers the watch worker's responses. Responses for closed streams are dropped. */
 	receive(message: Routes['watch']['api']): void {
-		if (message.kind === 'watch_piece') {
-			// The transports take only whole messages.
-			const response = this.#joiner.add(message.length, message.parts);
-			if (response !== null) {
-				this.#deliver(response, message.streams);
+		if (message.kind === 'watch_streamed') {
+			for (const bytes of message.sizes) {
+				this.#streams.get(message.stream)?.deliverStreamed(bytes);
 			}
+			return;
+		}
+		if (message.kind === 'watch_page') {
+			this.#streams.get(message.stream)?.deliverPage(message);
 			return;
 		}
 		const { streams, responses } = message;
@@ -139,6 +141,12 @@ class OpenStream implements WatchStream {
 	#isAckQueued = false;
 	/** Bytes sent while the connection was blocked. They are acknowledged on the next successful write or drain event. */
 	#blockedBytes = 0;
+	/** Receives the page that has been requested from the watch worker. */
+	#onPage: ((page: MessagePage | number) => void) | null = null;
+	/** The error for the streamed responses that are unfinished when the stream closes. */
+	#endCode: number = CODES.stopped.code;
+	/** Created at the first streamed response, if the listener takes only whole ones. */
+	#whole: WholeResponses | null = null;
 
 	constructor(id: WatchStreamId, listener: WatchListener, watches: WorkerWatches) {
 		this.id = id;
@@ -179,9 +187,53 @@ class OpenStream implements WatchStream {
 			this.#watches.created(1);
 		}
 		this.#blockedBytes += response.length;
-		if (this.#listener.response(response)) {
+		if (this.#whole === null) {
+			this.#respond(response);
+		} else {
+			this.#whole.add(response);
+		}
+	}
+
+	/** Streamed responses are not acknowledged, because the watch worker sends each page only on request. */
+	deliverStreamed(bytes: number): void {
+		// A message holds no resources of its own. If its call ends early, closing the stream releases the watch worker's cursor.
+		const message: StreamedMessage = { bytes, read: (done) => this.#requestPage(done), close: () => {} };
+		if (this.#listener.streamed === undefined) {
+			this.#whole ??= new WholeResponses((response) => this.#respond(response));
+			this.#whole.add(message);
+		} else {
+			this.#listener.streamed(message);
+		}
+	}
+
+	deliverPage({ code, head, events }: WatchPage): void {
+		if (code === CODES.ok.code) {
+			this.#finishRead({ pieces: head.length === 0 ? [unpinned(events)] : [copyBytes(head), unpinned(events)] });
+		} else {
+			this.end(code);
+		}
+	}
+
+	#respond(response: Uint8Array): void {
+		if (this.#isOpen && this.#listener.response(response)) {
 			this.drained();
 		}
+	}
+
+	#requestPage(done: (page: MessagePage | number) => void): void {
+		if (!this.#isOpen) {
+			done(this.#endCode);
+			return;
+		}
+		assert(this.#onPage === null, 'a watch stream requested two pages at once');
+		this.#onPage = done;
+		this.#watches.ports.post({ kind: 'watch_read', workerId: this.#watches.workerId, stream: this.id });
+	}
+
+	#finishRead(page: MessagePage | number): void {
+		const done = this.#onPage;
+		this.#onPage = null;
+		done?.(page);
 	}
 
 	/** Acknowledgments are batched, because handling one per response would overload a watch worker that serves thousands of streams. */
@@ -204,10 +256,12 @@ class OpenStream implements WatchStream {
 		if (this.#isAnnounced) {
 			this.#watches.ports.post({ kind: 'watch_close', workerId: this.#watches.workerId, stream: this.id });
 		}
+		this.#finishRead(this.#endCode);
 	}
 
 	end(code: number): void {
 		if (this.#isOpen) {
+			this.#endCode = code;
 			this.close();
 			this.#listener.ended(code);
 		}

@@ -13,14 +13,18 @@ import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import type { RecentHistory } from '../../state/watch/recent-history.ts';
+import type { StepLimits } from '../../state/watch/revision-span.ts';
 import { WatchIndex } from '../../state/watch/watch-index.ts';
 import type { Watcher } from '../../state/watch/watcher.ts';
+import type { LargeRevision } from './large-revision.ts';
 
 export interface CatchUpFeed {
 	/** All events up to this revision have been sent to the live watchers. */
 	readonly liveRevision: number;
 	read<T>(work: (view: ReadView) => T): T;
 	readonly recent: RecentHistory;
+	readonly revisionLimits: StepLimits;
+	beginLarge(revision: number, index: WatchIndex): LargeRevision;
 	deliver(interest: Interest): void;
 	/** Pauses (parks) the watcher if its stream has no flow-control credit. The watcher later resumes at revision `from`. */
 	maybePark(watcher: Watcher, from: number): void;
@@ -35,6 +39,8 @@ interface CatchUp {
 	readonly isFar: boolean;
 	/** The first revision of the next slice. */
 	position: number;
+	/** Set while the revision before `position` is large and is being distributed. */
+	large: LargeRevision | null;
 }
 
 /** How many queued watchers are reconsidered when a catch-up ends. */
@@ -96,19 +102,30 @@ export class CatchUps {
 		if (catchUp === undefined) {
 			return;
 		}
-		const slice = this.#feed.read((view) => this.#slice(view, catchUp));
-		for (const interest of slice.touched) {
-			this.#feed.deliver(interest);
-		}
-		if (catchUp.index.size > 0 && catchUp.position <= this.#feed.liveRevision) {
+		this.#advance(catchUp);
+		if (catchUp.large !== null || (catchUp.index.size > 0 && catchUp.position <= this.#feed.liveRevision)) {
 			this.#catchUps.push(catchUp);
 			return;
 		}
 		for (const watcher of catchUp.index.watchers()) {
 			catchUp.index.remove(watcher);
+			// The live watchers may still be receiving a large revision that this watcher already has.
+			watcher.next = Math.max(watcher.next, catchUp.position);
 			this.#feed.makeLive(watcher);
 		}
 		this.#attachWaiting();
+	}
+
+	#advance(catchUp: CatchUp): void {
+		if (catchUp.large !== null) {
+			catchUp.large = catchUp.large.step() ? null : catchUp.large;
+			return;
+		}
+		const slice = this.#feed.read((view) => this.#slice(view, catchUp));
+		catchUp.large = slice.endsLarge ? this.#feed.beginLarge(slice.upTo, catchUp.index) : null;
+		for (const interest of slice.touched) {
+			this.#feed.deliver(interest);
+		}
 	}
 
 	#begin(position: number, liveRevision: number): CatchUp | null {
@@ -117,7 +134,7 @@ export class CatchUps {
 		if (isFull || this.#catchUps.length >= WATCH_CATCH_UPS_MAX) {
 			return null;
 		}
-		const catchUp = { index: new WatchIndex(), isFar, position };
+		const catchUp = { index: new WatchIndex(), isFar, position, large: null };
 		this.#catchUps.push(catchUp);
 		return catchUp;
 	}
@@ -133,11 +150,15 @@ export class CatchUps {
 			}
 		}
 		if (catchUp.index.size === 0) {
-			return { upTo: from - 1, touched: [] };
+			return { upTo: from - 1, endsLarge: false, touched: [] };
 		}
 		const { liveRevision } = this.#feed;
 		assert(from <= liveRevision, () => `catch-up position ${from} is beyond the live revision ${liveRevision}`);
-		const bounds = { recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords), bytesMax: WATCH_SLICE_BYTES };
+		const bounds = {
+			recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords),
+			bytesMax: WATCH_SLICE_BYTES,
+			revisionLimits: this.#feed.revisionLimits,
+		};
 		const slice = readSlice(view, catchUp.index, { from, upTo: liveRevision, ...bounds, isWhole: false, recent: this.#feed.recent });
 		catchUp.position = slice.upTo + 1;
 		return slice;

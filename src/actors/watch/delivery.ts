@@ -3,22 +3,20 @@
  * common, because most streams have a single watcher. If a stream has no flow-control credit, its watcher is handed back to feed.ts, along with the
  * revision at which the watcher must resume.
  */
-import { RESPONSE_BYTES_MAX, WATCH_ITERATION_BYTES_MAX, WATCH_PIECE_BYTES } from '../../base/limits.ts';
+import { RESPONSE_BYTES_MAX, WATCH_ITERATION_BYTES_MAX } from '../../base/limits.ts';
 import { encodeHeaderField, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
 import { encodeWatchCanceled, encodeWatchEvents, REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
 import type { Routes } from '../../protocol/routes.ts';
 import { type Chunk, cutChunks } from '../../state/watch/chunks.ts';
-import { retainEvents, type WatchEvent } from '../../state/watch/event-encoding.ts';
+import type { WatchEvent } from '../../state/watch/event-encoding.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import { VARIANT_MASK, WATCH_FLAG, type Watcher, type WatchId, type WatchStream } from '../../state/watch/watcher.ts';
-import { encodeWatchPieces, type PiecedResponse } from './pieces.ts';
 import type { WatchStreams } from './streams.ts';
 
-type Response = Uint8Array | PiecedResponse;
 type Message = Routes['watch']['api'];
 
 interface Row {
-	readonly response: Response;
+	readonly response: Uint8Array;
 	/** The streams that receive this response, per API worker. The outgoing message shares these arrays, so appending a stream adds a recipient. */
 	readonly lists: (number[] | undefined)[];
 }
@@ -29,13 +27,13 @@ export interface WatchOutbox {
 
 /** A response for many watchers, encoded once per watch ID. */
 export class SharedResponse {
-	readonly #encode: (id: WatchId) => Response;
+	readonly #encode: (id: WatchId) => Uint8Array;
 	#lastId: WatchId = 0;
 	#last: Row | null = null;
 	/** Allocated only once there is more than one watch ID. */
 	#rows: Map<WatchId, Row> | null = null;
 
-	constructor(encode: (id: WatchId) => Response) {
+	constructor(encode: (id: WatchId) => Uint8Array) {
 		this.#encode = encode;
 	}
 
@@ -76,12 +74,12 @@ interface Rescheduler {
 }
 
 /** Leaves space for the header and the watch ID. */
-const EVENTS_BYTES_MAX = RESPONSE_BYTES_MAX - 64;
+export const EVENTS_BYTES_MAX = RESPONSE_BYTES_MAX - 64;
 const NO_CHUNKS: readonly OutgoingChunk[] = [];
 
 export class WatchDelivery {
 	readonly #streams: WatchStreams;
-	readonly #responseBytesMax: number;
+	readonly fragmentBytes: number;
 	readonly #rowsByWorker: WorkerRows[] = [];
 	/** Counts the events sent, once per watcher. */
 	events = 0;
@@ -91,9 +89,9 @@ export class WatchDelivery {
 	/** The encoded form of `#header`, built on demand. */
 	#headerField: Uint8Array | null = null;
 
-	constructor(streams: WatchStreams, responseBytesMax: number, header: ResponseHeader) {
+	constructor(streams: WatchStreams, fragmentBytes: number, header: ResponseHeader) {
 		this.#streams = streams;
-		this.#responseBytesMax = responseBytesMax;
+		this.fragmentBytes = fragmentBytes;
 		this.#header = header;
 	}
 
@@ -115,6 +113,13 @@ export class WatchDelivery {
 	/** Responds without flow control. Other modules call this only to reject a stream that exceeds the stream limit. */
 	respondUntracked(workerId: number, number: number, response: Uint8Array): void {
 		this.#add(workerId, [number], response);
+	}
+
+	/** Sends a message about a streamed response, in order with the stream's other responses. */
+	post(stream: WatchStream, message: Message): void {
+		const rows = this.#rowsOf(stream.workerId);
+		finishMessage(rows);
+		rows.messages.push(message);
 	}
 
 	send(shared: SharedResponse, { stream, id }: Watcher): void {
@@ -165,13 +170,13 @@ export class WatchDelivery {
 	}
 
 	#prepare(events: readonly WatchEvent[], variant: number, from: number): readonly OutgoingChunk[] {
-		const chunks = cutChunks(events, variant, from, this.#responseBytesMax);
+		const chunks = cutChunks(events, variant, from, this.fragmentBytes);
 		if (chunks.length === 0) {
 			return NO_CHUNKS;
 		}
 		this.#headerField ??= encodeHeaderField(this.#header);
 		const headerField = this.#headerField;
-		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeChunk(headerField, id, chunk)) }));
+		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeWatchEvents(headerField, id, chunk)) }));
 	}
 
 	#sendAll(outgoing: readonly OutgoingChunk[], watcher: Watcher, rescheduler: Rescheduler): void {
@@ -184,7 +189,7 @@ export class WatchDelivery {
 			}
 			if (chunk.bytes > EVENTS_BYTES_MAX) {
 				rescheduler.remove(watcher);
-				this.#cancelTooLarge(watcher, chunk);
+				this.cancelTooLarge(watcher, chunk);
 				return;
 			}
 			this.send(shared, watcher);
@@ -194,25 +199,19 @@ export class WatchDelivery {
 		}
 	}
 
-	#cancelTooLarge(watcher: Watcher, { firstRevision, bytes }: Chunk): void {
+	/** The watcher must already have been removed from its feed. */
+	cancelTooLarge(watcher: Watcher, { firstRevision, bytes }: Pick<Chunk, 'firstRevision' | 'bytes'>): void {
 		const sizes = `revision ${firstRevision} has ${bytes} bytes, and the limit is ${EVENTS_BYTES_MAX}`;
 		const reason = `${REVISION_TOO_LARGE}: ${sizes}; watch with fragment, or without prev_kv`;
 		this.#streams.removeCompacted(watcher);
 		this.respond(watcher.stream, encodeWatchCanceled(this.#header, watcher.id, reason));
 	}
 
-	#add(workerId: number, streams: number[], response: Response): void {
+	#add(workerId: number, streams: number[], response: Uint8Array): void {
 		const rows = this.#rowsOf(workerId);
 		this.#bytes += response.length;
-		if (response instanceof Uint8Array) {
-			rows.streams.push(streams);
-			rows.responses.push(response);
-			return;
-		}
-		finishMessage(rows);
-		for (const parts of response.pieces) {
-			rows.messages.push({ kind: 'watch_piece', streams, length: response.length, parts });
-		}
+		rows.streams.push(streams);
+		rows.responses.push(response);
 	}
 
 	#rowsOf(workerId: number): WorkerRows {
@@ -229,12 +228,4 @@ function finishMessage(rows: WorkerRows): void {
 		rows.streams = [];
 		rows.responses = [];
 	}
-}
-
-function encodeChunk(headerField: Uint8Array, id: WatchId, chunk: Chunk): Response {
-	if (chunk.bytes <= WATCH_PIECE_BYTES) {
-		return encodeWatchEvents(headerField, id, chunk);
-	}
-	retainEvents();
-	return encodeWatchPieces(headerField, id, chunk);
 }

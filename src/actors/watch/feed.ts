@@ -5,9 +5,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { EngineReader, ReadView } from '../../base/engine.ts';
-import { WATCH_SLICE_BYTES } from '../../base/limits.ts';
+import { WATCH_REVISION_BYTES_MAX, WATCH_REVISION_RECORDS_MAX, WATCH_SLICE_BYTES } from '../../base/limits.ts';
 import { encodeWatchCompacted } from '../../protocol/etcdpb/watch-responses.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
+import { MESSAGE_PAGE_BYTES } from '../../protocol/interfaces/streamed-message.ts';
 import type { Changed } from '../../protocol/messages.ts';
 import { isHistoryComplete, isUntouched } from '../../state/mvcc/compaction.ts';
 import { readHistoryGap } from '../../state/mvcc/history-gap.ts';
@@ -15,12 +16,30 @@ import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readSlice, type Slice } from '../../state/watch/history-slice.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import { RecentHistory } from '../../state/watch/recent-history.ts';
+import type { HistoryView } from '../../state/watch/record-events.ts';
+import type { StepLimits } from '../../state/watch/revision-span.ts';
 import { WatchIndex } from '../../state/watch/watch-index.ts';
 import type { Watcher } from '../../state/watch/watcher.ts';
 import { type CatchUpFeed, CatchUps } from './catch-ups.ts';
 import type { WatchDelivery } from './delivery.ts';
+import { LargeRevision } from './large-revision.ts';
 import type { WatchMeter } from './metrics.ts';
+import { type StreamedPorts, StreamedResponses } from './streamed-responses.ts';
 import type { WatchStreams } from './streams.ts';
+
+export interface FeedOptions {
+	/** History records per slice for live watchers. The slice size for lagging watchers is derived from this value. */
+	readonly sliceRecords: number;
+	/** The size above which a revision is streamed, and the size of its pages. Only tests override the defaults. */
+	readonly revisionLimits?: StepLimits;
+	readonly pageLimits?: StepLimits;
+}
+
+/** Implemented by actors/api/revision-pins.ts. */
+export interface WatchPins {
+	pin(revision: number): () => void;
+	tick(): void;
+}
 
 export interface FeedParts {
 	readonly readers: ReaderProvider;
@@ -40,6 +59,8 @@ export interface WatchHistory {
 	readonly hasPendingWork: boolean;
 	/** The lowest revision that an unparked watcher has yet to read. Infinity or undefined if these watchers have read everything. */
 	readonly oldestUnreadRevision?: number;
+	/** Absent if the source has its events in memory, and so streams no responses. */
+	readonly streamed?: StreamedResponses;
 	start(generation: number): void;
 	changed(message: Changed): void;
 	/** Starts sending events to a new watcher, or to a parked watcher whose stream has credit again. */
@@ -55,13 +76,22 @@ export interface WatchHistory {
 	close(): void;
 }
 
+const REVISION_LIMITS: StepLimits = { recordsMax: WATCH_REVISION_RECORDS_MAX, bytesMax: WATCH_REVISION_BYTES_MAX };
+const PAGE_LIMITS: StepLimits = { recordsMax: 2_000, bytesMax: MESSAGE_PAGE_BYTES };
+
 export class WatchFeed implements CatchUpFeed, WatchHistory {
 	readonly recent = new RecentHistory();
+	readonly revisionLimits: StepLimits;
+	readonly streamed: StreamedResponses;
+	readonly #pageLimits: StepLimits;
+	readonly #streamedPorts: StreamedPorts;
 	readonly #sliceRecords: number;
 	readonly #parts: FeedParts;
-	/** The live watchers. Invariant: each has been sent all of its events up to #live. */
+	/** The live watchers. Invariant: each has been sent all of its events up to #live, apart from those of a large revision in progress. */
 	readonly #index = new WatchIndex();
 	readonly #catchUps: CatchUps;
+	/** Set while revision #live is large and is being distributed to the live watchers. */
+	#large: LargeRevision | null = null;
 	#reader: EngineReader | null = null;
 	#generation = -1;
 	/** #visible is the latest revision that the store has announced. #live is the position of the live watchers, and never exceeds #visible. */
@@ -69,7 +99,13 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	#live = 0;
 	#compactRevision = -1;
 
-	constructor(sliceRecords: number, parts: FeedParts) {
+	constructor({ sliceRecords, revisionLimits, pageLimits }: FeedOptions, parts: FeedParts, pins: WatchPins | null) {
+		this.revisionLimits = revisionLimits ?? REVISION_LIMITS;
+		this.#pageLimits = pageLimits ?? PAGE_LIMITS;
+		// The preceding revision has the values for prev_kv.
+		const pinEvents = (revision: number): (() => void) => pins?.pin(revision - 1) ?? (() => {});
+		this.#streamedPorts = { feed: this, streams: parts.streams, delivery: parts.delivery, pinEvents };
+		this.streamed = new StreamedResponses(this.#pageLimits, this.#streamedPorts);
 		this.#sliceRecords = sliceRecords;
 		this.#parts = parts;
 		this.#catchUps = new CatchUps(sliceRecords, this);
@@ -88,15 +124,16 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	}
 
 	get isUpToDate(): boolean {
-		return this.#live === this.#visible;
+		return this.#live === this.#visible && this.#large === null;
 	}
 
 	get hasPendingWork(): boolean {
-		return !this.isUpToDate || !this.#catchUps.isIdle;
+		return !this.isUpToDate || !this.#catchUps.isIdle || !this.streamed.isIdle;
 	}
 
 	get oldestUnreadRevision(): number {
-		return Math.min(this.isUpToDate ? Number.POSITIVE_INFINITY : this.#live + 1, this.#catchUps.oldestRevision);
+		const live = this.isUpToDate ? Number.POSITIVE_INFINITY : (this.#large?.revision ?? this.#live + 1);
+		return Math.min(live, this.#catchUps.oldestRevision, this.streamed.oldestRevision);
 	}
 
 	start(generation: number): void {
@@ -172,6 +209,10 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		if (this.isUpToDate) {
 			return;
 		}
+		if (this.#large !== null) {
+			this.#large = this.#large.step() ? null : this.#large;
+			return;
+		}
 		if (this.#index.size === 0) {
 			this.#live = this.#visible;
 			return;
@@ -179,6 +220,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		const slice = this.read((view) => this.#readLive(view));
 		// Update #live before sending, so that a watcher that is rescheduled during delivery counts as lagging.
 		this.#live = slice.upTo;
+		this.#large = slice.endsLarge ? this.beginLarge(slice.upTo, this.#index) : null;
 		for (const interest of slice.touched) {
 			this.deliver(interest);
 		}
@@ -188,12 +230,21 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	catchUp(): void {
 		if (this.#reader !== null) {
 			this.#catchUps.step();
+			this.streamed.step();
 		}
 	}
 
 	read<T>(work: (view: ReadView) => T): T {
 		assert(this.#reader !== null, 'the store reader is not open');
 		return this.#reader.read(work);
+	}
+
+	readHistory<T>(work: (history: HistoryView) => T): T {
+		return this.read((view) => work({ view, recent: this.recent }));
+	}
+
+	beginLarge(revision: number, index: WatchIndex): LargeRevision {
+		return new LargeRevision(revision, index, this.#pageLimits, { ...this.#streamedPorts, streamed: this.streamed });
 	}
 
 	deliver(interest: Interest): void {
@@ -233,6 +284,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 			upTo: this.#visible,
 			recordsMax: this.#sliceRecords,
 			bytesMax: WATCH_SLICE_BYTES,
+			revisionLimits: this.revisionLimits,
 			isWhole,
 			recent: this.recent,
 		});

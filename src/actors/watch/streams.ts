@@ -105,12 +105,17 @@ export class WatchStreams {
 	}
 
 	hasCredit(stream: WatchStream): boolean {
-		return !stream.isClosed && stream.unacked < this.#allowance();
+		return !stream.isClosed && stream.streamingWatchers === 0 && stream.unacked < this.#allowance();
 	}
 
-	/** True if at most half of the allowance is in use. Waiting for this keeps a blocked stream from resuming for only a few bytes at a time. */
-	canResume(stream: WatchStream): boolean {
-		return stream.unacked <= this.#allowance() / 2;
+	/** Resumes the parked watchers if at most half of the allowance is in use. Waiting for this keeps a stream from resuming for only a few bytes. */
+	maybeResume(stream: WatchStream, feed: { attach(watcher: Watcher): void }): void {
+		if (stream.parked !== null && this.hasCredit(stream) && stream.unacked <= this.#allowance() / 2) {
+			for (const watcher of [...stream.parked]) {
+				stream.unpark(watcher);
+				feed.attach(watcher);
+			}
+		}
 	}
 
 	sent(stream: WatchStream, bytes: number): void {

@@ -6,9 +6,9 @@
  * starts at the current revision must not see writes that were acknowledged before its creation. Only the store actor knows the latest acknowledged
  * revision. All later requests queue behind a waiting request, to preserve their order.
  */
-import type { Inbox } from '../../protocol/routes.ts';
+import type { Routes } from '../../protocol/routes.ts';
 
-export type WatchRequest = Extract<Inbox<'watch'>, { readonly kind: `watch_${string}` }>;
+export type WatchRequest = Exclude<Routes['api']['watch'], { readonly kind: 'watch_read' }>;
 
 export type NotifyStore = (kind: 'subscribe' | 'unsubscribe' | 'store_move_seen') => void;
 

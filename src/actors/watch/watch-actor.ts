@@ -6,6 +6,7 @@
  *   changed ------> [visible] --end of iteration--> a slice of history --> one response per event set and watch ID --> API workers
  *   watch_create -> live, or lagging: a catch-up reads the history, one slice per iteration
  *   watch_acked --> watchers that were paused by flow control resume
+ *   watch_read ---> the next page of a large revision (streamed-responses.ts)
  */
 import { unreachable } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
@@ -22,20 +23,20 @@ import {
 import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import { type Executor, schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
-import type { WatchAcked, WatchCancel, WatchClose, WatchCreate, WatchProgress } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
+import type { WatchAcked, WatchCancel, WatchClose, WatchCreate, WatchProgress, WatchRead } from '../../protocol/watch-messages.ts';
 import { isEmpty, toWatchedKeys, type WatchedKeys } from '../../state/watch/watched-keys.ts';
 import { toWatchId, WATCH_FLAG, Watcher, type WatchId, type WatchStream } from '../../state/watch/watcher.ts';
 import type { Actor } from '../actor.ts';
 import { SharedResponse, WatchDelivery, type WatchOutbox } from './delivery.ts';
-import { type FeedParts, WatchFeed, type WatchHistory } from './feed.ts';
+import { type FeedOptions, type FeedParts, WatchFeed, type WatchHistory, type WatchPins } from './feed.ts';
 import { RevisionTimes, WatchMeter } from './metrics.ts';
 import { WatchProgressTimer } from './progress.ts';
 import { StreamCleanup } from './stream-cleanup.ts';
 import { WatchStreams } from './streams.ts';
 import { type NotifyStore, Subscription, type WatchRequest } from './subscription.ts';
 
-export interface WatchOptions {
+export interface WatchOptions extends FeedOptions {
 	readonly ids: HeaderIds;
 	/** The number of the store directory (generation) to open at startup. */
 	readonly generation: number;
@@ -45,14 +46,14 @@ export interface WatchOptions {
 	readonly fragmentBytes: number;
 	/** From the memory budget. Defaults to WATCH_UNACKED_BYTES_MAX. */
 	readonly unackedBytesMax?: number;
-	/** History records per slice for live watchers. The slice size for lagging watchers is derived from this value. */
-	readonly sliceRecords: number;
 }
 
 export interface WatchPorts {
 	readonly outbox: WatchOutbox;
 	/** Sends messages to the store actor. If omitted, the caller must send a `changed` message for every revision. */
 	readonly notifyStore?: NotifyStore;
+	/** Delays the compaction sweep while large revisions are streamed. */
+	readonly pins?: WatchPins;
 	readonly readers: ReaderProvider;
 	/** Runs the tasks that serve lagging watchers. */
 	readonly executor: Executor;
@@ -93,7 +94,7 @@ export class WatchActor implements Actor<'watch'> {
 		this.#progress = new WatchProgressTimer(options.progressTicks);
 		this.#subscription = ports.notifyStore === undefined ? null : new Subscription(ports.notifyStore);
 		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };
-		this.#feed = ports.history?.(parts) ?? new WatchFeed(options.sliceRecords, parts);
+		this.#feed = ports.history?.(parts) ?? new WatchFeed(options, parts, ports.pins ?? null);
 		this.#scheduleCatchUp = schedulerOf(ports.executor, () => {
 			// This task serves only the lagging watchers. endIteration() serves the live ones.
 			this.#feed.catchUp();
@@ -118,6 +119,9 @@ export class WatchActor implements Actor<'watch'> {
 			case 'store_moved':
 				// The preceding `changed` message has opened the new generation.
 				this.#ports.notifyStore?.('store_move_seen');
+				break;
+			case 'watch_read':
+				this.#requestPage(message);
 				break;
 			case 'subscribed':
 				for (const request of this.#subscription?.confirmed() ?? []) {
@@ -154,6 +158,7 @@ export class WatchActor implements Actor<'watch'> {
 	}
 
 	tick(): void {
+		this.#ports.pins?.tick();
 		if (this.#streams.watchers === 0) {
 			this.#subscription?.maybeEnd();
 		}
@@ -265,13 +270,15 @@ export class WatchActor implements Actor<'watch'> {
 			const stream = this.#streams.find(workerId, streams[i] as number);
 			if (stream !== null) {
 				this.#streams.acked(stream, bytes[i] as number);
-				if (stream.parked !== null && this.#streams.canResume(stream)) {
-					for (const watcher of [...stream.parked]) {
-						stream.unpark(watcher);
-						this.#feed.attach(watcher);
-					}
-				}
+				this.#streams.maybeResume(stream, this.#feed);
 			}
+		}
+	}
+
+	#requestPage(message: WatchRead): void {
+		const stream = this.#streams.find(message.workerId, message.stream);
+		if (stream !== null) {
+			this.#feed.streamed?.requestPage(stream);
 		}
 	}
 
@@ -280,6 +287,7 @@ export class WatchActor implements Actor<'watch'> {
 		if (stream !== null) {
 			this.#progress.forget(stream);
 			this.#streams.close(stream);
+			this.#feed.streamed?.forget(stream);
 			this.#cleanup.add(stream);
 		}
 	}

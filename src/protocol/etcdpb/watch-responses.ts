@@ -67,8 +67,8 @@ export function encodeWatchProgress(header: ResponseHeader, id: WatchId): Uint8A
 }
 
 /** Encodes a response with events. This is the hot path, so it bypasses ProtoWriter and writes into a buffer of the exact size. */
-export function encodeWatchEvents(headerField: Uint8Array, id: WatchId, chunk: Chunk): Uint8Array {
-	const bytes = arena.take(headerField.length + idSize(id) + (chunk.isFragment ? FRAGMENT_BYTES : 0) + chunk.bytes);
+export function encodeWatchEvents(headerField: Uint8Array, id: WatchId, chunk: Omit<Chunk, 'firstRevision'>): Uint8Array {
+	const bytes = arena.takeToFill(headerField.length + idSize(id) + (chunk.isFragment ? FRAGMENT_BYTES : 0) + chunk.bytes);
 	bytes.set(headerField);
 	let at = writeId(bytes, headerField.length, id);
 	if (chunk.isFragment) {
@@ -76,7 +76,16 @@ export function encodeWatchEvents(headerField: Uint8Array, id: WatchId, chunk: C
 		bytes[at + 1] = 1;
 		at += FRAGMENT_BYTES;
 	}
-	const { events } = chunk;
+	return fillWithEvents(bytes, at, chunk.events);
+}
+
+/** Concatenates events, as a part of a response. */
+export function joinEvents({ events, bytes }: Pick<Chunk, 'events' | 'bytes'>): Uint8Array {
+	return fillWithEvents(arena.takeToFill(bytes), 0, events);
+}
+
+function fillWithEvents(bytes: Uint8Array, start: number, events: readonly EventBytes[]): Uint8Array {
+	let at = start;
 	for (let i = 0; i < events.length; ) {
 		const { bytes: from, lo, hi } = events[i] as EventBytes;
 		let end = hi;

@@ -2,7 +2,8 @@
  * The v3 watch interface that an API worker offers to its front ends. Each stream holds a set of watchers, and receives their encoded
  * etcdserverpb.WatchResponse messages from a watch worker. Implemented by actors/api/watches.ts.
  */
-import type { WatchCreate } from '../messages.ts';
+import type { WatchCreate } from '../watch-messages.ts';
+import type { StreamedMessage } from './streamed-message.ts';
 
 /** A client's request to create a watcher. The stream takes ownership of the buffers. */
 export type WatchRequest = Omit<WatchCreate, 'kind' | 'workerId' | 'stream' | 'stamp'>;
@@ -10,7 +11,12 @@ export type WatchRequest = Omit<WatchCreate, 'kind' | 'workerId' | 'stream' | 's
 export interface WatchListener {
 	/** Called for each response in order. Return false to pause until `drained`. The few responses already in flight still arrive. */
 	response(bytes: Uint8Array): boolean;
-	/** The stream was closed because the member is stopping or the worker is overloaded. `code` is from base/error-codes.ts. No calls follow. */
+	/**
+	 * Called instead of `response` for the events of a large revision. The messages must be read in order. A listener without this method
+	 * receives them whole through `response`, so its watchers of ranges should request fragments.
+	 */
+	streamed?(message: StreamedMessage): void;
+	/** The member has closed the stream, for example because it is stopping. `code` is from base/error-codes.ts. No calls follow. */
 	ended(code: number): void;
 }
 

@@ -72,7 +72,7 @@ export class KeyTail {
 			return;
 		}
 		this.#watch = watch;
-		watch.create({ ...WATCH_DEFAULTS, ...range, startRevision: start.revision });
+		watch.create({ ...WATCH_DEFAULTS, ...range, startRevision: start.revision, fragment: true });
 	}
 
 	close(): void {
@@ -83,9 +83,11 @@ export class KeyTail {
 
 	/** Always returns true, because the watch never waits for the connection. */
 	#onResponse(bytes: Uint8Array): boolean {
-		const { header, created, canceled, cancel_reason: reason, events } = WatchResponse.decode(bytes);
+		const { header, created, canceled, cancel_reason: reason, fragment, events } = WatchResponse.decode(bytes);
 		// Use the header's revision only for a watch that starts from now. A watch that is catching up may still be behind that revision.
 		this.#revision = Number(events.at(-1)?.kv?.mod_revision ?? (this.#revision === 0 ? (header?.revision ?? 0) : this.#revision));
+		// A dashboard that reconnects between two fragments must read their revision again.
+		this.#revision -= fragment ? 1 : 0;
 		// Only the newest events of a large response are converted.
 		const from = Math.max(0, events.length - ROWS_MAX);
 		this.#rows.push(...events.slice(from).map(toRow));

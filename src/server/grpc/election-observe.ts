@@ -141,7 +141,7 @@ class Observation implements SingleRequestEvents {
 			return;
 		}
 		this.#watch = watch;
-		watch.create({ ...WATCH_DEFAULTS, ...request });
+		watch.create({ ...WATCH_DEFAULTS, ...request, fragment: true });
 	}
 
 	#send(kv: mvccpb.KeyValue.$Properties, revision: number): boolean {

@@ -6,6 +6,7 @@
 import { GRPC } from '../../base/error-codes.ts';
 import { encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
+import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { BidiEvents, Served } from '../auth/served-methods.ts';
@@ -52,6 +53,10 @@ class StreamListener implements WatchListener {
 	response(bytes: Uint8Array): boolean {
 		this.#charges.onResponse(bytes);
 		return this.#stream.send(bytes);
+	}
+
+	streamed(message: StreamedMessage): void {
+		this.#stream.sendStreamed(message);
 	}
 
 	ended(code: number): void {

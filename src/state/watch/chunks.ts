@@ -22,22 +22,22 @@ const NONE: readonly Chunk[] = [];
 export function cutChunks(events: readonly WatchEvent[], flags: number, from: number, bytesMax: number): readonly Chunk[] {
 	const [only] = events;
 	if (only !== undefined && events.length === 1) {
-		return only.revision < from || isFiltered(only, flags) ? NONE : [chunkOf(only, flags)];
+		return only.revision < from || isFiltered(only.isDelete, flags) ? NONE : [chunkOf(only, flags)];
 	}
 	const chunker = new Chunker((flags & WATCH_FLAG.fragment) !== 0, bytesMax);
 	for (const event of events) {
-		if (event.revision >= from && !isFiltered(event, flags)) {
+		if (event.revision >= from && !isFiltered(event.isDelete, flags)) {
 			chunker.add(event.revision, fieldOf(event, flags));
 		}
 	}
 	return chunker.finish();
 }
 
-function isFiltered(event: WatchEvent, flags: number): boolean {
-	return (flags & (event.isDelete ? WATCH_FLAG.noDelete : WATCH_FLAG.noPut)) !== 0;
+export function isFiltered(isDelete: boolean, flags: number): boolean {
+	return (flags & (isDelete ? WATCH_FLAG.noDelete : WATCH_FLAG.noPut)) !== 0;
 }
 
-function fieldOf(event: WatchEvent, flags: number): EventBytes {
+export function fieldOf(event: WatchEvent, flags: number): EventBytes {
 	const field = (flags & WATCH_FLAG.prevKv) !== 0 ? event.withPrevious : event.withoutPrevious;
 	assert(field !== null, 'the event was not encoded in the variant that its watcher needs');
 	return field;

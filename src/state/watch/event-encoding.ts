@@ -26,6 +26,11 @@ export interface EventContent {
 	readonly previous: Uint8Array | null;
 }
 
+export interface EventSizes extends Pick<EventContent, 'revision' | 'isDelete'> {
+	readonly kvBytes: number;
+	readonly previousBytes: number | null;
+}
+
 const TAG_EVENTS = 0x5a;
 const TAG_TYPE = 0x08;
 const TYPE_DELETE = 1;
@@ -40,9 +45,10 @@ export function releaseEvents(): void {
 	memory.free();
 }
 
-/** Keeps the events that were encoded so far valid for as long as they are referenced. */
-export function retainEvents(): void {
-	memory.retain();
+/** Returns the size of the result of encodeEvent. */
+export function eventSize({ revision, isDelete, kvBytes, previousBytes }: EventSizes): number {
+	const typeAndKvBytes = isDelete ? 2 + fieldSize(kvBytes + 1 + varintSize(revision)) : fieldSize(kvBytes);
+	return fieldSize(typeAndKvBytes + (previousBytes === null ? 0 : fieldSize(previousBytes)));
 }
 
 export function encodeEvent({ revision, isDelete, kv, previous }: EventContent): EventBytes {

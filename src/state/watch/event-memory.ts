@@ -48,12 +48,6 @@ export class EventMemory {
 		return copy;
 	}
 
-	/** Keeps all bytes that were allocated so far valid, even after `free`. */
-	retain(): void {
-		this.#blocks.length = 0;
-		this.free();
-	}
-
 	free(): void {
 		this.#next = 0;
 		this.#used = BLOCK_BYTES;

@@ -60,6 +60,12 @@ export class Interest implements InterestRef {
 		return false;
 	}
 
+	/** Discards the collected events of this revision. */
+	dropEvents(revision: number): void {
+		const kept = this.takeEvents().filter((event) => event.revision !== revision);
+		this.#events = kept.length === 0 ? null : kept;
+	}
+
 	takeEvents(): readonly WatchEvent[] {
 		const events = this.#events ?? NONE;
 		this.#events = null;

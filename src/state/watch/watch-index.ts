@@ -3,10 +3,11 @@
  * watchers, and one for each group of lagging watchers. Watchers of the same key or range are grouped into an Interest (interest.ts).
  */
 import { assert } from '../../base/assert.ts';
-import { compareText, equalsText, hashKey, hashText, keyText } from '../../base/key-text.ts';
+import { equalsText, hashKey, hashText, keyText } from '../../base/key-text.ts';
 import type { KeyLocation } from '../mvcc/stored-key-value.ts';
 import { Interest } from './interest.ts';
 import { RangeTree } from './range-tree.ts';
+import { includesKey } from './watched-keys.ts';
 import type { Watcher, WatchIndexRef } from './watcher.ts';
 
 export class WatchIndex implements WatchIndexRef {
@@ -60,7 +61,7 @@ export class WatchIndex implements WatchIndexRef {
 		const { only } = this.#ranges;
 		if (only !== null) {
 			// With only one range, comparing bytes directly avoids converting the key to a string.
-			if (compareText(only.lo, key.bytes, key.lo, key.hi) <= 0 && (only.hi === null || compareText(only.hi, key.bytes, key.lo, key.hi) > 0)) {
+			if (includesKey(only.keys, key)) {
 				visit(only);
 			}
 		} else if (!this.#ranges.isEmpty) {

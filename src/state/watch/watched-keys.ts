@@ -1,5 +1,6 @@
 /** Interprets the `key` and `range_end` of a watch request. */
-import { keyText } from '../../base/key-text.ts';
+import { compareText, keyText } from '../../base/key-text.ts';
+import type { KeyLocation } from '../mvcc/stored-key-value.ts';
 
 /** A single key, or the range [lo, hi). A null `hi` means unbounded. Keys are represented as strings (base/key-text.ts). */
 export interface WatchedKeys {
@@ -20,4 +21,9 @@ export function toWatchedKeys(key: Uint8Array, rangeEnd: Uint8Array): WatchedKey
 /** A watch on an empty range is rejected, whereas other requests just find no keys. */
 export function isEmpty(keys: WatchedKeys): boolean {
 	return !keys.single && keys.hi !== null && keys.hi <= keys.lo;
+}
+
+export function includesKey(keys: WatchedKeys, { bytes, lo, hi }: KeyLocation): boolean {
+	const order = compareText(keys.lo, bytes, lo, hi);
+	return keys.single ? order === 0 : order <= 0 && (keys.hi === null || compareText(keys.hi, bytes, lo, hi) > 0);
 }

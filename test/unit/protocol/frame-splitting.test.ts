@@ -12,11 +12,11 @@ test('frames: large results are split, and only the last part reports the term',
 	assert.deepEqual(shown, ['term 0: 1,2 with 4,5', 'term 7: 3 with 6']);
 });
 
-test('frames: watch responses and pieces are split in order', () => {
-	const piece = (stream: number) => ({ kind: 'watch_piece', streams: [stream], length: HALF.length, parts: [HALF] });
-	const frames = splitIntoFrames([{ kind: 'watch_responses', streams: [[1], [2], [3]], responses }, piece(4), piece(5)]);
+test('frames: watch responses and pages are split in order', () => {
+	const page = (stream: number) => ({ kind: 'watch_page', stream, events: HALF });
+	const frames = splitIntoFrames([{ kind: 'watch_responses', streams: [[1], [2], [3]], responses }, page(4), page(5)]);
 	assert.deepEqual(
-		frames.map((messages) => messages.flatMap(({ streams }) => streams.flat())),
+		frames.map((messages) => messages.flatMap(({ stream, streams }) => stream ?? streams.flat())),
 		[[1, 2], [3, 4], [5]],
 	);
 });

@@ -178,3 +178,29 @@ test('api: watches: too many pending create requests end the stream that sends t
 	assert.deepEqual(listener.ends, [CODES.too_many_requests.code]);
 	assert.equal(harness.posted.at(-1)?.kind, 'watch_close');
 });
+
+const page = (byte: number, code = 0) => ({ kind: 'watch_page', stream: 1, code, head: new Uint8Array(0), events: Uint8Array.of(byte) }) as const;
+
+test('api: watches: a listener that takes only whole responses receives streamed ones joined, and in order', () => {
+	const harness = new Harness();
+	const { listener } = harness.open();
+	harness.watches.receive({ kind: 'watch_streamed', stream: 1, sizes: [2, 1] });
+	harness.respond([1], Uint8Array.of(4));
+	for (const byte of [1, 2, 3]) {
+		harness.watches.receive(page(byte));
+	}
+	assert.deepEqual(listener.received.map(String), ['1,2', '3', '4']);
+});
+
+test('api: watches: a failed page ends the stream, and fails its streamed responses with the same code', () => {
+	const { code } = CODES.read_interrupted;
+	const harness = new Harness();
+	const messages = [];
+	const results = [];
+	const { listener } = harness.open(Object.assign(new Listener(), { streamed: (message) => messages.push(message) }));
+	harness.watches.receive({ kind: 'watch_streamed', stream: 1, sizes: [2, 1] });
+	messages[0].read((result) => results.push(result));
+	harness.watches.receive(page(0, code));
+	messages[1].read((result) => results.push(result));
+	assert.deepEqual({ ends: listener.ends, results }, { ends: [code], results: [code, code] });
+});

@@ -1,15 +1,16 @@
 /** A WatchActor on an in-memory keyspace. The test plays the roles of the store, the API worker with its clients, and the clock. */
 
-import { PieceJoiner } from '../../../../src/actors/api/piece-joiner.ts';
+import assert from 'node:assert/strict';
 import { WatchActor, type WatchOptions, type WatchPorts } from '../../../../src/actors/watch/watch-actor.ts';
 import type { Term } from '../../../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../../../src/base/engine.ts';
+import { getOrInsert } from '../../../../src/base/get-or-insert.ts';
 import { WATCH_SLICE_RECORDS } from '../../../../src/base/limits.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
-import type { WatchCreate, WatchPiece, WatchResponses } from '../../../../src/protocol/messages.ts';
-import type { Inbox } from '../../../../src/protocol/routes.ts';
+import type { Inbox, Routes } from '../../../../src/protocol/routes.ts';
+import type { WatchCreate, WatchPage, WatchResponses } from '../../../../src/protocol/watch-messages.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { textOf } from '../../state/mvcc/model.ts';
@@ -26,7 +27,7 @@ export interface DecodedEvent {
 	readonly previous: string | null;
 }
 
-/** A decoded WatchResponse. `bytes` is its encoded size, which the client acknowledges. */
+/** A decoded WatchResponse. `bytes` is its encoded size, which the client acknowledges, or 0 if the response was streamed. */
 export interface DecodedResponse {
 	readonly id: number;
 	readonly revision: number;
@@ -38,6 +39,15 @@ export interface DecodedResponse {
 	readonly fragment: boolean;
 	readonly events: readonly DecodedEvent[];
 	readonly bytes: number;
+}
+
+/** The responses of one stream that wait for a streamed response. A number is the size of a streamed response. */
+interface Backlog {
+	readonly workerId: number;
+	readonly stream: number;
+	readonly queue: (DecodedResponse | number)[];
+	readonly pieces: Uint8Array[];
+	isReading: boolean;
 }
 
 export function bytesOf(text: string): Uint8Array {
@@ -96,13 +106,18 @@ export class WatchHarness {
 	readonly #received = new Map<string, DecodedResponse[]>();
 	#tasks: (() => void)[] = [];
 	#generation = 1;
-	readonly #joiner = new PieceJoiner();
+	readonly #backlogs = new Map<string, Backlog>();
+	/** The streams that request no pages. */
+	readonly stalled = new Set<number>();
+	/** The error code of each stream whose streamed response failed. */
+	readonly failed = new Map<number, number>();
+	readonly pages: WatchPage[] = [];
 
 	/** `engine` defaults to an in-memory engine. */
 	constructor(
 		options: Partial<WatchOptions> = {},
 		before: (subject: Subject) => void = () => {},
-		{ engine, ...ports }: Pick<WatchPorts, 'notifyStore' | 'clock'> & { readonly engine?: Engine } = {},
+		{ engine, ...ports }: Pick<WatchPorts, 'notifyStore' | 'pins' | 'clock'> & { readonly engine?: Engine } = {},
 	) {
 		this.subject = new Subject(undefined, engine);
 		this.#engines = new Map([[1, this.subject.engine]]);
@@ -209,6 +224,13 @@ export class WatchHarness {
 			work();
 		}
 		this.actor.endIteration();
+		for (const backlog of this.#backlogs.values()) {
+			const { workerId, stream, isReading } = backlog;
+			if (!isReading && !this.stalled.has(stream)) {
+				backlog.isReading = true;
+				this.#tasks.push(() => this.send({ kind: 'watch_read', workerId, stream }));
+			}
+		}
 	}
 
 	/** Iterates until the watch actor is idle. */
@@ -248,26 +270,44 @@ export class WatchHarness {
 		return this.received(stream, workerId).flatMap(({ events }) => events.map(formatEvent));
 	}
 
-	#record(message: WatchResponses | WatchPiece, workerId: number): void {
-		if (message.kind === 'watch_piece') {
-			const response = this.#joiner.add(message.length, message.parts);
-			if (response !== null) {
-				this.#record({ kind: 'watch_responses', streams: [message.streams], responses: [response] }, workerId);
-			}
+	#record(message: Routes['watch']['api'], workerId: number): void {
+		if (message.kind === 'watch_responses') {
+			this.posts.push({ workerId, message });
+			message.responses.map(decodeResponse).forEach((response, row) => {
+				for (const stream of message.streams[row] ?? []) {
+					const key = `${workerId}/${stream}`;
+					(this.#backlogs.get(key)?.queue ?? getOrInsert(this.#received, key, () => [])).push(response);
+				}
+			});
 			return;
 		}
-		this.posts.push({ workerId, message });
-		for (let row = 0; row < message.responses.length; row++) {
-			const response = decodeResponse(message.responses[row] as Uint8Array);
-			for (const stream of message.streams[row] ?? []) {
-				const key = `${workerId}/${stream}`;
-				const before = this.#received.get(key);
-				if (before === undefined) {
-					this.#received.set(key, [response]);
-				} else {
-					before.push(response);
-				}
-			}
+		const { stream } = message;
+		const key = `${workerId}/${stream}`;
+		if (message.kind === 'watch_streamed') {
+			getOrInsert(this.#backlogs, key, () => ({ workerId, stream, queue: [], pieces: [], isReading: false })).queue.push(...message.sizes);
+		} else if (message.code === 0) {
+			this.#recordPage(key, message);
+		} else {
+			this.failed.set(stream, message.code);
+		}
+	}
+
+	#recordPage(key: string, page: WatchPage): void {
+		const backlog = this.#backlogs.get(key) as Backlog;
+		const { queue, pieces } = backlog;
+		this.pages.push(page);
+		backlog.isReading = false;
+		pieces.push(page.head, page.events);
+		const missing = pieces.reduce((left, { length }) => left - length, queue[0] as number);
+		assert.ok(missing >= 0, 'the pages exceed the announced size');
+		if (missing === 0) {
+			queue[0] = { ...decodeResponse(Buffer.concat(pieces.splice(0))), bytes: 0 };
+		}
+		while (typeof queue[0] === 'object') {
+			getOrInsert(this.#received, key, () => []).push(queue.shift() as DecodedResponse);
+		}
+		if (queue.length === 0) {
+			this.#backlogs.delete(key);
 		}
 	}
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import type { WatchOptions } from '../../../../src/actors/watch/watch-actor.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
 import { Model } from '../../state/mvcc/model.ts';
@@ -26,29 +27,48 @@ interface Expected {
 	readonly responses: DecodedResponse[];
 	/** A progress notification has promised that no event up to this revision will follow. */
 	promised: number;
-	/** Why it was canceled: by the client, or by a compaction at this revision. */
-	ended: 'client' | number | null;
+	/** Why it was canceled: by the client, by the failure of its stream, or by a compaction at this revision. */
+	ended: 'client' | 'failure' | number | null;
 }
 
 /** A store, a watch actor and a few clients, driven by one seed. Every watcher's events are checked against a model. */
 class World {
-	readonly harness = new WatchHarness({ fragmentBytes: 200_000, progressTicks: 3, sliceRecords: 9 });
+	readonly harness: WatchHarness;
 	readonly model = new Model();
 	readonly #random: SeededRandom;
 	readonly #watchers = new Map<string, Expected>();
 	readonly #all: Expected[] = [];
 	readonly #unacked: number[] = Array.from({ length: STREAMS }, () => 0);
+	readonly #isStreaming: boolean;
 	#value = 0;
 
-	constructor(seed: number) {
+	constructor(seed: number, options: Partial<WatchOptions> = {}) {
+		this.harness = new WatchHarness({ fragmentBytes: 200_000, progressTicks: 3, sliceRecords: 9, ...options });
+		this.#isStreaming = options.revisionLimits !== undefined;
 		this.#random = new SeededRandom(seed);
 	}
 
 	run(): void {
 		for (let step = 0; step < STEPS; step++) {
 			this.#step();
+			if (this.#isStreaming) {
+				this.#readPages();
+			}
 		}
 		this.#finish();
+	}
+
+	/** A streamed response takes many iterations. Without further ones, nearly every watcher would be compacted. */
+	#readPages(): void {
+		const { stalled } = this.harness;
+		if (this.#withProbability(20)) {
+			stalled.clear();
+			stalled.add(this.#random.below(5 * STREAMS));
+		}
+		for (let left = this.#random.below(40); left > 0; left--) {
+			this.harness.iterate();
+		}
+		this.#listen();
 	}
 
 	#pick<T>(from: readonly T[]): T {
@@ -212,6 +232,7 @@ class World {
 
 	/** All clients acknowledge everything until no more responses arrive. */
 	#finish(): void {
+		this.harness.stalled.clear();
 		this.harness.changed();
 		for (let idle = 0; idle < 2; ) {
 			this.harness.settle();
@@ -222,8 +243,13 @@ class World {
 				this.#unacked[stream] = 0;
 			}
 		}
-		assert.deepEqual(this.#pending, []);
+		const { failed } = this.harness;
+		assert.deepEqual(
+			this.#pending.filter(({ stream }) => !failed.has(stream)),
+			[],
+		);
 		for (const watcher of this.#all) {
+			watcher.ended ??= failed.has(watcher.stream) ? 'failure' : null;
 			this.#check(watcher);
 		}
 	}
@@ -290,4 +316,19 @@ test('watch: model: random watchers with random credit receive all of their even
 		fc.property(fc.integer(), (seed) => new World(seed).run()),
 		{ numRuns: RUNS, seed: 20_261_123 },
 	);
+});
+
+test('watch: model: the same holds if most revisions with several changes are streamed', () => {
+	let pages = 0;
+	const limits = fc.record({ recordsMax: fc.integer({ min: 1, max: 2 }), bytesMax: fc.constantFrom(100, 10_000) });
+	const options = fc.record({ revisionLimits: limits, pageLimits: limits, fragmentBytes: fc.constantFrom(500, 200_000) });
+	fc.assert(
+		fc.property(fc.integer(), options, (seed, drawn) => {
+			const world = new World(seed, drawn);
+			world.run();
+			pages += world.harness.pages.length;
+		}),
+		{ numRuns: RUNS, seed: 20_261_231 },
+	);
+	assert.ok(pages >= 100, `only ${pages} pages were streamed`);
 });

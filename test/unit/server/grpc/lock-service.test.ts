@@ -3,7 +3,7 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb, v3electionpb, v3lockpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
-import type { WatchCreate } from '../../../../src/protocol/messages.ts';
+import type { WatchCreate } from '../../../../src/protocol/watch-messages.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { FrontEndHarness, type RpcOutcome, refusal } from './front-end-harness.ts';
 
