@@ -543,7 +543,7 @@ watch-lanes: 1
 # Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
 # requests in flight and event loop lag. Large reads are rejected first, then all reads, then puts. Deletes, lease
 # renewals and requests from root are never rejected. One of off, memory, all.
-overload-guard: "memory"
+overload-guard: "off"
 
 # ---- Advanced: batching and worker limits (quorate only) ----
 
@@ -568,6 +568,6 @@ lane-address-connections-max: 12288
 # 1 to 1000000 requests.
 lane-requests-max: 4096
 
-# Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.
-# From 1048576 to 4294967296 bytes.
+# Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All
+# workers together never propose more than 48 MiB at a time. From 1048576 to 4294967296 bytes.
 lane-bytes-max: 67108864

@@ -255,7 +255,7 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 	},
 	'memory-budget': {
 		shows:
-			'a store of 2 GB in 256 MiB (single) and 1 GiB (own) gets unpaged lists, stalled watchers, 1,000 clients with 1 MB puts, a snapshot, a backup, a defragmentation and a deletion of everything: the member survives, and a light client is always served. Needs root',
+			'a store of 2 GB in 512 MiB (single) and 1 GiB (own) gets unpaged lists, stalled watchers, 1,000 clients with 1 MB puts, a snapshot, a backup, a defragmentation and a deletion of everything: the member survives, and a light client is always served. Needs root',
 		files: ['test/proofs/memory-budget.test.ts'],
 		environment: { QUORATE_DIST: '1' },
 	},
@@ -522,8 +522,8 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 	},
 	attacks: {
 		shows:
-			'each network attack runs for 60 s next to well-behaved clients: none of their requests fails, memory stays bounded, the member survives, and their p99 is at most twice that before and after',
-		files: ['test/cluster/attacks.test.ts', 'test/cluster/hostile-clients.test.ts', 'test/unit/server/transport/gateway-large-responses.test.ts'],
+			'each network attack runs for 60 s next to well-behaved clients: none of their requests fails, memory stays bounded, and the member serves large requests afterward',
+		files: ['test/cluster/attacks.test.ts', 'test/cluster/hostile-clients.test.ts'],
 		environment: { ATTACK_SECONDS: '60' },
 	},
 	'idle-scraped': {

@@ -47,6 +47,7 @@ const EXTENDED = [
 	'cluster/compression',
 	'cluster/corruption',
 	'cluster/ctl-*',
+	'cluster/write-bursts',
 	'cluster/dashboard-causes',
 	'cluster/dashboard-certificate',
 	'cluster/defragment',

@@ -5,14 +5,12 @@ import type { ApiActorOptions } from '../src/actors/api/options.ts';
 import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { ticksOf } from '../src/base/duration.ts';
-import { WORKER_BYTES_MAX } from '../src/base/limits.ts';
+import { PROPOSED_BYTES_MAX } from '../src/base/limits.ts';
 import { PROTOCOL_VERSION } from '../src/base/version.ts';
-import { divideMemory } from '../src/config/memory-budget.ts';
 import { requestMillisecondsOf } from '../src/config/ticks.ts';
 import { checkStore, openPeerClient } from '../src/net/peers/wiring.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import { processClock } from '../src/runtime/process-clock.ts';
-import { memoryBytes } from '../src/runtime/process-limits.ts';
 import { WorkerGroup } from '../src/runtime/shared-limits/worker-group.ts';
 import type { ActorContext, OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { openWorkerDashboard } from '../src/server/dashboard/wiring.ts';
@@ -84,8 +82,8 @@ async function openFeatures(context: ApiContext) {
 	const migration = openMigrations(context);
 	const backups = config.backups && (await import('../src/services/backups/wiring.ts')).openBackups(config.backups, context, migration);
 	const changes = openChanges(context);
-	const { account, loads, callers, listen } = await prepareClientPort(context);
-	const v2 = config.enableV2 ? openV2(context, { changes, account, loadOf: (socket) => loads.of(socket) }) : [];
+	const { account, callers, listen } = await prepareClientPort(context);
+	const v2 = config.enableV2 ? openV2(context, { changes, account }) : [];
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const diagnostics = await openDiagnostics(context);
@@ -146,7 +144,7 @@ function actorOptions({ config, self, workerId, facts: { generation } }: ActorCo
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
 		watchWorkerId: workerId % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
-		bytesMax: config.laneBytesMax === WORKER_BYTES_MAX ? divideMemory(memoryBytes(), config).requests : config.laneBytesMax,
+		bytesMax: Math.min(config.laneBytesMax, Math.ceil(PROPOSED_BYTES_MAX / config.apiLanes)),
 		disk: {
 			tickMilliseconds: config.heartbeatInterval,
 			measureTicks: ticks(DISK_MEASURE_MILLISECONDS),

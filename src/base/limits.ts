@@ -5,9 +5,11 @@ import { assert } from './assert.ts';
 export const ITERATION_MESSAGES_MAX = 2_000;
 export const ITERATION_MILLISECONDS_MAX = 10;
 
-/** Requests and bytes that one API worker may have in flight. Further requests fail with "too many requests". */
+/** Requests and bytes that one API worker may have in flight. Further requests fail with "too many requests", and further bytes wait. */
 export const WORKER_REQUESTS_MAX = 4_096;
 export const WORKER_BYTES_MAX = 64 * 2 ** 20;
+/** Bytes of proposals that one member has in flight. More would only fill the queues of Raft and of the peer links, which drop their excess. */
+export const PROPOSED_BYTES_MAX = 48 * 2 ** 20;
 /** Members per discovery token, and unexpired tokens created by GET /new. That endpoint requires no authentication. */
 export const DISCOVERY_SIZE_MAX = 1_000;
 export const DISCOVERY_TOKENS_MAX = 1_000;
@@ -65,7 +67,7 @@ export const PEER_QUEUE_BYTES_MAX = 64 * 2 ** 20;
 
 /** HTTP/2 on the client port: the limits advertised to each connection, and the flood limits at which a connection is closed. */
 export const H2_STREAMS_MAX = 16_384;
-/** A request of the default maximum size fits in a stream's window, and several fit in the connection's. */
+/** A request of the default maximum size fits in a stream's widest window, and several fit in the connection's. */
 export const H2_STREAM_WINDOW_BYTES = 2 * 2 ** 20;
 export const H2_CONNECTION_WINDOW_BYTES = 16 * 2 ** 20;
 export const H2_RESETS_BURST = 2_000;
@@ -117,26 +119,10 @@ export const H2_TINY_FRAMES_PER_SECOND = 2_000;
 export const H2_RESIZES_PER_CONTROL_FRAME = 256;
 /** How many streams a connection remembers after the server closes them. The client's frames for those streams may still be in flight. */
 export const H2_ABANDONED_MAX = H2_STREAMS_MAX;
-/** Unsent response bytes of one connection. Above this, its new calls are rejected. */
+/** Unsent response bytes of one connection. Above this, its reads wait. */
 export const H2_UNSENT_BYTES_MAX = 64 * 2 ** 20;
-/** Unsent response bytes over all connections. Above this, slow readers (as defined by the next two limits) are disconnected. */
-export const UNSENT_BYTES_MAX = 512 * 2 ** 20;
-export const SLOW_READER_BYTES_MIN = 64 * 2 ** 10;
-export const SLOW_READER_BYTES_PER_SECOND = 2 ** 20;
-/** A connection is stalled if its client reads below this rate for this long. It is closed if it delays other responses to the same address. */
-export const STALLED_BYTES_PER_SECOND = 64 * 2 ** 10;
-export const STALLED_MILLISECONDS = 3_000;
-/** After STALLS_FREE stalled connections from one address, each further stall lengthens the address's stall timeout. The count decays over time. */
-export const STALLS_FREE = 4;
-export const STALLS_FORGIVEN_PER_SECOND = 0.05;
 /** Pipelined requests on one HTTP/1.1 connection. A connection that exceeds this is closed. */
 export const HTTP1_PIPELINED_MAX = 32;
-/** An HTTP/1.1 connection is closed once this many of its requests have been rejected by the origin checks. The count decays over time. */
-export const REFUSALS_MAX = 32;
-export const REFUSALS_FORGIVEN_PER_SECOND = 4;
-/** Slowloris defense: a connection that sends under this many bytes per second and completes no request is read 1/SLOWLORIS_GROUPS of the time. */
-export const SLOWLORIS_BYTES_MAX = 1_024;
-export const SLOWLORIS_GROUPS = 10;
 /** The TCP accept backlog, which the OS may cap. Node's default of 511 overflows in a mass reconnect, which delays clients by a second. */
 export const LISTEN_BACKLOG = 65_535;
 /** Backpressure on a socket's write buffer. Above the first limit, no more responses are written. Above the second, reading pauses too. */
@@ -148,11 +134,15 @@ export const H2_SOCKET_BYTES_LIST = 2 ** 20;
 export const H2_STREAM_WRITES_PER_SLICE = 48;
 /** Unsent bytes of one stream. Above this, backpressure is applied to the RPC handler. */
 export const H2_STREAM_UNSENT_BYTES_MAX = 64 * 2 ** 10;
-/** A request or response up to this size never waits for a memory pool. */
+/** A response or request up to these sizes never waits for a memory pool. */
 export const SMALL_MESSAGE_BYTES_MAX = 64 * 2 ** 10;
+export const SMALL_REQUEST_BYTES_MAX = 16 * 2 ** 10;
+/** A stream's requests are not read while this many of its responses are unsent. */
+export const STREAM_UNSENT_MESSAGES_MAX = 4_096;
 /** Larger messages are sent uncompressed even if the client uses gzip. */
 export const GZIP_RESPONSE_BYTES_MAX = 64 * 2 ** 10;
-/** Bytes of incomplete requests, over all connections of an API worker. */
+/** Input of an API worker that has no reservation in the input pool. Its limit is the size of the pool, within these bounds. */
+export const RPC_BUFFERED_BYTES_MIN = 96 * 2 ** 20;
 export const RPC_BUFFERED_BYTES_MAX = 256 * 2 ** 20;
 
 /** Response bytes that an API worker produces per time slice, and reads that wait for a time slice or for a slow client. */
@@ -165,8 +155,6 @@ export const FAIR_LIGHT_REQUESTS = 12;
 export const FAIR_WINDOW_MAX = WORKER_REQUESTS_MAX;
 export const FAIR_WAITING_MAX = WORKER_REQUESTS_MAX;
 export const FAIR_WAITING_BYTES_MAX = WORKER_BYTES_MAX;
-/** Bytes of large responses in flight to one address from one API worker. Above this, further large responses to that address wait. */
-export const LARGE_RESPONSES_ADDRESS_BYTES_MAX = 8 * 2 ** 20;
 /** Streamed KV responses per API worker. A transaction counts once for every eight of its ranges. */
 export const STREAMED_RESPONSES_MAX = 16_384;
 /** As in grpc-go, the length of a message is an int32. */
@@ -278,3 +266,4 @@ assert(2 * WATCH_ACK_BYTES <= WATCH_STREAM_UNACKED_BYTES_MIN, 'a watch stream mu
 assert(H2_CANCELS_BURST > H2_STREAMS_MAX, 'a client must be able to cancel all of its open streams');
 assert(READ_DEBT_MILLISECONDS_MAX > READ_SLICE_MILLISECONDS, 'the cap on indirect work must exceed the threshold for throttling');
 assert(Math.max(H2_SOCKET_BYTES_MAX, H2_SOCKET_BYTES_LIST) < H2_SOCKET_BYTES_PAUSE, 'responses must be held back before reading is paused');
+assert(PROPOSED_BYTES_MAX < PEER_QUEUE_BYTES_MAX, "a follower's proposals must fit the queue to its leader");

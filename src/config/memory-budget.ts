@@ -3,26 +3,12 @@
  * way and garbage is collected late. With much memory, the fixed limits of base/limits.ts apply instead.
  */
 import { MEBIBYTE } from '../base/bytes.ts';
-import {
-	APPLY_BYTES_MAX,
-	APPLY_INFLIGHT_BYTES_MAX,
-	RPC_BUFFERED_BYTES_MAX,
-	TAIL_BYTES_MAX,
-	UNSENT_BYTES_MAX,
-	WATCH_UNACKED_BYTES_MAX,
-	WORKER_BYTES_MAX,
-} from '../base/limits.ts';
+import { APPLY_BYTES_MAX, APPLY_INFLIGHT_BYTES_MAX, TAIL_BYTES_MAX, WATCH_UNACKED_BYTES_MAX } from '../base/limits.ts';
 
 /** All values are in bytes. */
 export interface MemoryBudget {
-	/** Large responses that are being read from the store or sent, over all API workers. */
-	readonly responses: number;
-	/** Per API worker: unsent responses, above which slow readers are disconnected. */
-	readonly unsent: number;
-	/** Per API worker: input that waits for a time slice, requests that have not arrived completely, and requests that are being executed. */
+	/** Per API worker: input that waits for a time slice. */
 	readonly unread: number;
-	readonly arriving: number;
-	readonly requests: number;
 	/** Per watch worker: events that clients have not received yet. */
 	readonly events: number;
 	/** Log entries that Raft caches, and entries on their way to the store. */
@@ -55,11 +41,7 @@ export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxReq
 	const share = (divisor: number, bytesMax: number): number =>
 		Math.min(bytesMax, Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor((memoryBytes - RESERVED_BYTES) / divisor)));
 	return {
-		responses: share(3, Number.MAX_SAFE_INTEGER),
-		unsent: share(8 * apiLanes, UNSENT_BYTES_MAX),
 		unread: share(32 * apiLanes, Number.MAX_SAFE_INTEGER),
-		arriving: share(16 * apiLanes, RPC_BUFFERED_BYTES_MAX),
-		requests: share(32 * apiLanes, WORKER_BYTES_MAX),
 		events: share(32 * watchLanes, WATCH_UNACKED_BYTES_MAX),
 		tail: share(64, TAIL_BYTES_MAX),
 		applying: Math.max(2 * APPLY_BYTES_MAX, share(32, APPLY_INFLIGHT_BYTES_MAX)),

@@ -5,7 +5,6 @@
 
 import { BlockList, createServer, type Server, type Socket, type SocketAddress } from 'node:net';
 import { networkOf } from '../base/address-network.ts';
-import { AddressBuckets } from '../base/leaky-bucket.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { Counts } from '../runtime/shared-limits/replicas.ts';
 
@@ -20,14 +19,6 @@ export interface GateOptions {
 
 /** Rejected connections are logged at most once in this interval. */
 const LOG_INTERVAL_MILLISECONDS = 10_000;
-/**
- * Each abusive connection adds blame (a penalty) to its address. The address is blocked while its blame exceeds this limit. Blame decays over time,
- * because innocent clients may share the address.
- */
-const BLAME_MAX = 16;
-const BLAME_FORGIVEN_PER_SECOND = 4;
-/** The blame for an abusive connection from an address that is already near BLAME_MAX. It blocks the address for about two seconds. */
-const BLAME_REPEAT = 8;
 /**
  * Maximum number of silent connections (those whose protocol is not yet known) per address. Above the limit, one new connection in 16 is still
  * admitted, because innocent clients may share the address.
@@ -45,7 +36,6 @@ export class ConnectionGate {
 	readonly #now: () => number;
 	readonly #counts: Counts;
 	readonly #silent = new Counts();
-	readonly #blamed = new AddressBuckets({ max: BLAME_MAX + BLAME_REPEAT, perSecond: BLAME_FORGIVEN_PER_SECOND });
 	#dropped = 0;
 	/** Connections that arrived while their address was at SILENT_MAX. */
 	#crowding = 0;
@@ -91,23 +81,13 @@ export class ConnectionGate {
 		}
 		this.#counts.add(ALL, 1);
 		if (address !== null) {
-			this.#suspect(address);
 			this.#counts.add(address, 1);
 		}
 		socket.once('close', () => this.#release(address));
 		return true;
 	}
 
-	/** Blames the address of a connection that was closed for abuse. This limits how fast a repeat offender can reconnect. */
-	blame(socket: Socket): void {
-		if (socket.remoteAddress === undefined) {
-			return;
-		}
-		const address = networkOf(socket.remoteAddress);
-		this.#blamed.add(address, this.#blameOf(address) > BLAME_MAX - 1 ? BLAME_REPEAT : 1, this.#now());
-	}
-
-	/** Returns true, and logs the rejection, if a connection limit is reached or the address is blocked for abuse. */
+	/** Returns true, and logs the rejection, if a connection limit is reached. */
 	#isRefused(address: string | null): boolean {
 		const { connectionsMax, addressConnectionsMax } = this.#options;
 		if (this.connections >= connectionsMax) {
@@ -116,24 +96,10 @@ export class ConnectionGate {
 			return false;
 		} else if (this.#counts.get(address) >= addressConnectionsMax) {
 			this.#logRefused(address, 'address');
-		} else if (this.#blameOf(address) > BLAME_MAX) {
-			this.#logRefused(address, 'abuse');
 		} else {
 			return false;
 		}
 		return true;
-	}
-
-	/** Blames a new connection in advance if its address is above half of BLAME_MAX. Otherwise a burst could connect before any abuse is seen. */
-	#suspect(address: string): void {
-		if (this.#blameOf(address) > BLAME_MAX / 2) {
-			this.#blamed.add(address, 1, this.#now());
-		}
-	}
-
-	/** The address's current blame, after decay. */
-	#blameOf(address: string): number {
-		return this.#blamed.at(address, this.#now());
 	}
 
 	#release(address: string | null): void {
@@ -156,7 +122,7 @@ export class ConnectionGate {
 		return true;
 	}
 
-	#logRefused(address: string | null, limit: 'all' | 'address' | 'abuse' | 'silent connections'): void {
+	#logRefused(address: string | null, limit: 'all' | 'address' | 'silent connections'): void {
 		this.#dropped += 1;
 		if (this.#now() - this.#loggedAt >= LOG_INTERVAL_MILLISECONDS) {
 			this.#loggedAt = this.#now();

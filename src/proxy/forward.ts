@@ -11,6 +11,7 @@ import { decodeFor } from '../server/grpc/service-context.ts';
 import type { RpcPath } from '../server/rpc-table.ts';
 import type { ProxySettings } from './settings.ts';
 import type { Translation, Translations } from './translations.ts';
+import type { UpstreamResponse } from './upstream/fast-link.ts';
 import { FastPath } from './upstream/fast-path.ts';
 import { FORWARDED_METADATA } from './upstream/header-blocks.ts';
 
@@ -63,7 +64,7 @@ export class Cluster {
 		return this.#translations[path] ?? IDENTITY;
 	}
 
-	/** Forwards a unary call, and sends its response or error to the caller. `inspect` sees the response before the caller does. */
+	/** Forwards a unary call, and sends its response or error to the caller. `inspect` sees the response first, unless it is a relayed range. */
 	async forward(path: RpcPath, request: Uint8Array, call: RpcCall, inspect?: (response: Uint8Array) => void): Promise<void> {
 		const translation = this.translation(path);
 		const sent = decodeFor(call, () => translation.request(request));
@@ -72,15 +73,20 @@ export class Cluster {
 		}
 		let response: Uint8Array;
 		try {
-			response = await this.#send(path, sent, call);
-			if (response.length > this.#responseBytesMax) {
-				const most = `received message larger than max (${response.length} vs. ${this.#responseBytesMax})`;
-				// Other calls may have written, so their error must not look like a refusal.
-				throw path === '/etcdserverpb.KV/Range'
-					? new RpcError(GRPC.resourceExhausted, `grpc: ${most}`)
-					: new RpcError(CODES.response_too_large.grpc, `${CODES.response_too_large.text}: ${most}`);
+			const received = await this.#send(path, sent, call);
+			const isWhole = received instanceof Uint8Array;
+			const bytes = isWhole ? received.length : received.bytes;
+			if (bytes > this.#responseBytesMax) {
+				if (!isWhole) {
+					received.close();
+				}
+				throw this.#tooLarge(path, bytes);
 			}
-			response = translation.response(response);
+			if (!isWhole) {
+				call.succeedStreamed(received);
+				return;
+			}
+			response = translation.response(received);
 		} catch (error) {
 			failCall(call, error);
 			return;
@@ -94,11 +100,20 @@ export class Cluster {
 		this.channel.close();
 	}
 
-	async #send(path: RpcPath, request: Uint8Array, call: RpcCall): Promise<Uint8Array> {
+	#tooLarge(path: RpcPath, bytes: number): RpcError {
+		const most = `received message larger than max (${bytes} vs. ${this.#responseBytesMax})`;
+		// Other calls may have written, so their error must not look like a refusal.
+		return path === '/etcdserverpb.KV/Range'
+			? new RpcError(GRPC.resourceExhausted, `grpc: ${most}`)
+			: new RpcError(CODES.response_too_large.grpc, `${CODES.response_too_large.text}: ${most}`);
+	}
+
+	async #send(path: RpcPath, request: Uint8Array, call: RpcCall): Promise<UpstreamResponse> {
 		// The member must learn that a write was canceled, or it would retry the write after a failover. A canceled range is left to finish, because the
 		// member limits the stream resets of a connection, and all clients share this one.
 		const cancelable = path === '/etcdserverpb.KV/Range' ? null : call;
-		const fast = this.#fastPath.tryUnary(path, request, call, cancelable);
+		const mayRelay = path === '/etcdserverpb.KV/Range' && this.translation(path) === IDENTITY;
+		const fast = this.#fastPath.tryUnary(path, request, call, cancelable, mayRelay);
 		if (fast !== null) {
 			try {
 				return await fast;

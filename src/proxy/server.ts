@@ -9,6 +9,7 @@ import type { RpcServices } from '../protocol/interfaces/rpc-engine.ts';
 import { MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from '../server/transport/client-listener.ts';
 import type { ProxyRoutes } from './http-routes.ts';
 import type { ProxySettings } from './settings.ts';
+import { openProxyPools } from './wiring.ts';
 
 export interface ProxyServerPorts {
 	readonly tls: TlsMaterial | null;
@@ -47,6 +48,7 @@ export async function openProxyServer({ config, requestBytesMax }: ProxySettings
 		},
 	];
 	const transport = {
+		pools: openProxyPools(requestBytesMax, logger),
 		messageBytesMax: requestBytesMax + MESSAGE_OVERHEAD_BYTES,
 		maxConcurrentStreams: config.maxConcurrentStreams,
 		keepAlive: { minTimeMs: config.grpcKeepaliveMinTime, intervalMs: config.grpcKeepaliveInterval, timeoutMs: config.grpcKeepaliveTimeout },

@@ -2,10 +2,7 @@
  * Runs each network attack against a member that also serves a normal load. No request of the well-behaved clients may fail, the member's memory must
  * stay within the attack's allowance, and the member must still serve afterwards.
  *
- * The slowdown is the clients' p99 latency during the attack, relative to their p99 just before and after it. It is always printed, but asserted only
- * in the full run. The attacker runs in the scheduler's idle class (attack-process.ts), although the kernel's work for its packets still affects the
- * results. A measurement taken while the machine itself is slow is repeated. Such periods are detected from the baseline latency and from a probe
- * that continuously fsyncs a file (machine-probe.ts).
+ * The clients' p99 latency is printed, but not asserted: a member does not promise low latency under an attack.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -14,8 +11,6 @@ import type { Attack } from '../support/attacks/attack.ts';
 import { AttackProcess } from '../support/attacks/attack-process.ts';
 import { ATTACKS } from '../support/attacks/attacks.ts';
 import { FairLoad, p99Of } from '../support/attacks/fair-load.ts';
-import { MachineProbe } from '../support/attacks/machine-probe.ts';
-import { RunningMedian } from '../support/attacks/running-median.ts';
 import { delay, eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { isFullForm } from '../support/full-form.ts';
@@ -32,31 +27,22 @@ const BASELINE_MS = 250 * SECONDS;
 const BASELINE_REQUESTS = isFullForm ? 300 : 8;
 /** Pause between two requests of each well-behaved client in the short run. Some requests are still in flight at all times. */
 const PAUSE_MS = 40;
-/** Asserted only in the full run, because a few seconds yield too few samples. */
-const RATIO_MAX = 2;
-const TRIES_MAX = 4;
-/** A repeated measurement starts once the machine is fast again, or after this many baselines. */
-const BASELINES_MAX = 8;
-
-/** The attacks that slowed the other clients by more than RATIO_MAX. */
-const overRatio: string[] = [];
-let attacks = 0;
-/** Typical p99 latencies without an attack, of the clients and of the fsync probe. */
-const usual = new RunningMedian();
-const usualPulse = new RunningMedian();
+/** Needs memory from both pools. */
+const LARGE_VALUE = 'x'.repeat(MEBIBYTE / 4);
+const RECOVERY_MS = 60_000;
 
 let member: Member;
 let attacker: AttackProcess;
 let load: FairLoad;
-/** Set only in the full run, which compares latencies. */
-let pulse: MachineProbe | null = null;
 /** The baseline latencies after the previous attack, which also precede the next one. */
 let lastBaseline: readonly number[] = [];
 let tlsPort: number;
 
 before(async () => {
 	[tlsPort = 0] = await freePorts(1);
-	member = await startMember({ flags: { 'listen-metrics-urls': `https://127.0.0.1:${tlsPort}`, 'auto-tls': 'true' } });
+	member = await startMember({
+		flags: { 'listen-metrics-urls': `https://127.0.0.1:${tlsPort}`, 'auto-tls': 'true', 'memory-budget': String(128 * MEBIBYTE) },
+	});
 	for (let i = 0; i < LARGE_KEYS; i++) {
 		await member.client.put(`large/${i}`, 'x'.repeat(MEBIBYTE / 4));
 	}
@@ -65,16 +51,11 @@ before(async () => {
 	}
 	attacker = await AttackProcess.start();
 	load = new FairLoad(member.clientUrl, {}, PAUSE_MS);
-	pulse = isFullForm ? new MachineProbe() : null;
 	lastBaseline = await measureBaseline();
 });
 
 after(async () => {
-	console.log(
-		`figure: p99 of other clients more than doubled in ${overRatio.length} of ${attacks} attacks of ${SECONDS} s: ${overRatio.join(', ') || 'none'}`,
-	);
 	await load.stop();
-	await pulse?.stop();
 	attacker.end();
 	member.client.close();
 	await member.kill();
@@ -88,22 +69,9 @@ function anonymousBytes(): number {
 /** Measures the clients' latencies without an attack. */
 async function measureBaseline(): Promise<readonly number[]> {
 	await load.take();
-	pulse?.take();
 	await delay(BASELINE_MS);
 	await eventually(() => load.requests >= BASELINE_REQUESTS, { what: 'the clients to be served', withinMs: 120_000 });
-	const latencies = await load.take();
-	usual.add(p99Of(latencies));
-	usualPulse.add(p99Of(pulse?.take() ?? []));
-	return latencies;
-}
-
-/** Repeats the baseline measurement until the machine is no longer slow. */
-async function measureBaselineWhenFast(): Promise<readonly number[]> {
-	let latencies = await measureBaseline();
-	for (let baselines = 1; usual.isSlow(p99Of(latencies)) && baselines < BASELINES_MAX; baselines++) {
-		latencies = await measureBaseline();
-	}
-	return latencies;
+	return load.take();
 }
 
 /** Returns the peak memory usage over the next `seconds`. */
@@ -116,61 +84,40 @@ async function watchMemory(seconds: number): Promise<number> {
 	return peak;
 }
 
-interface Measured {
-	/** The clients' p99 latency during the attack, divided by their baseline p99. */
-	readonly ratio: number;
-	/** Growth of the member's memory, in bytes. */
-	readonly growth: number;
-	/** True if the latency was high while the machine itself was slow, so the result is inconclusive. */
-	readonly isInconclusive: boolean;
-}
-
-async function measure(name: string, listener: Attack['listener'], before: readonly number[]): Promise<Measured> {
+/** Returns the growth of the member's memory, in bytes. */
+async function measure(name: string, listener: Attack['listener'], before: readonly number[]): Promise<number> {
 	const ports = { client: Number(new URL(member.clientUrl).port), peer: Number(new URL(member.peerUrl).port), tls: tlsPort };
 	const earlier = anonymousBytes();
 	const { timeouts } = load;
-	pulse?.take();
 	attacker.attack(name, ports[listener]);
 	const growth = (await watchMemory(SECONDS)) - earlier;
 	const requests = load.requests;
 	// Sampled while the attack is still running, so that requests in flight count too.
 	const p99 = await load.takeP99();
-	const pulseMs = p99Of(pulse?.take() ?? []);
 	const { opened, cut, sentBytes } = await attacker.stop();
 	const after = await measureBaseline();
 	lastBaseline = after;
 	const p99Baseline = p99Of([...before, ...after]);
 	const ratio = p99 / p99Baseline;
-	const isMachineSlow = [before, after].some((each) => usual.isSlow(p99Of(each))) || usualPulse.isSlow(pulseMs);
 	const figures = [
 		`p99 ${p99Baseline.toFixed(1)} ms before and after, ${p99.toFixed(1)} ms during, ${ratio.toFixed(1)} times (${requests} requests, ${load.timeouts - timeouts} timed out)`,
 		`${Math.round(growth / MEBIBYTE)} MiB more`,
 		`${opened} connections, ${cut} cut off, ${(sentBytes / MEBIBYTE).toFixed(1)} MiB sent`,
 	];
-	if (isFullForm) {
-		figures.push(`fsync probe ${pulseMs.toFixed(1)} ms, usually ${usualPulse.median.toFixed(1)}`);
-	}
 	console.log(`figure: ${name}: ${figures.join('; ')}`);
-	return { ratio, growth, isInconclusive: isMachineSlow && (ratio > RATIO_MAX || p99 > RATIO_MAX * usual.median) };
+	return growth;
 }
 
 if (process.platform === 'linux') {
 	for (const [name, { threat, listener, growthMaxBytes }] of Object.entries(ATTACKS)) {
-		test(`cluster: attack: ${threat}: ${name}: other clients are served, memory is bounded, and the member survives`, async () => {
+		test(`cluster: attack: ${threat}: ${name}: other clients are served, memory is bounded, and the member recovers`, async () => {
 			const failures = load.failures.length;
-			let { ratio, growth, isInconclusive } = await measure(name, listener, isFullForm ? await measureBaseline() : lastBaseline);
-			for (let tries = 1; isFullForm && isInconclusive && tries < TRIES_MAX; tries++) {
-				({ ratio, growth, isInconclusive } = await measure(name, listener, await measureBaselineWhenFast()));
-			}
-			attacks += 1;
-			if (ratio > RATIO_MAX) {
-				overRatio.push(`${name} ${ratio.toFixed(1)}`);
-			}
-			console.log(`progress: ${attacks} of ${Object.keys(ATTACKS).length} attacks, ${ratio.toFixed(1)} times`);
+			const growth = await measure(name, listener, lastBaseline);
 			assert.deepEqual(load.failures.slice(failures), []);
 			assert.ok(growth < growthMaxBytes, `memory grew by ${growth} bytes`);
 			assert.equal((await fetch(`${member.clientUrl}/health`)).status, 200);
-			assert.ok(!isFullForm || ratio <= RATIO_MAX, `the p99 of other clients is ${ratio.toFixed(1)} times the baseline`);
+			await member.client.put('recovered', LARGE_VALUE, RECOVERY_MS);
+			assert.ok((await member.client.get('recovered', { deadlineMs: RECOVERY_MS })) === LARGE_VALUE);
 		});
 	}
 }

@@ -1,6 +1,7 @@
 /**
- * Sends requests that could each exhaust the memory to a member in a small cgroup, first alone and then together. Each must succeed or be refused
- * clearly, while a light client is always served. STORE_MB sets the size of the store, and LOADS selects loads by a regular expression.
+ * Sends requests that could each exhaust the memory to a member in a small cgroup, first alone and then together. Only what can never fit may be
+ * refused. A light client is always served, and the pools are empty afterward.
+ * STORE_MB sets the size of the store, and LOADS selects loads by a regular expression.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -11,7 +12,7 @@ import { after, before, describe, test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import { frame, GrpcClient } from '../support/grpc-client.ts';
+import { frame } from '../support/grpc-client.ts';
 import { fillManyKeys, MANY_KEYS_RANGE } from '../support/many-keys.ts';
 import { type Member, startMember } from '../support/member.ts';
 import { MemoryGroup } from '../support/memory-group.ts';
@@ -24,14 +25,13 @@ const SELECTED = new RegExp(process.env['LOADS'] ?? '');
 const DEADLINE_MS = 1_800_000;
 const ALL = { key: Buffer.from(MANY_KEYS_RANGE.from), range_end: Buffer.from(MANY_KEYS_RANGE.end) };
 const MEGABYTE = 'x'.repeat(1e6);
-/** A list of this many keys just fits in the budget of the smaller container. */
-const FITTING_KEYS = 7_500;
-const JSON_LIST = JSON.stringify({ key: ALL.key.toString('base64'), range_end: ALL.range_end.toString('base64'), limit: FITTING_KEYS });
+const JSON_KEYS = 7_500;
+const JSON_LIST = JSON.stringify({ key: ALL.key.toString('base64'), range_end: ALL.range_end.toString('base64'), limit: JSON_KEYS });
 const V2_PUT = { method: 'PUT', headers: { 'Content-Type': 'application/x-www-form-urlencoded' }, body: `value=${MEGABYTE}` };
 const V2_MEGABYTES = 200;
-const CLEAR_REFUSAL = /does not fit in the memory|response is too large|too many requests|is low on memory/;
+const NEVER_FITS = /does not fit in the memory|response is too large|message larger than max/;
 const CONTAINERS = [
-	{ placement: 'single', mebibytes: 256 },
+	{ placement: 'single', mebibytes: 512 },
 	{ placement: 'own', mebibytes: 1_024 },
 ].filter(({ placement }) => (process.env['TEST_PLACEMENT'] ?? placement) === placement);
 
@@ -41,13 +41,16 @@ async function settleAll(loads: readonly Promise<unknown>[]): Promise<void> {
 	assert.ok(failures.length === 0, `${failures.length} failed: ${[...new Set(failures)].join('; ')}`);
 }
 
-/** Sends the request on `clients` connections at once. */
+/** Sends the request on `clients` connections at once. The responses are discarded as they arrive, because they can be as large as the store. */
 function send(member, path: string, request: Uint8Array, clients: number): Promise<unknown> {
-	const method = { path: `/etcdserverpb.${path}`, encode: (bytes) => bytes, decode: () => null };
+	const body = frame(request);
 	const one = async (): Promise<void> => {
-		const client = new GrpcClient(member.clientUrl);
-		await client.call(method, request, DEADLINE_MS).catch((error) => assert.ok(CLEAR_REFUSAL.test(error.message), `${path}: ${error.message}`));
-		client.close();
+		const session = connect(member.clientUrl, { settings: { initialWindowSize: MEBIBYTE } }).on('error', () => {});
+		const stream = session.request({ ':method': 'POST', ':path': `/etcdserverpb.${path}`, 'content-type': 'application/grpc' });
+		const fields = {};
+		const collect = (headers): void => void Object.assign(fields, headers);
+		await once(stream.on('response', collect).on('trailers', collect).end(body).resume(), 'close').finally(() => session.destroy());
+		assert.ok(fields['grpc-status'] === '0' || NEVER_FITS.test(fields['grpc-message']), `${path}: ${fields['grpc-message']}`);
 	};
 	return settleAll(Array.from({ length: clients }, one));
 }
@@ -57,7 +60,7 @@ function sendHttp(member, path: string, init: RequestInit, clients: number): Pro
 	const one = async (): Promise<void> => {
 		const response = await fetch(member.clientUrl + path, init);
 		const text = await response.text();
-		assert.ok(response.ok || CLEAR_REFUSAL.test(text), `${path}: ${text.slice(0, 200)}`);
+		assert.ok(response.ok || NEVER_FITS.test(text), `${path}: ${text.slice(0, 200)}`);
 	};
 	return settleAll(Array.from({ length: clients }, one));
 }
@@ -88,7 +91,7 @@ async function listOverWebSocket(member): Promise<void> {
 	socket.onopen = () => socket.send(JSON_LIST);
 	const [{ data }] = await Promise.race([once(socket, 'message'), once(socket, 'close')]);
 	socket.close();
-	assert.ok(CLEAR_REFUSAL.test(data) || JSON.parse(data).kvs.length === FITTING_KEYS);
+	assert.ok(JSON.parse(data).kvs.length === JSON_KEYS);
 }
 
 /** Makes `calls` calls on each of 100 connections. */
@@ -102,6 +105,28 @@ async function sendWithoutReading(member, path: string, request: Uint8Array, cal
 	for (const session of sessions) {
 		session.destroy();
 	}
+}
+
+/** Runs the load beside 20 clients that each stop in the middle of 24 puts. */
+async function besideSuspendedUploads(member, load): Promise<void> {
+	const sessions = Array.from({ length: 20 }, () => connect(member.clientUrl).on('error', () => {}));
+	const start = frame(Buffer.from(MEGABYTE)).subarray(0, 10_000);
+	for (const session of sessions.flatMap((each) => Array(24).fill(each.setMaxListeners(0)))) {
+		const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.KV/Put', 'content-type': 'application/grpc' });
+		stream.on('error', () => {}).write(start);
+	}
+	try {
+		await load(member);
+	} finally {
+		for (const session of sessions) {
+			session.destroy();
+		}
+	}
+}
+
+async function arePoolsEmpty(member): Promise<boolean> {
+	const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+	return metrics.match(/^quorate_memory_pool_used_bytes\{.*\} 0$/gm)?.length === 2;
 }
 
 async function ctl(member, ...args: string[]): Promise<void> {
@@ -123,6 +148,7 @@ const HARMLESS = {
 const LOADS = {
 	...HARMLESS,
 	'all of these together': (member) => settleAll(Object.values(HARMLESS).map((load) => load(member))),
+	'large puts beside suspended uploads': (member) => besideSuspendedUploads(member, HARMLESS['large puts']),
 	'gets of a large value that are not read': async (member) => {
 		await member.client.put('large', MEGABYTE);
 		await sendWithoutReading(member, 'KV/Range', pb.RangeRequest.encode({ key: Buffer.from('large') }).finish(), 20);
@@ -188,6 +214,7 @@ for (const { placement, mebibytes } of CONTAINERS) {
 				}
 				console.log(`figure: ${placement}: ${name}: ${await besideLightClient(member, group, load)} MiB of anonymous memory at the peak`);
 				assert.equal(group.killed, killed, 'a process was OOM-killed');
+				await eventually(() => arePoolsEmpty(member), { what: 'the pools to be empty', withinMs: 60_000 });
 			});
 		}
 	});

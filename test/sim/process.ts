@@ -88,9 +88,7 @@ export class Process implements ProcessContext {
 			certificateName: null,
 			isOver: false,
 			isBackedUp: false,
-			hasLargeResponse: false,
 			succeed: (...parts) => mailbox.whenReleased(() => respond(0, '', concatBytes(parts))),
-			succeedInChunks: (pieces) => mailbox.whenReleased(() => respond(0, '', concatBytes(pieces))),
 			succeedStreamed: (message) =>
 				collectMessage(message, (result) => (typeof result === 'number' ? failWithCode(call, result) : call.succeed(result))),
 			fail: (status, errorText) => mailbox.whenReleased(() => respond(status, errorText, null)),

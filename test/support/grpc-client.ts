@@ -108,7 +108,8 @@ export class GrpcClient {
 	#connected(): ClientHttp2Session {
 		if (this.#session === null || this.#session.closed || this.#session.destroyed) {
 			const { localAddress } = this.#options;
-			const session = connect(this.endpoint, { ...this.#tls, ...(localAddress === undefined ? {} : { localAddress }) });
+			// Node drops responses while its unsent requests exceed maxSessionMemory, which is 10 MB by default.
+			const session = connect(this.endpoint, { maxSessionMemory: 1_000, ...this.#tls, ...(localAddress === undefined ? {} : { localAddress }) });
 			const drop = (): void => {
 				if (this.#session === session) {
 					this.#session = null;

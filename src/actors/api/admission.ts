@@ -1,6 +1,6 @@
 /**
  * Admission control for one API worker: limits the requests and bytes in flight, assigns request IDs and deadlines, and drains on shutdown.
- * Messages between actors have no backpressure, so a request over the limit is rejected here, before it reaches another actor.
+ * Messages between actors have no backpressure, so a request over the limit is rejected here, or waits (waiting-proposals.ts), before it reaches another actor.
  */
 import { assert } from '../../base/assert.ts';
 import { type RequestId, toEarlyAckRequestId, toRequestId } from '../../base/brand.ts';
@@ -55,17 +55,23 @@ export class Admission {
 		return deadline - this.#options.requestTicks - 1;
 	}
 
-	/** Reserves capacity until `release`. Returns 0 or an error code. A request above `bytesMax` is admitted only if nothing else is in flight. */
-	admit(bytes: number): number {
+	/** Counts a request until `release`. Returns 0 or an error code. */
+	admit(): number {
 		if (this.isDraining) {
 			return CODES.stopped.code;
 		}
-		const fits = this.#bytes + bytes <= this.#options.bytesMax || this.#requests === 0;
-		if (!fits || this.#requests >= this.#options.requestsMax) {
+		if (this.#requests >= this.#options.requestsMax) {
 			return CODES.too_many_requests.code;
 		}
-		this.reserve(bytes);
+		this.reserve(0);
 		return 0;
+	}
+
+	/** Counts the bytes of an admitted request, if the total stays within `share` of the limit, or if no other bytes are in flight. */
+	takeBytes(bytes: number, share: number): boolean {
+		const fits = this.#bytes === 0 || this.#bytes + bytes <= share * this.#options.bytesMax;
+		this.#bytes += fits ? bytes : 0;
+		return fits;
 	}
 
 	/** Reserves capacity without checking the limits, so that clients cannot starve the worker's internal requests. */

@@ -35,7 +35,7 @@ import { type LeaseDone, LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
 import type { ApiActorOptions, ApiActorPorts } from './options.ts';
 import { describeMember } from './peer-queries.ts';
-import { type NewProposal, PendingProposals } from './proposals.ts';
+import { PendingProposals } from './proposals.ts';
 import { type NewRead, PendingReads } from './reads.ts';
 import { RevisionPins } from './revision-pins.ts';
 import { WriteStages } from './stages.ts';
@@ -43,6 +43,7 @@ import { StatusQueries } from './status-queries.ts';
 import { WorkerStore } from './store.ts';
 import { WorkerV2Watches } from './v2-watches.ts';
 import { VersionTracker } from './versions.ts';
+import type { NewProposal } from './waiting-proposals.ts';
 import { WorkerWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
@@ -101,6 +102,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#status = new MemberStatus({ leaderlessTicks: options.leaderlessTicks, publication, announceServing: ports.announceServing });
 		this.#proposals = new PendingProposals(this.#admission, {
 			send: (proposal, term) => this.#send(proposal, term),
+			hasLeader: () => this.#status.hasLeader,
 			resend: (proposal, term, requestId) =>
 				outbox.post('raft', { kind: 'resend', requestId, entryKind: entryKindOf(proposal.kind), data: this.#encode(proposal, term, requestId) }),
 			term: () => this.leaderView.term,
@@ -210,21 +212,21 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	#proposeAllowed(proposal: NewProposal): void {
-		const errorCode = this.#admit(proposal.body.length);
+		const errorCode = this.#admit();
 		if (errorCode === 0) {
-			this.#proposals.add(proposal, !this.#status.hasLeader);
+			this.#proposals.waiting.add(proposal);
 			this.#wake();
 		} else {
 			proposal.done(errorCode, EMPTY_BYTES);
 		}
 	}
 
-	#admit(bytes: number): number {
-		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit(bytes);
+	#admit(): number {
+		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit();
 	}
 
 	awaitLinearizable(done: ReadDone, key: Uint8Array | null = null): void {
-		const errorCode = this.#admit(0);
+		const errorCode = this.#admit();
 		if (errorCode === 0) {
 			this.#reads.add({ deadline: this.#admission.deadline, done, key });
 			this.#wake();
@@ -409,6 +411,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 
 	/** All linearizable reads that arrived during the iteration share one ReadIndex request. */
 	endIteration(): void {
+		this.#proposals.waiting.startFitting();
 		this.#awake = false;
 		this.#serveLocalReads();
 		if (this.#status.hasLeader && this.#reads.hasQueued) {
@@ -447,7 +450,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const { applied, visible } = this.#store;
 		const admitted: NewRead[] = [];
 		for (const read of reads) {
-			const errorCode = visible < applied ? this.#admit(0) : null;
+			const errorCode = visible < applied ? this.#admit() : null;
 			if (errorCode === 0) {
 				admitted.push(read);
 			} else {

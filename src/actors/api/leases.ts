@@ -59,7 +59,7 @@ export class LeaseRequests {
 	}
 
 	request(id: bigint, renew: boolean, done: LeaseDone): void {
-		const refusal = this.#admission.admit(0);
+		const refusal = this.#admission.admit();
 		if (refusal !== 0) {
 			done(refusal, 0, 0);
 			return;

@@ -19,12 +19,11 @@ import type { RequestId, Term } from '../../base/brand.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { NumberMap } from '../../base/number-map.ts';
-import { type CommandKind, entryKindOf } from '../../protocol/command.ts';
-import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
+import { entryKindOf } from '../../protocol/command.ts';
 import { RESPONSE_FOLLOWS } from '../../protocol/messages.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
-import type { Identity } from '../../state/auth/identity.ts';
 import type { Admission } from './admission.ts';
+import { type NewProposal, WaitingProposals } from './waiting-proposals.ts';
 
 export interface ProposalPorts {
 	/** Sends a proposal that is bound to `term` under a new request ID, and returns that ID. */
@@ -33,16 +32,7 @@ export interface ProposalPorts {
 	readonly resend: (proposal: NewProposal, term: Term, requestId: RequestId) => void;
 	/** The latest term that Raft has reported. */
 	readonly term: () => Term;
-}
-
-export interface NewProposal {
-	readonly kind: CommandKind;
-	readonly body: Uint8Array;
-	readonly deadline: number;
-	readonly done: ProposalDone;
-	/** True if `done` may run before the write is committed to LMDB. This is safe only if `done` does not read the store. */
-	readonly isEarlyAck: boolean;
-	readonly identity: Identity;
+	readonly hasLeader: () => boolean;
 }
 
 interface Proposal extends NewProposal, Arriving {
@@ -70,6 +60,7 @@ export function isLeaderUnavailable(code: number): boolean {
 }
 
 export class PendingProposals {
+	readonly waiting: WaitingProposals;
 	readonly #admission: Admission;
 	readonly #ports: ProposalPorts;
 	/** Proposals that are sent or parked. They have the same timeout, so arrival order is deadline order. */
@@ -87,6 +78,7 @@ export class PendingProposals {
 	constructor(admission: Admission, ports: ProposalPorts) {
 		this.#admission = admission;
 		this.#ports = ports;
+		this.waiting = new WaitingProposals(admission, (proposal) => this.add(proposal, !ports.hasLeader()));
 	}
 
 	get pending(): number {
@@ -124,6 +116,7 @@ export class PendingProposals {
 		if (entry === undefined) {
 			return;
 		}
+		this.waiting.progressed();
 		if (code === RESPONSE_FOLLOWS) {
 			this.#open.delete(entry);
 			this.#sent.delete(requestId);
@@ -185,6 +178,7 @@ export class PendingProposals {
 
 	/** `codeOf` selects the timeout error for a proposal with the given deadline. */
 	expire(now: number, codeOf: (deadline: number) => number): void {
+		this.waiting.expire(now);
 		for (let entry = this.#open.oldest(); entry !== null && entry.deadline <= now; entry = this.#open.oldest()) {
 			this.#fail(entry, codeOf(entry.deadline));
 		}
@@ -195,6 +189,7 @@ export class PendingProposals {
 
 	/** Called on shutdown. Parked proposals are waiting for a leader, so they are not in any log. */
 	failParked(code: number): void {
+		this.waiting.failAll(code);
 		const parked = this.#parked;
 		this.#parked = [];
 		for (const entry of parked) {
@@ -203,6 +198,7 @@ export class PendingProposals {
 	}
 
 	failAll(code: number): void {
+		this.waiting.failAll(code);
 		for (const entry of [...this.#open.all(), ...this.#executed.values()]) {
 			this.#fail(entry, code);
 		}

@@ -38,7 +38,7 @@ export class StatusQueries {
 
 	/** `done` receives null if the query is not admitted or times out. */
 	query<T extends StatusTopic>(topic: T, done: (result: QueryResults[T] | null) => void): void {
-		if (this.#admission.admit(0) !== 0) {
+		if (this.#admission.admit() !== 0) {
 			done(null);
 			return;
 		}
@@ -66,7 +66,7 @@ export class StatusQueries {
 
 	/** Transfers leadership to `target`. Fails unless this member is the leader. If `target` is this member, it only renews the manual hold. */
 	move({ target, self, leader, reason }: MoveRequest, done: (code: number) => void): void {
-		const refusal = leader !== self ? CODES.not_leader.code : target === self ? 0 : this.#admission.admit(0);
+		const refusal = leader !== self ? CODES.not_leader.code : target === self ? 0 : this.#admission.admit();
 		if (refusal === 0) {
 			this.#outbox.post('raft', { kind: 'transfer_leader', target, reason });
 		}

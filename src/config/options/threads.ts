@@ -39,7 +39,7 @@ export const THREAD_OPTIONS = {
 	'overload-guard': {
 		type: 'choice',
 		choices: ['off', 'memory', 'all'],
-		default: 'memory',
+		default: 'off',
 		help: "Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage, requests in flight and event loop lag. Large reads are rejected first, then all reads, then puts. Deletes, lease renewals and requests from root are never rejected.",
 	},
 } as const satisfies Record<string, OptionSpec>;
@@ -91,6 +91,6 @@ export const ADVANCED_OPTIONS = {
 		min: MEBIBYTE,
 		max: 4096 * MEBIBYTE,
 		default: WORKER_BYTES_MAX,
-		help: 'Maximum total size of the requests in flight per API worker. The default is lowered on a member with little memory.',
+		help: 'Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All workers together never propose more than 48 MiB at a time.',
 	},
 } as const satisfies Record<string, OptionSpec>;

@@ -1,5 +1,5 @@
 /**
- * The flow control window for incoming data on a connection or stream (RFC 9113, 5.2). The window is refilled only once half of it has been used, so
+ * The flow control window for incoming data on a connection (RFC 9113, 5.2). The window is refilled only once half of it has been used, so
  * most small requests need no WINDOW_UPDATE.
  */
 import { assert } from '../../base/assert.ts';

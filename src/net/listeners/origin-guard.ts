@@ -16,7 +16,7 @@ const METHODS = 'POST, GET, OPTIONS, PUT, DELETE';
 const HEADERS = 'accept, content-type, authorization';
 const HEALTH = /^\/(?:health|livez|readyz)(?:[/?]|$)/;
 
-/** Called for each rejected request. Returns true if the connection has had too many rejections and must be closed after the response. */
+/** Called for each rejected request. Returns true if the connection must be closed after the response. */
 export type OnRefused = (request: IncomingMessage, reason: string) => boolean;
 
 export function guardOrigins(rules: OriginRules, { handle, handleUpgrade }: HttpService, refused: OnRefused): HttpService {
@@ -82,7 +82,7 @@ export function connectionKindOf(socket: { readonly localAddress?: string | unde
 	return { isPlaintext: secureSocketOf(socket) === null, isLoopback: address === '::1' || address.startsWith('127.') };
 }
 
-function hasBody({ headers }: IncomingMessage): boolean {
+export function hasBody({ headers }: IncomingMessage): boolean {
 	return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 

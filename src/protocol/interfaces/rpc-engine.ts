@@ -22,8 +22,6 @@ export interface RpcPeer {
 export interface RpcCall extends RpcPeer {
 	/** `more` holds further non-empty parts of the response, so that a large value need not be copied. */
 	succeed(response: Uint8Array, ...more: readonly Uint8Array[]): void;
-	/** Sends a large response in separate time slices. A chunk must not be empty or end inside a protobuf tag or length. */
-	succeedInChunks(chunks: readonly Uint8Array[]): void;
 	/** Sends a response page by page. `isOver` may be true from here on: the message learns of a cancellation through its `close`. */
 	succeedStreamed(message: StreamedMessage): void;
 	/** Must be called before succeed(). `done` runs once the response's buffers are no longer needed. */
@@ -35,8 +33,6 @@ export interface RpcCall extends RpcPeer {
 	readonly isOver: boolean;
 	/** True if the connection has not drained earlier responses. Further responses should wait (backpressure). */
 	readonly isBackedUp: boolean;
-	/** True if a large response must wait: either this connection already has one in flight, or the client's address has too many. */
-	readonly hasLargeResponse: boolean;
 }
 
 /** A client-streaming, server-streaming or bidirectional call. */

@@ -2,6 +2,7 @@
  * A minimal HTTP/2 client for small unary calls to one member. It exists because node:http2 is several times slower at forwarding these calls. Large
  * requests go through clients/library/channel.ts instead, as do all calls while this client is disconnected.
  */
+
 import { connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectSecure } from 'node:tls';
 import { concatBytes } from '../../base/bytes.ts';
@@ -19,10 +20,14 @@ import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../net/http2/peer-sett
 import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { DETAILS_TRAILER } from '../../protocol/etcdpb/status-details.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
+import { RelayedMessage } from './relayed-message.ts';
 
 export type Cancelable = Pick<RpcCall, 'onCanceled'>;
 
-const STREAM_WINDOW_BYTES = 4 * 2 ** 20;
+export type UpstreamResponse = Uint8Array | RelayedMessage;
+
+/** A response that exceeds this window is relayed, if its call allows that. The read cache takes no larger response either. */
+const STREAM_WINDOW_BYTES = 2 ** 20 + PREFIX_BYTES;
 const CONNECTION_WINDOW_BYTES = 16 * 2 ** 20;
 const CONNECT_MILLISECONDS = 2_000;
 /** Longer than etcd's default --grpc-keepalive-min-time of 5 s. */
@@ -34,16 +39,19 @@ const STREAM_ID_LAST = 2 ** 30;
 const PAIR_BYTES = 6;
 
 class PendingCall {
-	readonly resolve: (response: Uint8Array) => void;
+	readonly resolve: (response: UpstreamResponse) => void;
 	readonly reject: (error: RpcError) => void;
 	readonly parts: Uint8Array[] = [];
-	/** Bytes received on this stream since its last WINDOW_UPDATE. */
+	/** Bytes received on this stream, minus its WINDOW_UPDATEs. */
 	used = 0;
+	/** `allowed` while the response may still turn out to be large. */
+	relay: RelayedMessage | 'allowed' | null;
 	status = -1;
 	text = '';
 	details = '';
 
-	constructor(resolve: (response: Uint8Array) => void, reject: (error: RpcError) => void) {
+	constructor(resolve: (response: UpstreamResponse) => void, reject: (error: RpcError) => void, mayRelay: boolean) {
+		this.relay = mayRelay ? 'allowed' : null;
 		this.resolve = resolve;
 		this.reject = reject;
 	}
@@ -105,7 +113,7 @@ export class FastLink implements FrameSink {
 	}
 
 	/** Returns null if the call cannot be sent now. `head` is an HPACK block. On failure, RpcError.outcome shows whether a retry is safe. */
-	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null): Promise<Uint8Array> | null {
+	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null, mayRelay = false): Promise<UpstreamResponse> | null {
 		const bytes = PREFIX_BYTES + request.length;
 		const isFull = this.#calls.size >= this.#streamsMax || bytes > this.#window || bytes > this.#settings.initialWindowBytes;
 		if (!this.#isReady || this.#isRetired || isFull || bytes > FRAME_BYTES_MAX || head.length > FRAME_BYTES_MAX) {
@@ -126,7 +134,7 @@ export class FastLink implements FrameSink {
 			this.#retire();
 		}
 		cancelable?.onCanceled?.(() => this.#cancel(id));
-		return new Promise((resolve, reject) => this.#calls.set(id, new PendingCall(resolve, reject)));
+		return new Promise((resolve, reject) => this.#calls.set(id, new PendingCall(resolve, reject, mayRelay)));
 	}
 
 	/** Stops accepting calls, and closes the connection once all calls in flight have finished. */
@@ -200,16 +208,39 @@ export class FastLink implements FrameSink {
 		if (call === undefined) {
 			return;
 		}
-		call.parts.push(padding === 0 ? bytes.subarray(lo, hi) : bytes.subarray(lo + 1, hi - padding + 1));
-		call.used += hi - lo;
-		if (2 * call.used >= STREAM_WINDOW_BYTES) {
-			this.#writer.windowUpdate(streamId, call.used);
-			call.used = 0;
-			this.#flushSoon();
+		const piece = padding === 0 ? bytes.subarray(lo, hi) : bytes.subarray(lo + 1, hi - padding + 1);
+		if (call.relay instanceof RelayedMessage) {
+			call.relay.push(piece, padding);
+		} else {
+			call.parts.push(piece);
+			call.used += hi - lo;
+			if (2 * call.used >= STREAM_WINDOW_BYTES) {
+				this.#onLargeResponse(streamId, call);
+			}
 		}
 		if ((flags & FLAG.endStream) !== 0) {
 			this.#end(streamId, call);
 		}
+	}
+
+	/** Starts to relay the response, or extends the window of one that is collected whole. */
+	#onLargeResponse(streamId: number, call: PendingCall): void {
+		const grant = (increment: number): void => {
+			this.#writer.windowUpdate(streamId, increment);
+			this.#flushSoon();
+		};
+		const start = call.relay === 'allowed' ? concatBytes(call.parts) : null;
+		call.relay = null;
+		if (start === null || start[0] !== 0 || PREFIX_BYTES + readUint32(start, 1) <= STREAM_WINDOW_BYTES) {
+			grant(CONNECTION_WINDOW_BYTES);
+			call.used -= CONNECTION_WINDOW_BYTES;
+			return;
+		}
+		const options = { bytes: readUint32(start, 1), invitedBytes: STREAM_WINDOW_BYTES - PREFIX_BYTES };
+		call.relay = new RelayedMessage(options, { grant, cancel: () => this.#cancel(streamId) });
+		call.relay.push(start.subarray(PREFIX_BYTES), call.used - start.length);
+		call.parts.length = 0;
+		call.resolve(call.relay);
 	}
 
 	#onHeaders(streamId: number, flags: number, bytes: Uint8Array, lo: number, hi: number): void {
@@ -248,6 +279,10 @@ export class FastLink implements FrameSink {
 	#end(streamId: number, call: PendingCall): void {
 		this.#calls.delete(streamId);
 		this.#closeIfDrained();
+		if (call.relay instanceof RelayedMessage) {
+			call.relay.end(call.status === GRPC_OK);
+			return;
+		}
 		if (call.status !== GRPC_OK) {
 			call.reject(call.status === -1 ? this.#lost('the call ended without a status', false) : statusError(call.status, call));
 			return;
@@ -301,6 +336,9 @@ export class FastLink implements FrameSink {
 	#fail(streamId: number, why: string, isUnsent: boolean): void {
 		const call = this.#calls.get(streamId);
 		this.#calls.delete(streamId);
+		if (call?.relay instanceof RelayedMessage) {
+			call.relay.end(false);
+		}
 		call?.reject(this.#lost(why, isUnsent));
 	}
 

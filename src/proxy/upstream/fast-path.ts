@@ -2,7 +2,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import { backoffMs } from '../../base/duration.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
-import { type Cancelable, FastLink } from './fast-link.ts';
+import { type Cancelable, FastLink, type UpstreamResponse } from './fast-link.ts';
 import { HeaderBlocks } from './header-blocks.ts';
 
 const BACKOFF = { firstMs: 50, maxMs: 2_000 };
@@ -21,15 +21,16 @@ export class FastPath {
 	constructor(endpoints: readonly string[], tls: ConnectionOptions | null) {
 		this.#endpoints = endpoints.filter((each) => /^https?:/.test(each)).map((each) => new URL(each));
 		this.#tls = tls;
+		this.#open();
 	}
 
 	/** Returns null if the call must use the regular channel. If `cancelable` is canceled, so is the call. */
-	tryUnary(path: string, request: Uint8Array, caller: RpcPeer, cancelable: Cancelable | null): Promise<Uint8Array> | null {
+	tryUnary(path: string, request: Uint8Array, caller: RpcPeer, cancelable: Cancelable | null, mayRelay: boolean): Promise<UpstreamResponse> | null {
 		if (this.#link === null || this.#heads === null) {
 			this.#open();
 			return null;
 		}
-		const response = this.#link.tryUnary(this.#heads.of(path, caller), request, cancelable);
+		const response = this.#link.tryUnary(this.#heads.of(path, caller), request, cancelable, mayRelay);
 		this.#retries = response === null ? this.#retries : 0;
 		return response;
 	}

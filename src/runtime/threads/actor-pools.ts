@@ -7,13 +7,11 @@ import { must } from '../../base/assert.ts';
 import type { Address } from '../../config/settings/roles.ts';
 import { cores, memoryBytes } from '../process-limits.ts';
 import { processPoolCounters } from '../shared-limits/memory-pool.ts';
-import { sharedCounter } from '../shared-limits/shared-bytes.ts';
 import { heapShares, youngShare } from './heap-shares.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 
 /** Returns one pool per thread, in order. Each resolves once its thread has run the entry point's task `loaded`, which loads the code. */
 export function openActorPools(threads: readonly (readonly Address[])[], entry: URL = workerUrl('thread')): readonly Promise<ThreadPool>[] {
-	sharedCounter();
 	processPoolCounters();
 	const memory = memoryBytes();
 	const heaps = heapShares(threads, memory);

@@ -101,10 +101,6 @@ export class AuditedCall implements RpcCall {
 		return this.#call.isBackedUp;
 	}
 
-	get hasLargeResponse(): boolean {
-		return this.#call.hasLargeResponse;
-	}
-
 	metadata(name: string): string | null {
 		return this.#call.metadata(name);
 	}
@@ -112,11 +108,6 @@ export class AuditedCall implements RpcCall {
 	succeed(response: Uint8Array, ...rest: readonly Uint8Array[]): void {
 		auditRequest(this.#audit, this.#request, '');
 		this.#call.succeed(response, ...rest);
-	}
-
-	succeedInChunks(pieces: readonly Uint8Array[]): void {
-		auditRequest(this.#audit, this.#request, '');
-		this.#call.succeedInChunks(pieces);
 	}
 
 	succeedStreamed(message: StreamedMessage): void {

@@ -95,11 +95,12 @@ export class FairLimiter {
 	/** Starts the request, or queues it. A queued request is dropped if its call ends first. Returns false if the queue is full. */
 	run(name: string, request: FairRequest): boolean {
 		const caller = name === this.#last?.name ? this.#last : this.#switchTo(name);
-		if (caller.queues.size === 0 && this.#mayBegin(caller)) {
+		// A burst of large writes that exceeds this queue waits in the API worker instead (actors/api/waiting-proposals.ts).
+		if ((caller.queues.size === 0 && this.#mayBegin(caller)) || this.#waitingBytes + request.bytes > FAIR_WAITING_BYTES_MAX) {
 			this.#begin(caller, request);
 			return true;
 		}
-		if (this.#waiting >= FAIR_WAITING_MAX || this.#waitingBytes + request.bytes > FAIR_WAITING_BYTES_MAX) {
+		if (this.#waiting >= FAIR_WAITING_MAX) {
 			return false;
 		}
 		caller.queues.add({ ...request, connection: request.call.connection });

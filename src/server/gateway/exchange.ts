@@ -1,10 +1,8 @@
 /** Types and helpers shared by the gateway's transports: a routed request, its size limits, and the delivery of streamed messages to a call. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import { GRPC } from '../../base/error-codes.ts';
 import type { MemoryPools } from '../../protocol/interfaces/memory-pool.ts';
-import type { ResponseLoad } from '../../protocol/interfaces/response-load.ts';
 import type { RpcMethod, RpcServices } from '../../protocol/interfaces/rpc-engine.ts';
 import { parametersOf } from '../http/router.ts';
 import type { BytesEncoding } from './from-json.ts';
@@ -20,8 +18,6 @@ export interface GatewayOptions {
 export interface GatewayPorts {
 	readonly services: RpcServices;
 	readonly pools: MemoryPools;
-	/** Returns the tracker that counts a connection's large unsent responses. */
-	readonly loadOf: (socket: Socket) => ResponseLoad;
 }
 
 export interface Exchange {
@@ -30,7 +26,6 @@ export interface Exchange {
 	readonly method: GatewayMethod;
 	readonly handler: RpcMethod;
 	readonly encoding: BytesEncoding;
-	readonly load: ResponseLoad;
 	readonly pools: MemoryPools;
 	readonly options: GatewayOptions;
 }

@@ -5,11 +5,10 @@
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { GRPC } from '../../base/error-codes.ts';
+import { STREAM_UNSENT_MESSAGES_MAX } from '../../base/limits.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
-import type { ResponseLoad, ResponseSink } from '../../protocol/interfaces/response-load.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
-import { bufferedMessage } from '../../protocol/paged-messages.ts';
 import { type BytesEncoding, messageFromJson } from './from-json.ts';
 import type { GatewayMethod } from './methods.ts';
 import type { GatewayPeer } from './peer.ts';
@@ -29,9 +28,7 @@ export interface CallPorts {
 	readonly pool: MemoryPool;
 	/** True while the connection has too much unsent data. */
 	readonly isClogged: () => boolean;
-	/** Tracks the connection's large unsent responses. */
-	readonly load: ResponseLoad;
-	readonly output: ResponseSink;
+	readonly output: { once(event: 'close', listener: () => void): unknown };
 }
 
 export class GatewayCall implements RpcCall, RpcStream {
@@ -50,6 +47,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	#request: Uint8Array | null = null;
 	#responseBytes = 0;
 	#whenSent: (() => void) | null = null;
+	#whenDrained: (() => void) | null = null;
 
 	constructor(options: CallOptions, ports: CallPorts) {
 		this.#options = options;
@@ -59,6 +57,8 @@ export class GatewayCall implements RpcCall, RpcStream {
 			pool: ports.pool,
 			remoteAddress: ports.caller.remoteAddress,
 			drained: () => {
+				this.#whenDrained?.();
+				this.#whenDrained = null;
 				if (!this.#isOver) {
 					this.#events?.drained();
 				}
@@ -79,10 +79,6 @@ export class GatewayCall implements RpcCall, RpcStream {
 		return this.#ports.isClogged();
 	}
 
-	get hasLargeResponse(): boolean {
-		return this.#ports.load.isFull;
-	}
-
 	metadata(name: string): string | null {
 		return this.#ports.caller.metadata(name);
 	}
@@ -94,15 +90,6 @@ export class GatewayCall implements RpcCall, RpcStream {
 			this.#finish(GRPC.ok);
 			this.#writer.message(response);
 		}
-	}
-
-	succeedInChunks(pieces: readonly Uint8Array[]): void {
-		if (this.#isOver) {
-			return;
-		}
-		const message = bufferedMessage(pieces);
-		this.#ports.load.track(message.bytes, this.#ports.output);
-		this.succeedStreamed(message);
 	}
 
 	succeedStreamed(message: StreamedMessage): void {
@@ -148,6 +135,15 @@ export class GatewayCall implements RpcCall, RpcStream {
 	}
 
 	// ---- called by the connection
+
+	get hasManyUnsent(): boolean {
+		return this.#writer.queuedMessages > STREAM_UNSENT_MESSAGES_MAX;
+	}
+
+	/** Replaces the previous listener. */
+	onceDrained(listener: () => void): void {
+		this.#whenDrained = listener;
+	}
 
 	begin(method: RpcMethod): void {
 		const { timeout } = this.#ports.caller;

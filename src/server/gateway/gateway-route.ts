@@ -2,13 +2,15 @@
  * The HTTP/1.1 routes of the JSON gateway (grpc-gateway): everything below /v3, /v3beta and /v3alpha. Like etcd, it accepts any content type.
  * Requests from untrusted origins have already been rejected (net/listeners/origin-guard.ts).
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { CODES, GRPC } from '../../base/error-codes.ts';
+import { GRPC } from '../../base/error-codes.ts';
 import { H2_SOCKET_BYTES_PAUSE } from '../../base/limits.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import { collectIfDue } from '../../runtime/garbage.ts';
-import { hold, readBody } from '../http/body.ts';
+import { readBody } from '../http/body.ts';
 import { wantsEventStream } from '../http/event-stream.ts';
+import { bodySource, inputOf } from '../http/request-input.ts';
 import { cleanTarget, redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf } from '../http/router.ts';
 import { type Exchange, encodingOf, feed, type GatewayOptions, type GatewayPorts, textBytesMax } from './exchange.ts';
@@ -17,12 +19,13 @@ import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, PREFIXES } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
 import { BodySink, LinesSink, type Sink, sendFailure } from './sinks.ts';
+import { throttleStream } from './stream-input.ts';
 import { type AwaitRevision, openWatchEvents, watchOfParameters } from './watch-events.ts';
 import { type UpgradeHandler, webSocketBridge } from './websocket-bridge.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 
-function gatewayRoutes({ services, loadOf, pools }: GatewayPorts, options: GatewayOptions, awaitRevision: AwaitRevision): readonly HttpRoute[] {
+function gatewayRoutes({ services, pools }: GatewayPorts, options: GatewayOptions, awaitRevision: AwaitRevision): readonly HttpRoute[] {
 	const handle: HttpRoute['handle'] = (request, response) => {
 		const url = request.url ?? '/';
 		const method = GATEWAY_METHODS.get(pathOf(url));
@@ -42,7 +45,7 @@ function gatewayRoutes({ services, loadOf, pools }: GatewayPorts, options: Gatew
 			if (typeof handler === 'string') {
 				refuse(request, response, 501, GRPC.unimplemented, handler);
 			} else {
-				const exchange = { request, response, method, handler, encoding, load: loadOf(request.socket), pools, options };
+				const exchange = { request, response, method, handler, encoding, pools, options };
 				if (wantsEvents) {
 					openEvents(exchange, awaitRevision);
 				} else if (method.shape === 'bidi_stream') {
@@ -104,17 +107,16 @@ function openBidi(exchange: Exchange): void {
 	const { request, response, options } = exchange;
 	const call = makeCall(exchange, new LinesSink(response));
 	const messages = new JsonMessages(textBytesMax(options));
+	const chunkRead = throttleStream(call, request, bodySource(request), textBytesMax(options));
 	call.begin(exchange.handler);
 	response.once('close', () => {
 		messages.discard();
-		hold(request, 0);
+		inputOf(request)?.release();
 	});
 	request.on('data', collectIfDue).on('data', (chunk: Buffer) => {
 		if (!call.isOver) {
 			feed(call, messages, chunk);
-			if (!hold(request, messages.bytes)) {
-				call.abort(GRPC.resourceExhausted, CODES.too_many_requests.text);
-			}
+			chunkRead(chunk, messages.bytes);
 		}
 	});
 	request.on('end', () => {
@@ -127,7 +129,7 @@ function openBidi(exchange: Exchange): void {
 	request.on('error', () => call.disconnected());
 }
 
-function makeCall({ request, response, method, encoding, load, pools, options }: Exchange, sink: Sink): GatewayCall {
+function makeCall({ request, response, method, encoding, pools, options }: Exchange, sink: Sink): GatewayCall {
 	const call = new GatewayCall(
 		{ method, encoding, messageBytesMax: options.messageBytesMax },
 		{
@@ -135,7 +137,6 @@ function makeCall({ request, response, method, encoding, load, pools, options }:
 			sink,
 			pool: pools.output,
 			isClogged: () => request.socket.writableLength > H2_SOCKET_BYTES_PAUSE,
-			load,
 			output: response,
 		},
 	);

@@ -48,6 +48,10 @@ export class ResponseWriter {
 		this.#ports = ports;
 	}
 
+	get queuedMessages(): number {
+		return this.#queue?.length ?? 0;
+	}
+
 	/** Returns false to signal backpressure. */
 	message(bytes: Uint8Array): boolean {
 		const { method, encoding } = this.#options;

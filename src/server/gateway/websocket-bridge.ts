@@ -2,13 +2,14 @@
  * Serves the gateway's paths over WebSockets, like etcd's proxy (tmc/grpc-websocket-proxy). Each client message is a JSON request, and each server
  * message is one line of the response. Requests from untrusted origins have already been rejected.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { CODES, GRPC } from '../../base/error-codes.ts';
-import { H2_SOCKET_BYTES_PAUSE, WEBSOCKET_TOKEN_CHARACTERS_MAX } from '../../base/limits.ts';
+import { GRPC } from '../../base/error-codes.ts';
+import { H2_SOCKET_BYTES_PAUSE, SMALL_MESSAGE_BYTES_MAX, WEBSOCKET_TOKEN_CHARACTERS_MAX } from '../../base/limits.ts';
 import { collectIfDue } from '../../runtime/garbage.ts';
-import { hold } from '../http/body.ts';
+import { inputOf } from '../http/request-input.ts';
 import { pathOf } from '../http/router.ts';
 import { encodingOf, feed, type GatewayOptions, type GatewayPorts, textBytesMax } from './exchange.ts';
 import { type Failure, failureBody, failureLine } from './failures.ts';
@@ -17,6 +18,7 @@ import { JsonMessages } from './json-messages.ts';
 import { GATEWAY_METHODS, type GatewayMethod } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
 import { type Sink, sendFailure } from './sinks.ts';
+import { throttleStream } from './stream-input.ts';
 
 /** Either sends an HTTP response, or detaches the socket and takes it over. `head` holds the bytes received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, response: ServerResponse, head: Buffer) => void;
@@ -29,7 +31,7 @@ const FRAGMENTS_MAX = 64;
 /** The header and mask of a client's ping or pong (RFC 6455, 5.2). */
 const CONTROL_HEAD_BYTES = 6;
 
-export function webSocketBridge({ services, loadOf, pools }: GatewayPorts, options: GatewayOptions): UpgradeHandler {
+export function webSocketBridge({ services, pools }: GatewayPorts, options: GatewayOptions): UpgradeHandler {
 	let server: WebSocketServer | null = null;
 	// Created on the first upgrade, so that the ws package is not needed at startup.
 	const open = () =>
@@ -67,7 +69,6 @@ export function webSocketBridge({ services, loadOf, pools }: GatewayPorts, optio
 						sink,
 						pool: pools.output,
 						isClogged: () => socket.writableLength > H2_SOCKET_BYTES_PAUSE,
-						load: loadOf(socket),
 						output: webSocket,
 					},
 				);
@@ -112,7 +113,7 @@ function connect(call: GatewayCall, { webSocket, request, method, options }: Con
 	// ws closes the connection itself after an error, such as a message larger than maxPayload.
 	webSocket.on('error', () => call.disconnected());
 	request.socket.on('drain', () => call.drained());
-	limitInput(call, webSocket, request, messages);
+	limitInput(call, { webSocket, request, method, options }, messages);
 	const timer = keepAlive(webSocket);
 	webSocket.once('close', () => {
 		clearInterval(timer);
@@ -120,24 +121,32 @@ function connect(call: GatewayCall, { webSocket, request, method, options }: Con
 	});
 }
 
-/** Counts incomplete messages against the memory budget. ws does not report what it buffers, so the bytes since the last message are counted. */
-function limitInput(call: GatewayCall, webSocket: WebSocket, request: IncomingMessage, messages: JsonMessages): void {
+/** Counts incomplete messages against the input pool. ws does not report what it buffers, so the bytes since the last message are counted. */
+function limitInput(call: GatewayCall, { webSocket, request, method, options }: Connection, messages: JsonMessages): void {
+	const chunkRead = throttleStream(call, request, webSocket, textBytesMax(options));
+	let isRequested = false;
 	let buffered = 0;
 	const add = (bytes: number): void => {
 		buffered = Math.max(0, buffered + bytes);
 	};
 	const receive = ({ length }: Buffer): void => add(length);
 	const control = ({ length }: Buffer): void => add(-CONTROL_HEAD_BYTES - length);
-	webSocket.on('message', () => add(-buffered));
+	webSocket.on('message', ({ length }: Buffer) => {
+		add(-buffered);
+		if (method.shape !== 'bidi_stream' && !isRequested) {
+			isRequested = true;
+			inputOf(request)?.execute(length);
+		}
+	});
 	webSocket.on('ping', control).on('pong', control);
 	// After an error, such as an oversized message, ws discards the input.
 	webSocket.once('error', () => request.socket.off('data', receive));
-	webSocket.once('close', () => hold(request, 0));
 	// These listeners run before and after the one with which ws parses the chunk.
 	request.socket.prependListener('data', receive);
-	request.socket.on('data', collectIfDue).on('data', () => {
-		if (!hold(request, buffered + messages.bytes)) {
-			call.abort(GRPC.resourceExhausted, CODES.too_many_requests.text);
+	request.socket.on('data', collectIfDue).on('data', (chunk: Buffer) => {
+		// A call with a single request keeps its reservation, and ignores further messages.
+		const isAcceptable = isRequested ? buffered <= SMALL_MESSAGE_BYTES_MAX : chunkRead(chunk, buffered + messages.bytes);
+		if (!isAcceptable) {
 			// During the closing handshake, ws would go on buffering the message.
 			webSocket.terminate();
 		}

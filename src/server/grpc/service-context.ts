@@ -7,7 +7,6 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { MemoryPools } from '../../protocol/interfaces/memory-pool.ts';
 import { forCall, type ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
-import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
 import type { RpcCall, RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { AuthTableCache } from '../../state/auth/auth-table.ts';
 import type { OverloadGuard } from '../overload/overload-guard.ts';
@@ -42,8 +41,6 @@ export interface ServicePorts {
 	readonly later: (milliseconds: number, work: () => void) => void;
 	/** Defaults to a clock that does not advance. */
 	readonly clock?: Clock;
-	/** If omitted, large responses are not limited. */
-	readonly changeResponseBytes?: ChangeResponseBytes | undefined;
 	/** If omitted, memory is not limited. */
 	readonly pools?: MemoryPools | undefined;
 	/** If omitted, a migration from etcd is not possible. */

@@ -14,7 +14,7 @@ export interface RouteCallListener {
 
 export function routeCall({ socket }: IncomingMessage, listener: RouteCallListener): RpcCall {
 	let sent = (): void => {};
-	const succeedInChunks = (chunks: readonly Uint8Array[]): void => {
+	const succeed = (...chunks: readonly Uint8Array[]): void => {
 		listener.succeeded(concatBytes(chunks));
 		sent();
 	};
@@ -23,7 +23,6 @@ export function routeCall({ socket }: IncomingMessage, listener: RouteCallListen
 		remoteAddress: addressOf(socket),
 		certificateName: null,
 		isBackedUp: false,
-		hasLargeResponse: false,
 		get isOver(): boolean {
 			return socket.destroyed;
 		},
@@ -31,10 +30,9 @@ export function routeCall({ socket }: IncomingMessage, listener: RouteCallListen
 		onSent: (done) => {
 			sent = done;
 		},
-		succeed: (...chunks) => succeedInChunks(chunks),
-		succeedInChunks,
+		succeed,
 		succeedStreamed: (message) =>
-			collectMessage(message, (result) => (typeof result === 'number' ? listener.failed(failureOf(result).text) : succeedInChunks([result]))),
+			collectMessage(message, (result) => (typeof result === 'number' ? listener.failed(failureOf(result).text) : succeed(result))),
 		fail: (_status, text) => listener.failed(text),
 	};
 }

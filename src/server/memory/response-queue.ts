@@ -2,6 +2,7 @@
  * Sends the streamed messages of one call, in order, for any transport. A call holds one page at a time: the queue reserves the page in the output
  * pool, reads it in a time slice of its own, and releases it once the transport has written it.
  */
+
 import { assert } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
@@ -9,6 +10,7 @@ import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-p
 import { MESSAGE_PAGE_BYTES, type MessagePage, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { collectIfDue } from '../../runtime/garbage.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
+import { chargeOutput } from './backlog.ts';
 
 export interface PagePosition {
 	readonly messageBytes: number;
@@ -33,6 +35,7 @@ const FIRST_PAGE_BYTES = 2 * 2 ** 20;
 
 export class ResponseQueue {
 	readonly #sink: PageSink;
+	readonly #pool: MemoryPool;
 	readonly #account: PoolAccount;
 	/** The first item is in progress. A function is other output that waits for its turn. The service's flow control bounds the queue. */
 	readonly #items: (StreamedMessage | (() => void))[] = [];
@@ -44,11 +47,16 @@ export class ResponseQueue {
 
 	constructor(pool: MemoryPool, sink: PageSink) {
 		this.#sink = sink;
+		this.#pool = pool;
 		this.#account = pool.open({ remoteAddress: sink.remoteAddress, evict: () => this.#fail(CODES.stream_evicted.code) });
 	}
 
 	get isEmpty(): boolean {
 		return this.#items.length === 0;
+	}
+
+	get length(): number {
+		return this.#items.length;
 	}
 
 	/** Never calls the sink before it returns. */
@@ -131,7 +139,7 @@ export class ResponseQueue {
 
 	#requestPage(message: StreamedMessage): void {
 		if (message.isBuffered === true) {
-			this.#account.charge(message.bytes - this.#account.bytes);
+			chargeOutput(this.#pool, this.#account, message.bytes - this.#account.bytes);
 		}
 		if (this.#sink.isBusy()) {
 			this.#account.awaitClient();

@@ -1,8 +1,3 @@
-/**
- * The client and metrics listeners of an API worker or of the gRPC proxy. This file supplies net/listeners/listener.ts with the HTTP/1.1 and HTTP/2
- * servers for clients. The listeners share one HTTP/2 server, so that its memory limits cover all of them.
- */
-import type { Socket } from 'node:net';
 import type { ConnectionGate } from '../../net/connection-gate.ts';
 import { type Listener, type ListenerOptions, type ListenerPorts, openListener } from '../../net/listeners/listener.ts';
 import type { HttpService, OnRefused } from '../../net/listeners/origin-guard.ts';
@@ -14,13 +9,12 @@ import { createHttpHandler, type HttpRoute, pathOf } from '../http/router.ts';
 import { ClientHttp1 } from './http1/http1-server.ts';
 import { HttpStreams } from './http2/exchange.ts';
 import { H2RpcEngine, type RpcEngineOptions } from './http2/rpc-engine.ts';
-import { RefusedConnections } from './refused-connections.ts';
 
 export interface ClientListenersOptions {
 	/** Those without URLs are not opened. */
 	readonly listeners: readonly ListenerOptions[];
-	/** `unsentMax`, `largeResponses`, `callers` and `refused` also apply to HTTP/1.1. */
-	readonly transport: Omit<RpcEngineOptions, 'readMilliseconds' | 'handshakeMilliseconds' | 'blame'>;
+	/** `pools`, `callers` and `refused` also apply to HTTP/1.1. */
+	readonly transport: Omit<RpcEngineOptions, 'readMilliseconds' | 'handshakeMilliseconds' | 'protocolViolated'>;
 }
 
 export interface ClientListenersPorts {
@@ -44,14 +38,15 @@ export interface ClientListeners {
 export const MESSAGE_OVERHEAD_BYTES = 512 * 2 ** 10;
 const HTTP1_TIMEOUTS = { headersMilliseconds: 10_000, requestMilliseconds: 60_000 };
 const HTTP2_TIMEOUTS = { handshakeMilliseconds: 10_000, readMilliseconds: 60_000 };
+const VIOLATION_LOG_MILLISECONDS = 10_000;
+const PINGS_REMEDY = "raise the client's keepalive time, or lower --grpc-keepalive-min-time";
 
 /** Rejects with a FatalError if any URL cannot be bound. In that case no listener is left open. */
 export async function openClientListeners(options: ClientListenersOptions, ports: ClientListenersPorts): Promise<ClientListeners> {
 	const { services, gate, logger } = ports;
-	const { unsentMax, largeResponses, callers, refused } = options.transport;
-	const blame = (socket: Socket): void => gate.blame(socket);
-	const engine = new H2RpcEngine({ ...options.transport, ...HTTP2_TIMEOUTS, blame }, services);
-	const http1Options = { ...HTTP1_TIMEOUTS, unsentMax, largeResponses, blame, changeArriving: engine.changeArriving };
+	const { pools, callers, refused } = options.transport;
+	const engine = new H2RpcEngine({ ...options.transport, ...HTTP2_TIMEOUTS, protocolViolated: violationReporter(logger) }, services);
+	const http1Options = { ...HTTP1_TIMEOUTS, pools, changeArriving: engine.changeArriving };
 	const listenerPorts: ListenerPorts = {
 		openHttp1: ({ handle, handleUpgrade }) =>
 			new ClientHttp1({ ...http1Options, handleUpgrade }, (request, response) => {
@@ -59,7 +54,7 @@ export async function openClientListeners(options: ClientListenersOptions, ports
 				handle(request, response);
 			}),
 		acceptHttp2: (socket, { grpc, http, origins }) => engine.accept(socket, http === null ? null : new HttpStreams(socket, http, !grpc), origins),
-		requestRefused: refusalReporter(logger, new RefusedConnections(blame), refused),
+		requestRefused: refusalReporter(logger, refused),
 		gate,
 		logger,
 	};
@@ -91,11 +86,28 @@ export function serveRoutes(routes: readonly HttpRoute[], handleUpgrade: HttpSer
 	return { handle: createHttpHandler(routes), handleUpgrade };
 }
 
-function refusalReporter(logger: Logger, connections: RefusedConnections, refused: RpcEngineOptions['refused']): OnRefused {
+function refusalReporter(logger: Logger, refused: RpcEngineOptions['refused']): OnRefused {
 	const refusals = new RefusalLog(logger, 'client');
 	return ({ method = 'GET', url = '/', socket }, reason) => {
 		refusals.log({ remote: addressOf(socket), serverName: '', reason });
 		refused?.(addressOf(socket), `${method} ${pathOf(url)}`, reason);
-		return connections.add(socket);
+		return false;
+	};
+}
+
+/** Logs at most one line per interval for pings, and one for all other violations. */
+function violationReporter(logger: Logger): NonNullable<RpcEngineOptions['protocolViolated']> {
+	const loggedAt = { pings: Number.NEGATIVE_INFINITY, other: Number.NEGATIVE_INFINITY };
+	return (remote, reason) => {
+		const kind = reason === 'too_many_pings' ? 'pings' : 'other';
+		if (performance.now() - loggedAt[kind] < VIOLATION_LOG_MILLISECONDS) {
+			return;
+		}
+		loggedAt[kind] = performance.now();
+		if (kind === 'pings') {
+			logger.log('warn', 'closed a client connection that sent pings too often', { remote, remedy: PINGS_REMEDY });
+		} else {
+			logger.log('warn', 'closed a client connection after an HTTP/2 error', { remote, reason });
+		}
 	};
 }

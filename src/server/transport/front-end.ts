@@ -38,7 +38,6 @@ import type { WorkerAccess } from './access/worker-access.ts';
 import type { Callers } from './callers.ts';
 import { type ClientListenersOptions, MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from './client-listener.ts';
 import type { KeepAlive } from './http2/connection.ts';
-import { LargeResponses } from './limits/large-responses.ts';
 import { type OverloadWatch, watchOverload } from './overload.ts';
 
 export interface FrontEndOptions {
@@ -66,7 +65,7 @@ export interface FrontEndOptions {
 	/** Defaults to 'off'. */
 	readonly overloadGuard?: OverloadWatch;
 	/** The member's memory, and parts of its budget (config/memory-budget.ts). If omitted, the fixed limits apply. */
-	readonly memory?: Readonly<Record<'total' | 'unsent' | 'unread' | 'arriving', number>>;
+	readonly memory?: Readonly<Record<'total' | 'unread', number>>;
 	readonly maxConcurrentStreams: number;
 	readonly minLeaseTtlSeconds: number;
 	/** 64-bit IDs in hex. */
@@ -80,8 +79,6 @@ export interface FrontEndOptions {
 export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> {
 	/** Authentication and authorization. Null disables all checks. */
 	readonly account: WorkerAccess | null;
-	/** Tracks the large responses in flight on this thread. Defaults to a new instance. */
-	readonly loads?: LargeResponses;
 	/** Counts requests per address. If absent, nothing is counted. */
 	readonly callers?: Callers;
 	/** All API workers of the member, which must share one `clock`. Defaults to a group of only this worker. */
@@ -114,21 +111,17 @@ export interface FrontEnd {
 }
 
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
-	const { worker, changes, snapshots, account, loads: largeResponses = new LargeResponses(), pools = unlimitedPools() } = ports;
+	const { worker, changes, snapshots, account, pools = unlimitedPools() } = ports;
 	account?.begin();
 	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
 	const messageBytesMax = options.maxRequestBytes + MESSAGE_OVERHEAD_BYTES;
-	const transport = { ...transportOf(options, ports), messageBytesMax, pools, largeResponses, isReady: readinessOf(worker, account) };
+	const transport = { ...transportOf(options, ports), messageBytesMax, pools, isReady: readinessOf(worker, account) };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
 	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
-	const gateway = openGateway(
-		{ enabled: options.gateway ?? true, messageBytesMax },
-		{ services, pools, loadOf: (socket) => largeResponses.of(socket) },
-		worker,
-	);
+	const gateway = openGateway({ enabled: options.gateway ?? true, messageBytesMax }, { services, pools }, worker);
 	const joining = openJoining(context, {
 		options: options.optionsOfAll ?? {},
 		security: options.joinSecurity ?? null,
@@ -202,9 +195,7 @@ function transportOf(options: FrontEndOptions, { account, callers }: FrontEndPor
 		maxConcurrentStreams: options.maxConcurrentStreams,
 		refused: (from, what, text) => auditRejectedOrigin(account?.audit ?? null, { from, what }, text),
 		namesByCertificate: options.namesByCertificate === true,
-		unsentMax: options.memory?.unsent,
 		unreadBytesMax: options.memory?.unread,
-		bufferedBytesMax: options.memory?.arriving,
 		callers,
 		keepAlive: options.keepAlive,
 	};
@@ -239,7 +230,7 @@ function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {
 	return urls.map((url) => ({ traffic, url }));
 }
 
-function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, loads, pools }: FrontEndPorts): ServiceContext {
+function makeContext(options: FrontEndOptions, { worker, storeSizes, account, clock, migration, pools }: FrontEndPorts): ServiceContext {
 	const { maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes } = options;
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
@@ -248,7 +239,6 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 		storeSizes,
 		migration,
 		pools,
-		changeResponseBytes: loads?.changeTotal,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
 		clock: clock ?? (() => performance.now() / MILLISECONDS_PER_SECOND),

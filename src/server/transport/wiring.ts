@@ -10,7 +10,6 @@ import { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { readTrust } from '../../net/tls/trust-files.ts';
 import { processClock } from '../../runtime/process-clock.ts';
 import { memoryBytes } from '../../runtime/process-limits.ts';
-import { limitSharedBytes } from '../../runtime/shared-limits/shared-bytes.ts';
 import { minTtlSeconds } from '../../state/lease/ttl-bounds.ts';
 import { WorkerSnapshotExports } from '../../storage/etcd/snapshot-exports.ts';
 import type { ApiContext } from '../wiring.ts';
@@ -18,7 +17,6 @@ import { openWorkerAccess } from './access/worker-access.ts';
 import { Callers } from './callers.ts';
 import type { FrontEnd, FrontEndPorts } from './front-end.ts';
 import { openApiFrontEnd } from './front-end.ts';
-import { LargeResponses } from './limits/large-responses.ts';
 
 type Features = Pick<FrontEndPorts, 'changes' | 'migration' | 'routes' | 'writingRoutes' | 'watchCalls'>;
 
@@ -27,8 +25,7 @@ export async function prepareClientPort(context: ApiContext) {
 	const { config, workerId, facts, worker, workers, readers, peers, offload, scrape, logger } = context;
 	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
-	const loads = new LargeResponses(limitSharedBytes(divideMemory(memoryBytes(), config).responses));
-	const ports = { worker, workers, pools: context.pools, account, loads, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
+	const ports = { worker, workers, pools: context.pools, account, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
 	const options = { ...frontEndOptions(context), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: peers.tls };
 	const listen = async (features: Features): Promise<FrontEnd> => {
 		// SO_REUSEPORT would let a second member listen on the same port without an error. The main thread has already checked that the ports are
@@ -44,7 +41,7 @@ export async function prepareClientPort(context: ApiContext) {
 		}
 		return frontEnd;
 	};
-	return { account, loads, callers: ports.callers, listen };
+	return { account, callers: ports.callers, listen };
 }
 
 /** Workers share client ports through SO_REUSEPORT. URLs for which that is impossible, such as Unix sockets, are served only by worker 0. */

@@ -2,21 +2,22 @@
  * /v2/keys: serves reads from the local store, and proposes writes through Raft. By default, a follower redirects writes and quorum reads to the
  * leader's advertised client URL with 307. Clients must follow the redirect (`curl -L`).
  */
+
 import type { IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
 import { must } from '../../base/assert.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
-import type { ResponseLoad } from '../../protocol/interfaces/response-load.ts';
+import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
+import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
+import { unlimitedPools } from '../../runtime/shared-limits/memory-pool.ts';
 import { type KeyAccess, mayAccess } from '../../state/v2/auth/permissions.ts';
 import type { V2Failure } from '../../state/v2/event.ts';
 import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
 import { encodeV2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../state/v2/response-codec.ts';
 import type { LongReads } from '../fairness/long-reads.ts';
-import { addressOf } from '../http/connection-caller.ts';
 import { allowOnly } from '../http/router.ts';
 import type { V2Authorizer, WriteRouting } from './auth/authorizer.ts';
 import { readClusterId } from './cluster-view.ts';
@@ -37,8 +38,8 @@ export interface V2Options {
 	readonly reads?: ReadCounts;
 	/** Schedules large directory listings in time slices. If absent, they are served in one step. */
 	readonly listings?: LongReads;
-	/** Returns the counter that limits a connection's large responses. If absent, they are not limited. */
-	readonly loadOf?: (socket: Socket) => ResponseLoad;
+	/** The output pool, for large listings. Defaults to one without a limit. */
+	readonly pool?: MemoryPool | undefined;
 }
 
 /** A /v2/keys request being processed. */
@@ -152,20 +153,11 @@ function serveRead(exchange: Admitted, what: Omit<V2Read, 'now'>): void {
 
 /** Creates a listing that runs later, in separate time slices. One read transaction stays open until the listing is fully encoded. */
 function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListing {
-	const { worker, request, response, options } = exchange;
-	const load = options.loadOf?.(request.socket);
+	const { worker, response, options } = exchange;
 	return new LargeListing({
-		connection: request.socket,
-		remoteAddress: addressOf(request.socket),
-		get isOver(): boolean {
-			return response.destroyed;
-		},
-		get mustWait(): boolean {
-			return load?.isFull === true;
-		},
-		changeBytes: load?.changeTotal,
-		write: (piece) => void response.write(piece),
-		end: () => void response.end(),
+		response,
+		pool: options.pool ?? unlimitedPools().output,
+		slice: fairQueue.add,
 		open: () => {
 			const view = worker.reader.pin();
 			const release = (): void => {
@@ -183,10 +175,7 @@ function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListi
 				get isLost(): boolean {
 					return !view.isHeld;
 				},
-				begin: (bytes) => {
-					load?.track(bytes, response);
-					begin(exchange, listing, bytes);
-				},
+				begin: (bytes) => begin(exchange, listing, bytes),
 				refuseAsTooLarge: () => void isListing(exchange, tooLarge(listing.index)),
 				release,
 			};

@@ -1,23 +1,24 @@
 /**
  * Serves a v2 directory listing that is too large for one time slice. The listing is first encoded as JSON ("printed") piece by piece, from one read
- * transaction ("view"), and then written to the socket. Each API worker runs one listing at a time (server/fairness/long-reads.ts). A queued listing
- * holds no resources. It stays queued while its client address has too many unsent large responses, whether v2 or v3.
+ * transaction ("view"), and then written to the socket. Each API worker prints one listing at a time (server/fairness/long-reads.ts). A queued listing
+ * holds no resources. It stays queued while the output pool is overdrawn.
  */
+
+import type { ServerResponse } from 'node:http';
 import { releaseBytes } from '../../base/large-bytes.ts';
-import type { ChangeResponseBytes } from '../../protocol/interfaces/response-load.ts';
+import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
 import { LISTING_BYTES_MAX, type V2Listing } from '../../state/v2/read.ts';
 import type { LongRead } from '../fairness/long-reads.ts';
+import { addressOf } from '../http/connection-caller.ts';
+import { Backlog, isOverdrawn } from '../memory/backlog.ts';
 
-/** The HTTP side of a listing. */
-export interface ListingResponse extends Required<Omit<LongRead, 'page'>> {
-	readonly remoteAddress: string;
-	/** Counts the listing against the memory budget while it is printed. */
-	readonly changeBytes?: ChangeResponseBytes | undefined;
-	/** Returns null if an error was sent instead, or the request has ended. */
+export interface ListingPorts {
+	readonly response: ServerResponse;
+	readonly pool: MemoryPool;
+	/** Runs `work` in a later time slice. */
+	slice(work: () => void): void;
+	/** Returns null if an error was sent instead. */
 	open(): OpenListing | null;
-	/** Writes part of the body. Must be called after `OpenListing.begin`. */
-	write(piece: Uint8Array): void;
-	end(): void;
 }
 
 export interface OpenListing {
@@ -38,42 +39,41 @@ export const LISTING_CHARACTERS_AT_ONCE = 128 * 2 ** 10;
 export const LISTING_PIECE_CHARACTERS = 32 * 2 ** 10;
 /** Bytes written per time slice. Writing 128 KiB can take the kernel up to a millisecond. */
 const WRITTEN_BYTES = 32 * 2 ** 10;
+/** The v2 store has no revisions to read from later, so a listing must be in memory whole. It may overdraw the pool up to this factor. */
+const POOL_FACTOR_MAX = 2;
 
-/** Only one listing runs at a time, because its entire body is held in memory. */
+/** Only one listing is printed at a time, because its entire body is held in memory. */
 export const LARGE_LISTINGS_MAX = 1;
 
 export class LargeListing implements LongRead {
 	readonly connection: object;
 	readonly remoteAddress: string;
-	readonly #response: ListingResponse;
+	readonly #ports: ListingPorts;
+	/** Counts the pieces while they are printed. */
+	readonly #account: PoolAccount;
 	#open: OpenListing | null = null;
-	#pieces: Uint8Array[] = [];
-	#bytes = 0;
-	/** How many bytes of the first piece are written, or null while the listing is still being printed. */
-	#written: number | null = null;
+	readonly #pieces: Uint8Array[] = [];
 
-	constructor(response: ListingResponse) {
-		this.#response = response;
-		this.connection = response.connection;
-		this.remoteAddress = response.remoteAddress;
+	constructor(ports: ListingPorts) {
+		this.#ports = ports;
+		this.connection = ports.response.req.socket;
+		this.remoteAddress = addressOf(ports.response.req.socket);
+		this.#account = ports.pool.open({ remoteAddress: this.remoteAddress, evict: () => {} });
 	}
 
 	get isOver(): boolean {
-		return this.#response.isOver;
+		return this.#ports.response.destroyed;
 	}
 
 	get mustWait(): boolean {
-		return this.#response.mustWait;
+		return isOverdrawn(this.#ports.pool);
 	}
 
 	page(): boolean {
-		if (this.#written !== null) {
-			return this.#write(this.#written);
-		}
 		if (this.#open !== null) {
 			return this.#print(this.#open);
 		}
-		this.#open = this.isOver ? null : this.#response.open();
+		this.#open = this.isOver ? null : this.#ports.open();
 		return this.#open !== null;
 	}
 
@@ -88,49 +88,57 @@ export class LargeListing implements LongRead {
 			return true;
 		}
 		open.release();
-		if (piece === null && !this.isOver) {
-			// From here on, the connection counts the bytes.
-			this.#response.changeBytes?.(-this.#bytes);
-			open.begin(this.#bytes);
-			this.#written = 0;
-			return true;
-		}
-		this.#discard();
 		if (piece !== null) {
 			open.refuseAsTooLarge();
+		} else if (!this.isOver) {
+			const { bytes } = this.#account;
+			this.#account.close();
+			open.begin(bytes);
+			this.#send(this.#pieces.splice(0).reverse(), bytes);
 		}
+		this.#discard();
 		return false;
 	}
 
 	/** Returns false if the listing has become too large. */
 	#keep(piece: Uint8Array): boolean {
-		this.#bytes += piece.length;
+		this.#account.charge(piece.length);
 		this.#pieces.push(piece);
-		return this.#response.changeBytes?.(piece.length) !== false && this.#bytes <= LISTING_BYTES_MAX;
+		return this.#account.bytes <= Math.min(LISTING_BYTES_MAX, POOL_FACTOR_MAX * this.#ports.pool.bytesMax);
 	}
 
 	#discard(): void {
-		this.#response.changeBytes?.(-this.#bytes);
+		this.#account.release(this.#account.bytes);
 		this.#pieces.splice(0).forEach(releaseBytes);
-		this.#bytes = 0;
 	}
 
-	#write(written: number): boolean {
-		const [piece] = this.#pieces;
-		if (this.isOver) {
-			return false;
-		}
-		if (piece === undefined) {
-			this.#response.end();
-			return false;
-		}
-		const end = Math.min(written + WRITTEN_BYTES, piece.length);
-		this.#response.write(piece.subarray(written, end));
-		this.#written = end;
-		if (end === piece.length) {
-			this.#pieces.shift();
-			this.#written = 0;
-		}
-		return true;
+	/** Writes the body as the client reads it. `left` holds the pieces in reverse order. */
+	#send(left: Uint8Array[], bytes: number): void {
+		const { response, pool } = this.#ports;
+		const backlog = new Backlog(pool, { remoteAddress: this.remoteAddress, evict: () => response.destroy() });
+		let unsent = bytes;
+		const writeNext = (): void => {
+			backlog.set(unsent, true);
+			const piece = left.pop();
+			if (piece === undefined) {
+				response.end();
+				return;
+			}
+			const part = piece.subarray(0, WRITTEN_BYTES);
+			if (part.length < piece.length) {
+				left.push(piece.subarray(part.length));
+			}
+			unsent -= part.length;
+			if (response.write(part)) {
+				this.#ports.slice(writeNext);
+			} else {
+				response.once('drain', () => this.#ports.slice(writeNext));
+			}
+		};
+		response.once('close', () => {
+			left.length = 0;
+			backlog.close();
+		});
+		writeNext();
 	}
 }

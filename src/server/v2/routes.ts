@@ -44,7 +44,7 @@ export interface V2Worker extends ApiWorker {
 	readonly ticksOfLeader: number;
 }
 
-export interface V2RoutesOptions extends Omit<V2Options, 'reads' | 'listings' | 'loadOf'>, V2AuthorizerOptions {
+export interface V2RoutesOptions extends Omit<V2Options, 'reads' | 'listings' | 'pool'>, V2AuthorizerOptions {
 	readonly tickMilliseconds: number;
 	/** The write timeout. */
 	readonly requestMilliseconds: number;
@@ -66,8 +66,8 @@ export interface V2RoutesPorts {
 	readonly workers?: WorkerGroup;
 	/** Limits v2's share of the quota. Unlimited if absent. */
 	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
-	/** Returns the counter that limits a connection's large responses. If absent, they are not limited. */
-	readonly loadOf?: V2Options['loadOf'];
+	/** The output pool. */
+	readonly pool?: V2Options['pool'];
 }
 
 const KEYS = '/v2/keys';
@@ -80,7 +80,7 @@ const CHANGEABLE = /^\/v2\/members(?:\/|$)/;
 const TOKEN_BYTES = 16;
 
 export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readonly HttpRoute[] {
-	const { worker, changes, account, later, workers = new WorkerGroup(), loadOf, quota } = ports;
+	const { worker, changes, account, later, workers = new WorkerGroup(), pool, quota } = ports;
 	const { credentials: passwords, audit, v3Users } = account;
 	const share = quota === undefined ? undefined : new V2QuotaShare(quota, worker, quota.sizes);
 	const authorizer = new V2Authorizer(options, { worker, passwords, v3Users, share });
@@ -93,10 +93,7 @@ export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readon
 		leaderMilliseconds: () => worker.ticksOfLeader * options.tickMilliseconds,
 	});
 	const discovery = discoveryServiceRoute({ worker, authorizer, newToken: () => randomBytes(TOKEN_BYTES).toString('hex') });
-	const keys = v2Route(
-		{ worker, changes, authorizer, passwords },
-		{ ...options, reads, listings: new LongReads(later, LARGE_LISTINGS_MAX), ...(loadOf === undefined ? {} : { loadOf }) },
-	);
+	const keys = v2Route({ worker, changes, authorizer, passwords }, { ...options, reads, listings: new LongReads(later, LARGE_LISTINGS_MAX), pool });
 	const redirects = new Redirects(worker, options.requestMilliseconds, workers.times('v2 redirects', 1));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => redirects.handle(request, response, handle) });
 	const routes = [stats, v2LeaderRoute(worker), current(keys), discovery, current(modulesRoute(worker, authorizer, options.writeRouting))];

@@ -8,7 +8,7 @@ import { repeat } from '../wiring.ts';
 import type { V2RoutesPorts } from './routes.ts';
 import { v2Routes } from './routes.ts';
 
-export function openV2({ config, worker, workers, readers }: ApiContext, ports: Pick<V2RoutesPorts, 'changes' | 'account' | 'loadOf'>) {
+export function openV2({ config, worker, workers, readers, pools }: ApiContext, ports: Pick<V2RoutesPorts, 'changes' | 'account'>) {
 	const { namesByCertificate, v2AnonymousAccess: anonymousAccess } = config.auth;
 	const sizes = () => ({ ...readers.sizes(), v2Bytes: readers.v2Bytes() });
 	const quota = { quotaBytes: config.quotaBackendBytes, apiWorkers: config.apiLanes, sizes };
@@ -20,7 +20,7 @@ export function openV2({ config, worker, workers, readers }: ApiContext, ports: 
 		namesByCertificate,
 		anonymousAccess,
 	};
-	return v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota }, options);
+	return v2Routes({ ...ports, worker, workers, later: fairQueue.later, quota, pool: pools.output }, options);
 }
 
 /** Polls, because API workers are not notified when auth is enabled. */

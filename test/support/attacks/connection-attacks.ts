@@ -2,7 +2,6 @@
 import { isFullForm } from '../full-form.ts';
 import { type Attack, attack } from './attack.ts';
 
-const MEBIBYTE = 2 ** 20;
 const GET = 'GET /v2/keys/attacks?recursive=true HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const POLL = 'GET /v2/keys/nothing-comes?wait=true HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const REBOUND = 'PUT /v2/keys/rebound?value=1 HTTP/1.1\r\nHost: evil.example\r\nOrigin: http://evil.example\r\n\r\n';
@@ -40,8 +39,6 @@ export const CONNECTION_ATTACKS: Readonly<Record<string, Attack>> = {
 		connections: 100,
 		readsResponses: false,
 		hello: () => Buffer.from(GET.repeat(30)),
-		// The HTTP/1.1 limit of 512 MiB, plus what accumulates in the second before the server notices.
-		growthMaxBytes: 1_024 * MEBIBYTE,
 	}),
 	'DNS rebinding': attack({ threat: 'T16', connections: 20, more: () => Buffer.from(REBOUND), everyMs: 10 }),
 };

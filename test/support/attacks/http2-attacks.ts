@@ -98,7 +98,6 @@ export const HTTP2_ATTACKS: Readonly<Record<string, Attack>> = {
 				repeat(10, (i) => Buffer.concat([head(2 * i + 1, RANGE), frame(TYPE.data, END_STREAM, 2 * i + 1, LARGE_RANGE)])),
 			]),
 		more: () => repeat(500, () => frame(TYPE.window, 0, 0, uint32(1))),
-		growthMaxBytes: 1_024 * MEBIBYTE,
 	}),
 	'large unread responses': http2Attack({
 		threat: 'T10',
@@ -110,8 +109,6 @@ export const HTTP2_ATTACKS: Readonly<Record<string, Attack>> = {
 				frame(TYPE.window, 0, 0, uint32(2 ** 30)),
 				repeat(10, (i) => Buffer.concat([head(2 * i + 1, RANGE), frame(TYPE.data, END_STREAM, 2 * i + 1, LARGE_RANGE)])),
 			]),
-		// The limit of 512 MiB over all connections, plus what accumulates in the half second before the server notices.
-		growthMaxBytes: 1_024 * MEBIBYTE,
 	}),
 	'requests that never end': http2Attack({
 		threat: 'T11',

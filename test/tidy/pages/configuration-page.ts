@@ -68,7 +68,7 @@ most of the time is the bottleneck. \`npm run bench -- sweep\` compares the sett
 | \`store\` | Many writes, large transactions | Use a faster CPU. No setting helps, because one thread applies all writes. |
 | \`log\` | Slow fsyncs | Use a faster disk, or more concurrent writers, which share each fsync. |
 | \`raft\`, \`peer\` | Many writes replicated to many members | Use a faster CPU, or fewer members. |
-| No thread is saturated, but requests fail with \`too many requests\` | More requests in flight than one API worker accepts | Raise \`--lane-requests-max\` or \`--lane-bytes-max\`. |
+| No thread is saturated, but requests fail with \`too many requests\` | More requests in flight than one API worker accepts | Raise \`--lane-requests-max\`. |
 | Memory | Each thread has its own heap | Lower \`--api-lanes\`, or set \`--placement single\`. |
 `;
 

@@ -54,54 +54,24 @@ async function isServed(port: number, from: string): Promise<{ readonly served: 
 	return { served, socket };
 }
 
-/** Sends an invalid first frame, and resolves when the server closes the connection. */
+/** Sends too many pings, and resolves when the server closes the connection. */
 async function misbehave(port: number, from: string): Promise<void> {
 	const socket = connect({ port, host: '127.0.0.1', localAddress: from });
 	socket.on('error', () => {});
 	socket.resume();
-	socket.write(Buffer.concat([PREFACE, frame(TYPE.ping, 0, 0, Buffer.alloc(8))]));
+	socket.write(Buffer.concat([PREFACE, frame(TYPE.settings, 0, 0), ...Array(5).fill(frame(TYPE.ping, 0, 0, Buffer.alloc(8)))]));
 	await new Promise((resolve) => socket.once('close', resolve));
 }
 
 if (process.platform === 'linux') {
-	test('connection gate: an address that repeatedly violates the protocol is blocked, and others are served', async () => {
-		const harness = await FrontEndHarness.open([], {});
+	test('connection gate: frequent pings close only their own connections, and one log line names the option', async () => {
+		const lines: string[] = [];
+		const logger = { ...SILENT, log: (...line: unknown[]) => lines.push(JSON.stringify(line)) };
+		const harness = await FrontEndHarness.open([], {}, { logger });
 		closers.push(() => harness.close());
-		let isBlocked = false;
-		for (let i = 0; i < 10 && !isBlocked; i++) {
-			await Promise.all(Array.from({ length: 20 }, () => misbehave(harness.port, '127.0.0.5')));
-			isBlocked = !(await isServed(harness.port, '127.0.0.5')).served;
-		}
-		assert.ok(isBlocked);
-		assert.ok((await isServed(harness.port, '127.0.0.6')).served);
-	});
-
-	test('connection gate: a blocked address is admitted again after its penalty decays', () => {
-		let now = 0;
-		const gate = new ConnectionGate({ endpoint: 'client', connectionsMax: 100, addressConnectionsMax: 100 }, SILENT, () => now);
-		const socket = new Socket();
-		Object.defineProperty(socket, 'remoteAddress', { value: '192.0.2.1' });
-		for (let i = 0; i < 100; i++) {
-			gate.blame(socket);
-		}
-		assert.equal(gate.admit(socket), false);
-		now += 10_000;
-		assert.equal(gate.admit(socket), true);
-	});
-
-	test('connection gate: an address that misbehaves again right after admission is blocked for longer', () => {
-		let now = 0;
-		const gate = new ConnectionGate({ endpoint: 'client', connectionsMax: 100, addressConnectionsMax: 100 }, SILENT, () => now);
-		const socket = new Socket();
-		Object.defineProperty(socket, 'remoteAddress', { value: '192.0.2.1' });
-		let admitted = 0;
-		for (; now < 60_000; now += 10) {
-			if (gate.admit(socket)) {
-				admitted += 1;
-				gate.blame(socket);
-			}
-		}
-		assert.ok(admitted > 30 && admitted < 60, `${admitted} in a minute`);
+		await Promise.all(Array.from({ length: 100 }, () => misbehave(harness.port, '127.0.0.5')));
+		assert.ok((await isServed(harness.port, '127.0.0.5')).served);
+		assert.equal(lines.filter((line) => line.includes('--grpc-keepalive-min-time')).length, 1);
 	});
 
 	test('connection gate: an address with thousands of silent connections gets few more, until those send data', () => {

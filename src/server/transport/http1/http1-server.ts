@@ -1,27 +1,24 @@
 /** The HTTP/1.1 server of the client port: limits, timeouts and shutdown, but no routes. It gets its connections from protocol-sniffer.ts. */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { SLOWLORIS_GROUPS } from '../../../base/limits.ts';
+import { hasBody } from '../../../net/listeners/origin-guard.ts';
 import { isWebSocketUpgrade, responseFor } from '../../../net/listeners/upgrades.ts';
+import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
+import { unlimitedPools } from '../../../runtime/shared-limits/memory-pool.ts';
 import type { UpgradeHandler } from '../../gateway/websocket-bridge.ts';
-import { budgetBody, type ChangeArrivingBytes } from '../../http/body.ts';
-import type { ConnectionLoad } from '../limits/large-responses.ts';
-import { type Reader, SlowReaders } from '../limits/slow-readers.ts';
+import { type ChangeArrivingBytes, RequestInput } from '../../http/request-input.ts';
+import { SocketBacklog } from '../../memory/backlog.ts';
 import { Http1Scheduler } from './request-scheduler.ts';
-import { SlowlorisGuard } from './slowloris-guard.ts';
 
 /** `requestMilliseconds` limits the time to receive a request's body. It does not limit the response, so long polls are unaffected. */
 export interface Http1Options {
 	readonly headersMilliseconds: number;
 	readonly requestMilliseconds: number;
-	/** Limit on unsent response bytes over all connections. Above it, the slowest readers are disconnected. */
-	readonly unsentMax?: number | undefined;
-	/** If absent, the total size of incomplete request bodies is not limited. */
+	/** Defaults to pools without a limit. */
+	readonly pools?: MemoryPools | undefined;
+	/** If absent, the number of requests that wait for the input pool is not limited. */
 	readonly changeArriving?: ChangeArrivingBytes;
-	/** Called when a connection is closed for abuse. */
-	readonly blame?: (socket: Socket) => void;
-	/** Reports the size of a connection's pending large responses, and whether other requests from its address are waiting for them. */
-	readonly largeResponses?: { of(socket: Socket): Pick<ConnectionLoad, 'bytes' | 'isBlockingOthers'> } | undefined;
 	/** Handles WebSocket upgrades. If absent, an upgrade request is treated as an ordinary request. */
 	readonly handleUpgrade?: UpgradeHandler | null;
 }
@@ -32,36 +29,39 @@ const HEADERS_MAX = 100;
 const IDLE_MILLISECONDS_MAX = 0;
 const CLOSE_MILLISECONDS_MAX = 2_000;
 const CHECK_MILLISECONDS = 1_000;
-const SLOWLORIS_CHECK_MILLISECONDS = CHECK_MILLISECONDS / SLOWLORIS_GROUPS;
+const TIMED_OUT = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n';
 
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 export class ClientHttp1 {
 	readonly #server: Server;
-	readonly #sockets = new Set<Socket>();
-	readonly #slowReaders: SlowReaders;
-	readonly #largeResponses: Http1Options['largeResponses'];
-	readonly #slowloris = new SlowlorisGuard();
-	readonly #timers: readonly NodeJS.Timeout[];
+	readonly #sockets = new Map<Socket, SocketBacklog>();
+	/** The latest request of each connection, if its body may still be arriving. */
+	readonly #reading = new Map<Socket, RequestInput>();
+	readonly #pools: MemoryPools;
+	readonly #timer: NodeJS.Timeout;
 	#closing = false;
 
 	constructor(options: Http1Options, handle: HttpHandler) {
-		const { blame = () => {}, changeArriving = () => true, largeResponses, unsentMax } = options;
-		this.#largeResponses = largeResponses;
-		const scheduler = new Http1Scheduler(handle, blame);
+		const { changeArriving = () => true, pools = unlimitedPools() } = options;
+		const inputPorts = { pool: pools.input, changeArriving };
+		this.#pools = pools;
+		const scheduler = new Http1Scheduler(handle);
 		this.#server = createServer({
 			maxHeaderSize: HEADER_BYTES_MAX,
 			headersTimeout: options.headersMilliseconds,
-			requestTimeout: options.requestMilliseconds,
+			// The timeout of node:http would include the wait for the input pool.
+			requestTimeout: 0,
 			keepAliveTimeout: IDLE_MILLISECONDS_MAX,
 			connectionsCheckingInterval: Math.min(1_000, options.headersMilliseconds),
 			shouldUpgradeCallback: (request) => options.handleUpgrade != null && isWebSocketUpgrade(request),
 		});
 		this.#server.maxHeadersCount = HEADERS_MAX;
 		this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => {
-			this.#slowloris.requestReceived(request.socket);
 			response.shouldKeepAlive &&= !this.#closing;
-			budgetBody(response, changeArriving);
+			if (hasBody(request)) {
+				this.#reading.set(request.socket, RequestInput.attach(response, inputPorts));
+			}
 			scheduler.add(response);
 		});
 		this.#server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
@@ -69,17 +69,16 @@ export class ClientHttp1 {
 				socket.destroy();
 			} else {
 				const response = responseFor(request);
-				budgetBody(response, changeArriving);
+				RequestInput.attach(response, inputPorts);
 				options.handleUpgrade?.(request, response, head);
 			}
 		});
 		// This server is handed its sockets and never listens. Emit the event anyway, because node:http enforces timeouts only after it.
 		this.#server.emit('listening');
-		this.#slowReaders = new SlowReaders(unsentMax);
-		this.#timers = [
-			setInterval(() => this.#slowReaders.check(performance.now(), this.#readers()), CHECK_MILLISECONDS),
-			setInterval(() => this.#slowloris.check(), SLOWLORIS_CHECK_MILLISECONDS),
-		];
+		this.#timer = setInterval(
+			() => this.#check(performance.now(), options.requestMilliseconds),
+			Math.min(CHECK_MILLISECONDS, options.requestMilliseconds),
+		);
 	}
 
 	get connections(): number {
@@ -87,11 +86,15 @@ export class ClientHttp1 {
 	}
 
 	accept(socket: Socket): void {
-		this.#sockets.add(socket);
-		socket.once('close', () => this.#sockets.delete(socket));
+		const backlog = new SocketBacklog(this.#pools.output, socket);
+		this.#sockets.set(socket, backlog);
+		socket.once('close', () => {
+			this.#sockets.delete(socket);
+			backlog.update();
+		});
 		this.#server.emit('connection', socket);
 		stopParsingOnceDestroyed(socket);
-		this.#slowloris.add(socket);
+		socket.on('resume', keepPaused);
 	}
 
 	/** Closes idle connections now, and the others after their next response. */
@@ -103,26 +106,43 @@ export class ClientHttp1 {
 	async close(): Promise<void> {
 		this.stopAccepting();
 		const timeout = setTimeout(() => this.#destroyAll(), CLOSE_MILLISECONDS_MAX);
-		await Promise.all([...this.#sockets].map((socket) => new Promise((resolve) => socket.once('close', resolve))));
+		await Promise.all([...this.#sockets.keys()].map((socket) => new Promise((resolve) => socket.once('close', resolve))));
 		clearTimeout(timeout);
-		for (const timer of this.#timers) {
-			clearInterval(timer);
-		}
+		clearInterval(this.#timer);
 		// This only stops the server's timers. The callback ignores the error that node:http reports for a server that never listened.
 		this.#server.close(() => {});
 	}
 
-	*#readers(): Iterable<Reader> {
-		for (const socket of this.#sockets) {
-			const { bytes = 0, isBlockingOthers = false } = this.#largeResponses?.of(socket) ?? {};
-			yield { socket, unsent: Math.max(socket.writableLength, bytes), isBlockingOthers };
+	#check(now: number, requestMilliseconds: number): void {
+		for (const backlog of this.#sockets.values()) {
+			backlog.update();
+		}
+		for (const [socket, input] of this.#reading) {
+			if (input.response.req.complete || socket.destroyed) {
+				this.#reading.delete(socket);
+			} else if (input.readingMilliseconds(now) > requestMilliseconds) {
+				if (!input.response.headersSent && socket.writable) {
+					socket.write(TIMED_OUT);
+				}
+				socket.destroy();
+			}
 		}
 	}
 
 	#destroyAll(): void {
-		for (const socket of this.#sockets) {
+		for (const socket of this.#sockets.keys()) {
 			socket.destroy();
 		}
+	}
+}
+
+/**
+ * A socket emits `resume` one tick late, even if it has been paused in between. node:http then reads from it without any backpressure, because
+ * pausing a paused socket has no effect. Repeating the `pause` event stops that.
+ */
+function keepPaused(this: Socket): void {
+	if (this.isPaused()) {
+		this.emit('pause');
 	}
 }
 

@@ -10,15 +10,12 @@ import { ResponseScheduler } from '../../fairness/response-scheduler.ts';
 
 export class Http1Scheduler {
 	readonly #handle: RequestListener;
-	readonly #blame: (socket: Socket) => void;
 	/** The requests of each connection, by their responses. The first is in progress or deferred, and the others wait for it. */
 	readonly #queues = new WeakMap<Socket, ServerResponse[]>();
 	readonly #responses = new ResponseScheduler(fairQueue);
 
-	/** `blame` is called when a connection is closed for pipelining too many requests. */
-	constructor(handle: RequestListener, blame: (socket: Socket) => void) {
+	constructor(handle: RequestListener) {
 		this.#handle = handle;
-		this.#blame = blame;
 	}
 
 	add(response: ServerResponse): void {
@@ -29,7 +26,6 @@ export class Http1Scheduler {
 		const queue = this.#queues.get(socket) ?? [];
 		this.#queues.set(socket, queue);
 		if (queue.length >= HTTP1_PIPELINED_MAX) {
-			this.#blame(socket);
 			socket.destroy();
 		} else if (queue.push(response) === 1) {
 			this.#runFirst(socket, queue);

@@ -1,6 +1,6 @@
 /**
  * Tracks the timeouts of one API worker's gRPC calls: requests that are still being read, and calls with a deadline. It also counts the bytes of
- * incomplete requests over all connections. The engine (http2/rpc-engine.ts) calls `expire` periodically.
+ * input that has no reservation in the pool. The engine (http2/rpc-engine.ts) calls `expire` periodically.
  */
 import { Arrivals, type Arriving } from '../../../base/arrivals.ts';
 
@@ -54,6 +54,13 @@ export class CallLedger {
 		if (call.deadline !== Number.POSITIVE_INFINITY) {
 			this.#timed.add(call);
 			this.#options.timed?.(call.deadline);
+		}
+	}
+
+	readDeadlineChanged(call: TimedCall): void {
+		this.#reading.delete(call);
+		if (call.readDeadline !== Number.POSITIVE_INFINITY) {
+			this.#reading.add(call);
 		}
 	}
 

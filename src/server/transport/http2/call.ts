@@ -7,19 +7,20 @@ import { NOT_ARRIVED } from '../../../base/arrivals.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { MILLISECONDS_PER_SECOND } from '../../../base/duration.ts';
 import { CODES, GRPC } from '../../../base/error-codes.ts';
-import { H2_STREAM_UNSENT_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
+import { H2_STREAM_UNSENT_BYTES_MAX, STREAM_UNSENT_MESSAGES_MAX } from '../../../base/limits.ts';
 import type { HeaderField } from '../../../net/http2/header-field.ts';
-import { ReceiveWindow } from '../../../net/http2/receive-window.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../../protocol/interfaces/streamed-message.ts';
 import { failureOf } from '../../grpc/service-context.ts';
 import { ResponseQueue } from '../../memory/response-queue.ts';
+import { CallInput, type InputListener } from './call-input.ts';
 import { usesGzip } from './grpc-gzip.ts';
 import { GrpcMessageReader, wholeMessage } from './grpc-message-reader.ts';
 import { isRepeatable } from './repeatable-calls.ts';
 import { endOf, H2Response, type ResponseEnd } from './response.ts';
 import type { H2Stream } from './stream.ts';
 import type { StreamPorts } from './stream-ports.ts';
+import { StreamWindow } from './stream-window.ts';
 
 export interface CallOptions {
 	readonly streamId: number;
@@ -27,8 +28,8 @@ export interface CallOptions {
 	readonly messageBytesMax: number;
 	/** The gRPC deadline, in milliseconds on the performance.now() clock. Infinity if there is none. */
 	readonly deadline: number;
-	/** The time by which the whole request must have arrived. */
-	readonly readDeadline: number;
+	/** The timeout for receiving the request. Infinity if there is none. */
+	readonly readMilliseconds: number;
 	readonly contentLength: number | null;
 	readonly openedAt: number;
 }
@@ -36,21 +37,20 @@ export interface CallOptions {
 export class H2Call implements RpcCall, RpcStream, H2Stream {
 	readonly streamId: number;
 	readonly deadline: number;
-	readonly readDeadline: number;
+	readDeadline: number;
 	arrival = NOT_ARRIVED;
 	readonly response: H2Response;
-	readonly receiveWindow = new ReceiveWindow(H2_STREAM_WINDOW_BYTES);
+	readonly receiveWindow = new StreamWindow();
 	readonly #options: CallOptions;
 	readonly #fields: readonly HeaderField[];
 	readonly #ports: StreamPorts;
 	#method: RpcMethod | null = null;
 	#events: RpcStreamEvents | null = null;
 	/** Null on the fast path, where a unary request arrives as one message in one frame. */
-	#reader: GrpcMessageReader | null = null;
+	#input: CallInput | null = null;
 	#request: Uint8Array | null = null;
 	/** The request that was passed to the method. It is kept until the call ends, in case the call is reported as slow. */
 	#handled: Uint8Array | null = null;
-	#buffered = 0;
 	#received = 0;
 	#messages = 0;
 	/** True once END_STREAM has arrived. */
@@ -60,10 +60,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#isOver = false;
 	/** True if `send` returned false and the service is waiting for `drained`. Must be cleared only by `#maybeUnblock`, which calls `drained`. */
 	#isBlocked = false;
-	/** True while complete messages wait in the reader for the next time slice. */
-	#hasBacklog = false;
-	/** The size of a large range response. It counts toward the connection's `load` until the stream closes, and not toward the outbox. */
-	#heavyBytes = 0;
 	/** Null until the first streamed message. */
 	#queue: ResponseQueue | null = null;
 	/** True while the response holds a page of a streamed message. */
@@ -74,7 +70,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	constructor(options: CallOptions, fields: readonly HeaderField[], ports: StreamPorts) {
 		this.streamId = options.streamId;
 		this.deadline = options.deadline;
-		this.readDeadline = options.readDeadline;
+		this.readDeadline = options.openedAt + options.readMilliseconds;
 		this.#options = options;
 		this.#fields = fields;
 		this.#ports = ports;
@@ -87,7 +83,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	get isHeavy(): boolean {
-		return this.#heavyBytes > 0 || this.#hasPage;
+		return this.#hasPage;
 	}
 
 	get isReading(): boolean {
@@ -107,10 +103,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	get isBackedUp(): boolean {
 		return this.#ports.outbox.isBackedUp;
-	}
-
-	get hasLargeResponse(): boolean {
-		return this.#ports.load.bytes > 0 || this.#ports.load.isFull;
 	}
 
 	get connection(): object {
@@ -138,14 +130,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 				this.#pushParts([response, ...moreParts]);
 				this.#ports.outbox.unsentChanged(this.response.bytes);
 			}
-			this.#finish(null);
-		}
-	}
-
-	succeedInChunks(pieces: readonly Uint8Array[]): void {
-		if (!this.isOver) {
-			this.#heavyBytes = this.#pushParts(pieces);
-			this.#ports.load.change(this.#heavyBytes);
 			this.#finish(null);
 		}
 	}
@@ -203,7 +187,6 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	refuse(end: ResponseEnd): void {
 		if (!this.isOver) {
 			this.#finish(end.status === GRPC.ok && end.message === '' ? null : end);
-			this.#stopReading();
 		}
 	}
 
@@ -233,23 +216,27 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return true;
 		}
 		if (hi > lo) {
-			this.#receiveChunk(bytes.subarray(lo, hi));
-		}
-		if (isEnd && !this.#hasBacklog) {
-			this.#endOfRequest();
+			this.#input ??= this.#openInput();
+			this.#input.push(bytes.subarray(lo, hi));
+		} else if (this.#input?.isCaughtUp !== false) {
+			this.#caughtUp();
 		}
 		return true;
 	}
 
-	/** Processes the messages that were left over because one frame had too many for one time slice. */
-	catchUp(): void {
-		if (this.#reader === null) {
-			return;
+	/** Passes a complete unary request to its method. */
+	dispatch(): void {
+		const request = this.#request;
+		if (request !== null && this.#method?.shape === 'unary') {
+			this.#request = null;
+			this.#input?.dispatched();
+			this.#handled = request;
+			this.#method.handle(request, this);
 		}
-		this.#readMessages(this.#reader);
-		if (this.#isRead && !this.#hasBacklog) {
-			this.#endOfRequest();
-		}
+	}
+
+	evict(): void {
+		this.#interrupt(CODES.stream_evicted.code);
 	}
 
 	/** Called when the deadline or the read timeout expires. A proposal in flight may still be applied. */
@@ -285,11 +272,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	closed(): void {
 		this.#isOver = true;
 		this.#queue?.close();
-		if (this.#heavyBytes > 0) {
-			this.#ports.load.change(-this.#heavyBytes);
-			this.#heavyBytes = 0;
-		}
-		this.#stopReading();
+		this.#releaseRequest();
 		this.#whenSent?.();
 		this.#whenSent = null;
 	}
@@ -297,6 +280,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Called after part of the buffered response has been written. */
 	written(): void {
 		this.#hasPage &&= this.response.bytes > 0;
+		this.#inviteInput();
 		if (this.#queue?.isEmpty === false) {
 			this.#queue.resume();
 		} else {
@@ -340,7 +324,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.response.interrupt(endOf(grpc, text), code === CODES.read_interrupted.code || isRepeatable(this.metadata(':path')));
 		this.#queue?.close();
 		this.#ports.outbox.enqueueEnd(this);
-		this.#stopReading();
+		this.#releaseRequest();
 		if (!hadResponded) {
 			this.#recordEnd(grpc);
 			this.#whenCanceled?.();
@@ -356,7 +340,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Fast path for the usual unary call, whose whole request is one message in one frame. Returns false if it does not apply. */
 	#receiveWhole(bytes: Uint8Array, lo: number, hi: number): boolean {
 		const method = this.#method;
-		if (this.#reader !== null || method?.shape !== 'unary') {
+		if (this.#input !== null || method?.shape !== 'unary' || this.#ports.outbox.isOverBudget) {
 			return false;
 		}
 		const request = wholeMessage(bytes, lo, hi);
@@ -371,35 +355,41 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return true;
 	}
 
-	#receiveChunk(piece: Uint8Array): void {
-		this.#reader ??= new GrpcMessageReader(this.#options.messageBytesMax, usesGzip(this.#fields));
-		this.#reader.push(piece);
-		this.#readMessages(this.#reader);
+	#openInput(): CallInput {
+		const listener: InputListener = {
+			isUnary: this.#events === null,
+			message: (bytes) => this.#onMessage(bytes),
+			caughtUp: () => this.#caughtUp(),
+			setTimed: (isTimed) => {
+				this.readDeadline = isTimed ? performance.now() + this.#options.readMilliseconds : Number.POSITIVE_INFINITY;
+				this.#ports.ledger.readDeadlineChanged(this);
+			},
+			abort: (status, message) => this.#abort(status, message),
+		};
+		return new CallInput(new GrpcMessageReader(this.#options.messageBytesMax, usesGzip(this.#fields)), listener, this.#ports);
 	}
 
-	#readMessages(reader: GrpcMessageReader): void {
-		this.#hasBacklog = false;
-		for (let next = reader.take(); next !== null; next = reader.take()) {
-			if (!(next instanceof Uint8Array)) {
-				this.#abort(next.status, next.message);
-				return;
-			}
-			if (!this.#onMessage(next)) {
-				return;
-			}
-			if (reader.buffered > 0 && this.#ports.backlog.isSliceOver()) {
-				this.#hasBacklog = true;
-				this.#ports.backlog.add(this);
-				break;
-			}
-		}
-		if (!this.#setBuffered(reader.held + (this.#request?.length ?? 0))) {
-			this.#abort(GRPC.resourceExhausted, 'etcdserver: too many requests');
+	#caughtUp(): void {
+		if (this.#isRead) {
+			this.#endOfRequest();
+		} else {
+			this.#inviteInput();
 		}
 	}
 
-	/** Returns false if the call accepts no more messages. */
-	#onMessage(bytes: Uint8Array): boolean {
+	/** Extends the stream's window, unless the next message waits for memory, or the client does not read the responses to its earlier ones. */
+	#inviteInput(): void {
+		const unsentMessages = this.response.messages + (this.#queue?.length ?? 0);
+		if (this.#isRead || !this.#isReading || this.#input?.isCaughtUp === false || unsentMessages > STREAM_UNSENT_MESSAGES_MAX) {
+			return;
+		}
+		const increment = this.receiveWindow.invite(this.#input?.missingBytes ?? 0);
+		if (increment > 0) {
+			this.#ports.outbox.grant(this, increment);
+		}
+	}
+
+	#onMessage(bytes: Uint8Array): void {
 		this.#messages += 1;
 		this.#method?.meter?.received(bytes.length);
 		if (this.#events !== null) {
@@ -409,33 +399,29 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 				this.#ports.backlog.charge(milliseconds);
 			}
 			this.#events.message(bytes);
-			return !this.isOver;
-		}
-		if (this.#request !== null) {
+		} else if (this.#request !== null) {
 			this.#abort(GRPC.internal, 'cardinality violation: received multiple request messages for a unary method');
-			return false;
+		} else {
+			this.#request = bytes;
 		}
-		this.#request = bytes;
-		return true;
 	}
 
 	#endOfRequest(): void {
 		if (this.isOver) {
 			return;
 		}
-		const isTruncated = (this.#reader?.buffered ?? 0) > 0;
-		const request = this.#request;
-		const method = this.#method;
 		this.#stopReading();
-		if (isTruncated) {
+		this.#input?.ended();
+		if (this.#input?.hasPartialMessage === true) {
 			this.#abort(GRPC.unknown, 'unexpected EOF');
 		} else if (this.#events !== null) {
 			this.#events.halfClosed();
-		} else if (request === null) {
+		} else if (this.#request === null) {
 			this.#abort(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
-		} else if (method?.shape === 'unary') {
-			this.#handled = request;
-			method.handle(request, this);
+		} else if (this.#ports.outbox.isOverBudget) {
+			this.#ports.deferred.add(this);
+		} else {
+			this.dispatch();
 		}
 	}
 
@@ -455,17 +441,17 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#ports.outbox.unsentChanged(this.response.bytes - before);
 	}
 
-	/** Buffers the parts of the response's only message, and returns its size. */
-	#pushParts(parts: readonly Uint8Array[]): number {
+	/** Buffers the parts of the response's only message. */
+	#pushParts(parts: readonly Uint8Array[]): void {
 		const wholeBytes = parts.reduce((sum, part) => sum + part.length, 0);
 		this.response.pushParts(parts, wholeBytes);
 		this.#method?.meter?.sent(wholeBytes);
-		return wholeBytes;
 	}
 
 	#finish(end: ResponseEnd | null, responseBytes = this.response.bytes): void {
 		this.#hasResponded = true;
 		this.#recordEnd(end?.status ?? GRPC.ok, responseBytes);
+		this.#releaseRequest();
 		if (this.#queue === null) {
 			this.#sendEnd(end);
 		} else {
@@ -494,25 +480,21 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		}
 	}
 
-	/** Releases the buffered request. Data that arrives later is dropped. */
+	/** Data that arrives later is dropped. */
 	#stopReading(): void {
 		if (this.#isReading) {
 			this.#isReading = false;
-			this.#reader?.discard();
-			this.#reader = null;
-			if (this.#hasBacklog) {
-				this.#hasBacklog = false;
-				this.#ports.backlog.drop(this);
-			}
-			this.#request = null;
-			this.#setBuffered(0);
 			this.#ports.ledger.requestRead(this);
 		}
 	}
 
-	#setBuffered(bytes: number): boolean {
-		const more = bytes - this.#buffered;
-		this.#buffered = bytes;
-		return more === 0 || this.#ports.ledger.bufferedChanged(more);
+	#releaseRequest(): void {
+		this.#stopReading();
+		if (this.#input !== null) {
+			this.#ports.deferred.delete(this);
+			this.#input.close();
+			this.#input = null;
+			this.#request = null;
+		}
 	}
 }

@@ -12,7 +12,7 @@
  */
 
 import type { Socket } from 'node:net';
-import { H2_HEADER_LIST_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
+import { H2_CONNECTION_WINDOW_BYTES, H2_HEADER_LIST_BYTES_MAX } from '../../../base/limits.ts';
 import { FloodGuard } from '../../../net/http2/flood-guard.ts';
 import { FrameReader } from '../../../net/http2/frame-reader.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
@@ -21,24 +21,21 @@ import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { ConnectionReads, ReadScheduler, SlicedReader } from '../../../runtime/scheduling/read-scheduler.ts';
 import { secureSocketOf } from '../../http/connection-caller.ts';
-import type { ConnectionLoad } from '../limits/large-responses.ts';
-import type { Reader } from '../limits/slow-readers.ts';
 import type { CallLedger } from './call-ledger.ts';
 import type { HttpStreams } from './exchange.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
 import { H2Frames } from './frame-rules.ts';
 import type { OriginCheck } from './origins.ts';
-import { H2Outbox, type OutboxListener, type UnsentTotal } from './outbox.ts';
+import { H2Outbox, type OutboxListener } from './outbox.ts';
 import { H2Requests, type RequestsOptions } from './requests.ts';
 import type { H2Stream } from './stream.ts';
-import { CallBacklog, type ConnectionCaller } from './stream-ports.ts';
+import { CallBacklog, type ConnectionCaller, type StreamPorts } from './stream-ports.ts';
+import { Uploads, type WideWindows } from './uploads.ts';
 
 export interface ConnectionOptions extends RequestsOptions {
 	/** Timeout for the client to send its SETTINGS and acknowledge ours. */
 	readonly handshakeMilliseconds: number;
 	readonly keepAlive: KeepAlive;
-	/** The connection's flow control window for requests. It must exceed the protocol's default. */
-	readonly windowBytes: number;
 }
 
 /** The --grpc-keepalive-* flags: the minimum time between client pings, the idle time before we ping (0 disables it), and our ping's timeout. */
@@ -53,11 +50,10 @@ export interface ConnectionPorts {
 	readonly services: RpcServices;
 	readonly ledger: CallLedger;
 	readonly pools: MemoryPools;
-	readonly unsent: UnsentTotal;
+	readonly wideWindows: WideWindows;
 	readonly writer: FrameWriter;
 	readonly origins: OriginCheck;
 	readonly caller: ConnectionCaller;
-	readonly load: ConnectionLoad;
 	readonly http: HttpStreams | null;
 	readonly readScheduler: ReadScheduler;
 	/** Whether this member may present itself to clients as ready to serve. */
@@ -66,7 +62,7 @@ export interface ConnectionPorts {
 	now(): number;
 	closed(): void;
 	/** Called when the connection is closed because the client violated the protocol. */
-	protocolViolated(): void;
+	protocolViolated(reason: string): void;
 }
 
 /** Time for the client to read the GOAWAY frame before the socket is destroyed. */
@@ -79,7 +75,7 @@ const KEEP_ALIVE_PING = new TextEncoder().encode('alive?!?');
 const NO_TEXT = new Uint8Array(0);
 const PING_BYTES = 8;
 
-export class H2Connection implements Reader, SlicedReader, OutboxListener {
+export class H2Connection implements SlicedReader, OutboxListener {
 	/** Resolves when the socket has closed. */
 	readonly ended: Promise<void>;
 	readonly #ports: ConnectionPorts;
@@ -93,6 +89,8 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	#receivedAt: number;
 	readonly #reads: ConnectionReads;
 	readonly #backlog: CallBacklog;
+	readonly #uploads: Uploads;
+	readonly #deferred: StreamPorts['deferred'] = new Set();
 	/** Received chunks that have not been parsed yet. */
 	readonly #chunks: Uint8Array[] = [];
 	/** The end of the current time slice. */
@@ -105,7 +103,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	#deadline = Number.POSITIVE_INFINITY;
 
 	constructor(options: ConnectionOptions, ports: ConnectionPorts) {
-		const { socket, services, ledger, writer, origins, caller, load, http } = ports;
+		const { socket, services, ledger, writer, origins, caller, http } = ports;
 		this.#ports = ports;
 		this.#keepAlive = options.keepAlive;
 		this.#readMilliseconds = options.readMilliseconds;
@@ -122,17 +120,23 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 				this.#reads.charge(milliseconds);
 			},
 		);
-		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, total: ports.unsent });
-		const shared = { ledger, pools: ports.pools, outbox: this.#outbox, floods: this.#floods, caller, load, backlog: this.#backlog };
+		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, pool: ports.pools.output });
+		this.#uploads = new Uploads({ outbox: this.#outbox, wideWindows: ports.wideWindows, now: ports.now });
+		const shared = {
+			ledger,
+			pools: ports.pools,
+			outbox: this.#outbox,
+			floods: this.#floods,
+			caller,
+			backlog: this.#backlog,
+			uploads: this.#uploads,
+			deferred: this.#deferred,
+		};
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
-		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) }, options.windowBytes);
+		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) });
 		this.ended = new Promise((resolve) => {
 			socket.once('close', () => {
-				this.#state = 'ended';
-				this.#requests.cancelAll();
-				this.#frames.dropAssembly();
-				this.#chunks.length = 0;
-				ports.closed();
+				this.#closed();
 				resolve();
 			});
 		});
@@ -143,10 +147,9 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		this.#outbox.control((out) => {
 			out.settings([
 				[SETTING.maxConcurrentStreams, options.streamsMax],
-				[SETTING.initialWindowSize, H2_STREAM_WINDOW_BYTES],
 				[SETTING.maxHeaderListSize, H2_HEADER_LIST_BYTES_MAX],
 			]);
-			out.windowUpdate(0, options.windowBytes - WINDOW_BYTES_DEFAULT);
+			out.windowUpdate(0, H2_CONNECTION_WINDOW_BYTES - WINDOW_BYTES_DEFAULT);
 		});
 		if (ports.isReady()) {
 			this.#sendSettings();
@@ -162,13 +165,14 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		}
 	}
 
-	get socket(): Socket {
-		return this.#ports.socket;
-	}
-
-	/** Response bytes that are held for the client. The outbox does not count large range responses. */
-	get unsent(): number {
-		return Math.max(this.#outbox.unsent, this.#ports.load.bytes);
+	#closed(): void {
+		this.#state = 'ended';
+		this.#requests.cancelAll();
+		this.#frames.dropAssembly();
+		this.#chunks.length = 0;
+		this.#outbox.socketBacklog.update();
+		this.#ports.wideWindows.closed(this.#uploads);
+		this.#ports.closed();
 	}
 
 	get remoteAddress(): string {
@@ -178,10 +182,6 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	/** The number of streams opened so far. Stream IDs are consecutive odd numbers. */
 	get requests(): number {
 		return (this.#requests.lastId + 1) / 2;
-	}
-
-	get isBlockingOthers(): boolean {
-		return this.#ports.load.isBlockingOthers;
 	}
 
 	/** Starts a graceful shutdown: accepts no new calls, and closes when the calls in flight have completed. */
@@ -212,6 +212,9 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	}
 
 	checkTimeouts(now: number): void {
+		this.#outbox.socketBacklog.update();
+		this.#uploads.check(now, this.#readMilliseconds);
+		this.#dispatchDeferred();
 		if (!this.#outbox.isHeld || this.#ports.isReady()) {
 			this.#sendSettings();
 			this.#checkKeepAlive(now);
@@ -225,6 +228,16 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 			this.destroy();
 		} else {
 			this.#maybeEnd();
+		}
+	}
+
+	#dispatchDeferred(): void {
+		for (const call of this.#deferred) {
+			if (this.#outbox.isOverBudget) {
+				return;
+			}
+			this.#deferred.delete(call);
+			call.dispatch();
 		}
 	}
 
@@ -250,6 +263,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 		this.#floods.now = this.#ports.now();
 		this.#receivedAt = this.#floods.now;
 		this.#pingedAt = null;
+		this.#uploads.received();
 		this.#sliceEnd = until;
 		try {
 			this.#readChunks();
@@ -308,6 +322,9 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	}
 
 	emptied(): void {
+		if (this.#deferred.size > 0) {
+			this.#dispatchDeferred();
+		}
 		this.#maybeEnd();
 	}
 
@@ -336,7 +353,7 @@ export class H2Connection implements Reader, SlicedReader, OutboxListener {
 	#fail(error: H2ConnectionError): void {
 		const { lastId } = this.#requests;
 		this.#sendSettings();
-		this.#ports.protocolViolated();
+		this.#ports.protocolViolated(error.message);
 		this.#requests.cancelAll();
 		this.#outbox.control((writer) => writer.goaway(lastId, error.code, new TextEncoder().encode(error.message)));
 		this.#outbox.flush();

@@ -2,18 +2,20 @@
  * Serves a non-gRPC request on one HTTP/2 stream. A node:http client forwards the request over an in-memory socket to the HTTP/1.1 server
  * (http1/http1-server.ts), so the same routes, checks and limits apply. Used only with TLS, since etcd serves only gRPC on plaintext HTTP/2.
  */
+
 import { request as ask, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { NOT_ARRIVED } from '../../../base/arrivals.ts';
-import { H2_STREAM_UNSENT_BYTES_MAX, H2_STREAM_WINDOW_BYTES } from '../../../base/limits.ts';
+import { H2_STREAM_UNSENT_BYTES_MAX } from '../../../base/limits.ts';
 import { H2_ERROR } from '../../../net/http2/frames.ts';
-import { ReceiveWindow } from '../../../net/http2/receive-window.ts';
 import type { RequestHead } from '../../../net/http2/request-head.ts';
+import { INPUT_RESERVED } from '../../http/request-input.ts';
 import { isGrpcContentType } from './grpc-headers.ts';
 import { H2HttpResponse } from './http-response.ts';
 import type { H2Stream } from './stream.ts';
 import type { StreamPorts } from './stream-ports.ts';
 import { StreamSocket } from './stream-socket.ts';
+import { StreamWindow } from './stream-window.ts';
 
 /** Passes a stream to the HTTP/1.1 server, which treats it as a new connection. */
 export type AcceptStream = (socket: StreamSocket) => void;
@@ -40,7 +42,7 @@ const RESPONSE_HEAD_BYTES_MAX = 64 * 2 ** 10;
 export class H2Exchange implements H2Stream {
 	readonly streamId: number;
 	readonly response: H2HttpResponse;
-	readonly receiveWindow: { take(bytes: number): boolean; refill(): number };
+	readonly receiveWindow = new StreamWindow();
 	/** The HTTP/1.1 server enforces its own request timeouts. */
 	readonly deadline = Number.POSITIVE_INFINITY;
 	/** False, because the HTTP/1.1 server throttles its own large responses. */
@@ -51,6 +53,9 @@ export class H2Exchange implements H2Stream {
 	readonly #fault: ExchangeOptions['fault'];
 	readonly #contentLength: number | null;
 	readonly #request: ClientRequest;
+	readonly #socket: StreamSocket;
+	/** The offset in the body up to which the server has reserved memory. */
+	#invitedBytes = 0;
 	#incoming: IncomingMessage | null = null;
 	#isRead = false;
 	#received = 0;
@@ -68,9 +73,12 @@ export class H2Exchange implements H2Stream {
 		const { method, path } = head;
 		const headers = headersOf(head, isWhole);
 		this.#request = ask({ method, path, headers, maxHeaderSize: RESPONSE_HEAD_BYTES_MAX, createConnection: () => socket.far });
-		const window = new ReceiveWindow(H2_STREAM_WINDOW_BYTES);
-		// Backpressure: grant no more window while the server is not reading.
-		this.receiveWindow = { take: (bytes) => window.take(bytes), refill: () => (this.#request.writableNeedDrain ? 0 : window.refill()) };
+		this.#socket = socket;
+		socket.on('resume', () => this.#grant());
+		socket.on(INPUT_RESERVED, (bytes: number) => {
+			this.#invitedBytes = this.#received + bytes;
+			this.#grant();
+		});
 		this.#request.on('drain', () => this.#grant());
 		this.#request.on('response', (incoming) => this.#onResponse(incoming));
 		this.#request.on('error', () => this.#fail());
@@ -113,6 +121,9 @@ export class H2Exchange implements H2Stream {
 		}
 		if (isEnd) {
 			this.#request.end();
+		} else {
+			// The server must see the data first, because it may pause the socket.
+			setImmediate(() => this.#grant());
 		}
 		return true;
 	}
@@ -127,6 +138,10 @@ export class H2Exchange implements H2Stream {
 		if (this.#incoming?.isPaused() === true && 2 * this.response.bytes <= H2_STREAM_UNSENT_BYTES_MAX) {
 			this.#incoming.resume();
 		}
+	}
+
+	evict(): void {
+		this.#fault(H2_ERROR.internal);
 	}
 
 	cancel(): void {
@@ -161,10 +176,13 @@ export class H2Exchange implements H2Stream {
 		}
 	}
 
+	/** Backpressure: beyond its reservation, the client gets more window only while the server is reading. */
 	#grant(): void {
-		const increment = this.#isRead || this.#isOver ? 0 : this.receiveWindow.refill();
+		const reservedBytes = Math.max(0, this.#invitedBytes - this.#received);
+		const isBlocked = reservedBytes === 0 && (this.#request.writableNeedDrain || this.#socket.isPaused());
+		const increment = this.#isRead || this.#isOver || isBlocked ? 0 : this.receiveWindow.invite(reservedBytes);
 		if (increment > 0) {
-			this.#ports.outbox.control((writer) => writer.windowUpdate(this.streamId, increment));
+			this.#ports.outbox.grant(this, increment);
 		}
 	}
 

@@ -23,9 +23,7 @@ export interface FlushTiming {
 	slice(work: () => void): void;
 }
 
-/**
- * Each connection in `#heavy` is served within roughly this many time slices, so that it is not mistaken for a slow reader (limits/slow-readers.ts).
- */
+/** Each connection in `#heavy` is served within roughly this many time slices. */
 const HEAVY_SLICES_PER_ROUND = 16;
 
 export class FlushScheduler {

@@ -2,7 +2,7 @@
  * Validates and dispatches the incoming frames of one connection (RFC 9113, section 6). A connection error is thrown as an H2ConnectionError.
  * http2/connection.ts catches it and closes the connection. Stream errors are handled in http2/requests.ts.
  */
-import { READ_CHECK_BYTES, READ_CHECK_FRAMES } from '../../../base/limits.ts';
+import { H2_CONNECTION_WINDOW_BYTES, READ_CHECK_BYTES, READ_CHECK_FRAMES } from '../../../base/limits.ts';
 import type { FloodGuard } from '../../../net/http2/flood-guard.ts';
 import type { FrameHead, FrameSink } from '../../../net/http2/frame-reader.ts';
 import { FLAG, FRAME, H2_ERROR, H2ConnectionError, readUint31 } from '../../../net/http2/frames.ts';
@@ -24,7 +24,7 @@ const PRIORITY_BYTES = 5;
 
 export class H2Frames implements FrameSink {
 	readonly #ports: FramesPorts;
-	readonly #window: ReceiveWindow;
+	readonly #window = new ReceiveWindow(H2_CONNECTION_WINDOW_BYTES);
 	#settings = PEER_SETTINGS_DEFAULT;
 	/** Set between a HEADERS frame and its last CONTINUATION frame. */
 	#assembly: HeaderAssembly | null = null;
@@ -33,8 +33,7 @@ export class H2Frames implements FrameSink {
 	#framesSinceCheck = 0;
 	#isAcknowledged = false;
 
-	constructor(ports: FramesPorts, windowBytes: number) {
-		this.#window = new ReceiveWindow(windowBytes);
+	constructor(ports: FramesPorts) {
 		this.#ports = ports;
 	}
 

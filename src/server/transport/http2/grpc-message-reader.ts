@@ -1,6 +1,6 @@
 /**
  * Splits the byte stream of one gRPC call into length-prefixed messages: a flag byte, a four-byte length, and the payload. The declared length alone
- * never causes an allocation. The buffer grows with the bytes that have actually arrived.
+ * never causes an allocation. Unless the message has a reservation, the buffer grows with the bytes that have actually arrived.
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { GRPC } from '../../../base/error-codes.ts';
@@ -10,9 +10,10 @@ import { readUint32 } from '../../../base/uint48.ts';
 import { decompressGzip } from './grpc-gzip.ts';
 
 const PREFIX_BYTES = 5;
-/** The buffer is at most this many times as large as the received part of a message. */
-const GROWTH = 4;
 const RELEASED_BYTES_MIN = 2 ** 15;
+/** The highest compression ratio of deflate. A compressed message up to GZIP_SMALL_BYTES counts as small all the same, so that keep-alives never wait. */
+const GZIP_RATIO_MAX = 1_032;
+const GZIP_SMALL_BYTES = 128;
 
 export interface ReadProblem {
 	readonly status: number;
@@ -50,8 +51,26 @@ export class GrpcMessageReader {
 		return this.#owned ? this.#bytes.length : this.buffered;
 	}
 
+	/** The bytes that the next message still lacks, or 0 if its length has not arrived. */
+	get missing(): number {
+		return this.buffered < PREFIX_BYTES ? 0 : Math.max(0, PREFIX_BYTES + readUint32(this.#bytes, this.#lo + 1) - this.buffered);
+	}
+
+	/** The size that the next message can have after decompression, or 0 if its length has not arrived or is invalid. */
+	get nextBytesMax(): number {
+		if (this.buffered < PREFIX_BYTES) {
+			return 0;
+		}
+		const flag = this.#bytes[this.#lo] as number;
+		const length = readUint32(this.#bytes, this.#lo + 1);
+		if (this.#check(flag, length) !== null) {
+			return 0;
+		}
+		return flag === 1 && length > GZIP_SMALL_BYTES ? Math.min(this.#messageBytesMax, GZIP_RATIO_MAX * length) : length;
+	}
+
 	/** Copies the chunk if other bytes are buffered, and otherwise keeps a reference to it. */
-	push(chunk: Uint8Array): void {
+	push(chunk: Uint8Array, isReserved = false): void {
 		if (this.#lo === this.#hi) {
 			this.#bytes = chunk;
 			this.#lo = 0;
@@ -60,7 +79,7 @@ export class GrpcMessageReader {
 			return;
 		}
 		if (!this.#owned || this.#hi + chunk.length > this.#bytes.length) {
-			this.#grow(chunk.length);
+			this.#grow(chunk.length, isReserved);
 		}
 		this.#bytes.set(chunk, this.#hi);
 		this.#hi += chunk.length;
@@ -83,9 +102,10 @@ export class GrpcMessageReader {
 		}
 		this.#lo = at + PREFIX_BYTES + length;
 		const message = bytes.subarray(at + PREFIX_BYTES, this.#lo);
-		if (!this.#owned && this.buffered === 0) {
+		if (this.buffered === 0) {
 			// Drop the reference, or an idle stream would retain the whole chunk that held its last message.
 			this.#bytes = EMPTY_BYTES;
+			this.#owned = false;
 		}
 		return bytes[at] === 1 ? this.#decompress(message) : message;
 	}
@@ -125,10 +145,12 @@ export class GrpcMessageReader {
 	}
 
 	/** Grows the buffer geometrically, up to the message's size, so that copying stays linear even if the message arrives in tiny chunks. */
-	#grow(more: number): void {
+	#grow(more: number, isReserved: boolean): void {
 		const have = this.buffered;
 		const message = have < PREFIX_BYTES ? 0 : PREFIX_BYTES + readUint32(this.#bytes, this.#lo + 1);
-		const usual = message > have + more ? Math.min(message, GROWTH * have) : 2 * have;
+		// A power of two, so that the first 64 KiB of a waiting message take no more than that.
+		const doubled = 2 ** Math.ceil(Math.log2(have + more));
+		const usual = message < have + more ? doubled : Math.min(message, isReserved ? message : doubled);
 		const grown = largeBytes(Math.max(have + more, usual));
 		grown.set(this.#bytes.subarray(this.#lo, this.#hi));
 		this.discard();

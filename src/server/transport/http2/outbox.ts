@@ -10,12 +10,15 @@ import {
 	H2_SOCKET_BYTES_MAX,
 	H2_SOCKET_BYTES_PAUSE,
 	H2_UNSENT_BYTES_MAX,
-	SLOW_READER_BYTES_MIN,
+	SMALL_MESSAGE_BYTES_MAX,
 } from '../../../base/limits.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { H2_ERROR, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from '../../../net/http2/frames.ts';
 import { PEER_SETTINGS_DEFAULT, type PeerSettings } from '../../../net/http2/peer-settings.ts';
 import { ResponseEncoder } from '../../../net/http2/response-encoder.ts';
+import type { MemoryPool } from '../../../protocol/interfaces/memory-pool.ts';
+import { addressOf } from '../../http/connection-caller.ts';
+import { Backlog, isOverdrawn, SocketBacklog } from '../../memory/backlog.ts';
 import type { Flushable, FlushScheduler } from './flush-scheduler.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
@@ -26,13 +29,7 @@ export interface OutboxPorts {
 	readonly writer: FrameWriter;
 	readonly flushScheduler: Pick<FlushScheduler, 'add' | 'addLater' | 'addHeavy' | 'addQueued'>;
 	readonly listener: OutboxListener;
-	readonly total: UnsentTotal;
-}
-
-/** The bytes that are buffered in the calls of all connections of the API worker, and their part of the memory budget. */
-export interface UnsentTotal {
-	bytes: number;
-	readonly bytesMax: number;
+	readonly pool: MemoryPool;
 }
 
 export interface OutboxListener {
@@ -48,7 +45,10 @@ export class H2Outbox implements Flushable {
 	readonly #socket: Socket;
 	readonly #flushScheduler: OutboxPorts['flushScheduler'];
 	readonly #listener: OutboxListener;
-	readonly #total: UnsentTotal;
+	readonly #pool: MemoryPool;
+	readonly socketBacklog: SocketBacklog;
+	/** The calls whose output counts against the pool. A small response that is written at once never gets here. Pages have their own reservations. */
+	readonly #backlogs = new Map<H2Stream, Backlog>();
 	readonly #link: ResponseLink;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#controls: ((writer: FrameWriter) => void)[] = [];
@@ -69,7 +69,8 @@ export class H2Outbox implements Flushable {
 		this.#socket = ports.socket;
 		this.#flushScheduler = ports.flushScheduler;
 		this.#listener = ports.listener;
-		this.#total = ports.total;
+		this.#pool = ports.pool;
+		this.socketBacklog = new SocketBacklog(ports.pool, ports.socket);
 		this.#link = {
 			writer: ports.writer,
 			encoder: new ResponseEncoder(),
@@ -88,14 +89,19 @@ export class H2Outbox implements Flushable {
 		return this.#unsent + this.#socket.writableLength;
 	}
 
-	/** True if the client is not reading its responses fast enough. New calls must be rejected while this is true. */
+	/** True if the client is not reading its responses fast enough. */
 	get isClogged(): boolean {
 		return this.unsent > H2_UNSENT_BYTES_MAX;
 	}
 
-	/** True if reads must wait for the client. While the worker is over its budget, a small backlog is enough. */
+	/** True if the output pool is overdrawn, and this connection has a part in it. Its unary calls then wait. */
+	get isOverBudget(): boolean {
+		return this.#unsent > SMALL_MESSAGE_BYTES_MAX && isOverdrawn(this.#pool);
+	}
+
+	/** True if reads must wait for the client. */
 	get isBackedUp(): boolean {
-		return this.#total.bytes > this.#total.bytesMax ? this.unsent >= SLOW_READER_BYTES_MIN : this.isClogged;
+		return this.isClogged || this.isOverBudget;
 	}
 
 	get isHeld(): boolean {
@@ -122,6 +128,15 @@ export class H2Outbox implements Flushable {
 		this.#scheduleFlush();
 	}
 
+	/** Extends the window of a stream, unless its request is complete by the time of the next flush. */
+	grant(call: H2Stream, increment: number): void {
+		this.control((writer) => {
+			if (!call.isRequestRead && !call.response.isFinished) {
+				writer.windowUpdate(call.streamId, increment);
+			}
+		});
+	}
+
 	/** Schedules a call that has output. */
 	enqueue(call: H2Stream): void {
 		this.#queue(call);
@@ -139,6 +154,9 @@ export class H2Outbox implements Flushable {
 	}
 
 	#queue(call: H2Stream): void {
+		if (call.response.isQueued ? this.#backlogs.has(call) : this.#unsent > SMALL_MESSAGE_BYTES_MAX) {
+			this.#count(call, false);
+		}
 		if (!call.response.isQueued) {
 			call.response.isQueued = true;
 			(call.isHeavy && !this.#isFlushing ? this.#heavy : this.#ready).push(call);
@@ -156,12 +174,29 @@ export class H2Outbox implements Flushable {
 	/** Called when the call's stream has closed. */
 	forget(call: H2Stream): void {
 		this.#starved.delete(call);
+		this.#uncount(call);
+	}
+
+	#count(call: H2Stream, hasProgressed: boolean): void {
+		if (call.isHeavy || call.response.bytes === 0) {
+			this.#uncount(call);
+			return;
+		}
+		const backlog = this.#backlogs.get(call) ?? new Backlog(this.#pool, { remoteAddress: addressOf(this.#socket), evict: () => call.evict() });
+		this.#backlogs.set(call, backlog);
+		backlog.set(call.response.bytes, hasProgressed);
+	}
+
+	#uncount(call: H2Stream): void {
+		if (this.#backlogs.size > 0) {
+			this.#backlogs.get(call)?.close();
+			this.#backlogs.delete(call);
+		}
 	}
 
 	/** Adjusts the count of bytes that are buffered in calls. */
 	unsentChanged(bytes: number): void {
 		this.#unsent += bytes;
-		this.#total.bytes += bytes;
 		assert(this.#unsent >= 0, () => `negative unsent byte count ${this.#unsent}`);
 	}
 
@@ -241,6 +276,7 @@ export class H2Outbox implements Flushable {
 				writer.giveBack(bytes);
 			}
 		}
+		this.socketBacklog.update();
 		if (this.#socket.writableLength > H2_SOCKET_BYTES_PAUSE) {
 			// Backpressure: a client that does not read must not make us buffer more. Its requests wait in the kernel.
 			this.#socket.pause();
@@ -302,6 +338,9 @@ export class H2Outbox implements Flushable {
 		for (; done < ready.length; done++) {
 			const call = ready[done] as H2Stream;
 			(call.isHeavy ? this.#heavy : this.#ready).push(call);
+			if (!this.#backlogs.has(call)) {
+				this.#count(call, false);
+			}
 		}
 	}
 
@@ -338,6 +377,7 @@ export class H2Outbox implements Flushable {
 			this.#listener.sent(call);
 			return;
 		}
+		this.#count(call, left < before);
 		if (left > 0 && response.window > 0) {
 			response.isQueued = true;
 			if (this.#link.window > 0) {

@@ -127,10 +127,6 @@ export class H2Requests {
 			this.fault(streamId, H2_ERROR.flowControl);
 			return;
 		}
-		const increment = isEnd ? 0 : call.receiveWindow.refill();
-		if (increment > 0) {
-			this.#ports.outbox.control((writer) => writer.windowUpdate(streamId, increment));
-		}
 		const { messages } = call;
 		if (!call.receive(bytes, lo, hi, isEnd)) {
 			this.fault(streamId, H2_ERROR.protocol);
@@ -173,6 +169,12 @@ export class H2Requests {
 
 	/** Resets the stream because of a client error. The reset counts toward the connection's flood limit (net/http2/flood-guard.ts). */
 	fault(streamId: number, code: number): void {
+		this.#reset(streamId, code);
+		this.#ports.floods.reset();
+	}
+
+	/** Unlike `fault`, never throws, so it may be called outside the parser. */
+	#reset(streamId: number, code: number): void {
 		this.#ports.outbox.control((writer) => writer.reset(streamId, code));
 		this.#abandon(streamId);
 		const call = this.#calls.get(streamId);
@@ -180,7 +182,6 @@ export class H2Requests {
 			this.#remove(call);
 			call.cancel();
 		}
-		this.#ports.floods.reset();
 	}
 
 	/** Called after a batch of received data has been parsed. */
@@ -235,7 +236,7 @@ export class H2Requests {
 	#open(streamId: number, head: RequestHead, isEnd: boolean): void {
 		const { http, outbox } = this.#ports;
 		if (http?.isFor(head) === true) {
-			const fault = (code: number): void => this.fault(streamId, code);
+			const fault = (code: number): void => this.#reset(streamId, code);
 			const options = { streamId, sendWindow: outbox.initialWindow, head, isWhole: isEnd, fault };
 			const opened = outbox.isClogged ? null : http.open(options, this.#ports);
 			if (opened === null) {
@@ -269,7 +270,7 @@ export class H2Requests {
 			call.end(GRPC.unimplemented, method);
 		} else if (timeout === 0) {
 			call.end(GRPC.deadlineExceeded, 'context deadline exceeded');
-		} else if (this.#ports.outbox.isClogged || !this.#holdHead(call, head.bytes)) {
+		} else if (!this.#holdHead(call, head.bytes)) {
 			call.end(GRPC.resourceExhausted, 'etcdserver: too many requests');
 		} else {
 			this.#fresh.push(call);
@@ -286,7 +287,7 @@ export class H2Requests {
 				sendWindow: this.#ports.outbox.initialWindow,
 				messageBytesMax: this.#options.messageBytesMax,
 				deadline: now + (timeout ?? Number.POSITIVE_INFINITY),
-				readDeadline: isUnary ? now + this.#options.readMilliseconds : Number.POSITIVE_INFINITY,
+				readMilliseconds: isUnary ? this.#options.readMilliseconds : Number.POSITIVE_INFINITY,
 				contentLength,
 				openedAt: now,
 			},

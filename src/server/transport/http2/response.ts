@@ -80,6 +80,11 @@ export class H2Response {
 		return this.#bytes;
 	}
 
+	/** The number of messages or parts that wait behind the first. */
+	get messages(): number {
+		return this.#others.length - this.#next;
+	}
+
 	/** Unsent bytes as reported to services (protocol/interfaces/rpc-engine.ts). Infinity with gzip, because uncompressed sizes are not tracked. */
 	get unsent(): number {
 		return this.#compressed === null ? this.#bytes : Number.POSITIVE_INFINITY;

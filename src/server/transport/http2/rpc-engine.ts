@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net';
 import { largeBytes } from '../../../base/large-bytes.ts';
-import { H2_CONNECTION_WINDOW_BYTES, H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX, UNSENT_BYTES_MAX } from '../../../base/limits.ts';
+import { H2_STREAMS_MAX, RPC_BUFFERED_BYTES_MAX, RPC_BUFFERED_BYTES_MIN } from '../../../base/limits.ts';
 import { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { connectionKindOf } from '../../../net/listeners/origin-guard.ts';
 import type { OriginRules } from '../../../net/listeners/origin-rules.ts';
@@ -17,14 +17,12 @@ import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
 import { unlimitedPools } from '../../../runtime/shared-limits/memory-pool.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import type { Callers } from '../callers.ts';
-import { LargeResponses } from '../limits/large-responses.ts';
-import { SlowReaders } from '../limits/slow-readers.ts';
 import { CallLedger } from './call-ledger.ts';
 import { H2Connection, type KeepAlive } from './connection.ts';
 import type { HttpStreams } from './exchange.ts';
 import { FlushScheduler } from './flush-scheduler.ts';
 import { makeOriginCheck, NO_ORIGIN_CHECK } from './origins.ts';
-import type { UnsentTotal } from './outbox.ts';
+import { WideWindows } from './uploads.ts';
 
 export interface RpcEngineOptions {
 	/** Maximum size of one request message: --max-request-bytes plus overhead. */
@@ -43,16 +41,12 @@ export interface RpcEngineOptions {
 	readonly refused?: (from: string, path: string, text: string) => void;
 	/** Defaults to pools without a limit. */
 	readonly pools?: MemoryPools | undefined;
-	/** Limit on unsent response bytes across all connections. If it is exceeded, slow readers are disconnected. */
-	readonly unsentMax?: number | undefined;
-	/** Limit on the bytes of incomplete requests. Defaults to RPC_BUFFERED_BYTES_MAX. */
+	/** Limit on the input that has no reservation in the pool. By default, it follows from the size of the pool. */
 	readonly bufferedBytesMax?: number | undefined;
 	/** Limit on the input that waits for a time slice. Defaults to none. */
 	readonly unreadBytesMax?: number | undefined;
-	/** Shared with the other servers on the thread. Defaults to a private instance. */
-	readonly largeResponses?: LargeResponses;
-	/** Called when a connection is closed for abuse. */
-	readonly blame?: (socket: Socket) => void;
+	/** Called when a connection is closed for a protocol error or a flood, with the text of its GOAWAY frame. */
+	readonly protocolViolated?: (from: string, reason: string) => void;
 	/** Returns true if the member is ready to serve. Until it is, new connections wait for the server's SETTINGS. Defaults to always ready. */
 	readonly isReady?: () => boolean;
 	/** Counts requests per address. If absent, nothing is counted. */
@@ -62,7 +56,6 @@ export interface RpcEngineOptions {
 const KEEP_ALIVE: KeepAlive = { minTimeMs: 5_000, intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** A paused socket holds the chunk that waits, and one more that Node reads ahead. */
 const PAUSED_SOCKET_BYTES = 2 * 64 * 2 ** 10;
-const WINDOW_BYTES_MIN = 2 ** 16;
 const CHECK_MILLISECONDS = 100;
 const CLOSE_MILLISECONDS_MAX = 2_000;
 /** The delay of the extra check that is scheduled when a call's deadline is less than CHECK_MILLISECONDS away. */
@@ -74,11 +67,9 @@ export class H2RpcEngine {
 	readonly #connections = new Set<H2Connection>();
 	readonly #ledger: CallLedger;
 	readonly #pools: MemoryPools;
-	readonly #unsent: UnsentTotal;
-	readonly #largeResponses: LargeResponses;
+	readonly #wideWindows: WideWindows;
 	readonly #writer = new FrameWriter(largeBytes);
 	readonly #timer: NodeJS.Timeout;
-	readonly #slowReaders: SlowReaders;
 	readonly #readScheduler: ReadScheduler;
 	/** Timer of the extra deadline check, if one is scheduled. */
 	#deadlineTimer: NodeJS.Timeout | null = null;
@@ -89,13 +80,11 @@ export class H2RpcEngine {
 		this.#services = services;
 		this.#pools = options.pools ?? unlimitedPools();
 		this.#ledger = new CallLedger({
-			bufferedBytesMax: options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX,
+			bufferedBytesMax: options.bufferedBytesMax ?? Math.min(RPC_BUFFERED_BYTES_MAX, Math.max(RPC_BUFFERED_BYTES_MIN, this.#pools.input.bytesMax)),
 			timed: (deadline) => this.#scheduleDeadlineCheck(deadline),
 		});
 		this.#readScheduler = new ReadScheduler(LOOP_CLOCK, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
-		this.#largeResponses = options.largeResponses ?? new LargeResponses();
-		this.#unsent = { bytes: 0, bytesMax: options.unsentMax ?? UNSENT_BYTES_MAX };
-		this.#slowReaders = new SlowReaders(options.unsentMax);
+		this.#wideWindows = new WideWindows(this.#pools.input);
 		this.#timer = setInterval(() => this.#checkTimeouts(performance.now()), CHECK_MILLISECONDS);
 	}
 
@@ -108,17 +97,16 @@ export class H2RpcEngine {
 		const caller = { remoteAddress: addressOf(socket), certificateName: named === null ? null : commonNameOf(named.getPeerCertificate()) };
 		const refused = (path: string, text: string): void => this.#options.refused?.(caller.remoteAddress, path, text);
 		const connection = new H2Connection(
-			{ messageBytesMax, streamsMax, readMilliseconds, handshakeMilliseconds, keepAlive, windowBytes: this.#nextWindowBytes() },
+			{ messageBytesMax, streamsMax, readMilliseconds, handshakeMilliseconds, keepAlive },
 			{
 				socket,
 				services: this.#services,
 				ledger: this.#ledger,
 				pools: this.#pools,
-				unsent: this.#unsent,
+				wideWindows: this.#wideWindows,
 				writer: this.#writer,
 				origins: origins === null ? NO_ORIGIN_CHECK : makeOriginCheck(origins, connectionKindOf(socket), refused),
 				caller,
-				load: this.#largeResponses.of(socket),
 				http,
 				readScheduler: this.#readScheduler,
 				isReady: this.#options.isReady ?? (() => true),
@@ -128,17 +116,11 @@ export class H2RpcEngine {
 					this.#connections.delete(connection);
 					this.#options.callers?.closed(connection);
 				},
-				protocolViolated: () => this.#options.blame?.(socket),
+				protocolViolated: (reason) => this.#options.protocolViolated?.(caller.remoteAddress, reason),
 			},
 		);
 		this.#connections.add(connection);
 		this.#options.callers?.opened(connection);
-	}
-
-	/** The windows shrink as connections are added. Otherwise a thousand clients could send gigabytes, which must be read even to be refused. */
-	#nextWindowBytes(): number {
-		const share = (this.#options.bufferedBytesMax ?? RPC_BUFFERED_BYTES_MAX) / (this.#connections.size + 1);
-		return Math.min(H2_CONNECTION_WINDOW_BYTES, Math.max(WINDOW_BYTES_MIN, Math.floor(share)));
 	}
 
 	/** Sends GOAWAY on all connections. Each closes when its calls have completed. */
@@ -165,7 +147,7 @@ export class H2RpcEngine {
 		clearTimeout(this.#deadlineTimer ?? undefined);
 	}
 
-	/** Counts incomplete HTTP/1.1 requests together with those of HTTP/2. Returns false if their total exceeds the limit. */
+	/** Counts waiting HTTP/1.1 requests together with those of HTTP/2. Returns false if their total exceeds the limit. */
 	readonly changeArriving = (bytes: number): boolean => this.#ledger.bufferedChanged(bytes);
 
 	/** For tests and metrics. */
@@ -189,6 +171,5 @@ export class H2RpcEngine {
 		for (const connection of this.#connections) {
 			connection.checkTimeouts(now);
 		}
-		this.#slowReaders.check(now, this.#connections);
 	}
 }

@@ -1,8 +1,9 @@
 /** The dependencies that all streams of one HTTP/2 connection share. */
+
 import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
-import type { ConnectionLoad } from '../limits/large-responses.ts';
 import type { CallLedger } from './call-ledger.ts';
 import type { H2Outbox } from './outbox.ts';
+import type { Uploads } from './uploads.ts';
 
 export interface StreamPorts {
 	readonly outbox: H2Outbox;
@@ -10,8 +11,9 @@ export interface StreamPorts {
 	readonly pools: MemoryPools;
 	/** Holds the calls that still have unprocessed messages when the connection's time slice ends. */
 	readonly backlog: CallBacklog;
-	/** Tracks the connection's large responses. */
-	readonly load: ConnectionLoad;
+	readonly uploads: Uploads;
+	/** Complete unary requests that wait while the connection's unsent responses exceed the budget, oldest first. */
+	readonly deferred: Set<{ dispatch(): void }>;
 	readonly caller: ConnectionCaller;
 }
 

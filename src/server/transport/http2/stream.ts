@@ -19,10 +19,10 @@ export interface StreamResponse {
 export interface H2Stream extends TimedCall {
 	readonly streamId: number;
 	readonly response: StreamResponse;
-	readonly receiveWindow: { take(bytes: number): boolean; refill(): number };
+	readonly receiveWindow: { take(bytes: number): boolean };
 	/** True once the client has sent END_STREAM. */
 	readonly isRequestRead: boolean;
-	/** True for a large range response, which is written in separate time slices (flush-scheduler.ts). */
+	/** True while the response holds a page of a streamed message, which is written in separate time slices (flush-scheduler.ts). */
 	readonly isHeavy: boolean;
 	/** The number of complete messages received. If it is 0, a reset by the client counts toward the Rapid Reset limit (CVE-2023-44487). */
 	readonly messages: number;
@@ -30,6 +30,8 @@ export interface H2Stream extends TimedCall {
 	receive(bytes: Uint8Array, lo: number, hi: number, isEnd: boolean): boolean;
 	/** Called after part of the buffered response has been written. */
 	written(): void;
+	/** Drops the unsent output, and ends the stream with an error. */
+	evict(): void;
 	/** Called on server shutdown. Ends the stream if the client is keeping it open for further requests. */
 	stop(): void;
 	/** Called when either side resets the stream or the connection closes. */

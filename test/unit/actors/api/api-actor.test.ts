@@ -5,6 +5,7 @@ import type { Index, Slot, Term } from '../../../../src/base/brand.ts';
 import { workerIdOf } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND, decodeCommand } from '../../../../src/protocol/command.ts';
+import { forCall } from '../../../../src/protocol/interfaces/proposal-done.ts';
 import { decodePublish } from '../../../../src/state/members/commands.ts';
 import { ApiHarness, bytes, NO_MEMBER, REQUEST_TICKS, SELF, setApplied, storeAt, text } from './api-harness.ts';
 
@@ -170,16 +171,22 @@ test('api: limits: a request over the count limit is rejected immediately, witho
 	assert.equal(harness.take('propose').length, 1);
 });
 
-test('api: limits: bytes are counted, and released with the response', () => {
-	const harness = new ApiHarness({ bytesMax: 10 });
+test('api: limits: a write beyond the limit on bytes waits for an earlier response, and a small one passes it', () => {
+	const harness = new ApiHarness({ bytesMax: 100_000 });
 	const { seen, done } = outcomes();
 	harness.leader(OTHER);
-	harness.actor.propose(PUT, bytes('1234567'), () => {});
-	harness.actor.propose(PUT, bytes('1234'), done);
-	assert.deepEqual(seen, [[CODES.too_many_requests.code, '']]);
-	harness.settled(1, [[harness.takeProposal().requestId, 0, '']]);
-	harness.actor.propose(PUT, bytes('1234567890'), done);
-	assert.equal(harness.take('propose').length, 1);
+	harness.actor.propose(PUT, new Uint8Array(60_000), () => {});
+	const first = harness.takeProposal();
+	harness.actor.propose(PUT, new Uint8Array(60_000), done);
+	harness.actor.propose(
+		PUT,
+		bytes('small'),
+		forCall({ isOver: false }, () => {}),
+	);
+	assert.ok(harness.takeProposal().data.length < 1_000);
+	harness.settled(1, [[first.requestId, 0, '']]);
+	harness.actor.endIteration();
+	assert.deepEqual([harness.take('propose').length, seen], [1, []]);
 });
 
 test('api: reads: all reads of an iteration share one ReadIndex request', () => {

@@ -15,14 +15,12 @@ function makeCaller(connection: object = {}): Caller {
 	return {
 		isOver: false,
 		isBackedUp: false,
-		hasLargeResponse: false,
 		failures,
 		metadata: () => null,
 		connection,
 		remoteAddress: '',
 		certificateName: null,
 		succeed: () => {},
-		succeedInChunks: () => {},
 		fail: (_status, message) => failures.push(message),
 	};
 }

@@ -1,11 +1,14 @@
 /** Streamed responses and the output pool, on every transport. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { CODES, GRPC } from '../../../../src/base/error-codes.ts';
+import { CODES, codeRow, GRPC } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { collectMessage } from '../../../../src/protocol/paged-messages.ts';
+import { FastLink } from '../../../../src/proxy/upstream/fast-link.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { RawCaller } from '../transport/http2/raw-connection.ts';
+import { block, RawCaller } from '../transport/http2/raw-connection.ts';
 import { fill, openPooledServer, RANGE, TXN, WATCH } from './pooled-server.ts';
 
 const KVS = Array.from({ length: 60 }, (_, i) => ({ key: Buffer.from(`k${i}`), mod_revision: 2 + i, value: Buffer.alloc(100_000, i) }));
@@ -98,4 +101,39 @@ test('output pool: stalled streams are evicted for a waiting one, and only a rea
 	assert.notEqual(await stalled.response(3), null);
 	release();
 	assert.ok(LIST.equals(await waiting));
+});
+
+test('output pool: while it is overdrawn, only the calls of a connection with unread responses wait', async (t) => {
+	const handle = t.mock.fn((_request, call) => call.succeed(LIST));
+	const { call, port, pools, time } = await openPooledServer(t, { [TXN]: { shape: 'unary', handle } });
+	const stalled = RawCaller.open(port);
+	stalled.call(1, TXN, Buffer.of(0));
+	stalled.call(3, TXN, Buffer.of(0));
+	await eventually(() => pools.output.waiters === 1, { what: 'the second call to wait' });
+	assert.ok(LIST.equals(await call(TXN)));
+	assert.equal(handle.mock.callCount(), 2);
+	time.seconds += 11;
+	await eventually(() => handle.mock.callCount() === 3, { what: 'the second call to follow the eviction of the first' });
+	stalled.socket.destroy();
+	await eventually(() => pools.output.usedBytes === 0, { what: 'the pool to be empty' });
+});
+
+test('output pool: the proxy relays a large response in pages, and passes on a failure within it', async (t) => {
+	const { port } = await openPooledServer(t, { [RANGE]: listing(), [TXN]: listing({ failAt: 3_000_000 }) });
+	const link = new FastLink(new URL(`http://127.0.0.1:${port}`), null, () => {});
+	t.after(() => link.close());
+	const relay = async (path: string) => {
+		let response = null;
+		await eventually(
+			() => {
+				response = link.tryUnary(block(path), Buffer.of(0), null, true);
+				return response !== null;
+			},
+			{ what: 'the link to connect' },
+		);
+		const message = await response;
+		return new Promise((resolve) => collectMessage(message, resolve));
+	};
+	assert.ok(LIST.equals(await relay(RANGE)));
+	assert.equal(codeRow(await relay(TXN)).grpc, GRPC.unavailable);
 });

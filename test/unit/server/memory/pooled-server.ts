@@ -28,7 +28,7 @@ export async function openPooledServer(t: TestContext, methods: Readonly<Record<
 	const services = { find: (path: string) => methods[path] ?? 'unknown' };
 	const { routes, handleUpgrade } = openGateway(
 		{ enabled: true, messageBytesMax: 2 ** 21 },
-		{ services, pools, loadOf: () => ({}) },
+		{ services, pools },
 		{ revision: 1, awaitApplied: (done) => done(0) },
 	);
 	const http1 = new ClientHttp1(

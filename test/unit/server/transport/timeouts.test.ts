@@ -177,7 +177,7 @@ test('timeouts: a bidirectional stream carries messages, a half-close and a fina
 	session.close();
 });
 
-test('timeouts: a client that does not read its responses has further calls rejected', async () => {
+test('timeouts: an unread response does not fail the other calls of its connection', async () => {
 	const large = new Uint8Array(70 * 2 ** 20);
 	const { port } = await serveHttp2({ '/large': { shape: 'unary', handle: (_bytes, call) => call.succeed(large) }, '/echo': ECHO });
 	const session = openSession(port);
@@ -185,11 +185,7 @@ test('timeouts: a client that does not read its responses has further calls reje
 	clogging.on('error', () => {});
 	clogging.end(framed(Buffer.from('x')));
 	await new Promise((resolve) => clogging.once('response', resolve));
-	const refused = await request(session, { ':path': '/echo' }, framed(Buffer.from('x')));
-	assert.deepEqual([refused.grpcStatus, refused.message], ['8', 'etcdserver: too many requests']);
+	assert.equal((await request(session, { ':path': '/echo' }, framed(Buffer.from('x')))).grpcStatus, '0');
 	clogging.close(8);
-	await eventually(async () => (await request(session, { ':path': '/echo' }, framed(Buffer.from('x')))).grpcStatus === '0', {
-		what: 'the connection to be served again',
-	});
 	session.close();
 });

@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
-import {
-	LARGE_LISTINGS_MAX,
-	LargeListing,
-	LISTING_CHARACTERS_AT_ONCE,
-	type ListingResponse,
-	type OpenListing,
-} from '../../../../src/server/v2/large-listing.ts';
+import { LARGE_LISTINGS_MAX, LargeListing, LISTING_CHARACTERS_AT_ONCE, type OpenListing } from '../../../../src/server/v2/large-listing.ts';
 import { V2Listing } from '../../../../src/state/v2/read.ts';
 
 const NODES = 3;
@@ -38,31 +33,32 @@ class Fixture {
 		this.waits += Number(milliseconds > 0);
 		this.#works.push(work);
 	}, LARGE_LISTINGS_MAX);
+	readonly pool = new SharedPool({ name: 'output', bytesMax: 2 ** 30 });
 	waits = 0;
 	largestWrite = 0;
 	/** Totals over all responses: the bytes announced in the headers, and the bytes written. */
 	readonly bytes = { promised: 0, written: 0 };
 
-	add(name: string, isThere = true): { isOver: boolean; mustWait: boolean } {
-		const response: ListingResponse & { isOver: boolean; mustWait: boolean } = {
-			connection: {},
-			remoteAddress: name,
-			isOver: false,
-			mustWait: false,
-			open: () => {
-				this.events.push(`${name} opened`);
-				return isThere ? this.#opened(name) : null;
-			},
+	add(name: string, isThere = true): { destroyed: boolean } {
+		const open = (): OpenListing | null => {
+			this.events.push(`${name} opened`);
+			return isThere ? this.#opened(name) : null;
+		};
+		const response = {
+			req: { socket: {} },
+			destroyed: false,
+			once: () => {},
 			write: ({ length }) => {
 				this.largestWrite = Math.max(this.largestWrite, length);
 				this.bytes.written += length;
 				if (this.events.at(-1) !== `${name} written`) {
 					this.events.push(`${name} written`);
 				}
+				return true;
 			},
 			end: () => this.events.push(`${name} ended`),
 		};
-		assert(this.#longReads.add(new LargeListing(response)));
+		assert(this.#longReads.add(new LargeListing({ response, open, pool: this.pool, slice: (work) => this.#works.push(work) })));
 		return response;
 	}
 
@@ -99,11 +95,14 @@ function wholeOf(name: string): string[] {
 	return [`${name} opened`, `${name} released`, `${name} begun`, `${name} written`, `${name} ended`];
 }
 
-test('v2: large listing: a queued listing is not read until the previous one is sent', () => {
+test('v2: large listing: a queued listing is not read until the previous one is printed', () => {
 	const fixture = new Fixture();
 	fixture.add('a');
 	fixture.add('b');
-	assert.deepEqual(fixture.run(), [...wholeOf('a'), ...wholeOf('b')]);
+	assert.deepEqual(
+		fixture.run().filter((event) => /opened|begun/.test(event)),
+		['a opened', 'a begun', 'b opened', 'b begun'],
+	);
 });
 
 test('v2: large listing: each time slice prints one piece or writes one part', () => {
@@ -136,7 +135,7 @@ test('v2: large listing: the bytes written match the announced length', () => {
 
 test('v2: large listing: a listing whose client has disconnected is not read', () => {
 	const fixture = new Fixture();
-	fixture.add('a').isOver = true;
+	fixture.add('a').destroyed = true;
 	fixture.add('b');
 	assert.deepEqual(fixture.run(), wholeOf('b'));
 });
@@ -146,7 +145,7 @@ test('v2: large listing: a listing whose client disconnects during printing is n
 	const a = fixture.add('a');
 	fixture.add('b');
 	fixture.step();
-	a.isOver = true;
+	a.destroyed = true;
 	assert.deepEqual(fixture.run(), ['a opened', 'a released', ...wholeOf('b')]);
 });
 
@@ -157,17 +156,17 @@ test('v2: large listing: a listing that finds nothing lets the next one start', 
 	assert.deepEqual(fixture.run(), ['a opened', ...wholeOf('b')]);
 });
 
-test('v2: large listing: a listing whose address has too much unsent data lets others pass, and runs afterward', () => {
+test('v2: large listing: a listing waits while the output pool is overdrawn', () => {
 	const fixture = new Fixture();
-	const a = fixture.add('a');
-	a.mustWait = true;
-	fixture.add('b');
+	const other = fixture.pool.open({});
+	other.charge(fixture.pool.bytesMax + 1);
+	fixture.add('a');
 	while (fixture.waits < 2) {
 		assert.ok(fixture.step());
 	}
-	assert.deepEqual(fixture.events, wholeOf('b'));
-	a.mustWait = false;
-	assert.deepEqual(fixture.run(), [...wholeOf('b'), ...wholeOf('a')]);
+	assert.deepEqual(fixture.events, []);
+	other.close();
+	assert.deepEqual(fixture.run(), wholeOf('a'));
 });
 
 test('v2: large listing: a listing restarts if the store is replaced while it is read', () => {
@@ -182,17 +181,13 @@ test('v2: large listing: a listing restarts if the store is replaced while it is
 });
 
 for (const [bytesMax, last] of [
-	[2 * LISTING_CHARACTERS_AT_ONCE, 'refused'],
-	[4 * LISTING_CHARACTERS_AT_ONCE, 'ended'],
+	[LISTING_CHARACTERS_AT_ONCE, 'refused'],
+	[2 * LISTING_CHARACTERS_AT_ONCE, 'ended'],
 ] as const) {
-	test(`v2: large listing: with a memory budget of ${bytesMax} bytes it is ${last}, and returns its memory`, () => {
+	test(`v2: large listing: with an output pool of ${bytesMax} bytes it is ${last}, and returns its memory`, () => {
 		const fixture = new Fixture();
-		let used = 0;
-		const changeBytes = (bytes: number): boolean => {
-			used += bytes;
-			return used <= bytesMax;
-		};
-		Object.assign(fixture.add('a'), { changeBytes });
-		assert.deepEqual([fixture.run().at(-1), used], [`a ${last}`, 0]);
+		fixture.pool.resize(bytesMax);
+		fixture.add('a');
+		assert.deepEqual([fixture.run().at(-1), fixture.pool.usedBytes], [`a ${last}`, 0]);
 	});
 }

@@ -1,9 +1,11 @@
 /** Calls on the HTTP/2 engine: with unusual but valid frames, with windows of any size, and from a real gRPC client. */
+
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import type { RpcCall, RpcMethod, RpcStream } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
+import { bufferedMessage } from '../../../../../src/protocol/paged-messages.ts';
 import { eventually } from '../../../../support/eventually.ts';
 import { framed } from '../client-raw.ts';
 import {
@@ -283,29 +285,16 @@ test('h2 calls: a response in parts is one message, whatever the window sizes', 
 	assert((await caller.response(1))?.equals(framed(Buffer.concat(parts))));
 });
 
-test('h2 calls: a chunked response is one message, whatever the window sizes, and the connection counts as loaded until it is sent', async () => {
+test('h2 calls: a streamed response is one message, whatever the window sizes', async () => {
 	const pieces = Array.from({ length: 40 }, (_, i) => numbered(1 + ((i * 7_919) % 30_000)));
-	let isLoaded = false;
-	const inspect: RpcMethod = {
-		shape: 'unary',
-		handle: (_bytes, call) => {
-			isLoaded = call.hasLargeResponse;
-			call.succeed(HELLO);
-		},
-	};
-	const large: RpcMethod = { shape: 'unary', handle: (_bytes, call) => call.succeedInChunks(pieces) };
-	const caller = await open({ '/large': large, '/look': inspect }, setting(4, 3));
+	const large: RpcMethod = { shape: 'unary', handle: (_bytes, call) => call.succeedStreamed(bufferedMessage(pieces)) };
+	const caller = await open({ '/large': large }, setting(4, 3));
 	caller.call(1, '/large', Buffer.from('x'));
-	caller.call(3, '/look', Buffer.from('x'));
-	await eventually(() => isLoaded, { what: 'the connection to count as loaded' });
 	caller.send(frame(TYPE.window, 0, 0, uint32(2 ** 22)));
 	for (let taken = 0; taken < 100; taken++) {
 		caller.send(frame(TYPE.window, 0, 1, uint32(8_000)));
 	}
 	assert((await caller.response(1))?.equals(framed(Buffer.concat(pieces))));
-	caller.send(frame(TYPE.window, 0, 3, uint32(100)));
-	caller.call(5, '/look', Buffer.from('x'));
-	await eventually(() => !isLoaded, { what: 'the connection to count as unloaded' });
 });
 
 test('h2 calls: a stream that the client keeps open, such as a lease keep-alive, is ended when the server stops', async () => {

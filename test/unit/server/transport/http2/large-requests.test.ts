@@ -64,7 +64,7 @@ for (const milliseconds of [0, 3]) {
 	});
 }
 
-test('h2 large requests: the window of a new connection is its share of the limit on incomplete requests, and at least 64 KiB', async (t) => {
+test('h2 large requests: the window of a new connection does not depend on the other connections', async (t) => {
 	const server = await openRawServer({}, { bufferedBytesMax: 3 * 2 ** 16 });
 	t.after(() => server.close());
 	const windows = [];
@@ -72,5 +72,5 @@ test('h2 large requests: the window of a new connection is its share of the limi
 		const update = await RawCaller.open(server.port).waitForFrame(({ type }) => type === TYPE.window);
 		windows.push(65_535 + update.payload.readUInt32BE(0));
 	}
-	assert.deepEqual(windows, [196_608, 98_304, 65_536, 65_536]);
+	assert.deepEqual(windows, Array(4).fill(16 * 2 ** 20));
 });

@@ -1,8 +1,10 @@
 /** Tests how http2/outbox.ts batches the writes of one connection, with a fake socket that accepts everything. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX } from '../../../../../src/base/limits.ts';
 import { FrameWriter } from '../../../../../src/net/http2/frame-writer.ts';
+import { unlimitedPools } from '../../../../../src/runtime/shared-limits/memory-pool.ts';
 import { H2Outbox } from '../../../../../src/server/transport/http2/outbox.ts';
 import { H2Response } from '../../../../../src/server/transport/http2/response.ts';
 
@@ -19,7 +21,7 @@ function makeOutbox() {
 	};
 	const scheduled = { now: 0, later: 0, waitForQueueLength: 0, heavy: 0 };
 	const outbox = new H2Outbox({
-		total: { bytes: 0, bytesMax: Number.POSITIVE_INFINITY },
+		pool: unlimitedPools().output,
 		socket: socket as never,
 		writer: new FrameWriter(),
 		flushScheduler: {

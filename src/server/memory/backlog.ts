@@ -1,0 +1,91 @@
+/** Counts output that is already in memory, and that a client has not taken yet, against the output pool. */
+import type { Socket } from 'node:net';
+import type { MemoryPool, PoolAccount, PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
+import { addressOf } from '../http/connection-caller.ts';
+
+/** The pools in which `isOverdrawn` has a waiting reservation. */
+const awaited = new WeakSet<MemoryPool>();
+
+/**
+ * True if more than the whole pool is in use, so that work which produces output must wait. Such work cannot reserve memory, because the size of its
+ * output is unknown. A reservation of one byte waits in its place, so that the eviction rule applies.
+ */
+export function isOverdrawn(pool: MemoryPool): boolean {
+	if (pool.usedBytes <= pool.bytesMax) {
+		return false;
+	}
+	if (!awaited.has(pool)) {
+		awaited.add(pool);
+		const account = pool.open({ remoteAddress: '', evict: () => {} });
+		const granted = (): void => {
+			account.close();
+			awaited.delete(pool);
+		};
+		if (account.reserve(1, granted)) {
+			granted();
+		}
+	}
+	return true;
+}
+
+/** Counts output that cannot wait, such as the response to a write. If the pool is overdrawn already, it displaces stalled streams as a waiter would. */
+export function chargeOutput(pool: MemoryPool, account: PoolAccount, bytes: number): void {
+	if (bytes > 0) {
+		isOverdrawn(pool);
+	}
+	account.charge(bytes);
+}
+
+export class Backlog {
+	readonly #pool: MemoryPool;
+	readonly #account: PoolAccount;
+
+	constructor(pool: MemoryPool, owner: PoolOwner) {
+		this.#pool = pool;
+		this.#account = pool.open(owner);
+	}
+
+	/** Sets the size. `hasProgressed` is true if the client has taken bytes since the last call. */
+	set(bytes: number, hasProgressed: boolean): void {
+		const before = this.#account.bytes;
+		if (bytes === 0) {
+			this.#account.awaitServer();
+		} else if (hasProgressed || before === 0) {
+			this.#account.awaitClient();
+		}
+		chargeOutput(this.#pool, this.#account, bytes - before);
+	}
+
+	close(): void {
+		this.#account.close();
+	}
+}
+
+/** The write buffer of a socket. Only closing the connection frees it. */
+export class SocketBacklog {
+	readonly #pool: MemoryPool;
+	readonly #socket: Socket;
+	/** Null while the buffer is empty. */
+	#backlog: Backlog | null = null;
+	/** The bytes that the kernel had accepted at the last update. */
+	#takenBytes = 0;
+
+	constructor(pool: MemoryPool, socket: Socket) {
+		this.#pool = pool;
+		this.#socket = socket;
+	}
+
+	/** Must be called regularly, and when the socket has closed. */
+	update(): void {
+		const socket = this.#socket;
+		if (socket.writableLength === 0 || socket.destroyed) {
+			this.#backlog?.close();
+			this.#backlog = null;
+			return;
+		}
+		const takenBytes = socket.bytesWritten - socket.writableLength;
+		this.#backlog ??= new Backlog(this.#pool, { remoteAddress: addressOf(socket), evict: () => socket.destroy() });
+		this.#backlog.set(socket.writableLength, takenBytes > this.#takenBytes);
+		this.#takenBytes = takenBytes;
+	}
+}
