@@ -99,7 +99,7 @@ function putsBesideIdle({ idle, rttMs, calls }: Readonly<Record<'idle' | 'rttMs'
 
 async function listBesideSuspended(trial: Trial): Promise<void> {
 	await trial.fill(megabytes(90));
-	await suspend(trial, { operation: 'list', data: megabytes(14), clients: 3 });
+	await suspend(trial, { operation: 'list', data: megabytes(14), clients: 3, addresses: 3 });
 	await trial.transfer({ operation: 'list', data: megabytes(90) });
 }
 

@@ -26,7 +26,7 @@ const (
 
 type dialer struct {
 	link
-	source  net.IP
+	tcp     net.Dialer
 	dialed  sync.Map
 	crossed atomic.Int64
 	pause   sync.Once
@@ -40,19 +40,19 @@ type chunk struct {
 }
 
 func newDialer(l *load, client int) *dialer {
-	return &dialer{link: l.Link, source: net.IPv4(127, 0, 0, byte(1+client%l.Addresses)), suspended: make(chan struct{})}
+	d := &dialer{link: l.Link, suspended: make(chan struct{})}
+	if l.Addresses > 1 {
+		// Loads with a single address use 127.0.0.1.
+		d.tcp.LocalAddr = &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+client%l.Addresses))}
+	}
+	return d
 }
 
 func (d *dialer) dial(ctx context.Context, address string) (net.Conn, error) {
 	if _, isRepeated := d.dialed.LoadOrStore(address, true); isRepeated {
 		record(func(r *result) { r.Reconnections++ })
 	}
-	var tcp net.Dialer
-	// Binding reserves a port for a minute after the close, so thousands of idle clients would exhaust the ports.
-	if !d.source.Equal(net.IPv4(127, 0, 0, 1)) {
-		tcp.LocalAddr = &net.TCPAddr{IP: d.source}
-	}
-	socket, err := tcp.DialContext(ctx, "tcp", address)
+	socket, err := d.tcp.DialContext(ctx, "tcp", address)
 	if err != nil || d.link == (link{}) {
 		return socket, err
 	}
