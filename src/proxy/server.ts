@@ -8,8 +8,8 @@ import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { RpcServices } from '../protocol/interfaces/rpc-engine.ts';
 import { MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from '../server/transport/client-listener.ts';
 import type { ProxyRoutes } from './http-routes.ts';
+import { openProxyPools } from './pools.ts';
 import type { ProxySettings } from './settings.ts';
-import { openProxyPools } from './wiring.ts';
 
 export interface ProxyServerPorts {
 	readonly tls: TlsMaterial | null;

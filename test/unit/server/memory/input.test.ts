@@ -7,7 +7,7 @@ import { request } from 'node:http';
 import { test } from 'node:test';
 import { delay, eventually } from '../../../support/eventually.ts';
 import { FrontEndHarness } from '../grpc/front-end-harness.ts';
-import { block, END_HEADERS, frame, RawCaller, setting, TYPE, uint32 } from '../transport/http2/raw-connection.ts';
+import { block, END_HEADERS, frame, openRawServer, RawCaller, setting, TYPE, uint32 } from '../transport/http2/raw-connection.ts';
 import { fill, openPooledServer, POOL_BYTES, RANGE, WATCH } from './pooled-server.ts';
 
 const MEGABYTE = 1_000_000;
@@ -134,4 +134,18 @@ test('input pool: a waiting body stays unread, also as the first request of a co
 	release();
 	await waiting;
 	assert.ok(bytesRead <= 2 ** 17, `${bytesRead} bytes`);
+});
+
+test('input pool: an upload is refused once the data of waiting uploads exceeds its limit', async (t) => {
+	const { pools } = await openPooledServer(t, {});
+	const server = await openRawServer(METHODS, { pools, bufferedBytesMax: 20_000 });
+	t.after(() => server.close());
+	fill(pools.input);
+	const caller = RawCaller.open(server.port);
+	for (const streamId of [1, 3]) {
+		beginUpload(caller, streamId);
+		caller.send(frame(TYPE.data, 0, streamId, Buffer.alloc(16_000)));
+	}
+	const { streamId, payload } = await caller.waitForFrame(({ type }) => type === TYPE.headers);
+	assert.deepEqual([streamId, payload.includes('too many requests')], [3, true]);
 });
