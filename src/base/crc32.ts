@@ -134,7 +134,7 @@ function contributionOf(word: number, table: number): number {
 /** `seed` is the checksum of the preceding bytes, or 0. */
 export function crc32(bytes: Uint8Array, seed = 0, lo = 0, hi = bytes.length): number {
 	if (nativeCrc !== null && hi - lo >= NATIVE_CRC_BYTES_MIN) {
-		return nativeCrc(bytes.subarray(lo, hi), seed);
+		return nativeCrc(hi - lo === bytes.length ? bytes : bytes.subarray(lo, hi), seed);
 	}
 	return updateCrc(TABLES, seed, bytes, lo, hi);
 }

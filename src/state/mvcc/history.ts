@@ -221,7 +221,12 @@ export function headerOf(record: Uint8Array): HistoryHeader {
 
 /** Verifies both checksums and returns the key-value, which may be a view of `record`. */
 export function readBody(view: ReadView, main: number, sub: number, record: Uint8Array, allocate?: Allocate): Uint8Array {
-	const body = record.subarray(verifyRecord(main, sub, record, 0, record.length));
+	verifyHeader(main, sub, record, 0, record.length);
+	// Unlike verifyRecord, this creates one view for both the checksum and the result.
+	const body = record.subarray(HEADER_BYTES);
+	if (readUint32(record, BODY_CRC_AT) !== crc32(body)) {
+		failDamaged(main, sub);
+	}
 	return isCompressedAt(record, 0) ? (decompressBody(view, body, 0, allocate) ?? failDamaged(main, sub)) : body;
 }
 
