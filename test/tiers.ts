@@ -101,6 +101,7 @@ const EXTENDED = [
 	'crash/byte-flips',
 	'crash/free-list',
 	'crash/kill-storage',
+	'crash/large-transactions',
 	'crash/power-cuts',
 ];
 
