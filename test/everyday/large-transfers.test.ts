@@ -1,7 +1,7 @@
 /** Members serve transfers and apply entries that are larger than their memory. See README.md. */
 import assert from 'node:assert/strict';
 import { type Case, describeCases } from './cases.ts';
-import type { Dataset, Load } from './clients.ts';
+import type { Dataset, Load, Result } from './clients.ts';
 import { awaitEmptyPools, LARGE_PUT, LIGHT_CLIENT, megabytes, scaled, smallKeys, suspend, watchedDeletion, watchRemoval } from './scenarios.ts';
 import { HALF_GIB, MEBIBYTE, type Setup, UNLIMITED } from './servers.ts';
 import type { Scenario, Trial } from './trial.ts';
@@ -9,6 +9,8 @@ import type { Scenario, Trial } from './trial.ts';
 const THREE_MEMBERS: Setup = { mebibytes: [512, 512, 512], workers: 1 };
 const PEAK_DIFFERENCE_MIB_MAX = 64;
 const LEASE_KEYS = 1_000_000;
+/** By data directory and size, so that both protocols are compared with one paged list. */
+const pagedLists = new Map<string, Result>();
 
 const CASES: readonly Case[] = [
 	{ name: 'list-1500mb-grpc', setup: HALF_GIB, scenario: listsEqualPages(megabytes(1_500), {}) },
@@ -30,7 +32,9 @@ describeCases(
 function listsEqualPages(data: Dataset, options: Partial<Load>): Scenario {
 	return async (trial) => {
 		await trial.fill(data);
-		const paged = await trial.transfer({ operation: 'list', data, pageKeys: 2_000 }, 'paged list');
+		const key = `${trial.servers.first.member.dataDir} ${data.keys}`;
+		const paged = pagedLists.get(key) ?? (await trial.transfer({ operation: 'list', data, pageKeys: 2_000 }, 'paged list'));
+		pagedLists.set(key, paged);
 		await trial.beside(LIGHT_CLIENT, async () => {
 			const { digests } = await trial.transfer({ operation: 'list', data, ...options });
 			const different = digests.filter((digest) => digest !== paged.digests[0]);
