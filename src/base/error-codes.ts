@@ -2,6 +2,8 @@
  * All errors that a client can receive. Each has an internal code, etcd's exact text (clients match on it), a gRPC status and an outcome. Codes are
  * never reused. The exit codes of the process are in exit-codes.ts.
  */
+import { assert } from './assert.ts';
+
 export const GRPC = {
 	ok: 0,
 	canceled: 1,
@@ -141,7 +143,7 @@ export const CODES = {
 	/** This member has a disk problem, and the request was not proposed. */
 	disk_short: own(90, GRPC.unavailable, 'etcdserver: this member is short of disk space; try another member', RETRYABLE),
 	storage_stalled: own(91, GRPC.unavailable, 'etcdserver: the storage of this member is stalled; try another member', RETRYABLE),
-	stream_evicted: own(150, GRPC.unavailable, 'etcdserver: the stream stalled while other requests were waiting for memory', UNKNOWN),
+	stream_evicted: own(172, GRPC.unavailable, 'etcdserver: the stream stalled while other requests were waiting for memory', UNKNOWN),
 	/** While v3 auth is enabled, v2 data may use only part of the storage quota. The write was not proposed. */
 	v2_share_exceeded: own(110, GRPC.resourceExhausted, 'etcdserver: the v2 API has used up its share of the quota', REFUSED),
 	response_too_large: applied(120, 'its response is too large; request fewer key-values at a time'),
@@ -179,6 +181,7 @@ export type CodeName = keyof typeof CODES;
 const BY_NUMBER: readonly CodeRow[] = (() => {
 	const rows: CodeRow[] = [];
 	for (const entry of Object.values(CODES)) {
+		assert(rows[entry.code] === undefined, () => `error code ${entry.code} is used twice`);
 		rows[entry.code] = entry;
 	}
 	return rows;

@@ -16,6 +16,8 @@ export interface StreamedMessage {
 	readonly bytes: number;
 	/** True if all pages are already in memory. The transport then charges the whole message to the output pool, and never waits for the pool. */
 	readonly isBuffered?: boolean;
+	/** The error of a unary call that is evicted, if its outcome is known. */
+	readonly interruptionCode?: number;
 	/**
 	 * Requests the next page. The transport has reserved memory for it in the output pool. Only one request is outstanding at a time. `done` may be
 	 * called at once or later. An error code means that the message cannot be completed, and ends the call.

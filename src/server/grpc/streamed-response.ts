@@ -69,6 +69,10 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		return this.#call.isOver;
 	}
 
+	get interruptionCode(): number {
+		return this.#source.isApplied ? CODES.response_lost.code : CODES.read_interrupted.code;
+	}
+
 	/** Takes over a response whose first step has just run. */
 	start(response: PagedResponse): void {
 		const { streamed } = this.#context;
@@ -177,7 +181,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		const page = response === null ? null : this.#context.worker.reader.read((view) => this.#readPage(view, response));
 		this.#awaitClient();
 		if (page === null) {
-			done(this.#source.isApplied ? CODES.response_lost.code : CODES.read_interrupted.code);
+			done(this.interruptionCode);
 		} else if (page.pieces.length === 0) {
 			this.#context.later(0, () => this.read(done));
 		} else {

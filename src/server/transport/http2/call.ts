@@ -64,6 +64,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#queue: ResponseQueue | null = null;
 	/** True while the response holds a page of a streamed message. */
 	#hasPage = false;
+	#evictionCode = CODES.stream_evicted.code;
 	#whenSent: (() => void) | null = null;
 	#whenCanceled: (() => void) | null = null;
 
@@ -135,6 +136,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	succeedStreamed(message: StreamedMessage): void {
+		this.#evictionCode = message.interruptionCode ?? this.#evictionCode;
 		this.sendStreamed(message);
 		if (!this.isOver) {
 			this.#finish(null, message.bytes);
@@ -314,7 +316,8 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	/** Ends the call at once, even in the middle of a message. */
-	#interrupt(code: number): void {
+	#interrupt(cause: number): void {
+		const code = cause === CODES.stream_evicted.code ? this.#evictionCode : cause;
 		const { grpc, text } = failureOf(code);
 		const hadResponded = this.#hasResponded;
 		this.#hasResponded = true;

@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, constants } from 'node:http2';
 import { after, before, test } from 'node:test';
 import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
-import { SharedPool, unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { REAL_TIME, SharedPool, STALL_SECONDS_MIN, unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { frame } from '../../../support/grpc-client.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 const KEYS = 6_000;
@@ -17,7 +20,8 @@ const VALUE_BYTES = 1_000;
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 
 const POOL_BYTES = 8 * 2 ** 20;
-const output = new SharedPool({ name: 'output', bytesMax: POOL_BYTES });
+let poolSeconds = 0;
+const output = new SharedPool({ name: 'output', bytesMax: POOL_BYTES }, { ...REAL_TIME, clock: () => poolSeconds });
 
 let harness: FrontEndHarness;
 
@@ -142,6 +146,24 @@ test('grpc: large ranges: only a sort is refused if it exceeds the whole pool', 
 	const { status, message } = await harness.kv('Range', pb.RangeRequest, BY_VALUE);
 	assert.deepEqual([status, message, output.usedBytes, harness.worker.held], [8, CODES.over_memory_budget.text, 0, []]);
 	assert.equal((await range(ALL)).kvs.length, KEYS);
+});
+
+test('grpc: large ranges: an evicted read-only txn ends as retryable, and unpins its revision', async (t) => {
+	const session = connect(harness.url);
+	t.after(() => session.destroy());
+	const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.KV/Txn', 'content-type': 'application/grpc' }).on('error', () => {});
+	stream.end(frame(pb.TxnRequest.encode({ success: [{ request_range: ALL }] }).finish()));
+	await once(stream, 'readable');
+	const other = output.open({ remoteAddress: '', evict: () => {} });
+	t.after(() => other.close());
+	other.reserve(POOL_BYTES, () => {});
+	const isEvicted = (): boolean => {
+		poolSeconds += STALL_SECONDS_MIN;
+		return output.evictions > 0;
+	};
+	await eventually(isEvicted, { what: 'the eviction' });
+	await stream.toArray().catch(() => {});
+	assert.deepEqual([stream.rstCode, harness.worker.held], [constants.NGHTTP2_REFUSED_STREAM, []]);
 });
 
 /** Runs `work` between the range's first and second page. */
