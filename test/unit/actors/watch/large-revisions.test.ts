@@ -144,6 +144,24 @@ test('watch: large revisions: a watcher that starts during the delivery receives
 	});
 });
 
+test('watch: large revisions: a watcher that starts after the revision receives none of its events', () => {
+	atEveryStep((harness) => {
+		harness.create(2, 'k', ALL);
+		assert.deepEqual(harness.events(2), []);
+	});
+});
+
+test('watch: large revisions: a watcher that catches up before the live watchers are served receives each event once', () => {
+	const harness = start();
+	for (const key of KEYS) {
+		harness.create(3, key);
+	}
+	harness.commit(DELETE_ALL);
+	harness.iterate();
+	harness.create(2, 'k', { ...ALL, startRevision: 3 });
+	assert.deepEqual(previousValues(finish(harness, 2)), VALUES);
+});
+
 test('watch: large revisions: a response continues in a new generation of the store', () => {
 	atEveryStep((harness) => {
 		harness.replaceStore(() => {});

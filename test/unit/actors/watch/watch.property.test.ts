@@ -129,8 +129,21 @@ class World {
 		}
 	}
 
+	/** A compaction drops the changes that were overwritten within its own revision. The model keeps them, so it avoids such revisions. */
+	#pickCompaction(distanceMax: number): number {
+		const changesKeyTwice = (revision: number): boolean => {
+			const keys = this.model.events.filter(({ main }) => main === revision).map(({ key }) => key);
+			return new Set(keys).size < keys.length;
+		};
+		let revision = Math.max(1, this.model.revision - this.#random.below(distanceMax));
+		while (this.#isStreaming && changesKeyTwice(revision)) {
+			revision--;
+		}
+		return revision;
+	}
+
 	#compact(): void {
-		const revision = Math.max(1, this.model.revision - this.#random.below(40));
+		const revision = this.#pickCompaction(40);
 		assert.equal(this.harness.subject.compact(revision), this.model.compact(revision));
 		if (this.#withProbability(80)) {
 			this.harness.changed();
@@ -139,7 +152,7 @@ class World {
 
 	/** Compacts near the latest revision, and sweeps before the watch actor is notified. Lagging watchers must be canceled, not miss events. */
 	#compactAtOnce(): void {
-		const revision = Math.max(1, this.model.revision - this.#random.below(4));
+		const revision = this.#pickCompaction(4);
 		assert.equal(this.harness.subject.compact(revision), this.model.compact(revision));
 		this.harness.sweepAll();
 	}
