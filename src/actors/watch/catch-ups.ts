@@ -46,9 +46,6 @@ interface CatchUp {
 /** How many queued watchers are reconsidered when a catch-up ends. */
 const WAITING_RETRIED_MAX = WATCH_CATCH_UP_WATCHERS_MAX;
 
-/** Size of a catch-up slice, as a fraction of `sliceRecords`. Chosen so that one slice roughly fills a 64 KiB flow-control window. */
-const SLICE_SHARE = 0.3;
-
 /** Only catch-ups with at most this many watchers check for credit before reading. In a larger catch-up, some stream usually has credit. */
 const CREDIT_CHECK_WATCHERS_MAX = 4;
 
@@ -155,7 +152,7 @@ export class CatchUps {
 		const { liveRevision } = this.#feed;
 		assert(from <= liveRevision, () => `catch-up position ${from} is beyond the live revision ${liveRevision}`);
 		const bounds = {
-			recordsMax: Math.ceil(SLICE_SHARE * this.#sliceRecords),
+			recordsMax: this.#sliceRecords,
 			bytesMax: WATCH_SLICE_BYTES,
 			revisionLimits: this.#feed.revisionLimits,
 		};

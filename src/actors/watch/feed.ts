@@ -28,7 +28,7 @@ import { type StreamedPorts, StreamedResponses } from './streamed-responses.ts';
 import type { WatchStreams } from './streams.ts';
 
 export interface FeedOptions {
-	/** History records per slice for live watchers. The slice size for lagging watchers is derived from this value. */
+	/** History records per slice. */
 	readonly sliceRecords: number;
 	/** The size above which a revision is streamed, and the size of its pages. Only tests override the defaults. */
 	readonly revisionLimits?: StepLimits;
