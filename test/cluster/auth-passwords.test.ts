@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import bcrypt from 'bcrypt';
+import * as bcrypt from 'bcrypt';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { AuthClient } from '../support/auth-client.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';

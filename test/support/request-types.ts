@@ -1,6 +1,6 @@
 /** Reads the request type of each gRPC method from the .proto files. */
 import { globSync, readFileSync } from 'node:fs';
-import protobuf from 'protobufjs';
+import { parse, Root, type Type } from 'protobufjs';
 import { RPCS } from '../../src/server/rpc-table.ts';
 
 /** The methods whose request is not named after the method or its row in the RPC table. */
@@ -14,10 +14,10 @@ const IRREGULAR: Readonly<Record<string, string>> = {
 const UNDECLARED = '/grpc.health.v1.Health/List';
 
 /** The result is keyed by the method's path. */
-export function requestTypes(): ReadonlyMap<string, protobuf.Type> {
-	const root = new protobuf.Root();
+export function requestTypes(): ReadonlyMap<string, Type> {
+	const root = new Root();
 	for (const file of globSync('src/protocol/etcdpb/proto/*.proto')) {
-		protobuf.parse(readFileSync(file, 'utf8'), root, { keepCase: true });
+		parse(readFileSync(file, 'utf8'), root, { keepCase: true });
 	}
 	root.resolveAll();
 	const methods = Object.entries(RPCS).filter(([path]) => path !== UNDECLARED);

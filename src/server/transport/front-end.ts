@@ -134,7 +134,10 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 		logger: ports.logger,
 	});
 	const listeners = listenersOf(options, {
-		client: serveRoutes(guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]), gateway.handleUpgrade),
+		client: serveRoutes(
+			guard([versionRoute, ...monitoringRoutes, ...(ports.writingRoutes?.(services.txn) ?? []), ...ports.routes, joining.route, ...gateway.routes]),
+			gateway.handleUpgrade,
+		),
 		monitoring: serveRoutes(guard(monitoringRoutes)),
 		joining: joining.service,
 	});

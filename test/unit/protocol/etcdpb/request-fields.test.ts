@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import protobuf from 'protobufjs';
+import { Type } from 'protobufjs';
 import { ETCD_VERSION } from '../../../support/etcd-from-go.ts';
 import { requestTypes } from '../../../support/request-types.ts';
 
@@ -96,7 +96,7 @@ test('protocol: request fields: every field that a client can send has a decisio
 	for (const type of types) {
 		for (const { name, resolvedType } of type.fieldsArray) {
 			fields.push(`${type.name}.${name}`);
-			if (resolvedType instanceof protobuf.Type) {
+			if (resolvedType instanceof Type) {
 				types.add(resolvedType);
 			}
 		}
