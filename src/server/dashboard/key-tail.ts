@@ -3,13 +3,13 @@
  * events arrive faster than they can be displayed or sent, the oldest are dropped and only their number is reported.
  */
 import { CODES, codeRow } from '../../base/error-codes.ts';
-import { etcdserverpb, mvccpb } from '../../protocol/etcdpb/generated/messages.js';
+import { mvccpb } from '../../protocol/etcdpb/generated/messages.js';
+import { decodeWatchTail } from '../../protocol/etcdpb/watch-tail.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { TailBatch, TailRow } from '../../protocol/interfaces/key-tail.ts';
 import type { WatchStream } from '../../protocol/interfaces/watches.ts';
 import { WATCH_DEFAULTS } from '../grpc/watch-requests.ts';
 
-const { WatchResponse } = etcdserverpb;
 const { EventType } = mvccpb.Event;
 
 export interface TailRange {
@@ -83,15 +83,14 @@ export class KeyTail {
 
 	/** Always returns true, because the watch never waits for the connection. */
 	#onResponse(bytes: Uint8Array): boolean {
-		const { header, created, canceled, cancel_reason: reason, events } = WatchResponse.decode(bytes);
+		const { response, skipped } = decodeWatchTail(bytes, ROWS_MAX);
+		const { header, created, canceled, cancel_reason: reason, events } = response;
 		// Use the header's revision only for a watch that starts from now. A watch that is catching up may still be behind that revision.
 		this.#revision = Number(events.at(-1)?.kv?.mod_revision ?? (this.#revision === 0 ? (header?.revision ?? 0) : this.#revision));
-		// Only the newest events of a large response are converted.
-		const from = Math.max(0, events.length - ROWS_MAX);
-		this.#rows.push(...events.slice(from).map(toRow));
+		this.#rows.push(...events.map(toRow));
 		const over = Math.max(0, this.#rows.length - ROWS_MAX);
 		this.#rows.splice(0, over);
-		this.#leftOut += from + over;
+		this.#leftOut += skipped + over;
 		if (canceled) {
 			this.#problem = reason === '' ? 'the watch was canceled' : reason;
 		}
