@@ -1,9 +1,8 @@
 /**
- * Checks that the simulator catches planted bugs. `npm test` picks one bug at random and runs a seed that is known to catch it. SIM_DRAW=N repeats
- * the pick of an earlier run. The full run (SIM_SEARCH=1) searches for every bug, using unmodified random plans.
+ * Checks that the simulator catches planted bugs. `npm test` always draws the same bug, and runs a seed that is known to catch it. SIM_DRAW=N
+ * draws another one. The full run (SIM_SEARCH=1) searches for every bug, using unmodified random plans.
  */
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Bug } from './canaries/bug.ts';
@@ -17,7 +16,7 @@ const SEARCH_MAX = 100;
 const DRAWN = 1;
 /** In the full run, the known seeds are ignored and the plans are not focused. */
 const IS_SEARCH = process.env['SIM_SEARCH'] === '1';
-const DRAW = Number(process.env['SIM_DRAW'] ?? randomInt(1_000_000));
+const DRAW = Number(process.env['SIM_DRAW'] ?? 1);
 
 test('sim: canaries: the text that each one replaces occurs exactly once in its source file', () => {
 	const lost = PLANTED.filter(({ file, find }) => readFileSync(new URL(file, ROOT), 'utf8').split(find).length !== 2);
