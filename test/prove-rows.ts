@@ -52,8 +52,9 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		inBothPlacements: true,
 	},
 	statefulset: {
-		shows: 'pods with --statefulset, on a mock of the Kubernetes API: founding, scaling, lost volumes, a lost ConfigMap, recovery and restore',
-		files: ['test/cluster/statefulset.test.ts'],
+		shows:
+			'pods with --statefulset, on a mock of the Kubernetes API: founding, scaling, stopping, lost volumes, a lost ConfigMap, recovery and restore',
+		files: ['test/cluster/statefulset.test.ts', 'test/proofs/hung-pod.test.ts'],
 		environment: {},
 		inBothPlacements: true,
 	},

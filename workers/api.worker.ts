@@ -111,7 +111,7 @@ async function openFeatures(context: ApiContext) {
 			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
 			frontEnd = await listen({ changes, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
 		},
-		leave: async (state: { readonly isAccepting: boolean }) => reconciler?.depart(state),
+		leave: async () => reconciler?.depart(),
 		stopAccepting: (): void => {
 			dashboard.close();
 			frontEnd?.stopAccepting();

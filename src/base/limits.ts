@@ -265,6 +265,9 @@ export const WAL_FULL_SEGMENTS_LEFT = 6;
 export const WAL_ASYNC_FSYNC_AT_ENTRIES = 32;
 export const WAL_ASYNC_FSYNC_AT_BYTES = 2 ** 14;
 
+/** A scale-down of a StatefulSet delays the shutdown of a pod by at most this long. The whole shutdown must fit into a grace period of 60 s. */
+export const POD_LEAVE_MILLISECONDS_MAX = 30_000;
+
 assert(APPEND_BYTES_MAX < PEER_FRAME_BYTES_MAX, 'an append must fit a peer frame');
 assert(WAL_RECORD_BYTES_MAX + APPEND_BYTES_MAX < WAL_FIRST_SEGMENT_BYTES, 'a typical WAL record must fit a segment');
 assert(APPLY_BYTES_MAX < APPLY_INFLIGHT_BYTES_MAX, 'an apply message must fit the in-flight limit');

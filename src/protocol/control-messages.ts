@@ -31,7 +31,7 @@ export type LifecycleStep =
 	| { readonly kind: 'accept' }
 	| { readonly kind: 'stop_accepting' }
 	/** Completes once the pod of a StatefulSet may stop (services/statefulset/departure.ts). */
-	| { readonly kind: 'leave'; readonly isAccepting: boolean }
+	| { readonly kind: 'leave' }
 	| { readonly kind: 'drain' }
 	| { readonly kind: 'close' };
 

@@ -11,6 +11,7 @@ import { quorateCtl } from '../support/quorate-ctl.ts';
 import { MockStatefulSet } from '../support/statefulset.ts';
 
 const QUORUM_LOST = 'the cluster has lost its quorum';
+const GRACE_PERIOD_MS = 60_000;
 const BUMP = 1_000_000_000;
 
 let set: MockStatefulSet;
@@ -32,6 +33,18 @@ async function settle(): Promise<void> {
 	for (const ordinal of ids.keys()) {
 		assert.equal(await set.pod(ordinal).client.get('kept'), 'yes');
 	}
+}
+
+async function killFirstPod(): Promise<void> {
+	await set.stop(0, 'SIGKILL');
+	await eventually(() => set.pod(1).client.put('kept', 'yes'), { what: 'a leader' });
+	// The leader counts a member as active for an election timeout after its last response.
+	await delay(3_000);
+}
+
+async function assertStopped(ordinal: number): Promise<void> {
+	await eventually(() => !set.pod(ordinal).isRunning, { what: `q-${ordinal} to stop`, withinMs: GRACE_PERIOD_MS });
+	assert.equal((await set.pod(ordinal).ended).code, 0);
 }
 
 test('cluster: statefulset: the cluster is founded once all pods have started, even if its record is written late', async () => {
@@ -65,19 +78,11 @@ test('cluster: statefulset: scaling from three to one keeps the quorum, and the 
 	assert.ok(!existsSync(join(set.volume(1), 'data.removed')));
 });
 
-test('cluster: statefulset: a pod keeps serving after SIGTERM until the pod that was down is back', async () => {
-	await set.stop(0, 'SIGKILL');
-	await eventually(() => set.pod(1).client.put('kept', 'yes'), { what: 'a leader' });
-	// The leader counts a member as active for an election timeout after its last response.
-	await delay(3_000);
-	const waiting = set.logs(2, 'These pods are down or still catching up: q-0.');
-	const stopped = set.stop(2);
-	await waiting;
-	await set.pod(2).client.put('kept', 'yes');
-	set.start(0);
-	await stopped;
-	assert.equal((await set.pod(2).ended).code, 0);
-	set.start(2);
+test('cluster: statefulset: a pod stops after SIGTERM although another pod is down', async () => {
+	await killFirstPod();
+	void set.stop(2);
+	await assertStopped(2);
+	await set.scale(3);
 	await settle();
 });
 
@@ -114,14 +119,33 @@ fullTest('cluster: statefulset: the leader removes surplus pods that were killed
 	assert.equal(ids.length, 3);
 });
 
-fullTest('cluster: statefulset: surplus pods leave although the Kubernetes API is briefly down when they stop', async () => {
-	set.isApiDown = true;
-	const failures = Promise.all([1, 2].map((ordinal) => set.logs(ordinal, 'GET statefulsets/q/scale')));
-	const scaled = set.scale(1);
-	await failures;
-	set.isApiDown = false;
-	await scaled;
+for (const status of [503, 403]) {
+	fullTest(`cluster: statefulset: surplus pods leave although the Kubernetes API briefly responds with ${status} when they stop`, async () => {
+		set.failureStatus = status;
+		const failures = Promise.all([1, 2].map((ordinal) => set.logs(ordinal, 'GET statefulsets/q/scale')));
+		const scaled = set.scale(1);
+		await failures;
+		set.failureStatus = null;
+		await scaled;
+		await settle();
+		await set.scale(3);
+		await settle();
+	});
+}
+
+fullTest('cluster: statefulset: the last pod has a quorum after it restarts during a scale-down', async () => {
+	await Promise.all([set.scale(1), set.stop(0)]);
+	set.start(0);
 	await settle();
+	await set.scale(3);
+	await settle();
+});
+
+fullTest('cluster: statefulset: surplus pods that cannot leave stop anyway, and the last pod logs how to restore the quorum', async () => {
+	await killFirstPod();
+	void set.scale(1);
+	await Promise.all([set.stop(0, 'SIGKILL'), assertStopped(1), assertStopped(2)]);
+	await Promise.all([set.logs(0, 'kubectl scale statefulset q --replicas 3'), set.start(0)]);
 	await set.scale(3);
 	await settle();
 });
@@ -129,10 +153,10 @@ fullTest('cluster: statefulset: surplus pods leave although the Kubernetes API i
 fullTest('cluster: statefulset: scaling to zero keeps the members, and they start while the Kubernetes API is down', async () => {
 	const before = ids;
 	await set.scale(0);
-	set.isApiDown = true;
+	set.failureStatus = 503;
 	await set.scale(3);
 	await settle().finally(() => {
-		set.isApiDown = false;
+		set.failureStatus = null;
 	});
 	assert.deepEqual(ids, before);
 });

@@ -160,3 +160,51 @@ for (const isServerSide of [true, false]) {
 		assert.deepEqual((await plane.call('GET', path)).data, { key: 'value' });
 	});
 }
+
+test('helm: upgrade: --reuse-values does not keep the grace period of chart 0.5.0', async () => {
+	const released = makeTempDirectory('chart');
+	await plane.run('bash', ['-c', 'git -C "$0/../../.." archive 2b6cf482:config/helm/quorate | tar x -C "$1"', CHART, released]);
+	await plane.run('helm', ['install', 'quorate', released, '--namespace', 'reused', '--create-namespace']);
+	await upgrade('reused', '--reuse-values');
+	const { spec } = await plane.call('GET', '/apis/apps/v1/namespaces/reused/statefulsets/quorate');
+	assert.equal(spec.template.spec.terminationGracePeriodSeconds, 60);
+});
+
+/** `pods` has the state of each pod, by ordinal. `blocker` is the pod that the refusal names, or null if the upgrade is accepted. */
+const DEGRADED = [
+	{ pods: ['down', 'ready', 'ready'], replicaCount: 3, blocker: 'quorate-0' },
+	{ pods: ['ready', 'missing', 'ready'], replicaCount: 3, blocker: 'quorate-1' },
+	{ pods: ['ready', 'ready', 'down'], replicaCount: 3, blocker: null },
+	{ pods: ['down', 'down', 'ready'], replicaCount: 3, blocker: null },
+	{ pods: ['ready', 'ready', 'ready', 'down', 'ready'], replicaCount: 3, blocker: null },
+	{ pods: ['down', 'ready', 'ready'], replicaCount: 3, type: 'OnDelete', blocker: null },
+	{ pods: ['down', 'ready', 'ready'], replicaCount: 1, type: 'OnDelete', blocker: 'quorate-0' },
+];
+
+for (const [i, { pods, replicaCount, type = 'RollingUpdate', blocker }] of DEGRADED.entries()) {
+	test(`helm: upgrade: with ${type} and the pods ${pods.join(', ')}, replicaCount=${replicaCount} is ${blocker ? 'refused' : 'accepted'}`, async () => {
+		const namespace = `degraded-${i}`;
+		const command = ['upgrade', '--install', 'quorate', CHART, '--namespace', namespace, '--create-namespace', '--set', 'tls.enabled=false'];
+		await plane.run('helm', [...command, '--set', `replicaCount=${pods.length}`]);
+		await reportPods(namespace, pods);
+		const spec = { updateStrategy: { type, rollingUpdate: null } };
+		await plane.call('PATCH', `/apis/apps/v1/namespaces/${namespace}/statefulsets/quorate`, { spec });
+		const upgraded = plane.run('helm', [...command, '--set', `replicaCount=${replicaCount},podAnnotations.change=a`]);
+		await (blocker === null ? upgraded : assert.rejects(upgraded, new RegExp(`not ready: ${blocker}\\.`)));
+	});
+}
+
+/** Writes the pods and the statuses that the controller and the kubelet would. */
+async function reportPods(namespace: string, states: readonly string[]): Promise<void> {
+	const path = `/api/v1/namespaces/${namespace}/pods`;
+	const spec = { serviceAccountName: 'quorate', containers: [{ name: 'quorate', image: 'quorate' }] };
+	for (const [ordinal, state] of states.entries()) {
+		if (state !== 'missing') {
+			const conditions = [{ type: 'Ready', status: state === 'ready' ? 'True' : 'False' }];
+			await plane.call('POST', path, { metadata: { name: `quorate-${ordinal}` }, spec });
+			await plane.call('PATCH', `${path}/quorate-${ordinal}/status`, { status: { conditions } });
+		}
+	}
+	const status = { replicas: states.length, readyReplicas: states.filter((state) => state === 'ready').length };
+	await plane.call('PATCH', `/apis/apps/v1/namespaces/${namespace}/statefulsets/quorate/status`, { status });
+}

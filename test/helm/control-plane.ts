@@ -1,4 +1,4 @@
-/** Runs a real kube-apiserver with RBAC on Debian's etcd. It also runs helm and kubectl against it. */
+/** Runs a real kube-apiserver with RBAC on Debian's etcd, and optionally kube-controller-manager. It also runs helm and kubectl against them. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
@@ -22,6 +22,7 @@ const API_SERVER = installKubernetes();
 const PATH = [dirname(installHelm()), dirname(installKubectl()), process.env['PATH']].join(':');
 const TOKEN = 'not-a-secret';
 const WITHIN_MS = 300_000;
+const CONTROLLERS = ['statefulset', 'namespace', 'root-ca-cert-publisher', 'pvc-protection', 'garbagecollector'];
 
 type Program = 'helm' | 'kubectl' | 'bash';
 
@@ -68,6 +69,13 @@ export class ControlPlane {
 			'current-context': 'test',
 		};
 		writeFileSync(this.#file('kubeconfig'), JSON.stringify(config), { mode: 0o600 });
+	}
+
+	async startControllers(): Promise<void> {
+		await this.#startServer(join(dirname(API_SERVER), 'kube-controller-manager'), 'Starting stateful set controller', [
+			...[`--kubeconfig=${this.#file('kubeconfig')}`, `--root-ca-file=${this.#ca}`, `--controllers=${CONTROLLERS.join(',')}`],
+			...['--leader-elect=false', '--secure-port=0'],
+		]);
 	}
 
 	async stop(): Promise<void> {

@@ -16,15 +16,10 @@ async function breakFirstPod(): Promise<void> {
 	});
 }
 
-/** Runs the command while quorate-0 is down, and deletes that pod once quorate-2 has refused to stop. */
-async function runWithBrokenPod(command: string, progress: () => Promise<unknown>): Promise<void> {
+async function upgradeWithBrokenPod(): Promise<void> {
 	await breakFirstPod();
-	await cluster.shell(command);
-	assert.match(await release.logged('quorate-2', 'keeps running after SIGTERM'), /quorate-0/);
-	for (let i = 0; i < 10; i++) {
-		await progress();
-	}
-	await cluster.shell('kubectl delete pod quorate-0');
+	await assert.rejects(cluster.shell(`${UPGRADE} --set podAnnotations.change=a`), /not ready: quorate-0/);
+	await cluster.shell(printed('OnDelete'));
 }
 
 async function imagesOfPods(): Promise<readonly string[]> {
@@ -59,10 +54,10 @@ inSteps('chart upgrades', cluster, (step) => {
 
 	keepsQuorum('from c930bd53 to this release', () => cluster.shell(TO_NEW));
 	step('the pods run the new image', async () => assert.notDeepEqual(await imagesOfPods(), ['quorate:0.2.0']));
-	keepsQuorum('back to c930bd53 while a pod is down', (progress) => runWithBrokenPod(BACK, progress));
+	keepsQuorum('back to c930bd53', () => cluster.shell(BACK));
 	step('the pods run the old image', async () => assert.deepEqual(await imagesOfPods(), ['quorate:0.2.0']));
 	keepsQuorum('to this release again', () => cluster.shell(TO_NEW));
-	keepsQuorum('an upgrade while a pod is down', (progress) => runWithBrokenPod(`${UPGRADE} --set podAnnotations.change=a`, progress));
+	keepsQuorum('an upgrade while a pod is down', upgradeWithBrokenPod);
 	keepsQuorum('scaling up during a restart', () => cluster.shell(printed('kubectl rollout restart')), 5);
 	keepsQuorum('scaling down with a changed template', () => cluster.shell(`${UPGRADE} --set replicaCount=3,podAnnotations.change=b`));
 

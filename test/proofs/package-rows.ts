@@ -41,6 +41,12 @@ export const PACKAGE_ROWS = {
 		files: ['test/helm/chart.test.ts', 'test/helm/values.test.ts'],
 		environment: {},
 	},
+	'helm-pods': {
+		shows: 'with one pod down, deleting the namespace or the release ends all pods within two minutes, and an upgrade can repair the pod',
+		files: ['test/helm/pods.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+		inBothPlacements: true,
+	},
 	kubernetes: {
 		shows: "the manual's procedures for the chart and for kubeadm work on kubeadm clusters with real kubelets, and lose no acknowledged write",
 		files: ['test/kubernetes/*.test.ts'],

@@ -25,8 +25,8 @@ const RESTART_MS = 200;
 export class MockStatefulSet {
 	readonly directory = makeTempDirectory('statefulset');
 	readonly pods: Member[] = [];
-	/** While true, the API server responds with 503. */
-	isApiDown = false;
+	/** Unless it is null, the API server responds to every call with this status. */
+	failureStatus: number | null = null;
 	/** If true, the next update that adds a cluster ID fails, and takes effect just before the update after it, like one that timed out. */
 	delaysFounding = false;
 	#delayed: Readonly<Record<string, string>> | null = null;
@@ -152,8 +152,8 @@ export class MockStatefulSet {
 
 	async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
 		const respond = (status: number, body: object) => void response.writeHead(status).end(JSON.stringify(body));
-		if (this.isApiDown || request.headers.authorization !== `Bearer ${TOKEN}`) {
-			return respond(this.isApiDown ? 503 : 401, { message: 'unavailable' });
+		if (this.failureStatus !== null || request.headers.authorization !== `Bearer ${TOKEN}`) {
+			return respond(this.failureStatus ?? 401, { message: 'unavailable' });
 		}
 		if (request.url === SCALE) {
 			return respond(200, { spec: this.#replicas === 0 ? {} : { replicas: this.#replicas } });

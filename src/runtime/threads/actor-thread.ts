@@ -51,8 +51,8 @@ export interface OpenedActor {
 	/** Starts listening for clients. Called on API workers, after all actors of the member have started. */
 	readonly accept: (() => Promise<void>) | null;
 	readonly stopAccepting: (() => void) | null;
-	/** See the `leave` request in control.ts. */
-	readonly leave?: (state: { readonly isAccepting: boolean }) => Promise<void>;
+	/** See the `leave` step in protocol/control-messages.ts. */
+	readonly leave?: () => Promise<void>;
 	/** The metrics of the actor and its adapters. Called between iterations. */
 	readonly metrics?: () => readonly Metric[];
 	/** Resolves when all resources of the actor's adapters are closed. */
@@ -137,7 +137,7 @@ class ActorThread {
 				this.#opened.get(addressKey(request.address))?.stopAccepting?.();
 				return null;
 			case 'leave':
-				await this.#opened.get(addressKey(request.address))?.leave?.(request);
+				await this.#opened.get(addressKey(request.address))?.leave?.();
 				return null;
 			case 'drain':
 				return new Promise((done) => this.#host.drain(request.address, () => done(null)));

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { must } from '../../base/assert.ts';
 import { EXIT_CODES, type FatalReason } from '../../base/exit-codes.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { POD_LEAVE_MILLISECONDS_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { Config } from '../../config/config.ts';
@@ -67,6 +68,7 @@ export class Supervisor {
 	readonly #metrics: MetricsPage;
 	/** Scrapes in progress. Concurrent scrapes share one result. */
 	readonly #pages = new Map<MetricsScope, Promise<string>>();
+	#watchdog: NodeJS.Timeout | undefined;
 	#failed = false;
 	#stopping = false;
 
@@ -111,24 +113,23 @@ export class Supervisor {
 			return;
 		}
 		this.#stopping = true;
-		if (this.#options.config.statefulset !== '') {
-			// These steps have no timeout, because the kubelet kills the process at the end of the pod's grace period.
-			await this.#each('api', { kind: 'leave', isAccepting: true });
-			await this.#each('api', { kind: 'stop_accepting' });
-			await this.#each('api', { kind: 'leave', isAccepting: false });
-		}
-		const watchdog = setTimeout(() => this.#end('stop_timed_out', 'the actors did not stop in time'), STEP_MILLISECONDS_MAX);
+		this.#restartWatchdog();
 		await this.#each('api', { kind: 'stop_accepting' });
+		if (this.#options.config.statefulset !== '') {
+			this.#restartWatchdog(POD_LEAVE_MILLISECONDS_MAX + STEP_MILLISECONDS_MAX);
+			await this.#each('api', { kind: 'leave' });
+			this.#restartWatchdog();
+		}
 		await withTimeout(LEADER_TRANSFER_MILLISECONDS, this.#each('raft', { kind: 'drain' }));
 		// Any requests that are still pending at the timeout are abandoned, so their clients do not learn the outcome.
 		await withTimeout(DRAIN_MILLISECONDS, this.#each('api', { kind: 'drain' }));
 		for (const role of CLOSE_ORDER) {
-			watchdog.refresh();
+			this.#restartWatchdog();
 			await this.#each(role, { kind: 'close' });
 		}
 		await withTimeout(THREAD_EXIT_MILLISECONDS, Promise.all(this.#handles.map(({ handle }) => handle.end())));
 		await this.#offload.close();
-		clearTimeout(watchdog);
+		clearTimeout(this.#watchdog);
 		if (this.#failed) {
 			// The process is already exiting with an error code, so never report a clean stop.
 			await new Promise(() => {});
@@ -143,6 +144,12 @@ export class Supervisor {
 				this.#options.logger.log('debug', 'actor load', { actors: actors.map(addressKey), ...load });
 			}
 		}
+	}
+
+	/** Ends the process unless the next shutdown step begins in time. */
+	#restartWatchdog(milliseconds = STEP_MILLISECONDS_MAX): void {
+		clearTimeout(this.#watchdog);
+		this.#watchdog = setTimeout(() => this.#end('stop_timed_out', 'the actors did not stop in time'), milliseconds);
 	}
 
 	#scrape(scope: MetricsScope): Promise<string> {

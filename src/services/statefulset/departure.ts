@@ -1,89 +1,68 @@
-/** Runs between SIGTERM and the shutdown of a pod's member, and performs the steps of stop-plan.ts. The pod's grace period bounds the wait. */
+/** Performs the steps of stop-plan.ts, after a pod's member has stopped accepting clients and before it shuts down. */
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { CODES } from '../../base/error-codes.ts';
+import { POD_LEAVE_MILLISECONDS_MAX } from '../../base/limits.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import type { ClusterView } from '../../state/members/reconfiguration.ts';
-import { type Kubernetes, KubernetesError } from './kubernetes-api.ts';
-import { replicasNeeded } from './leader-plan.ts';
+import type { MemberRecord } from '../../state/members/record.ts';
 import type { Pods } from './pods.ts';
-import { StatusLog } from './status-log.ts';
-import { planStop } from './stop-plan.ts';
+import { planStop, type StopStep } from './stop-plan.ts';
 
 const POLL_MILLISECONDS = 1_000;
-/** The pod waits this long for a leader, and for its first response from Kubernetes. Giving up at once could cost the cluster its quorum. */
-const OUTAGE_MILLISECONDS = 10_000;
-/** The statuses with which Kubernetes responds once the service account, its role or the StatefulSet has been deleted. */
-const UNINSTALLED = [401, 403, 404];
+/** The pod tries this long to read the replica count. Even status 401 or 403 is retried, because a restarting API server can return it. */
+const READ_MILLISECONDS_MAX = 10_000;
+const MESSAGES = {
+	leave: 'the StatefulSet was scaled down; removing this member from the cluster',
+	wait: 'the StatefulSet was scaled down; waiting for the surplus members to leave',
+} as const;
 
 export interface DeparturePorts {
-	readonly kubernetes: Kubernetes;
-	readonly membership: () => Pick<ClusterView, 'members'>;
-	/** Resolves to null if no leader responds. */
-	readonly progress: () => Promise<ClusterView['progress'] | null>;
+	/** Resolves to null if the call to Kubernetes fails. */
+	readonly readReplicas: () => Promise<number | null>;
+	readonly members: () => readonly MemberRecord[];
 	/** Resolves to an error code, which is 0 on success. */
-	readonly remove: (memberId: string) => Promise<number>;
+	readonly removeSelf: () => Promise<number>;
 	readonly logger: Logger;
 }
 
-export class Departure {
-	readonly #pods: Pods;
-	readonly #memberId: string;
-	readonly #ports: DeparturePorts;
-	readonly #status: StatusLog;
-	readonly #began = performance.now();
-	#leaderSeenAt = this.#began;
-	#replicas: number | null = null;
-
-	constructor(pods: Pods, memberId: string, ports: DeparturePorts) {
-		this.#pods = pods;
-		this.#memberId = memberId;
-		this.#ports = ports;
-		this.#status = new StatusLog(ports.logger);
+/** Returns within POD_LEAVE_MILLISECONDS_MAX, whatever the state of the cluster and of Kubernetes. */
+export async function depart(pods: Pods, ports: DeparturePorts): Promise<void> {
+	if (ports.members().length <= 1) {
+		return;
 	}
+	const deadline = AbortSignal.timeout(POD_LEAVE_MILLISECONDS_MAX);
+	await Promise.race([followPlan(pods, deadline, ports), once(deadline, 'abort')]);
+	if (deadline.aborted) {
+		ports.logger.log('warn', 'stopping before the scale-down is complete; the leader completes it if the remaining voters have a quorum');
+	}
+}
 
-	/** Returns once the member may stop. A surplus member leaves only after it has stopped accepting clients, because it cannot serve them afterward. */
-	async run({ isAccepting }: { readonly isAccepting: boolean }): Promise<void> {
-		const { membership, progress: fetchProgress, remove, logger } = this.#ports;
-		for (let isFirst = true; ; isFirst = false) {
-			const replicas = await this.#readReplicas();
-			const progress = replicas === 0 ? [] : await fetchProgress();
-			this.#leaderSeenAt = progress === null ? this.#leaderSeenAt : performance.now();
-			const step = planStop(this.#pods, { members: membership().members, progress: progress ?? [], replicas });
-			// Stop waiting if there has been no leader for a while. The quorum is already lost, and recovering it may require this pod to restart.
-			const isQuorumLost = performance.now() - this.#leaderSeenAt >= OUTAGE_MILLISECONDS;
-			if (step.kind === 'stop' || isQuorumLost || (step.kind === 'leave' && isAccepting)) {
-				return;
-			}
-			if (step.kind === 'wait') {
-				this.#status.warn('this pod keeps running after SIGTERM, because the quorum needs it', step.detail);
-			} else if (isFirst) {
-				// The pause below lets the requests in flight finish.
-				logger.log('info', 'the StatefulSet was scaled down; removing this member from the cluster', { replicas });
-			} else if ((await remove(this.#memberId)) === CODES.ok.code) {
-				return;
-			}
-			await pause(POLL_MILLISECONDS);
+async function followPlan(pods: Pods, deadline: AbortSignal, { readReplicas, members, removeSelf, logger }: DeparturePorts): Promise<void> {
+	let replicas = await readWithRetries(readReplicas);
+	let previous: StopStep | null = null;
+	while (replicas !== null && !deadline.aborted) {
+		const step = planStop(pods, members(), replicas);
+		if (step === 'stop') {
+			return;
 		}
-	}
-
-	/** If Kubernetes does not respond, returns the last known count, or else the count that the membership implies. */
-	async #readReplicas(): Promise<number> {
-		for (;;) {
-			try {
-				this.#replicas = await this.#ports.kubernetes.readReplicas();
-			} catch (error) {
-				if (!(error instanceof KubernetesError)) {
-					throw error;
-				}
-				if (UNINSTALLED.includes(error.status ?? 0)) {
-					return 0;
-				}
-				this.#status.warn('a call to the Kubernetes API failed', error.message);
-			}
-			if (this.#replicas !== null || performance.now() - this.#began >= OUTAGE_MILLISECONDS) {
-				return this.#replicas ?? replicasNeeded(this.#pods, this.#ports.membership().members);
-			}
-			await pause(POLL_MILLISECONDS);
+		if (step !== previous) {
+			// The removal starts after the pause below, so that the requests in flight can finish.
+			logger.log('info', MESSAGES[step], { replicas });
+		} else if (step === 'leave' && (await removeSelf()) === CODES.ok.code) {
+			return;
 		}
+		previous = step;
+		await pause(POLL_MILLISECONDS);
+		replicas = (await readReplicas()) ?? replicas;
 	}
+}
+
+async function readWithRetries(readReplicas: DeparturePorts['readReplicas']): Promise<number | null> {
+	const end = performance.now() + READ_MILLISECONDS_MAX;
+	let replicas = await readReplicas();
+	while (replicas === null && performance.now() < end) {
+		await pause(POLL_MILLISECONDS);
+		replicas = await readReplicas();
+	}
+	return replicas;
 }

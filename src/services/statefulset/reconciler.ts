@@ -5,9 +5,11 @@
 import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { announceAddress } from '../../net/lookups.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
+import type { ClusterView } from '../../state/members/reconfiguration.ts';
 import { recoveryAdvice } from './advice.ts';
-import { Departure, type DeparturePorts } from './departure.ts';
-import { KubernetesError, type StoredRecord } from './kubernetes-api.ts';
+import { depart } from './departure.ts';
+import { type Kubernetes, KubernetesError, type StoredRecord } from './kubernetes-api.ts';
 import { isQuorumLost, type LeaderView, type MemberChange, memberChanges, replicasNeeded, updatedRecord } from './leader-plan.ts';
 import type { Pods } from './pods.ts';
 import { addressesIn, CLUSTER_ID, entryOf, valueIn, withAddress } from './record.ts';
@@ -17,11 +19,16 @@ import { StatusLog } from './status-log.ts';
 const POLL_MILLISECONDS = 2_000;
 const FIRST_POLL_MILLISECONDS = 250;
 
-export interface ReconcilerPorts extends DeparturePorts {
+export interface ReconcilerPorts {
+	readonly kubernetes: Kubernetes;
 	readonly role: () => 'leader' | 'follower' | 'leaderless';
 	readonly membership: () => Pick<LeaderView, 'members' | 'removedIds'>;
-	/** Resolves to an error code, which is 0 on success. */
+	/** Resolves to null if no leader responds. */
+	readonly progress: () => Promise<ClusterView['progress'] | null>;
+	/** Both changes resolve to an error code, which is 0 on success. */
 	readonly addLearner: (peerUrl: string) => Promise<number>;
+	readonly remove: (memberId: string) => Promise<number>;
+	readonly logger: Logger;
 }
 
 /** `address` is the pod's IP address, or empty if it is unknown. */
@@ -34,7 +41,6 @@ export class Reconciler {
 	readonly #status: StatusLog;
 	#timer: NodeJS.Timeout | undefined;
 	#isClosed = false;
-	#departure: Departure | null = null;
 
 	constructor(pods: Pods, self: Self, ports: ReconcilerPorts) {
 		this.#pods = pods;
@@ -52,9 +58,14 @@ export class Reconciler {
 		clearTimeout(this.#timer);
 	}
 
-	depart(state: { readonly isAccepting: boolean }): Promise<void> {
-		this.#departure ??= new Departure(this.#pods, this.#self.memberId, this.#ports);
-		return this.#departure.run(state);
+	depart(): Promise<void> {
+		const { kubernetes, membership, remove, logger } = this.#ports;
+		return depart(this.#pods, {
+			readReplicas: () => this.#orWarn(() => kubernetes.readReplicas()),
+			members: () => membership().members,
+			removeSelf: () => remove(this.#self.memberId),
+			logger,
+		});
 	}
 
 	#schedule(milliseconds: number): void {

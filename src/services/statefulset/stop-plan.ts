@@ -1,42 +1,21 @@
 /**
- * Decides whether a pod that has received SIGTERM may stop. Kubernetes does not know the quorum: a rolling update stops a pod although one with a
- * lower ordinal is down, and a scale-down stops all surplus pods at once. The function is pure.
+ * Decides what a pod does after SIGTERM. Only a scale-down delays the stop: Kubernetes stops all surplus pods at once, and they may be a majority.
+ * Unless their members are removed first, the remaining pods never have a quorum again. The function is pure.
  */
-import { CODES } from '../../base/error-codes.ts';
-import { activeOf, type ClusterView, isReady } from '../../state/members/reconfiguration.ts';
+import type { MemberRecord } from '../../state/members/record.ts';
+import { replicasNeeded } from './leader-plan.ts';
 import type { Pods } from './pods.ts';
 
-export type StopStep =
-	| { readonly kind: 'stop' }
-	/** The pod is surplus, and must remove its member first. */
-	| { readonly kind: 'leave' }
-	| { readonly kind: 'wait'; readonly detail: string };
+/** `leave`: the pod is surplus, and removes its member. `wait`: the removal of surplus voters may need this pod's vote. */
+export type StopStep = 'stop' | 'leave' | 'wait';
 
-/** A smaller cluster cannot keep its quorum during a restart. */
-const TOLERANT_REPLICAS_MIN = 3;
-
-export function planStop(pods: Pods, view: ClusterView & { readonly replicas: number }): StopStep {
-	const { members, progress, replicas } = view;
+export function planStop(pods: Pods, members: readonly MemberRecord[], replicas: number): StopStep {
 	const self = members.find((member) => pods.ordinalOf(member) === pods.ordinal);
 	if (self === undefined || replicas === 0) {
-		return { kind: 'stop' };
+		return 'stop';
 	}
 	if (pods.ordinal >= replicas) {
-		return { kind: 'leave' };
+		return 'leave';
 	}
-	if (self.learner) {
-		return { kind: 'stop' };
-	}
-	const voters = members.filter(({ learner }) => !learner);
-	const surplus = voters.filter((voter) => (pods.ordinalOf(voter) ?? 0) >= replicas);
-	if (surplus.length > 0) {
-		return { kind: 'wait', detail: `These members must leave first: ${surplus.map(({ name }) => name).join(', ')}` };
-	}
-	const others = activeOf(voters, progress).filter((voter) => voter !== self && isReady(view, voter.id) === CODES.ok.code);
-	if (2 * others.length > voters.length || replicas < TOLERANT_REPLICAS_MIN) {
-		return { kind: 'stop' };
-	}
-	const missing = pods.names(replicas).filter((pod) => pod !== pods.name && !others.some(({ name }) => name === pod));
-	const remedy = `Repair or delete them. To stop this pod anyway: kubectl delete pod ${pods.name} --now`;
-	return { kind: 'wait', detail: `These pods are down or still catching up: ${missing.join(', ')}. ${remedy}` };
+	return !self.learner && replicasNeeded(pods, members) > replicas ? 'wait' : 'stop';
 }

@@ -96,7 +96,7 @@ function isStarted(member: MemberRecord): boolean {
 	return member.name !== '';
 }
 
-export function activeOf(voters: readonly MemberRecord[], progress: readonly MemberProgress[]): readonly MemberRecord[] {
+function activeOf(voters: readonly MemberRecord[], progress: readonly MemberProgress[]): readonly MemberRecord[] {
 	return voters.filter((voter) => progress.some(({ slot, isActive }) => slot === voter.slot && isActive));
 }
 

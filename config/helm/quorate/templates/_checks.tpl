@@ -66,14 +66,41 @@
   {{- if not (has $peerUrl ((first .spec.template.spec.containers).args | default list)) -}}
     {{- fail "tls.enabled and clusterDomain cannot change after the installation: install a new release, and copy the data" -}}
   {{- end -}}
-  {{- /* A chart up to 0.4.0 sets no POD_IP. Its pods stop although the quorum needs them, so this check must protect it. */ -}}
+  {{- include "quorate.checkReadiness" (list $ .) -}}
+  {{- /* A chart up to 0.4.0 sets no POD_IP. Its pods do not wait for surplus members to leave before they restart. */ -}}
   {{- $isOld := not (contains "POD_IP" (toJson .spec.template)) -}}
-  {{- $ready := int (.status).readyReplicas -}}
-  {{- if and $isOld (gt (mul 2 $ready) (int .spec.replicas)) (lt $ready (int .spec.replicas)) -}}
-    {{- fail (printf "only %d of %d pods are ready, and the upgrade from chart 0.4.0 or earlier would stop another: repair or delete the unready pods first" $ready (int .spec.replicas)) -}}
-  {{- end -}}
   {{- if and $isOld (gt (int .spec.replicas) 0) (ne (int $.Values.replicaCount) (int .spec.replicas)) -}}
     {{- fail (printf "replicaCount is %d, but must stay %d during the upgrade from chart 0.4.0 or earlier: scale in a second upgrade" (int $.Values.replicaCount) (int .spec.replicas)) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Takes the root context and the live StatefulSet. Refuses an upgrade that would stop a ready pod while another pod is down.
+Kubernetes replaces the pods from the highest ordinal down, and waits for each one, but ignores the state of those with lower ordinals.
+*/}}
+{{- define "quorate.checkReadiness" -}}
+{{- $root := first . -}}
+{{- $set := last . -}}
+{{- $replicas := int $set.spec.replicas -}}
+{{- $wanted := int $root.Values.replicaCount -}}
+{{- $ready := int ($set.status).readyReplicas -}}
+{{- $stopsPods := or (ne $set.spec.updateStrategy.type "OnDelete") (lt $wanted $replicas) -}}
+{{- /* Without a ready majority, there is no quorum to protect, and the upgrade may be the repair. */ -}}
+{{- if and $stopsPods (lt $ready $replicas) (gt (mul 2 $ready) $replicas) -}}
+  {{- $down := list -}}
+  {{- range $ordinal := until $replicas -}}
+    {{- $name := printf "%s-%d" $set.metadata.name $ordinal -}}
+    {{- $isReady := false -}}
+    {{- range ((lookup "v1" "Pod" $root.Release.Namespace $name).status).conditions -}}
+      {{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
+    {{- end -}}
+    {{- if and $isReady $down -}}
+      {{- $advice := "Repair them first. If that needs this upgrade, see \"Upgrade while a pod is down\" in docs/how-to/helm-recovery.md" -}}
+      {{- fail (printf "only %d of %d pods are ready, and the upgrade could stop another. These pods are not ready: %s. %s" $ready $replicas (join ", " $down) $advice) -}}
+    {{- else if and (not $isReady) (lt $ordinal $wanted) -}}
+      {{- $down = append $down $name -}}
+    {{- end -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -15,6 +15,7 @@ spec:
   replicas: {{ .Values.replicaCount }}
   # No member is ready until a quorum is running, so the pods must start in parallel.
   podManagementPolicy: Parallel
+  # updateStrategy is not set, so that an upgrade keeps the OnDelete that an operator has set to repair a pod.
   selector:
     matchLabels:
       {{- include "quorate.selector" . | nindent 6 }}
@@ -33,7 +34,9 @@ spec:
       enableServiceLinks: false
       # As PID 1, a member would miss a SIGTERM that arrives while it starts, and run until the grace period ends.
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- /* --reuse-values carries over 86400, the default of chart 0.5.0. A hung pod would then stay for a day. */}}
+      {{- $grace := int .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ eq $grace 86400 | ternary 60 $grace }}
       securityContext:
         {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
@@ -89,10 +92,6 @@ spec:
           {{- range $probe, $path := dict "startupProbe" "/livez" "livenessProbe" "/livez" "readinessProbe" "/readyz" }}
           {{ $probe }}:
             httpGet: { path: {{ $path }}, port: metrics }
-            {{- if ne $probe "readinessProbe" }}
-            # A member that hangs is killed without the pod's long grace period.
-            terminationGracePeriodSeconds: 60
-            {{- end }}
             {{- get $.Values $probe | toYaml | nindent 12 }}
           {{- end }}
           resources:

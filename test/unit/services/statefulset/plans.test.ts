@@ -112,25 +112,20 @@ test('statefulset: leader: a surplus member that still responds is left to remov
 	]);
 });
 
-const FIVE = [...MEMBERS, member(3, 'a3'), member(4, 'a4')];
-/** `matches` has each member's log index, or 0 if it is down. The first member is the leader. */
+const withLearner = (ordinal: number) => MEMBERS.with(ordinal, member(ordinal, `a${ordinal}`, { learner: true }));
 const STOPS = [
-	['all others are up', { ordinal: 2, members: MEMBERS, matches: [100, 100, 100], replicas: 3 }, 'stop'],
-	['another is down', { ordinal: 2, members: MEMBERS, matches: [100, 0, 100], replicas: 3 }, 'wait'],
-	['another is far behind', { ordinal: 2, members: MEMBERS, matches: [100, 10, 100], replicas: 3 }, 'wait'],
-	['another is a learner', { ordinal: 1, members: MEMBERS.with(2, member(2, 'a2', { learner: true })), matches: [9, 9, 9], replicas: 3 }, 'wait'],
-	['it is a learner', { ordinal: 2, members: MEMBERS.with(2, member(2, 'a2', { learner: true })), matches: [9, 0, 9], replicas: 3 }, 'stop'],
-	['one of five is down', { ordinal: 4, members: FIVE, matches: [9, 0, 9, 9, 9], replicas: 5 }, 'stop'],
-	['two of five are down', { ordinal: 4, members: FIVE, matches: [9, 0, 0, 9, 9], replicas: 5 }, 'wait'],
-	['surplus pods are still members', { ordinal: 0, members: MEMBERS, matches: [9, 9, 9], replicas: 1 }, 'wait'],
-	['it is surplus', { ordinal: 2, members: MEMBERS, matches: [9, 9, 9], replicas: 1 }, 'leave'],
-	['it is the only pod', { ordinal: 0, members: MEMBERS.slice(0, 1), matches: [9], replicas: 1 }, 'stop'],
-	['the set is scaled to zero', { ordinal: 2, members: MEMBERS, matches: [9, 0, 9], replicas: 0 }, 'stop'],
+	['the set keeps its size', { ordinal: 2, members: MEMBERS, replicas: 3 }, 'stop'],
+	['another is a learner', { ordinal: 1, members: withLearner(2), replicas: 3 }, 'stop'],
+	['surplus pods are still voters', { ordinal: 0, members: MEMBERS, replicas: 1 }, 'wait'],
+	['it is a learner during a scale-down', { ordinal: 0, members: withLearner(0), replicas: 1 }, 'stop'],
+	['only a learner is surplus', { ordinal: 0, members: withLearner(2), replicas: 2 }, 'stop'],
+	['it is surplus', { ordinal: 2, members: MEMBERS, replicas: 1 }, 'leave'],
+	['it has been removed', { ordinal: 2, members: MEMBERS.slice(0, 2), replicas: 1 }, 'stop'],
+	['the set is scaled to zero', { ordinal: 2, members: MEMBERS, replicas: 0 }, 'stop'],
 ] as const;
 
-for (const [situation, { ordinal, members, matches, replicas }, expected] of STOPS) {
+for (const [situation, { ordinal, members, replicas }, expected] of STOPS) {
 	test(`statefulset: SIGTERM: if ${situation}, the pod's step is to ${expected}`, () => {
-		const progress = matches.map((match, i) => ({ slot: i + 1, match, isActive: match > 0 }));
-		assert.equal(planStop(pod(ordinal), { members, progress, replicas }).kind, expected);
+		assert.equal(planStop(pod(ordinal), members, replicas), expected);
 	});
 }
