@@ -84,7 +84,7 @@ async function openFeatures(context: ApiContext) {
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const diagnostics = await openDiagnostics(context);
-	const dashboard = await openWorkerDashboard(context, () => ({
+	const dashboard = await openWorkerDashboard(context, account.freshness, () => ({
 		...diagnostics.activity(),
 		migrationLag: migration.lag,
 		callers: callers.totals(),

@@ -10,6 +10,7 @@
 import { NO_MEMBER } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
+import type { MemberRecord } from '../../state/members/record.ts';
 import { list } from '../../state/members/table.ts';
 
 export interface FreshnessPorts {
@@ -65,6 +66,14 @@ export class AuthFreshness {
 	/** While this is false, the member must serve no data. */
 	get isKnown(): boolean {
 		return this.#isKnown;
+	}
+
+	/**
+	 * True if the store lists this member, but the member finds no leader. This is the state of a new cluster whose members cannot reach each other, and
+	 * which its operator must be able to diagnose. The store of a joining member lists that member only once it has the rules from the time of the join.
+	 */
+	get isUnformed(): boolean {
+		return !this.#isKnown && this.#ownRecordWithoutLeader() !== null;
 	}
 
 	/** Calls `listener` once the store has every change that has been acknowledged so far, however long that takes. Returns a cancel function. */
@@ -154,9 +163,11 @@ export class AuthFreshness {
 
 	/** A member publishes its name through Raft at each start. A store that has this name was therefore current at some time after the member joined. */
 	#maybeUseStoredRules(): void {
+		this.#isKnown ||= (this.#ownRecordWithoutLeader()?.name ?? '') !== '';
+	}
+
+	#ownRecordWithoutLeader(): MemberRecord | null {
 		const { worker } = this.#ports;
-		if (!this.#isKnown && !this.#hasLeader && !worker.isStopping) {
-			this.#isKnown = worker.reader.read(list).some(({ slot, name }) => slot === worker.selfSlot && name !== '');
-		}
+		return this.#hasLeader || worker.isStopping ? null : (worker.reader.read(list).find(({ slot }) => slot === worker.selfSlot) ?? null);
 	}
 }

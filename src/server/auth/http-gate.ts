@@ -12,7 +12,7 @@ import type { Access } from './access.ts';
 import { truncated } from './audit-keys.ts';
 import { authorize } from './callers.ts';
 import { type HttpUsers, identifyRequest, readBasic } from './http-users.ts';
-import { httpRuleOf } from './rules.ts';
+import { DIAGNOSTIC_PATHS, httpRuleOf } from './rules.ts';
 
 const UNAUTHORIZED: ReadonlySet<number> = new Set([CODES.user_empty.code, CODES.invalid_auth_token.code, CODES.auth_failed.code]);
 
@@ -27,11 +27,11 @@ export function gateRoutes(access: HttpAccess, routes: readonly HttpRoute[]): re
 		if (rule === 'open' || rule === 'rpc') {
 			return route;
 		}
-		return { path: route.path, handle: whenAuthIsKnown(access, rule === 'v2' ? route.handle : gatedHandle(access, rule, route.handle)) };
+		return { path: route.path, handle: whenAuthIsKnown(access, route.path, rule === 'v2' ? route.handle : gatedHandle(access, rule, route.handle)) };
 	});
 }
 
-function whenAuthIsKnown(access: HttpAccess, handle: HttpRoute['handle']): HttpRoute['handle'] {
+function whenAuthIsKnown(access: HttpAccess, path: string, handle: HttpRoute['handle']): HttpRoute['handle'] {
 	const { freshness } = access;
 	return (request, response) => {
 		if (freshness.isKnown) {
@@ -40,7 +40,7 @@ function whenAuthIsKnown(access: HttpAccess, handle: HttpRoute['handle']): HttpR
 		}
 		const from = addressOf(request.socket);
 		freshness.catchUp(0, () => {
-			if (!freshness.isKnown) {
+			if (!freshness.isKnown && !(DIAGNOSTIC_PATHS.includes(path) && freshness.isUnformed)) {
 				const { code, text } = CODES.auth_unknown;
 				auditHttpRequest(access, { request, from, found: code }, code);
 				request.resume();

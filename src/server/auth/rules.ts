@@ -44,6 +44,9 @@ export const HTTP_RULES: readonly (readonly [string, HttpRule])[] = [
 	['/join/', 'open'],
 ];
 
+/** The routes that are also served in a cluster that has not formed (freshness.ts). They must then reveal no keys, users or backups. */
+export const DIAGNOSTIC_PATHS: readonly string[] = ['/debug/facts', '/dashboard/', '/mod/dashboard/', '/dashboard/events'];
+
 /** Returns null if no rule matches the path. */
 export function httpRuleOf(path: string): HttpRule | null {
 	const row = HTTP_RULES.find(([known]) => path === known || (known.endsWith('/') && path.startsWith(known)));

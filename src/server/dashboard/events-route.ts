@@ -11,6 +11,7 @@ import { checkRange } from '../../state/auth/check.ts';
 import { checkRoot } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
+import type { AuthFreshness } from '../auth/freshness.ts';
 import { type HttpRoute, methodRoute, parametersOf, sendText } from '../http/router.ts';
 import type { ClusterStates } from './cluster-states.ts';
 import { rangeOfPrefix } from './key-queries.ts';
@@ -29,14 +30,14 @@ export interface EventStreams {
 	close(): void;
 }
 
-export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStreams {
+export function eventStreams(states: ClusterStates, worker: ApiWorker, freshness: Pick<AuthFreshness, 'isKnown'>): EventStreams {
 	const tables = new AuthTableCache();
 	const pages = new Set<ServerResponse>();
 	const whole = new StateEvents((state) => state);
 	const redacted = new StateEvents(redact);
 	const eventsFor = (identity: Identity): StateEvents => {
 		const code = worker.reader.read((view) => checkRoot(tables.of(view), identity));
-		return code === CODES.ok.code ? whole : redacted;
+		return code === CODES.ok.code && freshness.isKnown ? whole : redacted;
 	};
 	/** The result changes if auth is enabled, or if the user is deleted or gets another password. */
 	const loginOf = ({ user }: Identity): number | 'no auth' | 'no user' => {
@@ -45,7 +46,8 @@ export function eventStreams(states: ClusterStates, worker: ApiWorker): EventStr
 	};
 	const openTail = (prefix: string, after: number, response: ServerResponse, identity: Identity): KeyTail => {
 		const range = rangeOfPrefix(new Uint8Array(Buffer.from(prefix, 'base64')));
-		const authorize = (): number => worker.reader.read((view) => checkRange(tables.of(view), identity, range));
+		const authorize = (): number =>
+			!freshness.isKnown ? CODES.auth_unknown.code : worker.reader.read((view) => checkRange(tables.of(view), identity, range));
 		const sendTail = (batch: TailBatch): boolean => send(response, Buffer.from(`event: tail\ndata: ${JSON.stringify(batch)}\n\n`));
 		const start = startAfter(after, { ...worker.reader.read(readStoreState), revision: worker.revision });
 		return new KeyTail(range, start, { worker, authorize, send: sendTail, reconnect: () => response.end() });

@@ -30,6 +30,7 @@ const SHOWN_FIELDS = [
 	'addonRemedy',
 	'alarms',
 	'links',
+	'lastRefusal',
 	'progress',
 	'elections',
 	'placement',

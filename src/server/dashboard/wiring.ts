@@ -6,6 +6,7 @@ import type { Activity } from '../../protocol/thread-messages.ts';
 import { throttledSeconds } from '../../runtime/process-limits.ts';
 import { addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { hasFixedAddon } from '../../storage/lmdb/library.ts';
+import type { AuthFreshness } from '../auth/freshness.ts';
 import type { GatedUnary } from '../auth/gate.ts';
 import { readDashboardFiles } from '../transport/dashboard-files.ts';
 import type { ApiContext } from '../wiring.ts';
@@ -18,7 +19,11 @@ import { pageRoutes } from './page-route.ts';
 import { rttHistoryRoute } from './rtt-history-route.ts';
 import { spaceRoute } from './space-route.ts';
 
-export async function openWorkerDashboard({ config, self, worker, workers, readers, peers, scrape }: ApiContext, activity: () => Activity) {
+export async function openWorkerDashboard(
+	{ config, self, worker, workers, readers, peers, scrape }: ApiContext,
+	freshness: AuthFreshness,
+	activity: () => Activity,
+) {
 	const { memberId } = self;
 	const { dashboardWrites: writes, maxRequestBytes } = config;
 	const options = {
@@ -40,7 +45,7 @@ export async function openWorkerDashboard({ config, self, worker, workers, reade
 	});
 	const fetchReport = (member: PolledMember) => peers.call(member, STATE, {}, STATE_MILLISECONDS);
 	const states = new ClusterStates({ worker, own, pace, fetchReport, memberId, writes });
-	const streams = eventStreams(states, worker);
+	const streams = eventStreams(states, worker, freshness);
 	const history = rttHistoryRoute({
 		worker,
 		memberId,

@@ -28,6 +28,7 @@ export interface ClusterPorts {
 const EVENTS_MIN = 3;
 const OK = 200;
 const NOT_FOUND = 404;
+const UNAVAILABLE = 503;
 const REFUSED: readonly number[] = [401, 403];
 
 export async function examineCluster(ports: ClusterPorts): Promise<Diagnosis> {
@@ -183,6 +184,9 @@ export function isCutOff(problem: string): boolean {
 export function explainStatus(status: number, url: string): string {
 	if (REFUSED.includes(status)) {
 		return `${url} reports its system information and options only to root: pass --user root`;
+	}
+	if (status === UNAVAILABLE) {
+		return `${url} has not caught up with its cluster, and reports nothing until then: check its log`;
 	}
 	return status === NOT_FOUND
 		? `${url} runs a version that does not report system information and options`

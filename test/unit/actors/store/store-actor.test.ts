@@ -19,9 +19,9 @@ test('store: start: an empty store reports itself to Raft, announces its generat
 		harness.posted.map(({ to, workerId, message }) => [to, workerId, message.kind]),
 		[
 			['raft', 0, 'store_opened'],
-			['watch', 0, 'changed'],
 			['api', 0, 'settled'],
 			['api', 1, 'settled'],
+			['watch', 0, 'changed'],
 		],
 	);
 	assert.equal(harness.all('store_opened')[0]?.membership.index, 0);
@@ -332,9 +332,9 @@ test('store: restore: an installed snapshot is announced to Raft, to all workers
 		harness.posted.map(({ to, workerId, message }) => [to, workerId, message.kind]),
 		[
 			['raft', 0, 'restored'],
-			['watch', 0, 'changed'],
 			['api', 0, 'settled'],
 			['api', 1, 'settled'],
+			['watch', 0, 'changed'],
 			['peer', 0, 'members_changed'],
 			['raft', 0, 'members_changed'],
 			['api', 0, 'member_status_changed'],
