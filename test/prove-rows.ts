@@ -234,6 +234,12 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		files: ['test/cluster/memory-limit.test.ts'],
 		environment: { KEYS: '100000', SECONDS: '300' },
 	},
+	'access-matrix': {
+		shows: 'no method or route, on any listener and in any state of a member, reveals data to a caller without the right',
+		files: ['test/cluster/access-matrix.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+		inBothPlacements: true,
+	},
 	'large-data': {
 		shows:
 			'revisions and responses of 550 MB arrive whole by gRPC, JSON, SSE, WebSocket and the proxy; a revision above 2 GiB cancels only the watchers that cannot receive it; many small keys fit in a small heap. Needs 16 GiB of memory',

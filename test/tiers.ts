@@ -109,7 +109,6 @@ const THREADED = [
 	'cluster/abandoned-writes',
 	'cluster/access-changes',
 	'cluster/access-lagging',
-	'cluster/access-matrix',
 	'cluster/access-order',
 	'cluster/attacks',
 	'cluster/auth-passwords',

@@ -4,6 +4,7 @@
  * show that the probes find these secrets where they are served. The tests share one cluster, and take it through the states in order.
  */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -75,6 +76,8 @@ before(async () => {
 	await v2(third, '/v2/keys/vault', `value=${SECRET}`);
 	await third.stop();
 	const leader = await world.cluster.leader();
+	// The relay passes the first bytes of each connection, so the snapshot must be too large to arrive in them.
+	await leader.client.put('ballast', randomBytes(1_000_000).toString('base64'));
 	await protectV2(first);
 	await protectV3(first);
 	await untilLogCompacted(leader, await lastEntryOf(leader), () => post(leader, '/v3/kv/put', { key: btoa('filler') }));
