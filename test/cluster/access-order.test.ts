@@ -65,18 +65,22 @@ async function openStreams(t: TestContext, path: string, token: string | null, c
 	t.after(() => session.destroy());
 	const open = (to: string) =>
 		session.request({ ':method': 'POST', ':path': to, 'content-type': 'application/grpc', ...(token === null ? {} : { token }) });
-	const streams = Array.from({ length: count }, () => open(path));
+	const streams = Array.from({ length: count }, () => requesterOf(open(path)));
 	await once(open('/grpc.health.v1.Health/Check').end(frame(new Uint8Array(0))), 'response');
 	return streams;
 }
 
-/** Sends the request of a stream. Returns "served", or the error text. */
-function outcomeOf(stream, request: Uint8Array): Promise<string> {
-	return new Promise((resolve) => {
+/** Returns a function that sends the stream's request, and resolves to "served" or the error text. The error may also precede the request. */
+function requesterOf(stream): (request: Uint8Array) => Promise<string> {
+	const outcome = new Promise<string>((resolve) => {
 		const onHeaders = (headers): void => headers['grpc-message'] && resolve(decodeURIComponent(headers['grpc-message']));
 		stream.on('response', onHeaders).on('trailers', onHeaders);
-		stream.on('data', () => resolve('served')).end(frame(request));
+		stream.on('data', () => resolve('served')).on('error', (error) => resolve(error.message));
 	});
+	return (request) => {
+		stream.end(frame(request));
+		return outcome;
+	};
 }
 
 async function addAdministrator(name: string): Promise<string> {
@@ -114,8 +118,8 @@ test('access order: refused writes do not reach the Raft log', async () => {
 test('access order: idle anonymous streams do not use up the observers', async (t) => {
 	await post('/v3/kv/put', put('election/1', 1));
 	await openStreams(t, OBSERVE, null, ELECTION_OBSERVERS_MAX);
-	const [stream] = await openStreams(t, OBSERVE, root);
-	assert.equal(await outcomeOf(stream, v3electionpb.LeaderRequest.encode({ name: Buffer.from('election') }).finish()), 'served');
+	const [send] = await openStreams(t, OBSERVE, root);
+	assert.equal(await send(v3electionpb.LeaderRequest.encode({ name: Buffer.from('election') }).finish()), 'served');
 });
 
 for (const [change, body, expected] of [
@@ -124,15 +128,15 @@ for (const [change, body, expected] of [
 	['revoke', { role: 'root' }, 'etcdserver: permission denied'],
 ]) {
 	test(`access order: a snapshot request is refused after user/${change}, although its stream was opened before`, async (t) => {
-		const [stream] = await openStreams(t, SNAPSHOT, await addAdministrator(change));
+		const [send] = await openStreams(t, SNAPSHOT, await addAdministrator(change));
 		await post(`/v3/auth/user/${change}`, { name: change, ...body });
-		assert.equal(await outcomeOf(stream, new Uint8Array(0)), expected);
+		assert.equal(await send(new Uint8Array(0)), expected);
 	});
 }
 
 test('access order: a successful snapshot is audited', async (t) => {
-	const [stream] = await openStreams(t, SNAPSHOT, root);
-	assert.equal(await outcomeOf(stream, new Uint8Array(0)), 'served');
+	const [send] = await openStreams(t, SNAPSHOT, root);
+	assert.equal(await send(new Uint8Array(0)), 'served');
 	const entries = () =>
 		readFileSync(auditPath, 'utf8')
 			.trim()
