@@ -66,8 +66,9 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		inBothPlacements: true,
 	},
 	statefulset: {
-		shows: 'pods with --statefulset, on a mock of the Kubernetes API: founding, scaling, lost volumes, a lost ConfigMap, recovery and restore',
-		files: ['test/cluster/statefulset.test.ts'],
+		shows:
+			'pods with --statefulset, on a mock of the Kubernetes API: founding, scaling, stopping, lost volumes, a lost ConfigMap, recovery and restore',
+		files: ['test/cluster/statefulset.test.ts', 'test/proofs/hung-pod.test.ts'],
 		environment: {},
 		inBothPlacements: true,
 	},
@@ -246,6 +247,12 @@ export const PROVE_ROWS: Readonly<Record<string, ProveRow>> = {
 		shows: 'a member with 100,000 keys in a 512 MiB container serves 100 clients for 5 minutes: it is not killed, and no request is lost',
 		files: ['test/cluster/memory-limit.test.ts'],
 		environment: { KEYS: '100000', SECONDS: '300' },
+	},
+	'access-matrix': {
+		shows: 'no method or route, on any listener and in any state of a member, reveals data to a caller without the right',
+		files: ['test/cluster/access-matrix.test.ts'],
+		environment: { QUORATE_DIST: '1' },
+		inBothPlacements: true,
 	},
 	'large-data': {
 		shows:

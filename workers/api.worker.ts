@@ -87,7 +87,7 @@ async function openFeatures(context: ApiContext) {
 	const isReconciling = workerId === 0 && config.statefulset !== '';
 	const reconciler = isReconciling ? (await import('../src/services/statefulset/wiring.ts')).openReconciler(context) : null;
 	const diagnostics = await openDiagnostics(context);
-	const dashboard = await openWorkerDashboard(context, () => ({
+	const dashboard = await openWorkerDashboard(context, account.freshness, () => ({
 		...diagnostics.activity(),
 		migrationLag: migration.lag,
 		callers: callers.totals(),
@@ -114,7 +114,7 @@ async function openFeatures(context: ApiContext) {
 			const routes = [...diagnostics.routes, facts, ...(backups?.routes ?? []), ...v2];
 			frontEnd = await listen({ changes, migration, routes, writingRoutes: dashboard.routesOf, watchCalls: diagnostics.watch });
 		},
-		leave: async (state: { readonly isAccepting: boolean }) => reconciler?.depart(state),
+		leave: async () => reconciler?.depart(),
 		stopAccepting: (): void => {
 			dashboard.close();
 			frontEnd?.stopAccepting();
