@@ -22,6 +22,8 @@ const RETRY_EVERY = 32;
 /** A new dictionary replaces the current one if it shrinks TRIAL_VALUES values to at most TRIAL_FRACTION of their size with the current one. */
 const TRIAL_VALUES = 32;
 const TRIAL_FRACTION = 0.9;
+/** A trial compresses each value twice, so it uses only the start of a large one. That is also where a dictionary helps. */
+const TRIAL_BYTES_MAX = 64 * 2 ** 10;
 /** Keys with further prefixes share one group. A group holds up to about 2 MiB of samples and native memory. */
 const GROUPS_MAX = 32;
 const OUTPUT_BYTES = 2 ** 20;
@@ -90,8 +92,9 @@ export class ValueCompressor {
 			group.trial = dictionary === null ? null : { candidate: encoderOf(dictionary), values: 0, currentBytes: 0, candidateBytes: 0 };
 			return;
 		}
-		trial.currentBytes += encoder.coder.run(fields, output, 0) ?? fields.length;
-		trial.candidateBytes += trial.candidate.coder.run(fields, output, 0) ?? fields.length;
+		const sample = fields.subarray(0, TRIAL_BYTES_MAX);
+		trial.currentBytes += encoder.coder.run(sample, output, 0) ?? sample.length;
+		trial.candidateBytes += trial.candidate.coder.run(sample, output, 0) ?? sample.length;
 		trial.values += 1;
 		if (trial.values === TRIAL_VALUES) {
 			const isBetter = trial.candidateBytes <= TRIAL_FRACTION * trial.currentBytes;
