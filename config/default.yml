@@ -147,10 +147,6 @@ snapshot-catchup-entries: 5000
 # Maximum size of a client request. From 1024 to 33554432 bytes.
 max-request-bytes: 1572864
 
-# Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
-# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 281474976710656 bytes.
-memory-budget: 0
-
 # Serve the JSON gateway at /v3.
 enable-grpc-gateway: true
 
@@ -539,6 +535,10 @@ api-lanes: 0
 # Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has
 # its own thread, unless --placement groups watch with another actor. From 1 to 64 workers.
 watch-lanes: 1
+
+# Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
+# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 281474976710656 bytes.
+memory-budget: 0
 
 # Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
 # requests in flight and event loop lag. Large reads are rejected first, then all reads, then puts. Deletes, lease

@@ -64,6 +64,7 @@ const EXTENDED = [
 	'cluster/learner-endpoints',
 	'cluster/lease-expiry',
 	'cluster/many-keys',
+	'cluster/memory-resize',
 	'cluster/migration',
 	'cluster/migration-load',
 	'cluster/migration-operations',

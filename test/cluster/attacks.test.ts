@@ -113,6 +113,7 @@ if (process.platform === 'linux') {
 		test(`cluster: attack: ${threat}: ${name}: other clients are served, memory is bounded, and the member recovers`, async () => {
 			const failures = load.failures.length;
 			const growth = await measure(name, listener, lastBaseline);
+			console.log(`progress: ${Object.keys(ATTACKS).indexOf(name) + 1} of ${Object.keys(ATTACKS).length} attacks`);
 			assert.deepEqual(load.failures.slice(failures), []);
 			assert.ok(growth < growthMaxBytes, `memory grew by ${growth} bytes`);
 			assert.equal((await fetch(`${member.clientUrl}/health`)).status, 200);

@@ -11,14 +11,6 @@ export const LIMIT_OPTIONS = {
 		default: 1_572_864,
 		help: 'Maximum size of a client request.',
 	},
-	'memory-budget': {
-		type: 'integer',
-		unit: 'bytes',
-		min: 0,
-		max: 2 ** 48,
-		default: 0,
-		help: 'Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a third of the memory limit beyond 160 MiB, and follows changes of that limit.',
-	},
 	'enable-grpc-gateway': {
 		type: 'boolean',
 		default: true,

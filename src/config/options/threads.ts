@@ -36,6 +36,14 @@ export const THREAD_OPTIONS = {
 		default: 1,
 		help: 'Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has its own thread, unless --placement groups watch with another actor.',
 	},
+	'memory-budget': {
+		type: 'integer',
+		unit: 'bytes',
+		min: 0,
+		max: 2 ** 48,
+		default: 0,
+		help: 'Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a third of the memory limit beyond 160 MiB, and follows changes of that limit.',
+	},
 	'overload-guard': {
 		type: 'choice',
 		choices: ['off', 'memory', 'all'],
