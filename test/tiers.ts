@@ -32,6 +32,7 @@ const EXTENDED = [
 	'clients/v3-watch-tools',
 	'cluster/abandoned-forwards',
 	'cluster/access-changes',
+	'cluster/access-jwt-streams',
 	'cluster/access-lagging',
 	'cluster/access-matrix',
 	'cluster/attacks',

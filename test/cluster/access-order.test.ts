@@ -169,12 +169,19 @@ for (const [name, path, body] of [
 }
 
 const read = { request_range: { key: Buffer.from('app/reads/k') } };
+const all = { key: Buffer.from('app/reads/'), range_end: Buffer.from('app/reads0') };
 const elsewhere = { key: Buffer.from('app/free') };
 for (const [name, method, request, charge] of [
 	['RangeStream', 'RangeStream', pb.RangeRequest.encode(read.request_range), 1],
 	['a nested transaction', 'Txn', pb.TxnRequest.encode({ success: [{ request_txn: { success: [read, read] } }] }), 1],
 	['a read after one of another prefix', 'Txn', pb.TxnRequest.encode({ success: [{ request_range: elsewhere }, read] }), 1],
 	['a read beside an unrelated deletion', 'Txn', pb.TxnRequest.encode({ success: [read], failure: [{ request_delete_range: elsewhere }] }), 1],
+	[
+		'a list beside its unused deletion',
+		'Txn',
+		pb.TxnRequest.encode({ success: [{ request_range: all }], failure: [{ request_delete_range: all }] }),
+		1,
+	],
 	['a compare-and-delete', 'Txn', pb.TxnRequest.encode({ success: [{ request_delete_range: read.request_range }], failure: [read] }), 0],
 ]) {
 	test(`tenants: ${name} counts ${charge} against the request rate`, async () => {

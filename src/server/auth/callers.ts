@@ -36,12 +36,7 @@ export class Callers {
 	}
 
 	get isAuthEnabled(): boolean {
-		return this.#currentTable().enabled;
-	}
-
-	/** Differs after each change to the users or roles. */
-	get authChanges(): number {
-		return this.#currentTable().changes;
+		return this.table.enabled;
 	}
 
 	/** Reads the users and roles again. The store can be slightly ahead of the applied index that this worker knows. */
@@ -51,7 +46,7 @@ export class Callers {
 		return this.#table;
 	}
 
-	#currentTable(): AuthTable {
+	get table(): AuthTable {
 		return this.#worker.applied === this.#cachedAtIndex ? this.#table : this.refresh();
 	}
 
@@ -78,6 +73,11 @@ export class Callers {
 		const found = this.#readAuth(this.#identify);
 		this.#cachedAtIndex = applied;
 		return found;
+	}
+
+	/** True if the caller's token, which was verified earlier, has expired since. */
+	hasExpired(peer: RpcPeer): boolean {
+		return this.#tokens.hasExpired?.(ownPartOf(tokenOf(peer) ?? '')) ?? false;
 	}
 
 	/** Identifies the caller after `identify` has returned null. */

@@ -10,6 +10,7 @@ import { CODES } from '../../base/error-codes.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcStream, RpcStreamEvents } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
+import type { AuthTable } from '../../state/auth/auth-table.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import type { Failure } from '../grpc/service-context.ts';
 import type { Access } from './access.ts';
@@ -18,6 +19,8 @@ import type { RequestChecks } from './request-checks.ts';
 interface Provisional {
 	/** The change count of the auth table under which the requests were admitted. */
 	changes: number;
+	/** Identifies the user's password in that table. Undefined if the caller did not log in. */
+	readonly credential: number | undefined;
 	/** Null if they exceeded PROVISIONAL_BYTES_MAX. Any change of the rules then ends the stream, with an error after which clients resume. */
 	requests: Uint8Array[] | null;
 	bytes: number;
@@ -107,9 +110,9 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		}
 	}
 
-	/** If the token has left the cache (jwt-tokens.ts) and would need an asynchronous check, the earlier result stands. */
+	/** If the token has left the cache (jwt-tokens.ts) and would need an asynchronous check, the earlier result stands until it expires. */
 	identify(): Identity | number {
-		return this.checks.identify(this) ?? this.identity;
+		return this.checks.identify(this) ?? (this.checks.access?.callers.hasExpired(this) === true ? CODES.invalid_auth_token.code : this.identity);
 	}
 
 	// ---- Interface for the gate
@@ -132,7 +135,8 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		if (access === null || permission === null) {
 			return;
 		}
-		this.#provisional ??= { changes: access.callers.authChanges, requests: [], bytes: 0 };
+		const { table } = access.callers;
+		this.#provisional ??= { changes: table.changes, credential: this.#credentialIn(table), requests: [], bytes: 0 };
 		this.#provisional.requests?.push(request);
 		this.#provisional.bytes += request.length + REQUEST_OVERHEAD_BYTES;
 		if (this.#provisional.bytes > PROVISIONAL_BYTES_MAX) {
@@ -157,12 +161,19 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		if (access.readAuth(({ table }) => table.changes) === provisional.changes) {
 			return true;
 		}
-		const { changes, revision } = access.callers.refresh();
-		provisional.changes = changes;
+		const table = access.callers.refresh();
+		provisional.changes = table.changes;
+		if (this.#credentialIn(table) !== provisional.credential) {
+			return false;
+		}
 		const found = this.identify();
 		// Any change outdates the revision in a JWT. Only the loss of the permission matters here.
-		const current = typeof found === 'number' ? found : { ...found, revision };
+		const current = typeof found === 'number' ? found : { ...found, revision: table.revision };
 		return provisional.requests?.every((request) => this.checks.authorize(current, request) === CODES.ok.code) ?? false;
+	}
+
+	#credentialIn(table: AuthTable): number | undefined {
+		return this.identity.isCertificate === true ? undefined : table.user(this.identity.user)?.credential;
 	}
 
 	#close(): void {

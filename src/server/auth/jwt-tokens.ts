@@ -5,6 +5,7 @@
 
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { CODES } from '../../base/error-codes.ts';
+import { parseObject } from '../../base/json.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
@@ -71,6 +72,11 @@ export class JwtTokens implements Tokens {
 		}
 		this.#verified.delete(token);
 		return CODES.invalid_auth_token.code;
+	}
+
+	hasExpired(token: string): boolean {
+		const exp = parseObject(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())?.['exp'];
+		return typeof exp !== 'number' || exp <= this.#ports.unixSeconds();
 	}
 
 	findAsync(token: string, done: (found: Identity | number) => void): void {

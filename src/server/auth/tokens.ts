@@ -20,4 +20,6 @@ export interface Tokens {
 	findAsync(token: string, done: (found: Identity | number) => void): void;
 	/** Issues a token to a user whose password was verified against `table`. */
 	issue(user: User, table: AuthTable, done: (code: number, token: string) => void): void;
+	/** For a token that was verified earlier, and for which `find` now returns null. Absent if that cannot happen. */
+	hasExpired?(token: string): boolean;
 }

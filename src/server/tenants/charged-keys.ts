@@ -55,16 +55,14 @@ function keyOf(operation: { readonly key: Uint8Array } | null): readonly Uint8Ar
 	return operation === null ? [] : [operation.key];
 }
 
-/** True if the transaction only deletes. It may also read the range of its first deletion, as a compare-and-delete does when its comparison fails. */
+/** True if the transaction only deletes. It may also read the key of its first deletion, as a compare-and-delete does when its comparison fails. */
 function isDeletion(txn: TxnOperation): boolean {
 	const operations = operationsOf(txn);
 	const deletion = operations.find((each) => each.kind === 'delete_range');
 	if (deletion === undefined) {
 		return false;
 	}
-	return operations.every((each) =>
-		each.kind === 'range' ? equalBytes(each.key, deletion.key) && equalBytes(each.rangeEnd, deletion.rangeEnd) : each.kind !== 'put',
-	);
+	return operations.every((each) => (each.kind === 'range' ? equalBytes(each.key, deletion.key) && each.rangeEnd.length === 0 : each.kind !== 'put'));
 }
 
 /** Returns the transaction itself and everything that it contains. */

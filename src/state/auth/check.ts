@@ -20,6 +20,11 @@ export interface AuthContext {
 	readonly view: ReadView;
 }
 
+interface TxnContext extends AuthContext {
+	/** The leases of the puts that have been checked. */
+	readonly leases: Set<bigint>;
+}
+
 /** Used for ranges, watches and compares. */
 export function checkRange(table: AuthTable, identity: Identity, range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): number {
 	return checkKeys(table, identity, 'read', range.key, range.rangeEnd);
@@ -40,10 +45,13 @@ export function checkDeleteRange({ auth, identity }: AuthContext, { key, rangeEn
 
 /** Checks both branches and all nested txns (CVE-2026-33343), because the response reveals which branch was taken. */
 export function checkTxn(context: AuthContext, txn: TxnOperation): number {
-	return checkKnown(context.auth, context.identity) || checkBranches(context, txn);
+	return (
+		checkKnown(context.auth, context.identity) ||
+		checkBranches({ auth: context.auth, identity: context.identity, view: context.view, leases: new Set() }, txn)
+	);
 }
 
-function checkBranches(context: AuthContext, { compares, success, failure }: TxnOperation): number {
+function checkBranches(context: TxnContext, { compares, success, failure }: TxnOperation): number {
 	for (const compare of compares) {
 		const code = checkRange(context.auth, context.identity, compare);
 		if (code !== CODES.ok.code) {
@@ -53,7 +61,7 @@ function checkBranches(context: AuthContext, { compares, success, failure }: Txn
 	return checkEach(context, success) || checkEach(context, failure);
 }
 
-function checkEach(context: AuthContext, operations: readonly Operation[]): number {
+function checkEach(context: TxnContext, operations: readonly Operation[]): number {
 	for (const operation of operations) {
 		const code = checkOne(context, operation);
 		if (code !== CODES.ok.code) {
@@ -63,12 +71,12 @@ function checkEach(context: AuthContext, operations: readonly Operation[]): numb
 	return CODES.ok.code;
 }
 
-function checkOne(context: AuthContext, operation: Operation): number {
+function checkOne(context: TxnContext, operation: Operation): number {
 	switch (operation.kind) {
 		case 'range':
 			return checkRange(context.auth, context.identity, operation);
 		case 'put':
-			return checkPut(context, operation);
+			return checkPutOfTxn(context, operation);
 		case 'delete_range':
 			return checkDeleteRange(context, operation);
 		case 'txn':
@@ -76,4 +84,11 @@ function checkOne(context: AuthContext, operation: Operation): number {
 		case 'unset':
 			return CODES.ok.code;
 	}
+}
+
+/** Checking a lease scans its keys, so each lease is checked only once per transaction. */
+function checkPutOfTxn(context: TxnContext, put: PutOperation): number {
+	const isRepeated = context.leases.has(put.lease);
+	context.leases.add(put.lease);
+	return checkPut(context, isRepeated ? { ...put, lease: 0n } : put);
 }
