@@ -67,9 +67,13 @@ export class Admission {
 		return 0;
 	}
 
-	/** Counts the bytes of an admitted request, if the total stays within `share` of the limit, or if no other bytes are in flight. */
+	/**
+	 * Counts the bytes of an admitted request, if the total stays within `share` of the limit. A request of any size also fits if the bytes in flight
+	 * need only the rest of the limit. Steady small writes would otherwise starve a write that exceeds its share.
+	 */
 	takeBytes(bytes: number, share: number): boolean {
-		const fits = this.#bytes === 0 || this.#bytes + bytes <= share * this.#options.bytesMax;
+		const { bytesMax } = this.#options;
+		const fits = this.#bytes <= (1 - share) * bytesMax || this.#bytes + bytes <= share * bytesMax;
 		this.#bytes += fits ? bytes : 0;
 		return fits;
 	}

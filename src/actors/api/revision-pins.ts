@@ -9,13 +9,23 @@ import { NO_PIN } from '../../protocol/messages.ts';
 
 /** Each pin expires separately, so that a stalled read neither blocks the sweep for long nor ends the protection of other reads. */
 const LIFETIME_MILLISECONDS = 120_000;
+/** Progress extends a pin only up to this age, because the store grows for as long as the sweep is blocked. */
+const EXTENDED_MILLISECONDS_MAX = 15 * 60_000;
 /** The store drops a pin that is not repeated within a minute. */
 const REPEAT_MILLISECONDS = 10_000;
 const DEFAULT_TICK_MILLISECONDS = 100;
 
+interface Pin {
+	readonly revision: number;
+	readonly pinnedAt: number;
+	readonly progressOf: () => number;
+	progress: number;
+	expiresAt: number;
+}
+
 export class RevisionPins {
 	/** One entry per read. */
-	readonly #pins = new Set<{ readonly revision: number; readonly expiresAt: number }>();
+	readonly #pins = new Set<Pin>();
 	readonly #report: (oldest: number) => void;
 	readonly #ticksFor: (milliseconds: number) => number;
 	#reported = NO_PIN;
@@ -27,10 +37,10 @@ export class RevisionPins {
 		this.#report = report;
 	}
 
-	/** Pins the revision until the returned function is called, or the pin expires. */
-	pin(revision: number): () => void {
+	/** Pins the revision until the returned function is called, or the pin expires. Its lifetime restarts when `progressOf` changes. */
+	pin(revision: number, progressOf: () => number = () => 0): () => void {
 		assert(revision > NO_PIN, () => `cannot pin revision ${revision}`);
-		const pin = { revision, expiresAt: this.#now + this.#ticksFor(LIFETIME_MILLISECONDS) };
+		const pin = { revision, pinnedAt: this.#now, progressOf, progress: 0, expiresAt: this.#now + this.#ticksFor(LIFETIME_MILLISECONDS) };
 		this.#pins.add(pin);
 		if (this.#reported === NO_PIN || revision < this.#reported) {
 			this.#send(revision);
@@ -48,7 +58,11 @@ export class RevisionPins {
 			return;
 		}
 		for (const pin of this.#pins) {
-			if (pin.expiresAt <= this.#now) {
+			const progress = pin.progressOf();
+			if (progress !== pin.progress && this.#now - pin.pinnedAt < this.#ticksFor(EXTENDED_MILLISECONDS_MAX)) {
+				pin.progress = progress;
+				pin.expiresAt = this.#now + this.#ticksFor(LIFETIME_MILLISECONDS);
+			} else if (pin.expiresAt <= this.#now) {
 				this.#pins.delete(pin);
 			}
 		}

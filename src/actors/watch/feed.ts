@@ -37,7 +37,7 @@ export interface FeedOptions {
 
 /** Implemented by actors/api/revision-pins.ts. */
 export interface WatchPins {
-	pin(revision: number): () => void;
+	pin(revision: number, progressOf?: () => number): () => void;
 	tick(): void;
 }
 
@@ -103,7 +103,7 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 		this.revisionLimits = revisionLimits ?? REVISION_LIMITS;
 		this.#pageLimits = pageLimits ?? PAGE_LIMITS;
 		// The preceding revision has the values for prev_kv.
-		const pinEvents = (revision: number): (() => void) => pins?.pin(revision - 1) ?? (() => {});
+		const pinEvents = (revision: number, progressOf?: () => number): (() => void) => pins?.pin(revision - 1, progressOf) ?? (() => {});
 		this.#streamedPorts = { feed: this, streams: parts.streams, delivery: parts.delivery, pinEvents };
 		this.streamed = new StreamedResponses(this.#pageLimits, this.#streamedPorts);
 		this.#sliceRecords = sliceRecords;

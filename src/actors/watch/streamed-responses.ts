@@ -37,7 +37,7 @@ export interface StreamedPorts {
 	 * Keeps the compaction sweep from deleting the revision's events, until the returned function is called. A pin takes effect asynchronously, and
 	 * expires, so each step must still check for a compaction.
 	 */
-	readonly pinEvents: (revision: number) => () => void;
+	readonly pinEvents: (revision: number, progressOf?: () => number) => () => void;
 }
 
 /** Watchers that receive the same events. */
@@ -48,6 +48,7 @@ interface Group {
 	readonly unpin: () => void;
 	/** The number of watchers that still need the events. */
 	unfinished: number;
+	sentPages: number;
 }
 
 /** One watcher's position in the responses of its group. */
@@ -99,7 +100,8 @@ export class StreamedResponses {
 		}
 		for (const members of byVariant.values()) {
 			const events = new PagedEvents(span, members[0] as Watcher, this.#ports.delivery.fragmentBytes);
-			const group = { id: ++this.#lastGroupId, events, watchers: members, unpin: this.#ports.pinEvents(span.revision), unfinished: members.length };
+			const unpin = this.#ports.pinEvents(span.revision, () => group.sentPages);
+			const group: Group = { id: ++this.#lastGroupId, events, watchers: members, unpin, unfinished: members.length, sentPages: 0 };
 			this.#groups.add(group);
 			this.#tasks.push((history) => this.#measure(history, group));
 		}
@@ -190,6 +192,7 @@ export class StreamedResponses {
 		}
 		const head = cursor.sentBytes === 0 ? headOf(cursor, cursor.responseIndex) : EMPTY_BYTES;
 		delivery.post(stream, { kind: 'watch_page', stream: stream.number, code: CODES.ok.code, head, events: page.bytes });
+		cursor.group.sentPages++;
 		cursor.sentBytes += page.bytes.length;
 		if (cursor.sentBytes === response.bytes) {
 			this.#finishResponse(stream, cursor);

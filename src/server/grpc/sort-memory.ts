@@ -6,6 +6,7 @@
  * because the pages would be stuck behind them in the pool's queue. The oldest sort joins the pool's queue only briefly, which evicts stalled streams.
  */
 import type { MemoryPool, PoolAccount, PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
+import { PAGES_FRACTION } from '../../protocol/interfaces/streamed-message.ts';
 import type { ServicePorts } from './service-context.ts';
 
 export interface SortOwner extends PoolOwner {
@@ -20,9 +21,8 @@ interface Waiter {
 	readonly bytes: number;
 }
 
-/** Fractions of the pool. */
+/** A fraction of the pool. */
 const SORT_FRACTION_MAX = 3 / 4;
-const PAGES_FRACTION = 1 / 8;
 const POLL_MILLISECONDS = 20;
 /** The oldest sort is in the pool's queue during these polls of each cycle, which is long enough for two of the pool's eviction checks. */
 const QUEUED_POLLS = { lo: 10, hi: 22 };

@@ -98,7 +98,8 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	page(): boolean {
 		if (this.isOver) {
-			this.close();
+			// The client receives nothing, but an applied write must still reach the audit log.
+			this.#fail(CODES.read_interrupted.code);
 			return false;
 		}
 		const code = this.#context.worker.reader.read((view) => this.#source.authorize(view) || this.#measure(view));
@@ -133,7 +134,6 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 			this.#response = null;
 		} else if (response.isMeasured) {
 			this.#account.release(this.#account.bytes - (response.heldBytes - this.#unpooledBytes));
-			this.#awaitClient();
 			this.bytes = response.bytes;
 			this.#call.succeedStreamed(this);
 		} else {
@@ -179,7 +179,6 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 	read(done: (page: MessagePage | number) => void): void {
 		const response = this.#response;
 		const page = response === null ? null : this.#context.worker.reader.read((view) => this.#readPage(view, response));
-		this.#awaitClient();
 		if (page === null) {
 			done(this.interruptionCode);
 		} else if (page.pieces.length === 0) {
@@ -193,13 +192,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		return this.#source.authorize(view) === CODES.ok.code && this.#keepReadable(view, response) ? response.read(view, PAGE_LIMITS) : null;
 	}
 
-	#awaitClient(): void {
-		if (this.#account.bytes > 0) {
-			this.#account.awaitClient();
-		}
-	}
-
-	/** The next page then fails. */
+	/** A stalled response is evicted through the transport's account for its page, which closes the response too. */
 	evict(): void {
 		this.close();
 	}

@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
 import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
-import { MESSAGE_PAGE_BYTES, type MessagePage, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
+import { MESSAGE_PAGE_BYTES, type MessagePage, PAGES_FRACTION, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { collectIfDue } from '../../runtime/garbage.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { chargeOutput } from './backlog.ts';
@@ -149,7 +149,8 @@ export class ResponseQueue {
 		this.#account.awaitServer();
 		const read = (): void => fairQueue.add(() => this.#read(message));
 		const neverWaits = message.isBuffered === true || message.bytes <= SMALL_MESSAGE_BYTES_MAX;
-		if (neverWaits || this.#account.reserve(Math.min(message.bytes - this.#offset, this.#expectedPageBytes), read)) {
+		const bytes = Math.min(message.bytes - this.#offset, this.#expectedPageBytes, Math.floor(PAGES_FRACTION * this.#pool.bytesMax));
+		if (neverWaits || this.#account.reserve(bytes, read)) {
 			read();
 		}
 	}

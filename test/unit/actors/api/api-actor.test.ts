@@ -171,6 +171,14 @@ test('api: limits: a request over the count limit is rejected immediately, witho
 	assert.equal(harness.take('propose').length, 1);
 });
 
+test('api: limits: a small write in flight does not hold back a write that needs most of the limit', () => {
+	const harness = new ApiHarness({ bytesMax: 100_000 });
+	harness.leader(OTHER);
+	harness.actor.propose(PUT, bytes('small'), () => {});
+	harness.actor.propose(PUT, new Uint8Array(90_000), () => {});
+	assert.equal(harness.take('propose').length, 2);
+});
+
 test('api: limits: a write beyond the limit on bytes waits for an earlier response, and a small one passes it', () => {
 	const harness = new ApiHarness({ bytesMax: 100_000 });
 	const { seen, done } = outcomes();

@@ -144,3 +144,17 @@ test('api: proposals: a deferred response becomes a timeout when the store is re
 	harness.settled(2, [], 2);
 	assert.deepEqual(seen, [[CODES.timeout.code, '']]);
 });
+
+test('revision pins: progress extends a pin, but not beyond a quarter of an hour and one more lifetime', () => {
+	let oldest = NO_PIN;
+	let seconds = 0;
+	const report = (revision: number): void => {
+		oldest = revision;
+	};
+	const pins = new RevisionPins(report, 1_000);
+	pins.pin(7, () => seconds);
+	for (; oldest === 7 && seconds < 3_600; seconds++) {
+		pins.tick();
+	}
+	assert.equal(Math.round(seconds / 60), 17);
+});
