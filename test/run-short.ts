@@ -9,8 +9,8 @@ import { DATA_FOLDER, makeFolderInMemory } from './support/data-folder.ts';
 const CONCURRENCY = availableParallelism() + 2;
 /** Only meant to stop tests that hang. A slow machine must not cause a failure. */
 const GROUP_SECONDS_MAX = 600;
-/** These tests need a real disk: they are about fsync, or about the disk under a member. */
-const ON_DISK = /^test\/crash\/|\bdoctor\b/;
+/** These tests need a real disk: they are about fsync or the disk under a member, or have a memory limit, against which tmpfs would count. */
+const ON_DISK = /^test\/crash\/|\b(doctor|everyday)\b/;
 
 type Environment = Readonly<Record<string, string>>;
 
