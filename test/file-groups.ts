@@ -12,7 +12,8 @@ const SHAREABLE = /^test\/(unit|paper|transcripts|robustness)\//;
  * the other files, and so would a server started at the top level.
  */
 const HAS_TESTS = /^(test|it|describe)\(/m;
-const NEEDS_OWN_PROCESS = /\bprocess\.|\bmock\.|\bdisableFsync\(|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
+const NEEDS_OWN_PROCESS =
+	/\bprocess\.|\bmock\.|\bVirtualClock\b|\bdisableFsync\(|^const .* = await start|from 'node:(child_process|worker_threads|v8)'/m;
 /** These files load the whole product and the simulator, and run faster once another file has warmed that code up. */
 const SIMULATED = /^test\/sim\/(sim|tuning|placement)\.test\.ts$/;
 
