@@ -23,6 +23,7 @@ import type { Served } from '../auth/served-methods.ts';
 import { callerName, type FairCaller, FairLimiter, type FairRequest } from '../fairness/fair-limiter.ts';
 import { LongReads } from '../fairness/long-reads.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
+import type { Request } from '../overload/overload-guard.ts';
 import { keysOfTxn } from '../tenants/charged-keys.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED } from '../tenants/tenant-gate.ts';
@@ -37,6 +38,8 @@ import { proposeWrite } from './visibility.ts';
 
 /** Added to a request's size before the limit is checked. etcd limits the size of the log entry, which includes a request ID and protobuf tags. */
 const ENTRY_OVERHEAD_BYTES = 18;
+
+const SMALL_KEYS_MAX = 100;
 
 interface KvContext extends LimitedContext, RangeContext {
 	readonly scheduler: ResponseScheduler;
@@ -85,7 +88,7 @@ function range(context: KvContext, request: Uint8Array, call: RpcCall, identity:
 }
 
 function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCall, identity: Identity): void {
-	if (isAccepted(call, checkRange(operation))) {
+	if (isAccepted(call, checkRange(operation)) && passesGuard(context, isLarge(operation) ? 'large_read' : 'read', call, identity)) {
 		const scheduler = operation.rangeEnd.length === 0 ? context.keyScheduler : context.scheduler;
 		const params = { identity, key: operation.key, serializable: operation.serializable, isGet: isGet(operation), scheduler } as const;
 		whenReadable(context, params, call, (found) =>
@@ -94,11 +97,16 @@ function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCa
 	}
 }
 
+/** True if the range may return many keys, judging by the request alone. */
+function isLarge({ rangeEnd, limit, countOnly }: RangeOperation): boolean {
+	return rangeEnd.length > 0 && !countOnly && (limit <= 0 || limit > SMALL_KEYS_MAX);
+}
+
 function put(context: KvContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
 	const operation = decodePut(request);
 	if (operation === null) {
 		failMalformed(call);
-	} else if (isAccepted(call, checkPut(operation))) {
+	} else if (isAccepted(call, checkPut(operation)) && passesGuard(context, 'write', call, identity)) {
 		const proposal = { kind: COMMAND_KIND.put, cost: putCost(operation), identity, key: operation.key, operation };
 		propose(context, proposal, request, call);
 	}
@@ -123,11 +131,16 @@ function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: I
 		const key = context.tenants.isOn ? (keysOfTxn(operation)[0] ?? EMPTY_BYTES) : EMPTY_BYTES;
 		if (isReadOnly(operation)) {
 			const params = { identity, key, serializable: isSerializable(operation), isGet: false, scheduler: context.scheduler } as const;
-			whenReadable(context, params, call, () => serveResponse(context, readSource(context, operation, identity), call));
+			if (passesGuard(context, 'read', call, identity)) {
+				whenReadable(context, params, call, () => serveResponse(context, readSource(context, operation, identity), call));
+			}
 			return;
 		}
 		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, key, operation };
-		propose(context, proposal, request, call);
+		// A transaction that only deletes frees space, so it is never shed.
+		if (proposal.cost === 0 || passesGuard(context, 'write', call, identity)) {
+			propose(context, proposal, request, call);
+		}
 	}
 }
 
@@ -146,6 +159,15 @@ interface Sender {
 	readonly identity: Identity;
 	/** One of the request's keys, used to find its tenant. */
 	readonly key: Uint8Array;
+}
+
+/** Fails the call and returns false if --overload-guard is shedding this kind of request. */
+function passesGuard({ tenants, overload }: KvContext, kind: Request, call: RpcCall, identity: Identity): boolean {
+	if (overload.level > 0 && !tenants.isRoot(identity) && !overload.admits(kind)) {
+		overload.refuse(call);
+		return false;
+	}
+	return true;
 }
 
 interface Proposed extends Sender {
