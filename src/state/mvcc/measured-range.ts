@@ -25,6 +25,9 @@ import { RowList } from './row-list.ts';
 import type { Row } from './sorted-rows.ts';
 import type { ReadPosition } from './visible.ts';
 
+/** Finding a record's size only verifies its checksum, which is much cheaper than decompressing and sending it. */
+const CHECKSUM_BYTES_SHIFT = COST_BYTES_SHIFT + 4;
+
 export class MeasuredRange {
 	readonly position: ReadPosition;
 	/** The size of the key-values, each with a tag and a length. This field and the next two are complete once the range is measured. */
@@ -98,7 +101,7 @@ export class MeasuredRange {
 		}
 		if (bytes === UNKNOWN_BYTES) {
 			bytes = bodySizeAt(view, row.main, row.sub);
-			cost = COST_BODY + (bytes >>> COST_BYTES_SHIFT);
+			cost = COST_BODY + (bytes >>> CHECKSUM_BYTES_SHIFT);
 		}
 		this.bytes += 1 + varintSize(bytes) + bytes;
 		this.#unreadRows += 1;
