@@ -65,6 +65,7 @@ const EXTENDED = [
 	'cluster/learner-endpoints',
 	'cluster/lease-expiry',
 	'cluster/many-keys',
+	'cluster/login-bursts',
 	'cluster/memory-resize',
 	'cluster/migration',
 	'cluster/migration-load',

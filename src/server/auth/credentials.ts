@@ -13,6 +13,7 @@ import { type OffloadResult, PASSWORD_MATCH, type PasswordJob } from '../../prot
 import type { Counts, Times } from '../../runtime/shared-limits/replicas.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import { type Bucket, FailureLimits, type LoginSource } from './failure-limits.ts';
+import { JobQueue } from './job-queue.ts';
 import { LOGIN_FAILED, LOGIN_THROTTLED, LoginLog } from './login-log.ts';
 
 export interface CredentialPorts {
@@ -32,6 +33,8 @@ export interface Attempt {
 	readonly storedHash: string;
 	readonly password: string;
 	readonly remoteAddress: string;
+	/** Returns true once the client no longer waits for the result. */
+	readonly isAbandoned?: () => boolean;
 }
 
 interface Verification {
@@ -45,9 +48,11 @@ interface Verification {
 
 /** The capacity of each of the two caches. */
 const KEYS_MAX = 4_096;
-const POLL_MILLISECONDS = 50;
-/** An attempt that would exceed one of these two bounds is throttled. */
-const WAIT_SECONDS_MAX = 30;
+/** The poll interval grows with the number of waiting attempts, so that a long queue does not keep the worker busy. */
+const POLL_MILLISECONDS_MIN = 50;
+const POLL_MILLISECONDS_MAX = 1_000;
+/** An attempt that would exceed one of these two bounds is throttled. The time suffices for a full queue at the default bcrypt cost. */
+const WAIT_SECONDS_MAX = 600;
 const WAITING_BYTES_MAX = 8 * 2 ** 20;
 /** The estimated size of a waiting attempt, without its name and password. */
 const ATTEMPT_BYTES = 2_048;
@@ -68,6 +73,8 @@ export class Credentials {
 	readonly #comparing: Counts;
 	readonly #failedLog: LoginLog;
 	readonly #throttledLog: LoginLog;
+	/** The bcrypt thread runs one job at a time, and its own queue has capacity for one job of every API worker. */
+	readonly #bcrypt = new JobQueue(1);
 	#waitingBytes = 0;
 
 	constructor(bcryptCost: number, ports: CredentialPorts) {
@@ -81,7 +88,7 @@ export class Credentials {
 		this.#throttledLog = new LoginLog(LOGIN_THROTTLED, ports.logger);
 	}
 
-	/** Calls `done` with ok, auth_failed or too_many_requests, and logs the last two. */
+	/** Calls `done` with ok, auth_failed or too_many_requests, and logs the last two. An abandoned attempt may also end with timeout. */
 	verify(attempt: Attempt, done: (code: number) => void): void {
 		const { keyedHash, now } = this.#ports;
 		const account = keyedHash(JSON.stringify([attempt.name, attempt.storedHash]));
@@ -92,9 +99,15 @@ export class Credentials {
 
 	/** Calls `done` with the hash or an error code. */
 	hash(password: string, done: (result: string | number) => void): void {
-		void this.#ports.offload({ kind: 'hash_password', password, cost: this.#cost }).then((result) => {
-			done(result.ok ? result.text : CODES.too_many_requests.code);
+		void this.#runJob({ kind: 'hash_password', password, cost: this.#cost }, password.length).then((hash) => {
+			done(hash ?? CODES.too_many_requests.code);
 		});
+	}
+
+	/** Returns null if the queue is full, or if the thread has failed. */
+	async #runJob(job: PasswordJob, bytes: number): Promise<string | null> {
+		const result = await this.#bcrypt.run(bytes, () => this.#ports.offload(job));
+		return result !== 'full' && result.ok ? result.text : null;
 	}
 
 	#decide(verification: Verification): void {
@@ -123,12 +136,18 @@ export class Credentials {
 			return;
 		}
 		this.#waitingBytes += bytes;
-		this.#ports.later(POLL_MILLISECONDS, () => {
+		const milliseconds = Math.ceil((POLL_MILLISECONDS_MAX * this.#waitingBytes) / WAITING_BYTES_MAX);
+		this.#ports.later(Math.max(POLL_MILLISECONDS_MIN, milliseconds), () => {
 			this.#waitingBytes -= bytes;
-			this.#decide(verification);
+			if (attempt.isAbandoned?.() === true) {
+				verification.done(CODES.timeout.code);
+			} else {
+				this.#decide(verification);
+			}
 		});
 	}
 
+	/** Waiting for bcrypt reveals that the password is not in the cache. The attempt therefore keeps its tokens, and runs even if it is abandoned. */
 	async #compare(verification: Verification, buckets: readonly Bucket[]): Promise<void> {
 		const { attempt, cacheKey } = verification;
 		this.#limits.reserve(buckets);
@@ -149,14 +168,14 @@ export class Credentials {
 		this.#finish(verification, code);
 	}
 
-	async #runBcrypt({ storedHash, password }: Attempt): Promise<number> {
+	async #runBcrypt({ name, storedHash, password }: Attempt): Promise<number> {
 		const hasHash = storedHash !== '';
 		const hash = hasHash ? storedHash : `$2b$${String(this.#cost).padStart(2, '0')}$${DUMMY_SALT_AND_HASH}`;
-		const result = await this.#ports.offload({ kind: 'compare_password', password, hash });
-		if (!result.ok) {
+		const result = await this.#runJob({ kind: 'compare_password', password, hash }, name.length + password.length);
+		if (result === null) {
 			return CODES.too_many_requests.code;
 		}
-		return hasHash && result.text === PASSWORD_MATCH ? CODES.ok.code : CODES.auth_failed.code;
+		return hasHash && result === PASSWORD_MATCH ? CODES.ok.code : CODES.auth_failed.code;
 	}
 
 	#finish({ attempt, source, done }: Verification, code: number): void {

@@ -37,7 +37,7 @@ export function identifyRequest(access: Access, { headers, socket }: IncomingMes
 	}
 	const { user, revision } = access.readAuth(({ table }) => ({ user: table.user(basic.name), revision: table.revision }));
 	const storedHash = user === null || user.noPassword ? '' : decoder.decode(user.passwordHash);
-	access.credentials.verify({ ...basic, storedHash, remoteAddress: addressOf(socket) }, (code) => {
+	access.credentials.verify({ ...basic, storedHash, remoteAddress: addressOf(socket), isAbandoned: () => socket.destroyed }, (code) => {
 		done(code === CODES.ok.code ? { user: basic.name, revision } : code);
 	});
 }

@@ -11,6 +11,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import type { User } from '../../state/auth/operations.ts';
+import { JobQueue } from './job-queue.ts';
 import type { Tokens } from './tokens.ts';
 
 export interface JwtClaims {
@@ -50,7 +51,7 @@ export class JwtTokens implements Tokens {
 	readonly #ports: JwtPorts;
 	/** The cache of verified tokens, oldest first. */
 	readonly #verified = new BoundedMap<string, Verified>(VERIFIED_MAX);
-	#verifying = 0;
+	readonly #verifications = new JobQueue(VERIFYING_MAX);
 
 	constructor(ttlSeconds: number, ports: JwtPorts) {
 		this.#ttlSeconds = ttlSeconds;
@@ -80,14 +81,13 @@ export class JwtTokens implements Tokens {
 	}
 
 	findAsync(token: string, done: (found: Identity | number) => void): void {
-		if (this.#verifying >= VERIFYING_MAX) {
-			done(CODES.too_many_requests.code);
-			return;
-		}
-		this.#verifying += 1;
 		const now = this.#ports.unixSeconds();
-		void this.#ports.signer.verify(token, now).then((claims) => {
-			this.#verifying -= 1;
+		const verification = this.#verifications.run(token.length, () => this.#ports.signer.verify(token, now));
+		void verification.then((claims) => {
+			if (claims === 'full') {
+				done(CODES.too_many_requests.code);
+				return;
+			}
 			const read = claims === null ? null : readClaims(claims);
 			if (read === null || read.exp <= now) {
 				done(CODES.invalid_auth_token.code);

@@ -51,7 +51,7 @@ function verify(login: Login, retries: number): void {
 		return;
 	}
 	const storedHash = found === null ? '' : decoder.decode(found.passwordHash);
-	const attempt = { name, password, storedHash, remoteAddress: call.remoteAddress };
+	const attempt = { name, password, storedHash, remoteAddress: call.remoteAddress, isAbandoned: () => call.isOver };
 	context.access.credentials.verify(attempt, (code) => {
 		if (code !== CODES.ok.code || found === null) {
 			fail(call, code);

@@ -6,11 +6,13 @@ import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { type OffloadResult, PASSWORD_MATCH, PASSWORD_MISMATCH, type PasswordJob } from '../../../../src/protocol/offload-jobs.ts';
 import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
-import { Credentials } from '../../../../src/server/auth/credentials.ts';
+import { type Attempt, Credentials } from '../../../../src/server/auth/credentials.ts';
 
 const OK = CODES.ok.code;
 const WRONG = CODES.auth_failed.code;
 const BUSY = CODES.too_many_requests.code;
+/** The bound of the bcrypt thread's own queue. */
+const THREAD_JOBS_MAX = 64;
 const HASH = '$2b$04$abcdefghijklmnopqrstuuABCDEFGHIJKLMNOPQRSTUVWXYZ01234';
 
 class RecordingGroup extends WorkerGroup {
@@ -30,14 +32,25 @@ class RecordingGroup extends WorkerGroup {
 
 class Subject {
 	now = 0;
+	secondsPerJob = 0;
+	pendingJobs = 0;
+	lastJob = Promise.resolve();
 	readonly jobs: PasswordJob[] = [];
 	result: OffloadResult | null = null;
 	readonly logged: { readonly message: string; readonly fields: object }[] = [];
 	readonly workers = new RecordingGroup();
 	readonly credentials = new Credentials(4, {
-		offload: (job) => {
+		offload: async (job) => {
+			if (this.pendingJobs >= THREAD_JOBS_MAX) {
+				return { ok: false, reason: 'full' };
+			}
 			this.jobs.push(job);
-			return Promise.resolve(this.result ?? { ok: true, text: job.password === 'right' ? PASSWORD_MATCH : PASSWORD_MISMATCH });
+			this.pendingJobs++;
+			this.lastJob = this.lastJob.then(() => this.secondsPerJob > 0 && new Promise(setImmediate));
+			await this.lastJob;
+			this.pendingJobs--;
+			this.now += this.secondsPerJob;
+			return this.result ?? { ok: true, text: job.password === 'right' ? PASSWORD_MATCH : PASSWORD_MISMATCH };
 		},
 		keyedHash: (text) => hash('sha256', text),
 		now: () => this.now,
@@ -46,7 +59,7 @@ class Subject {
 		workers: this.workers,
 	});
 
-	verify(password: string, more: { readonly name?: string; readonly storedHash?: string; readonly remoteAddress?: string } = {}): Promise<number> {
+	verify(password: string, more: Partial<Attempt> = {}): Promise<number> {
 		const attempt = { name: 'ann', storedHash: HASH, remoteAddress: '10.0.0.1', password, ...more };
 		return new Promise((resolve) => this.credentials.verify(attempt, resolve));
 	}
@@ -127,6 +140,45 @@ for (const users of [1, 100]) {
 		assert.deepEqual([...new Set(codes), subject.jobs.length], [OK, users]);
 	});
 }
+
+function logInFleet(subject: Subject, { users, addresses }): Promise<number[]> {
+	const addressOf = (i: number): string => `10.1.${i >> 8}.${i % 256}`;
+	return Promise.all(Array.from({ length: users }, (_, i) => subject.verify('right', { name: `n${i}`, remoteAddress: addressOf(i % addresses) })));
+}
+
+for (const addresses of [1, 10, 500]) {
+	test(`credentials: bursts: 500 users on ${addresses} address(es) all log in, although bcrypt needs 50 s for them`, async () => {
+		const subject = new Subject();
+		subject.secondsPerJob = 0.1;
+		assert.deepEqual([...new Set(await logInFleet(subject, { users: 500, addresses }))], [OK]);
+	});
+}
+
+test('credentials: bursts: guesses that wait behind a fleet count, so they cannot probe the cache', async () => {
+	const subject = new Subject();
+	await subject.verify('right');
+	const [, guesses, last] = await Promise.all([logInFleet(subject, { users: 200, addresses: 200 }), subject.guess(), subject.verify('right')]);
+	assert.deepEqual([guesses.filter((code) => code === WRONG).length, last], [10, BUSY]);
+});
+
+test('credentials: bursts: a waiting login whose client has given up is neither compared nor logged', async () => {
+	const subject = new Subject();
+	const fleet = logInFleet(subject, { users: 20, addresses: 1 });
+	const abandoned = subject.verify('right', { remoteAddress: '10.1.0.0', isAbandoned: () => true });
+	await fleet;
+	assert.deepEqual([await abandoned, subject.jobs.length, subject.logged], [CODES.timeout.code, 20, []]);
+});
+
+test('credentials: memory: 4,096 comparisons wait behind the running one', async () => {
+	const codes = await logInFleet(new Subject(), { users: 4_100, addresses: 4_100 });
+	assert.equal(codes.indexOf(BUSY), 4_097);
+});
+
+test('credentials: memory: huge passwords that wait for bcrypt are bounded, and do not keep another login out', async () => {
+	const subject = new Subject();
+	const huge = ['a', 'b', 'c', 'd'].map((letter) => subject.verify(letter.repeat(4 * 2 ** 20), { name: '' }));
+	assert.deepEqual(await Promise.all([...huge, subject.verify('right')]), [WRONG, WRONG, WRONG, BUSY, OK]);
+});
 
 test('credentials: memory: waiting attempts are bounded by their size', async () => {
 	const subject = new Subject();

@@ -129,3 +129,10 @@ test('jwt: claims: arbitrary claims are either fully valid or rejected', () => {
 	assert.deepEqual(readClaims({ username: 'a', revision: 2, exp: 3 }), { username: 'a', revision: 2, exp: 3 });
 	assert.equal(readClaims({ username: 'a', exp: 3 }), null);
 });
+
+test('jwt: bursts: 1,000 concurrent requests with a new token are all accepted', async () => {
+	const issuer = new Issuer('HS256', PAIRS.HS256);
+	const [, token] = await issuer.issue();
+	const found = await Promise.all(Array.from({ length: 1_000 }, () => issuer.find(token)));
+	assert.equal(found.filter(({ user }) => user === 'ann').length, 1_000);
+});

@@ -17,7 +17,7 @@ function logIn(
 	const access = {
 		readAuth: (read: (image: object) => unknown) => read({ table: { enabled: true, user: () => USER } }),
 		credentials: {
-			verify: (attempt: object, done: (code: number) => void) => {
+			verify: ({ isAbandoned: _, ...attempt }, done: (code: number) => void) => {
 				attempts.push(attempt);
 				done(code);
 			},
