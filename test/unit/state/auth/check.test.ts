@@ -12,6 +12,7 @@ import { checkRange } from '../../../../src/state/auth/check.ts';
 import { checkLeaseList, checkLeaseWrite, checkTimeToLive } from '../../../../src/state/auth/check-lease.ts';
 import { checkKnown, checkRoot } from '../../../../src/state/auth/check-user.ts';
 import { ANONYMOUS, MEMBER_IDENTITY } from '../../../../src/state/auth/identity.ts';
+import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { AuthStore, bytes, nameOf } from './fixture.ts';
 
 const LEASE = 7n;
@@ -164,6 +165,23 @@ test('auth: txn: CVE-2026-44283: a put in a txn cannot use a lease that has unwr
 		[store.txn({ success: [op] }, store.as('ann')), store.txn({ success: [nested(op, 2)] }, store.as('ann'))],
 		['permission_denied', 'permission_denied'],
 	);
+});
+
+test("auth: txn: a lease's keys are scanned once, however many puts use the lease", (t) => {
+	const store = withLease('a/0');
+	const [first, second, third] = ['a/1', 'a/2', 'a/3'].map((key) => putOp(key, { lease: longFromBigint(LEASE) }));
+	const scans = t.mock.method(LEASES, 'scanKeys');
+	assert.equal(store.txn({ success: [first, nested(second, 2)], failure: [third] }, store.as('ann')), 'ok');
+	assert.equal(scans.mock.callCount(), 1);
+});
+
+test('auth: txn: a lease that was checked exempts neither the key of a later put, nor another lease', () => {
+	const store = withLease('b/w');
+	store.must(COMMAND_KIND.lease_grant, encodeLeaseGrant({ id: 8n, ttl: 60 }));
+	const own = { lease: longFromBigint(8n) };
+	const laterPuts = [putOp('b/1', own), putOp('a/2', { lease: longFromBigint(LEASE) }), putOp('a/2', own)];
+	const outcomes = laterPuts.map((later) => store.txn({ success: [putOp('a/1', own), later] }, store.as('ann')));
+	assert.deepEqual(outcomes, ['permission_denied', 'permission_denied', 'ok']);
 });
 
 test('auth: leases: a put cannot use a lease that has unwritable keys', () => {
