@@ -55,12 +55,12 @@ export class Admission {
 		return deadline - this.#options.requestTicks - 1;
 	}
 
-	/** Counts a request until `release`. Returns 0 or an error code. */
-	admit(): number {
+	/** Counts a request until `release`. An exempt request may exceed the limit. Returns 0 or an error code. */
+	admit(isExempt = false): number {
 		if (this.isDraining) {
 			return CODES.stopped.code;
 		}
-		if (this.#requests >= this.#options.requestsMax) {
+		if (!isExempt && this.#requests >= this.#options.requestsMax) {
 			return CODES.too_many_requests.code;
 		}
 		this.reserve(0);

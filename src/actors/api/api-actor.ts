@@ -43,7 +43,7 @@ import { StatusQueries } from './status-queries.ts';
 import { WorkerStore } from './store.ts';
 import { WorkerV2Watches } from './v2-watches.ts';
 import { VersionTracker } from './versions.ts';
-import type { NewProposal } from './waiting-proposals.ts';
+import { isExemptFromLimits, type NewProposal } from './waiting-proposals.ts';
 import { WorkerWatches } from './watches.ts';
 
 const COMMAND_BLOCK_BYTES = 2 ** 14;
@@ -212,7 +212,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	#proposeAllowed(proposal: NewProposal): void {
-		const errorCode = this.#admit();
+		const errorCode = this.#admit(isExemptFromLimits(proposal));
 		if (errorCode === 0) {
 			this.#proposals.waiting.add(proposal);
 			this.#wake();
@@ -221,8 +221,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		}
 	}
 
-	#admit(): number {
-		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit();
+	#admit(isExempt = false): number {
+		return this.disk.isStalled ? CODES.storage_stalled.code : this.#admission.admit(isExempt);
 	}
 
 	awaitLinearizable(done: ReadDone, key: Uint8Array | null = null): void {

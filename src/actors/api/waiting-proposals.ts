@@ -81,7 +81,8 @@ export class WaitingProposals {
 	}
 
 	#takeBytes(proposal: NewProposal): boolean {
-		return this.#admission.takeBytes(proposal.body.length, isSmall(proposal) ? 1 : LARGE_SHARE);
+		const share = isSmall(proposal) ? 1 : LARGE_SHARE;
+		return this.#admission.takeBytes(proposal.body.length, isExemptFromLimits(proposal) ? Number.POSITIVE_INFINITY : share);
 	}
 
 	#fail(proposal: NewProposal, code: number): void {
@@ -89,6 +90,11 @@ export class WaitingProposals {
 		this.#admission.release(0);
 		proposal.done(code, EMPTY_BYTES);
 	}
+}
+
+/** Each cleanup follows a write that was admitted and applied, which bounds their number. */
+export function isExemptFromLimits(proposal: NewProposal): boolean {
+	return proposal.done.clientCall?.isCleanup === true && isSmall(proposal);
 }
 
 function isSmall({ body }: NewProposal): boolean {

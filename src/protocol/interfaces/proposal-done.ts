@@ -6,6 +6,8 @@
 export interface ClientCall {
 	/** True once the client no longer waits for a response: it has canceled the call, its deadline has passed, or its connection has closed. */
 	readonly isOver: boolean;
+	/** True for a write that undoes an applied one, and that no client would repeat. If it is small, the API worker's limits do not hold it back. */
+	readonly isCleanup?: boolean;
 }
 
 export interface ProposalDone {

@@ -106,9 +106,9 @@ export class WaitQueue {
 		this.#keys.txn(removalOf(entry), ({ header }) => done(header ?? {}));
 	}
 
-	/** Deletes the key of a call that has just ended. A key that is not deleted expires with its lease. */
+	/** Deletes the key of a call that has just ended, which is safe only without delay. A key that is not deleted expires with its lease. */
 	cleanUp(entry: QueueKey): void {
-		const firstAttempt = { isOver: false, fail: () => this.cleanUpLate(entry) };
+		const firstAttempt = { isOver: false, isCleanup: true, fail: () => this.cleanUpLate(entry) };
 		this.#keys.withCall(firstAttempt).txn(removalOf(entry), () => {});
 		firstAttempt.isOver = true;
 	}
@@ -117,7 +117,8 @@ export class WaitQueue {
 	cleanUpLate(entry: QueueKey): void {
 		const all = { key: this.prefix, range_end: this.rangeEnd, target: COMPARE_TARGET.create };
 		const isFirst = { ...all, result: COMPARE_RESULT.greater, create_revision: longFromNumber(entry.revision - 1) };
-		this.#keys.withCall({ isOver: false, fail: () => {} }).txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
+		const keys = this.#keys.withCall({ isOver: false, isCleanup: true, fail: () => {} });
+		keys.txn({ compare: [isFirst], failure: [{ request_txn: removalOf(entry) }] }, () => {});
 	}
 
 	/** Passes `done` the oldest key (null if the queue is empty) and the revision of the read. */
