@@ -568,6 +568,7 @@ lane-address-connections-max: 12288
 # 1 to 1000000 requests.
 lane-requests-max: 4096
 
-# Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All
-# workers together never propose more than 48 MiB at a time. From 1048576 to 4294967296 bytes.
+# Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. With the
+# default, 48 MiB are divided among the workers. Any other value applies to each worker, up to 48 MiB. If the sum over
+# all workers exceeds 48 MiB, a burst of writes at a follower can time out. From 1048576 to 4294967296 bytes.
 lane-bytes-max: 67108864

@@ -5,8 +5,8 @@ import type { ApiActorOptions } from '../src/actors/api/options.ts';
 import { FACTS_PATH } from '../src/admin/doctor/member/facts.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { ticksOf } from '../src/base/duration.ts';
-import { PROPOSED_BYTES_MAX } from '../src/base/limits.ts';
 import { PROTOCOL_VERSION } from '../src/base/version.ts';
+import { proposedBytesMax } from '../src/config/memory-budget.ts';
 import { requestMillisecondsOf } from '../src/config/ticks.ts';
 import { checkStore, openPeerClient } from '../src/net/peers/wiring.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
@@ -144,7 +144,7 @@ function actorOptions({ config, self, workerId, facts: { generation } }: ActorCo
 		leaderlessTicks: ticks(LEADERLESS_ELECTIONS * config.electionTimeout),
 		watchWorkerId: workerId % config.watchLanes,
 		requestsMax: config.laneRequestsMax,
-		bytesMax: Math.min(config.laneBytesMax, Math.ceil(PROPOSED_BYTES_MAX / config.apiLanes)),
+		bytesMax: proposedBytesMax(config),
 		disk: {
 			tickMilliseconds: config.heartbeatInterval,
 			measureTicks: ticks(DISK_MEASURE_MILLISECONDS),

@@ -3,7 +3,14 @@
  * way and garbage is collected late. With much memory, the fixed limits of base/limits.ts apply instead.
  */
 import { MEBIBYTE } from '../base/bytes.ts';
-import { APPLY_BYTES_MAX, APPLY_INFLIGHT_BYTES_MAX, TAIL_BYTES_MAX, WATCH_UNACKED_BYTES_MAX } from '../base/limits.ts';
+import {
+	APPLY_BYTES_MAX,
+	APPLY_INFLIGHT_BYTES_MAX,
+	PROPOSED_BYTES_MAX,
+	TAIL_BYTES_MAX,
+	WATCH_UNACKED_BYTES_MAX,
+	WORKER_BYTES_MAX,
+} from '../base/limits.ts';
 
 /** All values are in bytes. */
 export interface MemoryBudget {
@@ -35,6 +42,11 @@ export function poolSizes(
 	const budget = memoryBudget > 0 ? memoryBudget : (memoryBytes - RESERVED_BYTES) / 3;
 	const share = (fraction: number): number => Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor(budget * fraction));
 	return { input: share(1 / 4), output: share(3 / 4) };
+}
+
+/** Returns the bytes that one API worker may have proposed. The default counts as unset, because copies of config/default.yml contain it. */
+export function proposedBytesMax({ laneBytesMax, apiLanes }: { readonly laneBytesMax: number; readonly apiLanes: number }): number {
+	return laneBytesMax === WORKER_BYTES_MAX ? Math.ceil(PROPOSED_BYTES_MAX / apiLanes) : Math.min(laneBytesMax, PROPOSED_BYTES_MAX);
 }
 
 export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {

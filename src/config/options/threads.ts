@@ -99,6 +99,6 @@ export const ADVANCED_OPTIONS = {
 		min: MEBIBYTE,
 		max: 4096 * MEBIBYTE,
 		default: WORKER_BYTES_MAX,
-		help: 'Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All workers together never propose more than 48 MiB at a time.',
+		help: 'Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. With the default, 48 MiB are divided among the workers. Any other value applies to each worker, up to 48 MiB. If the sum over all workers exceeds 48 MiB, a burst of writes at a follower can time out.',
 	},
 } as const satisfies Record<string, OptionSpec>;
