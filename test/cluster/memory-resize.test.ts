@@ -2,6 +2,7 @@
 // Needs: root
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { eventually } from '../support/eventually.ts';
 import { startMember } from '../support/member.ts';
 import { MemoryGroup } from '../support/memory-group.ts';
 
@@ -28,3 +29,20 @@ for (const [title, flags, expected] of [
 		assert.deepEqual(await poolMebibytes(member.clientUrl), expected);
 	});
 }
+
+test('cluster: memory budget: --overload-guard measures against the changed limit', async (t) => {
+	const group = MemoryGroup.make('quorate-resize', 512 * MEBIBYTE) ?? assert.fail('cannot create a cgroup');
+	const member = await startMember({ flags: { 'overload-guard': 'memory' }, wrap: (command, args) => group.wrap(command, args) });
+	t.after(async () => {
+		await member.stop();
+		group.remove();
+	});
+	const pressure = async (): Promise<number> => {
+		const page = await (await fetch(`${member.clientUrl}/metrics`)).text();
+		return Number(/^quorate_overload_pressure\{resource="memory"\} (\S+)$/m.exec(page)?.[1]);
+	};
+	await eventually(async () => (await pressure()) > 0, { what: 'the first sample' });
+	const before = await pressure();
+	group.setLimit(4_096 * MEBIBYTE);
+	await eventually(async () => (await pressure()) < before / 4, { what: 'the pressure to fall' });
+});

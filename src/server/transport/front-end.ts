@@ -65,7 +65,7 @@ export interface FrontEndOptions {
 	/** Defaults to 'off'. */
 	readonly overloadGuard?: OverloadWatch;
 	/** The member's memory, and parts of its budget (config/memory-budget.ts). If omitted, the fixed limits apply. */
-	readonly memory?: Readonly<Record<'total' | 'unread', number>>;
+	readonly memory?: { readonly total: () => number; readonly unread: number };
 	readonly maxConcurrentStreams: number;
 	readonly minLeaseTtlSeconds: number;
 	/** 64-bit IDs in hex. */
@@ -138,7 +138,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const opened = await openClientListeners({ listeners, transport }, { services, gate: makeGate(options, ports), logger: ports.logger });
 	const stopSampling = watchOverload(
 		options.overloadGuard ?? 'off',
-		options.memory?.total ?? Number.POSITIVE_INFINITY,
+		options.memory?.total ?? (() => Number.POSITIVE_INFINITY),
 		services.overload,
 		() => worker.fullness,
 	);

@@ -12,7 +12,7 @@ const LAG_MILLISECONDS_MAX = 1_000;
 const KIBIBYTE = 1_024;
 
 /** `queue` returns the used fraction of the API worker's in-flight request limit. Returns a function that stops the sampling. */
-export function watchOverload(watch: OverloadWatch, memoryBytes: number, guard: OverloadGuard, queue: () => number): () => void {
+export function watchOverload(watch: OverloadWatch, memoryBytes: () => number, guard: OverloadGuard, queue: () => number): () => void {
 	if (watch === 'off') {
 		return () => {};
 	}
@@ -22,7 +22,7 @@ export function watchOverload(watch: OverloadWatch, memoryBytes: number, guard: 
 		const isAll = watch === 'all';
 		const lag = isAll ? Math.min(1, Math.max(0, now - due) / LAG_MILLISECONDS_MAX) : 0;
 		due = now + SAMPLE_MILLISECONDS;
-		guard.sample({ memory: residentBytes() / memoryBytes, heap: isAll ? heapShare() : 0, queue: isAll ? queue() : 0, turn: lag });
+		guard.sample({ memory: residentBytes() / memoryBytes(), heap: isAll ? heapShare() : 0, queue: isAll ? queue() : 0, turn: lag });
 	}, SAMPLE_MILLISECONDS).unref();
 	return () => clearInterval(timer);
 }

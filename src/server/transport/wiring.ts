@@ -9,7 +9,7 @@ import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../.
 import { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { readTrust } from '../../net/tls/trust-files.ts';
 import { processClock } from '../../runtime/process-clock.ts';
-import { memoryBytes } from '../../runtime/process-limits.ts';
+import { currentMemoryBytes, memoryBytes } from '../../runtime/process-limits.ts';
 import { minTtlSeconds } from '../../state/lease/ttl-bounds.ts';
 import { WorkerSnapshotExports } from '../../storage/etcd/snapshot-exports.ts';
 import type { ApiContext } from '../wiring.ts';
@@ -46,7 +46,6 @@ export async function prepareClientPort(context: ApiContext) {
 
 /** Workers share client ports through SO_REUSEPORT. URLs for which that is impossible, such as Unix sockets, are served only by worker 0. */
 function frontEndOptions({ config, self: { memberId, clusterId }, workerId }: ApiContext) {
-	const total = memoryBytes();
 	const sharesPorts = config.apiLanes > 1 && process.platform === 'linux';
 	const ours = (urls: readonly string[]): readonly string[] => urls.filter((url) => workerId === 0 || isSharedByWorkers(url));
 	return {
@@ -54,7 +53,7 @@ function frontEndOptions({ config, self: { memberId, clusterId }, workerId }: Ap
 		...config,
 		memberId,
 		clusterId,
-		memory: { ...divideMemory(total, config), total },
+		memory: { ...divideMemory(memoryBytes(), config), total: currentMemoryBytes },
 		optionsOfAll: clusterWideOptions(config),
 		joinSecurity: () => ({ options: clusterWideSecurity(config), client: readTrust(config.clientTls), peer: readTrust(config.peerTls) }),
 		listenUrls: ours(config.listenClientUrls),
