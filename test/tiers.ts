@@ -118,6 +118,7 @@ const THREADED = [
 	'cluster/access-changes',
 	'cluster/access-lagging',
 	'cluster/access-order',
+	'cluster/acknowledged-writes',
 	'cluster/attacks',
 	'cluster/auth-passwords',
 	'cluster/auth-revoke',

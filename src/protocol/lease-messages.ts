@@ -1,6 +1,6 @@
 /** The messages between the leader's lessor and the actors that send it lease renewals and TTL queries. */
 import type { RequestId } from '../base/brand.ts';
-import type { Witness } from '../raft/reads.ts';
+import type { Witness } from '../raft/witnesses.ts';
 
 // ---- api, peer -> store
 

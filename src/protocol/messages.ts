@@ -11,6 +11,7 @@ import type { MemberProgress } from '../raft/member-progress.ts';
 import type { RaftRole } from '../raft/output.ts';
 import type { TransferReason } from '../raft/placement/report.ts';
 import type { EntryKind, Membership } from '../raft/state.ts';
+import type { Witness } from '../raft/witnesses.ts';
 import type { FolderTotal } from '../state/usage/folder-totals.ts';
 import type { DefragmentFailure } from './defragment-messages.ts';
 import type { LeaderPlacementView } from './placement-view.ts';
@@ -59,6 +60,11 @@ export interface Refused {
 export interface ReadGranted {
 	readonly kind: 'read_granted';
 	readonly requestId: RequestId;
+	readonly index: Index;
+}
+/** Followers may acknowledge the entries up to `index` before this leader knows that they are committed (raft/promises.ts). */
+export interface Promised {
+	readonly kind: 'promised';
 	readonly index: Index;
 }
 /** The connection to the leader was established again. Proposals that were forwarded before may have been lost. */
@@ -367,6 +373,8 @@ export interface Unsubscribe {
 export interface QueryResults {
 	/** From the raft actor. */
 	readonly status: RaftStatus;
+	/** From the raft actor, or null before it has started. `about` is the request ID for the read that confirms the term, if one is needed. */
+	readonly witness: Witness | null;
 	/** From the raft actor: the replication progress of all members, this one first. Empty unless this member is the leader. */
 	readonly progress: readonly MemberProgress[];
 	/**

@@ -47,6 +47,10 @@ const KINDS: { readonly [K in PeerMessage['kind']]: { readonly tag: number; read
 		timing_reply: { tag: 17, fields: { stamp: 6, silence: 6, fsync: 6, electionTicks: 6 } },
 		heartbeat_status: { tag: 18, fields: { read: 8, match: 6, hasWatchers: 1 } },
 		commit_promise: { tag: 19, fields: { index: 6 } },
+		read_request: { tag: 20, fields: { context: 8, match: 6, membershipIndex: 6 } },
+		read_offer: { tag: 21, fields: { context: 8, index: 6 } },
+		witness_request: { tag: 22, fields: { context: 8 } },
+		witness_reply: { tag: 23, fields: { context: 8 } },
 	};
 
 const KIND_BY_TAG = new Map<number, PeerMessage['kind']>(Object.entries(KINDS).map(([kind, { tag }]) => [tag, kind as PeerMessage['kind']]));
@@ -120,6 +124,11 @@ export function isExpiring(bytes: Uint8Array): boolean {
 	return bytes[0] === VERSION && (bytes[1] === KINDS.forward_propose.tag || bytes[1] === KINDS.timeout_now.tag);
 }
 
+/** True for the messages between witnesses. Reads succeed without them, so nothing would limit how many are queued for a link that is down. */
+export function isWitnessMessage(bytes: Uint8Array): boolean {
+	return bytes[0] === VERSION && (bytes[1] === KINDS.witness_request.tag || bytes[1] === KINDS.witness_reply.tag);
+}
+
 function listBytes(message: PeerMessage): number {
 	let bytes = 0;
 	if (message.kind === 'append_request') {
@@ -188,9 +197,14 @@ function readMessage(reader: ByteReader, kind: PeerMessage['kind']): PeerMessage
 			return readForward(reader);
 		case 'forward_refused':
 			return { kind, boot: reader.u48(), sequence: reader.u48(), count: reader.u32(), code: reader.u8() * 256 + reader.u8() };
+		case 'read_request':
+			return { kind, context: reader.u64(), match: reader.u48() as Index, membershipIndex: reader.u48() as Index };
 		case 'forward_read':
+		case 'witness_request':
+		case 'witness_reply':
 			return { kind, context: reader.u64() };
 		case 'read_reply':
+		case 'read_offer':
 			return { kind, context: reader.u64(), index: reader.u48() as Index };
 		case 'committed':
 			return { kind, index: reader.u48() as Index, entryTerm: reader.u48() as Term };

@@ -22,7 +22,7 @@ export interface Routes {
 			| m.TransferLeader
 			| DiskChanged
 			| StoreOverdue
-			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
+			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement' | 'witness'>;
 		readonly watch: w.WatchCreate | w.WatchCancel | w.WatchProgress | w.WatchAcked | w.WatchRead | w.WatchClose;
 		readonly store:
 			| m.AwaitStore
@@ -41,10 +41,11 @@ export interface Routes {
 		readonly api:
 			| m.Refused
 			| m.ReadGranted
+			| m.Promised
 			| m.LeaderReconnected
 			| StorageStalled
 			| m.RoleChanged
-			| m.QueryResult<'status' | 'progress' | 'stages' | 'placement'>;
+			| m.QueryResult<'status' | 'progress' | 'stages' | 'placement' | 'witness'>;
 		readonly watch: m.RoleChanged;
 	};
 	readonly log: { readonly raft: m.LogOpened | m.Persisted | m.Fetched; readonly peer: m.Send };

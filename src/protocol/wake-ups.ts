@@ -16,6 +16,7 @@ export function wakesReceiver(message: AnyMessage): boolean {
 		case 'settled':
 			return message.requestIds.length > 0 || message.isUrgent;
 		case 'persisted':
+		case 'promised':
 		case 'rtt_measured':
 			return false;
 		case 'applied':

@@ -19,6 +19,8 @@ export interface WatchCreate {
 	readonly startRevision: number;
 	/** The API worker's current revision when the request arrived. */
 	readonly stamp: number;
+	/** If true, `stamp` applies even if the watch worker knows a later revision. */
+	readonly hasWaited: boolean;
 	readonly noPut: boolean;
 	readonly noDelete: boolean;
 	readonly prevKv: boolean;

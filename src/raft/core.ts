@@ -5,14 +5,14 @@
  * Reading order: replica.ts (the state), transitions.ts, candidate.ts and voter.ts, follower.ts, leader.ts and replication.ts.
  */
 import { unreachable } from '../base/assert.ts';
-import { type Index, NO_MEMBER, type Slot, type Term } from '../base/brand.ts';
+import { type Index, NO_MEMBER, type RequestId, type Slot, type Term } from '../base/brand.ts';
 import type { Random } from '../base/random.ts';
 import { onApplied, onFetchedForStore, takeApply } from './applying.ts';
 import { maybeCampaignAlone, maybeTakeOver, onVoteDurable, tickElection } from './candidate.ts';
 import { evictEntries, onCheckpointed } from './compaction.ts';
 import type { BootState, RaftConfig } from './config.ts';
 import { onLeaderLinkDown, onUnreachable } from './failover.ts';
-import type { RaftInput } from './input.ts';
+import type { PeerFeatures, RaftInput } from './input.ts';
 import { Invariants } from './invariants.ts';
 import { endLeaderIteration, maybeCommit, tickLeader } from './leader.ts';
 import { onTransfer } from './leadership-transfer.ts';
@@ -21,7 +21,7 @@ import { adoptMembership } from './membership.ts';
 import type { PersistBatch, RaftOutput, RaftRole } from './output.ts';
 import type { StartedTransfer } from './placement/report.ts';
 import { commitPromised, isPromiseDue } from './promises.ts';
-import { onPropose, onReadIndex } from './proposals.ts';
+import { beginWitness, onPropose, onReadIndex } from './proposals.ts';
 import { onReceived } from './received.ts';
 import { Replica } from './replica.ts';
 import { onFetchedForMember, onLinkDown, onSnapshotSent } from './replication.ts';
@@ -29,6 +29,7 @@ import { onMarkDurable, onRestored, onRestoreFailed, onSnapshotReceived, tickIns
 import type { Membership } from './state.ts';
 import { onTuned, tickTuning } from './tuning/probes.ts';
 import type { Timing } from './tuning/timing.ts';
+import type { Witness } from './witnesses.ts';
 
 type HintKind = 'notify_commit' | 'link_up' | 'link_down' | 'unreachable' | 'watchers_changed' | 'priorities' | 'tuned' | 'drain' | 'transfer';
 type Hint = Extract<RaftInput, { readonly kind: HintKind }>;
@@ -68,6 +69,7 @@ export class RaftCore {
 			endLeaderIteration(replica, replica.state);
 		} else if (replica.leader !== NO_MEMBER) {
 			replica.forwarding.flush(replica.leader, replica.term);
+			replica.forwardedReads.flush(replica);
 		}
 		const apply = takeApply(replica);
 		const after = replica.draft.takeAfter();
@@ -93,6 +95,17 @@ export class RaftCore {
 			isTransferring: state.role === 'leader' && state.transfer !== null,
 			membership,
 		};
+	}
+
+	/** See beginWitness in proposals.ts. */
+	beginWitness(readId: RequestId): Witness {
+		return beginWitness(this.#replica, readId);
+	}
+
+	/** The highest index that this member has promised as the leader of the current term, or 0. */
+	get promised(): Index {
+		const { state } = this.#replica;
+		return state.role === 'leader' ? state.promisedUpTo : (0 as Index);
 	}
 
 	/** The last committed index that is durable in the local WAL. It never decreases, because only uncommitted entries can be truncated. */
@@ -234,7 +247,7 @@ function dispatchHint(replica: Replica, input: Hint): void {
 			}
 			return;
 		case 'link_up':
-			onLinkUp(replica, input.member, input.takesPromises);
+			onLinkUp(replica, input.member, input);
 			return;
 		case 'watchers_changed':
 			replica.hasWatchers = input.hasWatchers;
@@ -244,6 +257,7 @@ function dispatchHint(replica: Replica, input: Hint): void {
 			onLeaderLinkDown(replica, input.member);
 			return;
 		case 'unreachable':
+			replica.takingWitnesses.delete(input.member);
 			onUnreachable(replica, input.member);
 			return;
 		case 'priorities':
@@ -266,14 +280,19 @@ function dispatchHint(replica: Replica, input: Hint): void {
 	}
 }
 
-function onLinkUp(replica: Replica, member: Slot, takesPromises: boolean): void {
+function onLinkUp(replica: Replica, member: Slot, { takesPromises, takesWitnesses }: PeerFeatures): void {
 	if (takesPromises) {
 		replica.takingPromises.add(member);
 	} else {
 		replica.takingPromises.delete(member);
 	}
+	if (takesWitnesses) {
+		replica.takingWitnesses.add(member);
+	} else {
+		replica.takingWitnesses.delete(member);
+	}
 	if (member === replica.leader) {
-		replica.forwarding.retryReads();
+		replica.forwardedReads.retry();
 	}
 }
 
@@ -284,7 +303,7 @@ function onTick(replica: Replica): void {
 	if (replica.state.role === 'leader') {
 		tickLeader(replica, replica.state);
 	} else {
-		replica.forwarding.tick();
+		replica.forwardedReads.tick();
 		tickElection(replica);
 	}
 }

@@ -88,8 +88,7 @@ export function onHeartbeat(replica: Replica, envelope: Envelope, heartbeat: Hea
 	// The reply needs no fsync: it only confirms that we have not voted in a newer term, and votes are always fsynced before they are sent.
 	const { read } = heartbeat;
 	if (replica.takingPromises.has(envelope.from)) {
-		// The match index covers every entry that this member may have committed on a promise, even before a restart.
-		const match = log.matches(log.persisted, replica.term) ? log.persisted : (0 as Index);
+		const match = replica.durableMatch;
 		replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_status', read, match, hasWatchers: replica.hasWatchers });
 	} else {
 		replica.draft.send(envelope.from, replica.term, { kind: 'heartbeat_reply', read });

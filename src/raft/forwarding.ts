@@ -1,16 +1,13 @@
 /**
- * Forwards a follower's proposals and ReadIndex requests to the leader, batched into one message of each kind per iteration.
+ * Forwards a follower's proposals to the leader, in one batch per iteration.
  *
  * A forwarded proposal is either applied, or rejected by the recipient, or its outcome stays unknown. It is resent only to the same leader in the same
- * term, under the same sequence number, so that the leader can drop a duplicate. Reads have no side effects and are safe to retry. They are resent if
- * the reply times out or the connection was lost, and rejected if the leader changes.
+ * term, under the same sequence number, so that the leader can drop a duplicate.
  */
 import type { RequestId, Slot, Term } from '../base/brand.ts';
 import { CODES, codeRow } from '../base/error-codes.ts';
-import { READS_PENDING_MAX } from '../base/limits.ts';
-import { NumberMap } from '../base/number-map.ts';
 import { Fifo } from './fifo.ts';
-import type { ForwardRefused, ReadReply } from './message.ts';
+import type { ForwardRefused } from './message.ts';
 import type { OutputDraft } from './output-draft.ts';
 import type { EntryKind } from './state.ts';
 
@@ -27,8 +24,6 @@ interface Sent {
 interface Options {
 	readonly boot: number;
 	readonly messageBytesMax: number;
-	/** Ticks after which an unanswered read is retried. */
-	readonly readTicks: number;
 }
 
 export class Forwarding {
@@ -41,17 +36,10 @@ export class Forwarding {
 	readonly #sent = new Fifo<Sent>();
 	#sentCount = 0;
 	readonly #resends = new Map<RequestId, { readonly kind: EntryKind; readonly data: Uint8Array }>();
-	/** The ID of the last forwarded read. The initial value is random, so that a reply meant for an earlier run of this member cannot match. */
-	#context: number;
-	#readsWaiting: RequestId[] = [];
-	readonly #readsSent = new NumberMap<readonly RequestId[]>();
-	#readsCount = 0;
-	#readsAge = 0;
 
 	constructor(options: Options, draft: OutputDraft) {
 		this.#options = options;
 		this.#draft = draft;
-		this.#context = (options.boot % 2 ** 32) * 2 ** 20;
 	}
 
 	propose(requestId: RequestId, kind: EntryKind, data: Uint8Array): void {
@@ -65,47 +53,13 @@ export class Forwarding {
 		this.#resends.set(requestId, { kind, data });
 	}
 
-	read(requestId: RequestId): void {
-		if (this.#readsCount >= READS_PENDING_MAX) {
-			this.#draft.refuse(requestId, CODES.too_many_requests.code);
-			return;
-		}
-		this.#readsWaiting.push(requestId);
-		this.#readsCount++;
-	}
-
-	/** Sends the queued proposals and reads to the leader. Called at the end of each iteration. */
+	/** Sends the queued proposals to the leader. Called at the end of each iteration. */
 	flush(leader: Slot, term: Term): void {
 		this.#flushResends(leader, term);
 		this.#flushProposals(leader, term);
-		if (this.#readsWaiting.length > 0) {
-			this.#context++;
-			this.#readsSent.set(this.#context, this.#readsWaiting);
-			this.#readsWaiting = [];
-			this.#readsAge = 0;
-			this.#draft.send(leader, term, { kind: 'forward_read', context: this.#context });
-		}
 	}
 
-	tick(): void {
-		if (this.#readsSent.size === 0) {
-			return;
-		}
-		this.#readsAge++;
-		if (this.#readsAge >= this.#options.readTicks) {
-			this.retryReads();
-		}
-	}
-
-	/** The retry uses a new context, so that a stale reply cannot match it. */
-	retryReads(): void {
-		for (const requestIds of this.#readsSent.values()) {
-			this.#readsWaiting.push(...requestIds);
-		}
-		this.#readsSent.clear();
-	}
-
-	/** Rejects unsent proposals and all pending reads. Called when the leader or the term changes. */
+	/** Rejects unsent proposals. Called when the leader or the term changes. */
 	leaderChanged(): void {
 		const refused = CODES.leader_changed.code;
 		for (const requestId of this.#requestIds) {
@@ -116,14 +70,6 @@ export class Forwarding {
 		this.#proposals = [];
 		this.#resends.clear();
 		// Sent proposals stay in #sent, because the former leader may still reject them, which proves that they were not appended.
-		for (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {
-			for (const requestId of requestIds) {
-				this.#draft.refuse(requestId, refused);
-			}
-		}
-		this.#readsSent.clear();
-		this.#readsWaiting = [];
-		this.#readsCount = 0;
 	}
 
 	onRefused(message: ForwardRefused): void {
@@ -145,22 +91,6 @@ export class Forwarding {
 				}
 			}
 		});
-	}
-
-	onReadReply(message: ReadReply): void {
-		const requestIds = this.#readsSent.get(message.context);
-		if (requestIds === undefined) {
-			return;
-		}
-		this.#readsSent.delete(message.context);
-		this.#readsCount -= requestIds.length;
-		for (const requestId of requestIds) {
-			if (message.index === 0) {
-				this.#draft.refuse(requestId, CODES.leader_changed.code);
-			} else {
-				this.#draft.grant(requestId, message.index);
-			}
-		}
 	}
 
 	#flushResends(leader: Slot, term: Term): void {

@@ -2,8 +2,8 @@
 import type { Index, RequestId, Slot, Term } from '../base/brand.ts';
 import type { Envelope } from './message.ts';
 import type { TransferReason } from './placement/report.ts';
-import type { Witness } from './reads.ts';
 import type { Entry, EntryKind, Membership } from './state.ts';
+import type { Witness } from './witnesses.ts';
 
 export type RaftInput =
 	/** One tick has elapsed. config/ticks.ts defines its length. */
@@ -53,8 +53,8 @@ export type RaftInput =
 	| { readonly kind: 'snapshot_sent'; readonly to: Slot; readonly index: Index; readonly ok: boolean }
 	/** Sends the commit index to followers that still lack it. The caller issues this input shortly after an `unsentCommit` output. */
 	| { readonly kind: 'notify_commit'; readonly upTo: Index }
-	/** A connection to a member was established. `takesPromises` is true if its release understands commit promises. */
-	| { readonly kind: 'link_up'; readonly member: Slot; readonly takesPromises: boolean }
+	/** A connection to a member was established. */
+	| ({ readonly kind: 'link_up'; readonly member: Slot } & PeerFeatures)
 	/** The first watch on this member has begun, or the last one has ended. */
 	| { readonly kind: 'watchers_changed'; readonly hasWatchers: boolean }
 	/** The connection to a member was lost. This is only a hint to start probing: the member may still be alive. */
@@ -69,6 +69,12 @@ export type RaftInput =
 	| { readonly kind: 'drain' }
 	/** Transfers leadership. A target of NO_MEMBER selects the best successor. */
 	| { readonly kind: 'transfer'; readonly target: Slot; readonly reason: TransferReason };
+
+/** The optional messages that another member's release understands: those of promises.ts, and those of witnesses.ts. */
+export interface PeerFeatures {
+	readonly takesPromises: boolean;
+	readonly takesWitnesses: boolean;
+}
 
 /** Identifies a fetch of old entries and its recipient: a follower, or the store if `member` is NO_MEMBER. */
 export interface FetchPurpose {

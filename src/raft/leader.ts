@@ -4,14 +4,16 @@ import { EMPTY_BYTES } from '../base/bytes.ts';
 import { maybeSendTimeoutNow, stepDownNow, tickTransfer } from './leadership-transfer.ts';
 import type { AppendRejected, HeartbeatReply, HeartbeatStatus } from './message.ts';
 import type { Progress } from './progress.ts';
-import { isQuorumOfTwo, isVoter, quorumReached } from './quorum.ts';
-import type { ReadIndexRequest, Witness } from './reads.ts';
+import { sendPromises } from './promises.ts';
+import { isQuorum, isVoter, quorumReached } from './quorum.ts';
+import type { ReadIndexRequest } from './reads.ts';
 import type { Replica } from './replica.ts';
 import { replicateTo, sendHeartbeat } from './replication.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND } from './state.ts';
 import { becomeFollower } from './transitions.ts';
 import { heartbeatTicks, tickTuner } from './tuning/probes.ts';
+import type { Witness } from './witnesses.ts';
 
 export function tickLeader(replica: Replica, state: LeaderState): void {
 	state.now++;
@@ -62,6 +64,7 @@ export function endLeaderIteration(replica: Replica, state: LeaderState): void {
 		}
 		replicateTo(replica, state, member, progress);
 	}
+	sendPromises(replica, state);
 }
 
 /** With autoLeave, the leader ends a joint configuration as soon as the entry that began it is applied (thesis 4.3). */
@@ -77,14 +80,15 @@ function beginReadRound(replica: Replica, state: LeaderState): number {
 		return 0;
 	}
 	replica.readRounds++;
-	state.reads.begin(replica.readRounds, commitBound(replica, state));
+	state.reads.begin(replica.readRounds, commitBound(replica, state, null));
 	return replica.readRounds;
 }
 
-/** Returns the highest index that any member may have committed so far. */
-function commitBound(replica: Replica, state: LeaderState): Index {
+/** Returns the highest index that any member may have committed when a read began. The witness cannot have committed what it had not fsynced. */
+function commitBound(replica: Replica, state: LeaderState, witness: Witness | null): Index {
 	let bound: number = replica.log.commit;
-	for (const { promised } of state.progress.values()) {
+	for (const [member, progress] of state.progress) {
+		const promised = member === witness?.member && witness.match !== null ? Math.min(progress.promised, witness.match) : progress.promised;
 		bound = Math.max(bound, promised);
 	}
 	return bound as Index;
@@ -106,15 +110,15 @@ export function confirmReads(replica: Replica, state: LeaderState): void {
 	for (const progress of state.progress.values()) {
 		reported = progress.promised > commit ? Math.min(reported, progress.readAckedWithMatch) : reported;
 	}
-	state.reads.confirm({ confirmed, reported, commit }, (request, index) => grantRead(replica, state, request, index));
+	state.reads.confirm({ confirmed, reported, commit }, (request, index) => grantRead(replica, state, request, index, 'read_reply'));
 }
 
-function grantRead(replica: Replica, state: LeaderState, request: ReadIndexRequest, index: Index): void {
+function grantRead(replica: Replica, state: LeaderState, request: ReadIndexRequest, index: Index, kind: 'read_reply' | 'read_offer'): void {
 	if (request.origin === 'local') {
 		replica.draft.grant(request.requestId, index);
 	} else {
 		recordAwaited(state, request.from, index);
-		replica.draft.send(request.from, replica.term, { kind: 'read_reply', context: request.context, index });
+		replica.draft.send(request.from, replica.term, { kind, context: request.context, index });
 	}
 }
 
@@ -204,14 +208,21 @@ function markActive(state: LeaderState, from: Slot): Progress | null {
 }
 
 /**
- * Queues a ReadIndex request for the next round, or grants it at once if the leader and the witness are a quorum in the current term. Returns false
- * if too many reads are pending.
+ * Responds to a ReadIndex request at once if witnesses confirm the term, and otherwise queues it for the next round. Returns false if too many reads
+ * are pending.
  */
 export function readAtLeader(replica: Replica, state: LeaderState, request: ReadIndexRequest, witness: Witness | null): boolean {
-	const isConfirmed = witness?.term === replica.term && isQuorumOfTwo(replica.membership, [replica.self, witness.member]);
-	if (isConfirmed && replica.log.commit >= state.termStart) {
-		grantRead(replica, state, request, commitBound(replica, state));
-		return true;
+	if (witness?.term === replica.term && replica.log.commit >= state.termStart) {
+		const bound = commitBound(replica, state, witness);
+		if (isQuorum(replica.membership, [replica.self, witness.member])) {
+			grantRead(replica, state, request, bound, 'read_reply');
+			return true;
+		}
+		// An uncommitted index could make the read wait for a slow disk, which a round avoids.
+		if (witness.confirmsTerm && bound === replica.log.commit) {
+			grantRead(replica, state, request, bound, 'read_offer');
+			return true;
+		}
 	}
 	return state.reads.add(request);
 }

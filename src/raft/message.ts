@@ -91,6 +91,7 @@ export interface ForwardRefused {
 	readonly count: number;
 	readonly code: number;
 }
+/** Requests a read index that the leader has confirmed. The response is a ReadReply. */
 export interface ForwardRead {
 	readonly kind: 'forward_read';
 	readonly context: number;
@@ -100,6 +101,29 @@ export interface ReadReply {
 	readonly kind: 'read_reply';
 	readonly context: number;
 	readonly index: Index;
+}
+/** Like ForwardRead, but the response may also be a ReadOffer. `match` is as in HeartbeatStatus. */
+export interface ReadRequest {
+	readonly kind: 'read_request';
+	readonly context: number;
+	readonly match: Index;
+	/** Identifies the configuration in which the sender collects a quorum of witnesses (witnesses.ts). It is 0 if the sender collects none. */
+	readonly membershipIndex: Index;
+}
+/** A committed index that is a valid read index once the receiver has a quorum of witnesses for the envelope's term. */
+export interface ReadOffer {
+	readonly kind: 'read_offer';
+	readonly context: number;
+	readonly index: Index;
+}
+/** Queries whether the receiver is still in the envelope's term. A receiver in a later term does not respond. */
+export interface WitnessRequest {
+	readonly kind: 'witness_request';
+	readonly context: number;
+}
+export interface WitnessReply {
+	readonly kind: 'witness_reply';
+	readonly context: number;
 }
 /**
  * Announces that this entry and all earlier ones are committed. It is valid in any term. A voter uses it to report the latest membership entry to a
@@ -143,6 +167,10 @@ export type PeerMessage =
 	| ForwardRefused
 	| ForwardRead
 	| ReadReply
+	| ReadRequest
+	| ReadOffer
+	| WitnessRequest
+	| WitnessReply
 	| Committed
 	| TimingRequest
 	| TimingReply;

@@ -12,18 +12,33 @@ import { quorumReached } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 
-export function maybeSendPromise(replica: Replica, state: LeaderState, member: Slot, progress: Progress): void {
-	const index = nextPromise(replica, state, { member, progress, persisted: replica.log.persisted });
-	if (index !== null) {
-		progress.promised = index;
-		replica.draft.send(member, replica.term, { kind: 'commit_promise', index });
+/** A member that has not responded for this many heartbeat intervals gets no promises, because reads would have to wait until they commit. */
+const SILENT_HEARTBEATS = 3;
+
+export function sendPromises(replica: Replica, state: LeaderState): void {
+	const promisedBefore = state.promisedUpTo;
+	promiseToEach(replica, state);
+	if (state.promisedUpTo > promisedBefore) {
+		// A new promise is also due to the members that the first pass had already visited.
+		promiseToEach(replica, state);
+	}
+}
+
+function promiseToEach(replica: Replica, state: LeaderState): void {
+	for (const [member, progress] of state.progress) {
+		const index = nextPromise(replica, state, { member, progress, persisted: replica.log.persisted });
+		if (index !== null) {
+			progress.promised = index;
+			state.promisedUpTo = Math.max(state.promisedUpTo, index) as Index;
+			replica.draft.send(member, replica.term, { kind: 'commit_promise', index });
+		}
 	}
 }
 
 /** True if the leader will send a promise when its pending fsyncs end. */
 export function isPromiseDue(replica: Replica, state: LeaderState): boolean {
 	for (const [member, progress] of state.progress) {
-		if (progress.state.mode === 'replicate' && nextPromise(replica, state, { member, progress, persisted: replica.log.last }) !== null) {
+		if (nextPromise(replica, state, { member, progress, persisted: replica.log.last }) !== null) {
 			return true;
 		}
 	}
@@ -42,12 +57,14 @@ function nextPromise(replica: Replica, state: LeaderState, { member, progress, p
 	const { log } = replica;
 	const known = Math.max(log.commit, progress.promised);
 	const sent = progress.next - 1;
-	// Without a waiting client or a watcher, the member can learn the commit index from the next append, which costs no message.
-	const isWanted = progress.hasWatchers || progress.awaited > known;
+	// Without a waiting client or a watcher, the member can learn the commit index from the next append, which costs no message. But it
+	// must not fall an RTT behind a member that has a promise, because clients alternate between members.
+	const isWanted = progress.hasWatchers || progress.awaited > known || state.promisedUpTo > known;
+	const isResponsive = progress.state.mode === 'replicate' && progress.isActive(state.now, SILENT_HEARTBEATS * replica.timing.heartbeatTicks);
 	// A member that applied its own removal would exit, although the leader may still need its acknowledgment.
 	const isChanging = replica.membershipUpTo > log.applied;
 	const isAccessChanging = replica.accessUpTo > progress.commitSent;
-	if (!isWanted || sent <= known || isChanging || isAccessChanging || !replica.takingPromises.has(member)) {
+	if (!isWanted || !isResponsive || sent <= known || isChanging || isAccessChanging || !replica.takingPromises.has(member)) {
 		return null;
 	}
 	const durable = (slot: Slot): number => (slot === replica.self ? persisted : (state.progress.get(slot)?.match ?? 0));

@@ -4,12 +4,12 @@ import { NO_MEMBER, type RequestId, type Slot } from '../base/brand.ts';
 import { CODES } from '../base/error-codes.ts';
 import type { RaftInput } from './input.ts';
 import { readAtLeader, recordAwaited } from './leader.ts';
-import type { Envelope, ForwardPropose, ForwardRead } from './message.ts';
-import type { Witness } from './reads.ts';
+import type { Envelope, ForwardPropose, ForwardRead, ReadRequest } from './message.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 import { ENTRY_KIND, type EntryKind } from './state.ts';
 import { refuseRead } from './transitions.ts';
+import { otherWitnesses, type Witness } from './witnesses.ts';
 
 type Propose = Extract<RaftInput, { readonly kind: 'propose' }>;
 
@@ -108,16 +108,37 @@ export function onReadIndex(replica: Replica, requestId: RequestId, witness: Wit
 	} else if (replica.leader === NO_MEMBER) {
 		draft.refuse(requestId, CODES.no_leader.code);
 	} else {
-		replica.forwarding.read(requestId);
+		replica.forwardedReads.add(requestId);
 	}
 }
 
-export function onForwardRead(replica: Replica, { from, term }: Envelope, { context }: ForwardRead): void {
+/**
+ * Returns this member's witness for a request that it is about to send to the leader outside Raft. If `confirmsTerm` is set, a read with `readId` has
+ * begun in the witness's term, and the leader's response is valid only once that read is granted.
+ */
+export function beginWitness(replica: Replica, readId: RequestId): Witness {
+	const confirmsTerm = replica.state.role === 'follower' && otherWitnesses(replica).length > 0;
+	if (confirmsTerm) {
+		onReadIndex(replica, readId, null);
+	}
+	return { member: replica.self, term: replica.term, match: replica.durableMatch, confirmsTerm };
+}
+
+export function onForwardRead(replica: Replica, envelope: Envelope, message: ForwardRead | ReadRequest): void {
 	const { state } = replica;
-	const request = { origin: 'remote', from, context } as const;
-	// An immediate reply may name an uncommitted index. Earlier releases would go on waiting for that index after a leader change has removed it.
-	const witness = replica.takingPromises.has(from) ? { member: from, term } : null;
-	if (state.role !== 'leader' || !replica.members.has(from) || !readAtLeader(replica, state, request, witness)) {
+	const { from } = envelope;
+	const request = { origin: 'remote', from, context: message.context } as const;
+	if (state.role !== 'leader' || !replica.members.has(from) || !readAtLeader(replica, state, request, witnessOf(replica, envelope, message))) {
 		refuseRead(replica, request);
 	}
+}
+
+function witnessOf(replica: Replica, { from: member, term }: Envelope, message: ForwardRead | ReadRequest): Witness | null {
+	if (message.kind === 'read_request') {
+		// A quorum of another configuration need not overlap with the voters that elect the next leader.
+		const confirmsTerm = message.membershipIndex === replica.membership.index;
+		return { member, term, match: message.match, confirmsTerm };
+	}
+	// An immediate reply may name an uncommitted index. Earlier releases would go on waiting for that index after a leader change has removed it.
+	return replica.takingPromises.has(member) ? { member, term, match: null, confirmsTerm: false } : null;
 }

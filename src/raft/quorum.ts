@@ -33,8 +33,8 @@ function majorityReached(voters: readonly Slot[], reached: (slot: Slot) => numbe
 	return ascending[ascending.length - majorityOf(voters.length)] as number;
 }
 
-export function isQuorumOfTwo(membership: Membership, pair: readonly [Slot, Slot]): boolean {
-	return quorumReached(membership, (slot) => Number(pair.includes(slot))) === 1;
+export function isQuorum(membership: Membership, members: readonly Slot[]): boolean {
+	return quorumReached(membership, (slot) => Number(members.includes(slot))) === 1;
 }
 
 /** `voteOf` returns true for a granted vote, false for a rejected one, and undefined if the voter has not replied. */

@@ -4,7 +4,7 @@
  * reused within a process. A reply to a round also confirms all earlier rounds.
  */
 import { assert } from '../base/assert.ts';
-import type { Index, RequestId, Slot, Term } from '../base/brand.ts';
+import type { Index, RequestId, Slot } from '../base/brand.ts';
 import { READS_PENDING_MAX } from '../base/limits.ts';
 import { Fifo } from './fifo.ts';
 
@@ -12,12 +12,6 @@ import { Fifo } from './fifo.ts';
 export type ReadIndexRequest =
 	| { readonly origin: 'local'; readonly requestId: RequestId }
 	| { readonly origin: 'remote'; readonly from: Slot; readonly context: number };
-
-/** States that `member` was still in `term` after the read had begun. That is all that its heartbeat reply would prove. */
-export interface Witness {
-	readonly member: Slot;
-	readonly term: Term;
-}
 
 interface Acknowledgments {
 	/** The newest round that a quorum has acknowledged. */

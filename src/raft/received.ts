@@ -4,7 +4,7 @@ import { NO_MEMBER } from '../base/brand.ts';
 import { onCommitted, onPreVoteReply, onVoteReply } from './candidate.ts';
 import { onAppendRequest, onHeartbeat, onTimeoutNow } from './follower.ts';
 import { onAppendAccepted, onAppendRejected, onHeartbeatReply } from './leader.ts';
-import type { Envelope } from './message.ts';
+import type { Envelope, PeerMessage } from './message.ts';
 import { onCommitPromise } from './promises.ts';
 import { onForwardPropose, onForwardRead } from './proposals.ts';
 import type { Replica } from './replica.ts';
@@ -91,6 +91,7 @@ function admitLowerTerm(replica: Replica, envelope: Envelope): boolean {
 		case 'forward_propose':
 		case 'forward_refused':
 		case 'forward_read':
+		case 'read_request':
 		case 'read_reply':
 		case 'committed':
 			// The term is irrelevant: forwarded requests and their replies are matched by ID, and a committed entry stays committed.
@@ -150,12 +151,6 @@ function dispatchMessage(replica: Replica, envelope: Envelope): void {
 		case 'forward_refused':
 			replica.forwarding.onRefused(message);
 			return;
-		case 'forward_read':
-			onForwardRead(replica, envelope, message);
-			return;
-		case 'read_reply':
-			replica.forwarding.onReadReply(message);
-			return;
 		case 'committed':
 			onCommitted(replica, message);
 			return;
@@ -166,6 +161,30 @@ function dispatchMessage(replica: Replica, envelope: Envelope): void {
 			if (leading !== null) {
 				onTimingReply(replica, leading, from, message);
 			}
+			return;
+		default:
+			dispatchRead(replica, envelope, message);
+	}
+}
+
+function dispatchRead(replica: Replica, envelope: Envelope, message: Extract<PeerMessage, { readonly context: number }>): void {
+	switch (message.kind) {
+		case 'forward_read':
+		case 'read_request':
+			onForwardRead(replica, envelope, message);
+			return;
+		case 'read_reply':
+			replica.forwardedReads.onReply(message);
+			return;
+		case 'read_offer':
+			replica.forwardedReads.onOffer(envelope.from, message);
+			return;
+		case 'witness_request':
+			// Like a heartbeat reply, this needs no fsync: it only confirms that we have not voted in a newer term.
+			replica.draft.send(envelope.from, replica.term, { kind: 'witness_reply', context: message.context });
+			return;
+		case 'witness_reply':
+			replica.forwardedReads.onWitnessReply(envelope.from, message.context);
 			return;
 		default:
 			unreachable(message);

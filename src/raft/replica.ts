@@ -6,6 +6,7 @@ import type { Random } from '../base/random.ts';
 import { ApplyWindow } from './apply-window.ts';
 import type { BootState, RaftConfig } from './config.ts';
 import { ForwardDeduplicator } from './forward-deduplicator.ts';
+import { ForwardedReads } from './forwarded-reads.ts';
 import { Forwarding } from './forwarding.ts';
 import { OutputDraft } from './output-draft.ts';
 import { DEFAULT_PRIORITY, type StartedTransfer } from './placement/report.ts';
@@ -39,6 +40,7 @@ export class Replica {
 	readonly ledger: StorageLedger;
 	readonly draft: OutputDraft;
 	readonly forwarding: Forwarding;
+	readonly forwardedReads: ForwardedReads;
 	readonly forwardDeduplicator = new ForwardDeduplicator();
 	readonly applying: ApplyWindow;
 	/** Null if automatic tuning is off. */
@@ -66,6 +68,8 @@ export class Replica {
 	readRounds = 0;
 	/** The members whose release understands commit promises (promises.ts), as of their last connection. Safety does not depend on this set. */
 	readonly takingPromises = new Set<Slot>();
+	/** The reachable members whose release understands the messages of witnesses.ts. Safety does not depend on this set either. */
+	readonly takingWitnesses = new Set<Slot>();
 	/** True while a client has a watch on this member. */
 	hasWatchers = false;
 	isOnlyVoter = false;
@@ -85,7 +89,8 @@ export class Replica {
 		this.log = new RaftLog(boot.log, boot.applied.index);
 		this.ledger = new StorageLedger(boot.log);
 		this.draft = new OutputDraft(config.self);
-		this.forwarding = new Forwarding({ boot: config.boot, messageBytesMax: config.appendBytesMax, readTicks: config.electionTicks }, this.draft);
+		this.forwarding = new Forwarding({ boot: config.boot, messageBytesMax: config.appendBytesMax }, this.draft);
+		this.forwardedReads = new ForwardedReads({ boot: config.boot, readTicks: config.electionTicks }, this.draft);
 		this.applying = new ApplyWindow(config.applyInflightBytesMax);
 		this.tuning = config.tuning === undefined ? null : new TuningState();
 		this.timing = config;
@@ -122,6 +127,11 @@ export class Replica {
 			return this.self;
 		}
 		return this.state.role === 'follower' ? this.state.leader : NO_MEMBER;
+	}
+
+	/** The last fsynced index if its entry is of this term, or else 0. It covers all that this member has committed on a promise, even before a restart. */
+	get durableMatch(): Index {
+		return this.log.matches(this.log.persisted, this.term) ? this.log.persisted : (0 as Index);
 	}
 
 	get hardState(): HardState {

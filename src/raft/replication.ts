@@ -6,7 +6,6 @@ import { assert } from '../base/assert.ts';
 import type { Index, Slot } from '../base/brand.ts';
 import type { FetchPurpose } from './input.ts';
 import type { Progress } from './progress.ts';
-import { maybeSendPromise } from './promises.ts';
 import type { Replica } from './replica.ts';
 import type { LeaderState } from './role-state.ts';
 import { type Entry, NO_ENTRIES } from './state.ts';
@@ -50,7 +49,6 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
 			progress.awaited = Math.max(progress.awaited, replica.accessUpTo) as Index;
 			maybeSendCommit(replica, state, member, progress);
 			maybeSendCommitEarly(replica, member, progress);
-			maybeSendPromise(replica, state, member, progress);
 			return;
 		}
 	}

@@ -54,6 +54,8 @@ export interface LeaderState {
 	isLeaving: boolean;
 	/** While the commit index is at most this value, it is sent to followers immediately, even if none of their clients is waiting. */
 	notifyUpTo: Index;
+	/** The highest index that has been promised to any member in this term (promises.ts), or 0. */
+	promisedUpTo: Index;
 	/** Index of the no-op entry that began this term. Reads wait until it is committed (thesis 6.4, step 1). */
 	readonly termStart: Index;
 }
@@ -74,6 +76,7 @@ export function leaderState(config: RaftConfig, termStart: Index): LeaderState {
 		transfer: null,
 		isLeaving: false,
 		notifyUpTo: 0 as Index,
+		promisedUpTo: 0 as Index,
 		termStart,
 	};
 }

@@ -82,6 +82,7 @@ function enter(replica: Replica, term: Term, state: RoleState): void {
 	replica.state = state;
 	if (term !== previous.term || replica.leader !== previous.leader) {
 		replica.forwarding.leaderChanged();
+		replica.forwardedReads.leaderChanged();
 	}
 }
 

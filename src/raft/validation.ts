@@ -37,9 +37,14 @@ function isValidMessage(message: PeerMessage, term: number): boolean {
 			return isValidForward(message);
 		case 'forward_refused':
 			return isNatural(message.boot) && isNatural(message.sequence) && isNatural(message.count) && isNatural(message.code);
+		case 'read_request':
+			return isNatural(message.context) && isNatural(message.match) && isNatural(message.membershipIndex);
 		case 'forward_read':
+		case 'witness_request':
+		case 'witness_reply':
 			return isNatural(message.context);
 		case 'read_reply':
+		case 'read_offer':
 			return isNatural(message.context) && isNatural(message.index);
 		case 'committed':
 			return isNatural(message.index) && isNatural(message.entryTerm);

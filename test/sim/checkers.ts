@@ -19,6 +19,7 @@ import { MembershipFacts } from './checkers/membership-facts.ts';
 import { checkMembershipResponses } from './checkers/membership-responses.ts';
 import { MembershipRules } from './checkers/membership-rules.ts';
 import { Monotone } from './checkers/monotone.ts';
+import { OffersAreWitnessed } from './checkers/offers-are-witnessed.ts';
 import { PersistedBeforeAcknowledged } from './checkers/persisted-before-acknowledged.ts';
 import { ReadsAreConfirmed } from './checkers/reads-are-confirmed.ts';
 import { RecoveredLog } from './checkers/recovered-log.ts';
@@ -67,6 +68,7 @@ export class Checkers {
 			this.#checkpoints,
 			new CommittedIsDurable(shadows, this.facts, () => this.#world?.members.map((member) => member.observed) ?? []),
 			new ReadsAreConfirmed(this.facts),
+			new OffersAreWitnessed(this.facts),
 			new RecoveredLog(),
 			new Monotone(),
 			this.#rules,

@@ -87,6 +87,8 @@ export class LogDisk {
 	isEmptied = false;
 	/** True in the liveness phase, when no more faults are injected. */
 	isHealed = false;
+	/** A fixed delay that a test adds to every fsync. */
+	addedMicroseconds = 0;
 	/** Called once, during the next fsync, so that a crash can be timed to hit it. */
 	crashHook: (() => void) | null = null;
 
@@ -254,7 +256,7 @@ export class LogDisk {
 
 	#fsyncTime(): number {
 		const { flushMicroseconds, stallPercent } = this.#plan;
-		const time = this.#dice.skewed(this.isHealed ? flushMicroseconds : this.#fsyncMicroseconds);
+		const time = this.addedMicroseconds + this.#dice.skewed(this.isHealed ? flushMicroseconds : this.#fsyncMicroseconds);
 		if (this.isHealed || !this.#dice.percent(stallPercent)) {
 			return time;
 		}

@@ -275,7 +275,8 @@ export class Network {
 	#noticeConnection(from: SimLinks, to: Slot): void {
 		if (!from.connected.has(to)) {
 			from.connected.add(to);
-			from.mailbox.run(() => from.events?.linkUp(to, to !== this.#plan.oldSlot && from.slot !== this.#plan.oldSlot));
+			const isCurrent = to !== this.#plan.oldSlot && from.slot !== this.#plan.oldSlot;
+			from.mailbox.run(() => from.events?.linkUp(to, { takesPromises: isCurrent, takesWitnesses: isCurrent }));
 		}
 	}
 

@@ -1,4 +1,4 @@
-/** Three members with fault injection at run time: peer traffic to each passes through a relay, and each has a faulty disk (disk-faults.c). */
+/** Members with fault injection at run time: peer traffic to each passes through a relay, and each has a faulty disk (disk-faults.c). */
 import assert from 'node:assert/strict';
 import { makeTempDirectory } from './cleanup.ts';
 import { Cluster } from './cluster.ts';
@@ -20,8 +20,12 @@ export interface FaultyMembers {
 }
 
 /** `flags` apply to every member. */
-export async function startFaultyMembers(flags: Readonly<Record<string, string>> = {}, wrap?: MemberOptions['wrap']): Promise<FaultyMembers> {
-	const { directory, nodes } = await withFreshPorts(() => start(flags, wrap));
+export async function startFaultyMembers(
+	flags: Readonly<Record<string, string>> = {},
+	wrap?: MemberOptions['wrap'],
+	size = 3,
+): Promise<FaultyMembers> {
+	const { directory, nodes } = await withFreshPorts(() => start(flags, wrap, size));
 	const cluster = new Cluster(
 		nodes.map(({ member }) => member),
 		{ flags },
@@ -41,9 +45,11 @@ export async function startFaultyMembers(flags: Readonly<Record<string, string>>
 async function start(
 	flags: Readonly<Record<string, string>>,
 	wrap: MemberOptions['wrap'],
+	size: number,
 ): Promise<{ readonly directory: string; readonly nodes: readonly FaultyNode[] }> {
 	const directory = makeTempDirectory('faulty');
-	const addresses = await makeAddresses(['m1', 'm2', 'm3'], directory);
+	const names = Array.from({ length: size }, (_, i) => `m${i + 1}`);
+	const addresses = await makeAddresses(names, directory);
 	const relays = await Promise.all(addresses.map(({ peerUrl }) => Relay.open(peerUrl)));
 	const initialCluster = addresses.map(({ name }, i) => `${name}=${relays[i]?.url}`).join(',');
 	const nodes = addresses.map((address, i) => {

@@ -77,8 +77,12 @@ function fields(message: PeerMessage): string {
 		case 'forward_refused':
 			return ` sequence=${message.sequence} count=${message.count} code=${message.code}`;
 		case 'forward_read':
+		case 'read_request':
+		case 'witness_request':
+		case 'witness_reply':
 			return ` context=${message.context}`;
 		case 'read_reply':
+		case 'read_offer':
 			return ` context=${message.context} index=${message.index}`;
 		case 'committed':
 			return ` entry=${message.index}/${message.entryTerm}`;

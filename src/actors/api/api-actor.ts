@@ -6,14 +6,13 @@
 
 import { assert, unreachable } from '../../base/assert.ts';
 import { type Index, NO_MEMBER, type RequestId, type Slot, type Term } from '../../base/brand.ts';
-import { ByteArena } from '../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { EngineReader } from '../../base/engine.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { counter, gauge, type Metric } from '../../base/metric.ts';
-import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf } from '../../protocol/command.ts';
+import { COMMAND_KIND, type CommandKind, entryKindOf } from '../../protocol/command.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
-import type { ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
+import type { AfterPromises, ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
@@ -23,20 +22,21 @@ import type { Inbox } from '../../protocol/routes.ts';
 import { FEATURES } from '../../protocol/versions/features.ts';
 import type { TransferReason } from '../../raft/placement/report.ts';
 import { ANONYMOUS, type Identity, MEMBER_IDENTITY } from '../../state/auth/identity.ts';
-import { AUTH_NAME_BYTES_MAX } from '../../state/auth/operations.ts';
 import { list } from '../../state/members/table.ts';
 import type { KeyCounts } from '../../state/mvcc/key-counts.ts';
 import type { Actor } from '../actor.ts';
 import { PendingQueries } from '../pending-queries.ts';
 import { Admission } from './admission.ts';
+import { type CommandEncoder, commandEncoder } from './command-encoder.ts';
 import { NO_DISK, WorkerDisk } from './disk.ts';
 import { ElectionHistory, LeaderLogger, type ObservedElection } from './elections.ts';
 import { type LeaseDone, LeaseRequests } from './leases.ts';
 import { MemberStatus, Publication } from './member-status.ts';
 import type { ApiActorOptions, ApiActorPorts } from './options.ts';
 import { describeMember } from './peer-queries.ts';
+import { PromiseBarrier } from './promise-barrier.ts';
 import { PendingProposals } from './proposals.ts';
-import { type NewRead, PendingReads } from './reads.ts';
+import { PendingReads } from './reads.ts';
 import { RevisionPins } from './revision-pins.ts';
 import { WriteStages } from './stages.ts';
 import { StatusQueries } from './status-queries.ts';
@@ -46,7 +46,6 @@ import { VersionTracker } from './versions.ts';
 import { isExemptFromLimits, type NewProposal } from './waiting-proposals.ts';
 import { WorkerWatches } from './watches.ts';
 
-const COMMAND_BLOCK_BYTES = 2 ** 14;
 /** Outstanding requests fail this long after storage stalls, without waiting for the request timeout. */
 const STALL_TIMEOUT_MILLISECONDS = 2_000;
 
@@ -64,6 +63,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	readonly #admission: Admission;
 	readonly #proposals: PendingProposals;
 	readonly #reads: PendingReads;
+	readonly #promises: PromiseBarrier;
 	readonly #queries: PendingQueries;
 	readonly #statusQueries: StatusQueries;
 	readonly #leases: LeaseRequests;
@@ -74,11 +74,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	readonly #elections = new ElectionHistory();
 	/** Set only on worker 0, so that each leader change is logged once. */
 	readonly #leaderLogger: LeaderLogger | null;
-	/** Allocator for encoded commands. An arena works well because consecutive commands are freed at about the same time. */
-	readonly #arena = new ByteArena(COMMAND_BLOCK_BYTES);
-	readonly #allocate = (size: number): Uint8Array => this.#arena.takeToFill(size);
-	/** Serializable reads. They are served at the end of the iteration, after all pending messages from the store have been handled. */
-	#localReads: NewRead[] = [];
+	readonly #encode: CommandEncoder;
 	/** True if an iteration is running or scheduled. */
 	#awake = false;
 
@@ -89,6 +85,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.selfSlot = options.selfSlot;
 		this.#options = options;
 		this.#ports = ports;
+		this.#encode = commandEncoder(options);
 		this.#store = new WorkerStore(ports.readers);
 		this.disk = new WorkerDisk(options.disk ?? NO_DISK, {
 			freeBytes: ports.freeBytes ?? (() => null),
@@ -113,6 +110,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			this.#store,
 			outbox,
 		);
+		const requestReadIndex = (): RequestId => this.#reads.requestReadIndex();
+		this.#promises = new PromiseBarrier(options.readRepeatTicks, { store: this.#store, requestReadIndex, wake });
 		this.#queries = new PendingQueries(() => this.#admission.nextId());
 		this.#statusQueries = new StatusQueries(this.#admission, this.#queries, outbox);
 		this.stages = new WriteStages(
@@ -125,7 +124,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			leader: () => this.leaderView.leader,
 			post: (message) => outbox.post('store', message),
 			memberAt: (slot) => this.reader.read(list).find((member) => member.slot === slot) ?? null,
-			queryStatus: (done) => this.queryStatus(done),
+			queryWitness: (readId, done) => this.#statusQueries.query('witness', done, readId),
 			queryLeader: ports.queryLeader,
 			wake,
 		});
@@ -236,8 +235,12 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	awaitApplied(done: ReadDone, key: Uint8Array | null = null): void {
-		this.#localReads.push({ deadline: this.#admission.deadline, done, key });
+		this.#reads.addLocal({ deadline: this.#admission.deadline, done, key });
 		this.#wake();
+	}
+
+	awaitPromises(done: AfterPromises): void {
+		this.#promises.add(done);
 	}
 
 	requestLease(id: bigint, renew: boolean, done: LeaseDone): void {
@@ -343,10 +346,16 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				break;
 			case 'read_granted':
 				this.#reads.grant(message.requestId, message.index);
+				this.#promises.onReadGranted(message.requestId, message.index);
+				this.#leases.readEnded(message.requestId, true);
+				break;
+			case 'promised':
+				this.#promises.onPromised(message.index);
 				break;
 			case 'refused':
 				if (!this.#proposals.refuse(message.requestId, message.code)) {
 					this.#reads.refuse(message.requestId, message.code);
+					this.#leases.readEnded(message.requestId, false);
 				}
 				break;
 			case 'role_changed':
@@ -391,6 +400,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		const { now } = this.#admission;
 		this.#proposals.expire(now, (deadline) => this.#status.timeoutCode(this.#admission.admittedAt(deadline), now));
 		this.#reads.tick(now);
+		this.#promises.tick();
 		this.disk.checkStore();
 		this.#queries.expire(now);
 		this.#statusQueries.expire(now);
@@ -413,13 +423,18 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	endIteration(): void {
 		this.#proposals.waiting.startFitting();
 		this.#awake = false;
-		this.#serveLocalReads();
+		this.#promises.flush();
+		this.#reads.serveLocal(() => this.#admit());
 		if (this.#status.hasLeader && this.#reads.hasQueued) {
 			this.#reads.startRound(this.#admission.now);
 		}
 		this.#leases.flush();
 		this.watches.flush();
 		this.v2Watches.flush();
+	}
+
+	awaitsProgress(): boolean {
+		return this.#promises.isWaiting;
 	}
 
 	drain(): void {
@@ -431,7 +446,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	isDrained(): boolean {
-		return this.#admission.isDrained;
+		return this.#admission.isDrained && !this.#promises.isWaiting;
 	}
 
 	/** Called after the last iteration, so that the store can be closed. */
@@ -440,25 +455,6 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 	}
 
 	// ---- Internals
-
-	#serveLocalReads(): void {
-		const reads = this.#localReads;
-		if (reads.length === 0) {
-			return;
-		}
-		this.#localReads = [];
-		const { applied, visible } = this.#store;
-		const admitted: NewRead[] = [];
-		for (const read of reads) {
-			const errorCode = visible < applied ? this.#admit() : null;
-			if (errorCode === 0) {
-				admitted.push(read);
-			} else {
-				read.done(errorCode ?? CODES.ok.code, null);
-			}
-		}
-		this.#reads.addAt(applied, admitted);
-	}
 
 	#tickDisk(): void {
 		this.disk.tick();
@@ -512,13 +508,6 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		return requestId;
 	}
 
-	#encode({ kind, body, identity }: NewProposal, term: Term, requestId: RequestId): Uint8Array {
-		const origin = { slot: this.selfSlot, boot: this.#options.boot, requestId };
-		// A certificate's common name can exceed the maximum length of a user name. In that case, treat the client as anonymous.
-		const sender = identity.user.length > AUTH_NAME_BYTES_MAX ? ANONYMOUS : identity;
-		return encodeCommand({ kind, origin, term, identity: sender, body }, this.#allocate);
-	}
-
 	#settled(message: Settled): void {
 		// Update the view of the store before responding: a client that reads right after the response must see its own write.
 		if (this.#store.settled(message)) {
@@ -526,6 +515,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			this.#versions.storeReplaced();
 			this.#publication?.repeat();
 		}
+		this.#promises.onApplied();
 		if (!this.isServing) {
 			message.requestIds.forEach((requestId, i) => {
 				this.#status.executed(requestId, message.codes[i] as number, this.#admission.now);
@@ -561,6 +551,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#elections.record(message, this.#admission.now);
 		this.#leases.leaderChanged();
 		this.#reads.leaderChanged();
+		this.#promises.roleChanged(message.role === 'leader');
 		if (this.#status.hasLeader) {
 			this.#statusQueries.leaderChanged(message.leader, message.leader !== this.#options.selfSlot);
 			// This member may have campaigned during a connection reset, and returned to the same leader.

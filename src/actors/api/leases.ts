@@ -7,16 +7,17 @@
  *      +-------- parked <---------+          any state --deadline--> timed out
  *
  * At most one batch of renewals and one batch of queries are in flight to a remote leader. Requests that arrive meanwhile form the next batch.
+ * If this member and the leader are not a quorum, a read confirms the leader's term while the batch is in flight (raft/witnesses.ts).
  */
 import { Arrivals, type Arriving, NOT_ARRIVED } from '../../base/arrivals.ts';
 import { assert } from '../../base/assert.ts';
-import { NO_MEMBER, type Slot } from '../../base/brand.ts';
+import { NO_MEMBER, type RequestId, type Slot } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { LEASES_PER_REQUEST_MAX } from '../../base/limits.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import type { LeaseResponse, SendLeaseRequest } from '../../protocol/interfaces/leader-leases.ts';
 import type { LeaseRequestMessage, LeaseResponseMessage } from '../../protocol/lease-messages.ts';
-import type { RaftStatus } from '../../protocol/messages.ts';
+import type { Witness } from '../../raft/witnesses.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import type { Admission } from './admission.ts';
 import { isLeaderUnavailable } from './proposals.ts';
@@ -31,12 +32,21 @@ interface PendingRequest extends Arriving {
 	readonly done: LeaseDone;
 }
 
+interface RemoteBatch {
+	readonly renew: boolean;
+	readonly requests: readonly PendingRequest[];
+	/** The ID of the read that must be granted before the leader's response is valid. Null once it is, or if no read is needed. */
+	readId: RequestId | null;
+	/** A successful response that is waiting for that read. */
+	response: LeaseResponse | null;
+}
+
 export interface LeaseRequestsPorts {
 	readonly selfSlot: Slot;
 	readonly leader: () => Slot;
 	readonly post: (message: LeaseRequestMessage) => void;
 	readonly memberAt: (slot: Slot) => MemberRecord | null;
-	readonly queryStatus: (done: (status: RaftStatus | null) => void) => void;
+	readonly queryWitness: (readId: RequestId, done: (witness: Witness | null) => void) => void;
 	readonly queryLeader: SendLeaseRequest;
 	/** Schedules an iteration, which sends the queued requests. */
 	readonly wake: () => void;
@@ -49,7 +59,7 @@ export class LeaseRequests {
 	readonly #pending = new Arrivals<PendingRequest>();
 	readonly #localInFlight = new NumberMap<PendingRequest>();
 	/** The batches in flight to a remote leader, keyed by `renew`. */
-	readonly #remoteInFlight = new Map<boolean, readonly PendingRequest[]>();
+	readonly #remoteInFlight = new Map<boolean, RemoteBatch>();
 	#queued: PendingRequest[] = [];
 	#parked: PendingRequest[] = [];
 
@@ -98,6 +108,21 @@ export class LeaseRequests {
 		}
 	}
 
+	/** Does nothing unless a batch is waiting for this read. */
+	readEnded(readId: RequestId, isGranted: boolean): void {
+		for (const batch of this.#remoteInFlight.values()) {
+			if (batch.readId !== readId) {
+				continue;
+			}
+			batch.readId = null;
+			if (!isGranted) {
+				this.#endBatch(batch, null);
+			} else if (batch.response !== null) {
+				this.#endBatch(batch, batch.response);
+			}
+		}
+	}
+
 	/** Requeues the parked requests. Called when a leader becomes known, and on each tick while a leader is known. */
 	retryParked(): void {
 		this.#queued = [...this.#parked, ...this.#queued];
@@ -106,7 +131,7 @@ export class LeaseRequests {
 
 	/** Parks the requests in flight, to resend them to the new leader. The old leader may never respond, for example if its disk hangs. */
 	leaderChanged(): void {
-		for (const requests of this.#remoteInFlight.values()) {
+		for (const { requests } of this.#remoteInFlight.values()) {
 			this.#parked.push(...requests);
 		}
 		this.#remoteInFlight.clear();
@@ -148,18 +173,34 @@ export class LeaseRequests {
 			this.#parked.push(...batch);
 			return;
 		}
+		this.#sendBatch(member, batch, renew);
+	}
+
+	#sendBatch(leader: MemberRecord, requests: readonly PendingRequest[], renew: boolean): void {
+		const readId = this.#admission.nextId();
+		const batch: RemoteBatch = { renew, requests, readId, response: null };
 		this.#remoteInFlight.set(renew, batch);
-		// This worker's copy of the term may be stale, so the witness needs the raft actor's.
-		this.#ports.queryStatus((status) => {
-			const witness = status === null ? null : { member: this.#ports.selfSlot, term: status.term };
-			this.#ports.queryLeader(member, { ids: batch.map(({ id }) => id), renew, witness }, (response) => {
-				if (this.#remoteInFlight.get(renew) === batch) {
-					this.#remoteInFlight.delete(renew);
-					this.#handleResponse(batch, response);
-					this.#ports.wake();
+		// This worker's copy of the term may be stale, so the witness comes from the raft actor.
+		this.#ports.queryWitness(readId, (witness) => {
+			if (witness?.confirmsTerm !== true) {
+				batch.readId = null;
+			}
+			this.#ports.queryLeader(leader, { ids: requests.map(({ id }) => id), renew, witness }, (response) => {
+				if (response?.code === CODES.ok.code && batch.readId !== null) {
+					batch.response = response;
+				} else {
+					this.#endBatch(batch, response);
 				}
 			});
 		});
+	}
+
+	#endBatch(batch: RemoteBatch, response: LeaseResponse | null): void {
+		if (this.#remoteInFlight.get(batch.renew) === batch) {
+			this.#remoteInFlight.delete(batch.renew);
+			this.#handleResponse(batch.requests, response);
+			this.#ports.wake();
+		}
 	}
 
 	#handleResponse(requests: readonly PendingRequest[], response: LeaseResponse | null): void {

@@ -53,6 +53,8 @@ export class PendingReads {
 	readonly #pending = new Arrivals<Read>();
 	readonly #rounds = new NumberMap<Round>();
 	#queued: Read[] = [];
+	/** Serializable reads. They are served at the end of the iteration, after all pending messages from the store have been handled. */
+	#local: NewRead[] = [];
 	/** Reads rejected for lack of a leader. They are retried after a tick or a leader change, since an immediate retry would spin. */
 	#parked: Read[] = [];
 	readonly #atStore = new Map<RequestId, AtStore>();
@@ -87,11 +89,38 @@ export class PendingReads {
 		this.#queued.push(this.#track(read));
 	}
 
-	/** Adds reads that must see the entries up to `index`. The caller must have admitted them. */
-	addAt(index: Index, reads: readonly NewRead[]): void {
-		if (reads.length > 0) {
-			this.#awaitStore(index, { reads: reads.map((read) => this.#track(read)), grantedAt: null });
+	/** Adds a serializable read. */
+	addLocal(read: NewRead): void {
+		this.#local.push(read);
+	}
+
+	/** Serves the serializable reads. Only those that must wait for the store need admission: `admit` returns 0 or an error code. */
+	serveLocal(admit: () => number): void {
+		const reads = this.#local;
+		if (reads.length === 0) {
+			return;
 		}
+		this.#local = [];
+		const { applied, visible } = this.#store;
+		const admitted: Read[] = [];
+		for (const read of reads) {
+			const errorCode = visible < applied ? admit() : null;
+			if (errorCode === 0) {
+				admitted.push(this.#track(read));
+			} else {
+				read.done(errorCode ?? CODES.ok.code, null);
+			}
+		}
+		if (admitted.length > 0) {
+			this.#awaitStore(applied, { reads: admitted, grantedAt: null });
+		}
+	}
+
+	/** Sends a ReadIndex request, and returns the ID that its response will have. */
+	requestReadIndex(): RequestId {
+		const requestId = this.#admission.nextId();
+		this.#outbox.post('raft', { kind: 'read_index', requestId, witness: null });
+		return requestId;
 	}
 
 	/** Sends one ReadIndex request for all queued reads. Called once per iteration while a leader is known. */
@@ -220,8 +249,7 @@ export class PendingReads {
 	}
 
 	#sendReadIndex(round: Round, now: number): void {
-		const requestId = this.#admission.nextId();
-		this.#outbox.post('raft', { kind: 'read_index', requestId, witness: null });
+		const requestId = this.requestReadIndex();
 		assert(!this.#rounds.has(requestId), () => `request ID ${requestId} is already in use`);
 		round.requestIds.push(requestId);
 		round.sentTick = now;

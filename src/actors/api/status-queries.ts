@@ -7,7 +7,7 @@ import type { Outbox } from '../actor.ts';
 import type { PendingQueries } from '../pending-queries.ts';
 import type { Admission } from './admission.ts';
 
-export type StatusTopic = 'status' | 'progress' | 'placement' | 'stats' | 'rtt_history' | 'space';
+export type StatusTopic = 'status' | 'witness' | 'progress' | 'placement' | 'stats' | 'rtt_history' | 'space';
 
 const DEFRAGMENT_REQUESTS_MAX = 64;
 
@@ -37,7 +37,7 @@ export class StatusQueries {
 	}
 
 	/** `done` receives null if the query is not admitted or times out. */
-	query<T extends StatusTopic>(topic: T, done: (result: QueryResults[T] | null) => void): void {
+	query<T extends StatusTopic>(topic: T, done: (result: QueryResults[T] | null) => void, about = 0): void {
 		if (this.#admission.admit() !== 0) {
 			done(null);
 			return;
@@ -48,7 +48,7 @@ export class StatusQueries {
 			} else if (topic === 'space') {
 				this.#outbox.post('store', { kind: 'query', requestId, by: 'api', topic, about: 0 });
 			} else {
-				this.#outbox.post('raft', { kind: 'query', requestId, by: 'api', topic, about: 0 });
+				this.#outbox.post('raft', { kind: 'query', requestId, by: 'api', topic, about });
 			}
 		};
 		this.#queries.send({ topic, deadline: this.#admission.deadline }, post, (result: QueryResults[T] | null) => {

@@ -154,7 +154,7 @@ class OpenStream implements WatchStream {
 		this.#watches = watches;
 	}
 
-	create(request: WatchRequest): void {
+	create(request: WatchRequest, revision: number | null = null): void {
 		if (!this.#isOpen) {
 			return;
 		}
@@ -166,7 +166,8 @@ class OpenStream implements WatchStream {
 		this.#isAnnounced = true;
 		const { workerId, ports } = this.#watches;
 		const key = request.key.length === 0 ? FIRST_KEY : request.key;
-		this.#watches.ports.post({ kind: 'watch_create', workerId, stream: this.id, stamp: ports.revision(), ...request, key });
+		const stamp = revision ?? ports.revision();
+		ports.post({ kind: 'watch_create', workerId, stream: this.id, stamp, hasWaited: revision !== null, ...request, key });
 	}
 
 	cancel(watchId: bigint): void {

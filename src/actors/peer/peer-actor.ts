@@ -12,6 +12,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
 import type { PeerHash, RttHistory, SnapshotSpooled } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
+import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { Actor, Outbox } from '../actor.ts';
 import { PendingQueries } from '../pending-queries.ts';
@@ -105,8 +106,8 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		this.#outbox.post('raft', { kind: 'received', from, bytes });
 	}
 
-	linkUp(member: Slot, takesPromises: boolean): void {
-		this.#outbox.post('raft', { kind: 'link_up', member, takesPromises });
+	linkUp(member: Slot, { takesPromises, takesWitnesses }: PeerFeatures): void {
+		this.#outbox.post('raft', { kind: 'link_up', member, takesPromises, takesWitnesses });
 	}
 
 	linkDown(member: Slot): void {

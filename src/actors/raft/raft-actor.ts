@@ -3,7 +3,7 @@
  * each iteration, it posts the core's output to the other actors in a fixed order.
  */
 import { unreachable } from '../../base/assert.ts';
-import { type Index, NO_MEMBER, RAFT_WORKER_ID, type Slot, STORE_WORKER_ID, type Term, workerIdOf } from '../../base/brand.ts';
+import { type Index, NO_MEMBER, RAFT_WORKER_ID, type RequestId, type Slot, STORE_WORKER_ID, type Term, workerIdOf } from '../../base/brand.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { CODES } from '../../base/error-codes.ts';
 import type { Metric } from '../../base/metric.ts';
@@ -79,6 +79,7 @@ export class RaftActor implements Actor<'raft'> {
 	/** The last entry that was sent to the store, and the last index that the store knows to be in the WAL. */
 	#dispatched = 0;
 	#synced = 0;
+	#promised = 0;
 	#isDraining = false;
 	#log: LogOpened | null = null;
 	#store: StoreOpened | null = null;
@@ -200,6 +201,7 @@ export class RaftActor implements Actor<'raft'> {
 		if (output.role !== null) {
 			this.#postRole(output.role);
 		}
+		this.#reportPromised(core);
 	}
 
 	awaitsProgress(): boolean {
@@ -250,6 +252,13 @@ export class RaftActor implements Actor<'raft'> {
 			this.#synced = synced;
 			this.#outbox.post('store', { kind: 'wal_synced', upTo: synced });
 		}
+	}
+
+	#reportPromised({ promised }: RaftCore): void {
+		if (promised > this.#promised) {
+			postToAll(this.#outbox, 'api', { kind: 'promised', index: promised }, this.#options.apiWorkers);
+		}
+		this.#promised = promised;
 	}
 
 	#watchStorage(core: RaftCore): void {
@@ -362,6 +371,7 @@ export class RaftActor implements Actor<'raft'> {
 	#onQuery({ requestId, by, topic, about }: Extract<Inbox<'raft'>, { kind: 'query' }>): void {
 		const handlers = {
 			status: () => this.#status(),
+			witness: () => this.#core?.beginWitness(about as RequestId) ?? null,
 			progress: () => this.#core?.progress() ?? [],
 			placement: () => (this.#core === null ? NO_PLACEMENT : this.#placement.view(this.#core)),
 			stages: () => this.#stages.timestampsOf(about),

@@ -83,6 +83,8 @@ export class WatchActor implements Actor<'watch'> {
 	readonly #meter: WatchMeter;
 	readonly #subscription: Subscription | null;
 	readonly #scheduleCatchUp: () => void;
+	/** The last compaction that the store has announced. A watch from the current revision must not start before it. */
+	#compactRevision = 0;
 
 	constructor(options: WatchOptions, ports: WatchPorts) {
 		this.#options = options;
@@ -111,6 +113,7 @@ export class WatchActor implements Actor<'watch'> {
 		switch (message.kind) {
 			case 'changed':
 				this.#feed.changed(message);
+				this.#compactRevision = message.compactRevision;
 				this.#delivery.header = { ...this.#delivery.header, revision: this.#feed.visibleRevision };
 				break;
 			case 'role_changed':
@@ -230,7 +233,7 @@ export class WatchActor implements Actor<'watch'> {
 			this.#delivery.respond(stream, encodeWatchRefused(this.#delivery.header, reason));
 			return;
 		}
-		const now = Math.max(message.stamp, this.#feed.visibleRevision);
+		const now = Math.max(message.stamp, message.hasWaited ? this.#compactRevision : this.#feed.visibleRevision);
 		const next = message.startRevision > 0 ? message.startRevision : now + 1;
 		const watcher = new Watcher(stream, requestedId === 0 ? stream.freeId() : requestedId, keys, flagsOf(message), next);
 		this.#streams.add(watcher);

@@ -13,8 +13,9 @@ import { crc32 } from '../../base/crc32.ts';
 import { backoffMs } from '../../base/duration.ts';
 import { PEER_QUEUE_BYTES_MAX } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
-import { isExpiring } from '../../protocol/peer-codec.ts';
+import { isExpiring, isWitnessMessage } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
+import type { PeerFeatures } from '../../raft/input.ts';
 import { dialUpgrade, type PeerRequest, type UpgradeResult } from './http-client.ts';
 import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
@@ -24,6 +25,8 @@ export const PEER_PROTOCOL = 'quorate-raft/1';
 export const REPORTS_HEADER = 'x-quorate-reports';
 /** The same for commit promises and the heartbeat replies that go with them (raft/promises.ts). */
 export const PROMISES_HEADER = 'x-quorate-promises';
+/** The same for the messages of reads with witnesses (raft/witnesses.ts). */
+export const WITNESSES_HEADER = 'x-quorate-witnesses';
 
 const GONE = 410;
 /** Limits the size of one write, so that the frames after it stay in the queue, where they can still be replaced. */
@@ -42,7 +45,7 @@ export interface PeerLinkOptions {
 }
 
 export interface PeerLinkEvents {
-	up(takesPromises: boolean): void;
+	up(features: PeerFeatures): void;
 	/** Called with the RTT when a probe is answered. */
 	probeAnswered(milliseconds: number): void;
 	/** Called when a dial gets status 410, which means that this member has been removed from the cluster. */
@@ -103,6 +106,9 @@ export class PeerLink {
 	}
 
 	send(body: Uint8Array, replaceable: boolean): void {
+		if (this.#state.kind !== 'up' && isWitnessMessage(body)) {
+			return;
+		}
 		const parts = frameParts(body);
 		const isSentSoon = this.#state.kind === 'up' && !this.#state.isWriting;
 		const deadline = isExpiring(body) ? performance.now() + this.#options.timing.requestMilliseconds : NO_DEADLINE;
@@ -251,7 +257,7 @@ export class PeerLink {
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
 		// Clients may have given up while the link was down. The `up` event makes this member resend the proposals that are still wanted.
 		this.#queue.expireAll();
-		this.#events.up(result.headers[PROMISES_HEADER] !== undefined);
+		this.#events.up({ takesPromises: result.headers[PROMISES_HEADER] !== undefined, takesWitnesses: result.headers[WITNESSES_HEADER] !== undefined });
 		this.flush();
 	}
 

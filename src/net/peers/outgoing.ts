@@ -4,6 +4,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerAddress, PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { LatencyStats, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
+import type { PeerFeatures } from '../../raft/input.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerLink } from './link.ts';
 import { LatencyMeter } from './meters.ts';
@@ -126,7 +127,7 @@ export class OutgoingPeer {
 			request: (attempt: number) => request(this.address, STREAM_PATHS[channel], attempt),
 		};
 		return new PeerLink(options, {
-			up: (takesPromises) => this.#up(channel, takesPromises),
+			up: (features) => this.#up(channel, features),
 			probeAnswered: (milliseconds) => {
 				this.#latency.succeed(milliseconds);
 				this.#ports.traffic.observeRtt(milliseconds);
@@ -146,14 +147,14 @@ export class OutgoingPeer {
 		});
 	}
 
-	#up(channel: Channel, takesPromises: boolean): void {
+	#up(channel: Channel, features: PeerFeatures): void {
 		this.#isLossReported = false;
 		this.#logged.delete(channel);
 		this.#log('info', 'established a connection to a peer', channel, {});
 		if (channel === CHANNEL.control) {
 			// This message is copied from etcd, because start scripts take it as proof that the member still belongs to its cluster.
 			this.#log('info', 'established TCP streaming connection with remote peer', channel, { 'remote-peer-id': this.address.id });
-			this.#ports.notify((events) => events.linkUp(this.address.slot, takesPromises));
+			this.#ports.notify((events) => events.linkUp(this.address.slot, features));
 		}
 	}
 

@@ -213,10 +213,13 @@ export const LEASES: PeerRpc<LeaseRequest, LeaseResponse> = {
 /** The RPCs that server.ts serves. */
 export const PEER_RPCS = [PROGRESS, HASH, COMPACTION_HASH, TRANSFER, LEASES, STATE, BACKUPS, RTT_HISTORY, VERSIONS, DISK, MIGRATION_KEY];
 
-/** Earlier releases send no witness. */
+/** Earlier releases send no witness, or only its member and term. */
 function readWitness(value: unknown): LeaseRequest['witness'] {
-	const { member, term } = (value ?? {}) as Readonly<Record<string, unknown>>;
-	return Number.isSafeInteger(member) && Number.isSafeInteger(term) ? { member: member as Slot, term: term as Term } : null;
+	const { member, term, match, confirmsTerm } = (value ?? {}) as Readonly<Record<string, unknown>>;
+	if (!Number.isSafeInteger(member) || !Number.isSafeInteger(term)) {
+		return null;
+	}
+	return { member: member as Slot, term: term as Term, match: isCount(match, 0) ? (match as Index) : null, confirmsTerm: confirmsTerm === true };
 }
 
 export interface RpcTarget {

@@ -14,7 +14,7 @@ import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { readBounded } from '../http1/client.ts';
 import type { HttpService } from '../listeners/origin-guard.ts';
-import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER } from './link.ts';
+import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
@@ -77,6 +77,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		`Upgrade: ${PEER_PROTOCOL}`,
 		`${REPORTS_HEADER}: 1`,
 		`${PROMISES_HEADER}: 1`,
+		`${WITNESSES_HEADER}: 1`,
 		...ownHeaderLines(ports),
 	];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);

@@ -41,6 +41,9 @@ export interface FoundKey {
 /** If `code` is 0 and `found` is null, the caller must serve the read from `ApiWorker.reader`, which is now up to date. */
 export type ReadDone = (code: number, found: FoundKey | null) => void;
 
+/** `revision` is null unless the request had to wait. It then precedes every write that reached the leader after the request. */
+export type AfterPromises = (revision: number | null) => void;
+
 export interface ApiWorker {
 	readonly disk: DiskView;
 	/**
@@ -60,6 +63,8 @@ export interface ApiWorker {
 	awaitLinearizable(done: ReadDone, key?: Uint8Array | null): void;
 	/** Like awaitLinearizable(), but waits only until the entries that this member has already applied are readable. */
 	awaitApplied(done: ReadDone, key?: Uint8Array | null): void;
+	/** On the leader, waits briefly until the writes that followers may have acknowledged are applied. It never fails, and may call `done` at once. */
+	awaitPromises(done: AfterPromises): void;
 	/**
 	 * Asks the leader to renew a lease or report its remaining TTL. The result reflects all previously acknowledged writes. TTLs are in seconds.
 	 * `granted` is 0 if the lease does not exist. `code` has the same meaning as in propose(): after a timeout, the lease may still have been renewed.

@@ -4,6 +4,7 @@
  */
 
 import type { Index, Slot, Term } from '../../base/brand.ts';
+import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { DiskState } from '../disk-messages.ts';
 import type { Channel, ClusterMember, MemberHash, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
@@ -27,8 +28,8 @@ export type IncomingSnapshot = Omit<SnapshotReceived, 'kind'>;
 export interface PeerEvents {
 	/** A frame from a member whose cluster ID and member ID are verified. `bytes` has its own ArrayBuffer. */
 	received(from: Slot, bytes: Uint8Array): void;
-	/** The control connection to a member was established. `takesPromises` is true if its release understands commit promises. */
-	linkUp(member: Slot, takesPromises: boolean): void;
+	/** The control connection to a member was established. */
+	linkUp(member: Slot, features: PeerFeatures): void;
 	/** An established connection broke, and frames may have been lost. If both connections to a peer break, this is called once. */
 	linkDown(member: Slot): void;
 	/** The first redial after linkDown() has failed without a response. */

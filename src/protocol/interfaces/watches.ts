@@ -6,7 +6,7 @@ import type { WatchCreate } from '../watch-messages.ts';
 import type { StreamedMessage } from './streamed-message.ts';
 
 /** A client's request to create a watcher. The stream takes ownership of the buffers. */
-export type WatchRequest = Omit<WatchCreate, 'kind' | 'workerId' | 'stream' | 'stamp'>;
+export type WatchRequest = Omit<WatchCreate, 'kind' | 'workerId' | 'stream' | 'stamp' | 'hasWaited'>;
 
 export interface WatchListener {
 	/** Called for each response in order. Return false to pause until `drained`. The few responses already in flight still arrive. */
@@ -22,7 +22,8 @@ export interface WatchListener {
 
 /** The methods do nothing after close() or `ended`. */
 export interface WatchStream {
-	create(request: WatchRequest): void;
+	/** If the request has waited, `revision` takes the place of the current revision, so that the watcher misses no event. */
+	create(request: WatchRequest, revision?: number | null): void;
 	cancel(watchId: bigint): void;
 	/** Requests a progress notification for all watchers of the stream. */
 	progress(): void;

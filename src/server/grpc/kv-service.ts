@@ -34,7 +34,7 @@ import { readSource, writeSource } from './response-source.ts';
 import { failMalformed, failWithCode, type LimitedContext, responderFor } from './service-context.ts';
 import { SortMemory } from './sort-memory.ts';
 import type { RangeContext } from './streamed-response.ts';
-import { proposeWrite } from './visibility.ts';
+import { awaitSerializable, proposeWrite } from './visibility.ts';
 
 /** Added to a request's size before the limit is checked. etcd limits the size of the log entry, which includes a request ID and protobuf tags. */
 const ENTRY_OVERHEAD_BYTES = 18;
@@ -241,7 +241,7 @@ function whenReadable(context: KvContext, params: ReadParams, call: RpcCall, rea
 		}, key);
 	};
 	if (params.serializable) {
-		worker.awaitApplied(ready, key);
+		awaitSerializable(worker, ready, key);
 	} else {
 		runFairly(context, reads, params, { call, bytes: 0, begin });
 	}

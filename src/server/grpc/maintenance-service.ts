@@ -26,13 +26,13 @@ import { downgrade, downgradeInfo } from './downgrade-call.ts';
 import { failMalformed, failWithCode, headerAt, headerMessage, responderFor, type ServiceContext } from './service-context.ts';
 import { SnapshotCall } from './snapshot-service.ts';
 import { unaryMethod } from './unary-method.ts';
-import { whenApplied } from './visibility.ts';
+import { awaitSerializable, whenApplied } from './visibility.ts';
 
 const { DowngradeRequest, HashKVRequest, HashResponse, MoveLeaderRequest, StatusResponse } = etcdserverpb;
 
 export function maintenanceMethods(context: ServiceContext, snapshots: SnapshotExports): Served<'etcdserverpb.Maintenance'> {
 	return {
-		'/etcdserverpb.Maintenance/Status': { shape: 'unary', handle: (_request, call) => status(context, call) },
+		'/etcdserverpb.Maintenance/Status': { shape: 'unary', handle: (_request, call) => context.worker.awaitPromises(() => status(context, call)) },
 		'/etcdserverpb.Maintenance/Alarm': { shape: 'unary', handle: (request, call, identity) => alarm(context, request, call, identity) },
 		'/etcdserverpb.Maintenance/Downgrade': unaryMethod(context, DowngradeRequest, downgrade),
 		'/etcdserverpb.Maintenance/Hash': { shape: 'unary', handle: (_request, call) => whenApplied(context, call, () => hash(context, call)) },
@@ -43,13 +43,13 @@ export function maintenanceMethods(context: ServiceContext, snapshots: SnapshotE
 	};
 }
 
-/** Delays the snapshot until every write that this member has acknowledged is readable, so that the snapshot includes those writes. */
+/** Delays the snapshot until the acknowledged writes are readable, so that it includes them. */
 function afterApplied({ worker }: ServiceContext, snapshots: SnapshotExports): SnapshotExports {
 	return {
 		begin: (done) => {
 			let isWanted = true;
 			let cancel = (): void => {};
-			worker.awaitApplied((code) => {
+			awaitSerializable(worker, (code) => {
 				if (isWanted && code === CODES.ok.code) {
 					cancel = snapshots.begin(done);
 				} else if (isWanted) {

@@ -18,6 +18,7 @@ import { PagedRange } from './paged-range.ts';
 import { headerAt, UNREADABLE_MESSAGE } from './service-context.ts';
 import type { SortOwner } from './sort-memory.ts';
 import type { RangeContext } from './streamed-response.ts';
+import { awaitSerializable } from './visibility.ts';
 
 export function rangeStreamMethod(context: RangeContext): ServedStream {
 	return { shape: 'stream', open: (stream, caller) => new RangeStreamCall(context, stream, caller) };
@@ -66,7 +67,7 @@ class RangeStreamCall implements SingleRequestEvents, LongRead, SortOwner {
 			const { worker } = this.#context;
 			const ready = (refusal: number): void => (refusal === CODES.ok.code ? this.#begin(operation) : this.#fail(refusal));
 			if (operation.serializable) {
-				worker.awaitApplied(ready);
+				awaitSerializable(worker, ready);
 			} else {
 				worker.awaitLinearizable(ready);
 			}

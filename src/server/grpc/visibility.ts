@@ -2,6 +2,7 @@
 
 import { CODES } from '../../base/error-codes.ts';
 import type { CommandKind } from '../../protocol/command.ts';
+import type { ApiWorker, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import type { Identity } from '../../state/auth/identity.ts';
@@ -23,9 +24,14 @@ export function proposeWrite(
 	}
 }
 
-/** Runs a read once everything that this member has applied is visible to the worker. */
+/** Waits until a serializable read can see every write that this member has acknowledged, and on the leader also those of the followers. */
+export function awaitSerializable(worker: ApiWorker, done: ReadDone, key: Uint8Array | null = null): void {
+	worker.awaitPromises(() => worker.awaitApplied(done, key));
+}
+
+/** Runs a serializable read, or fails the call. */
 export function whenApplied({ worker }: ServiceContext, call: RpcCall, read: () => void): void {
-	worker.awaitApplied((code) => {
+	awaitSerializable(worker, (code) => {
 		if (code !== CODES.ok.code) {
 			failWithCode(call, code);
 		} else if (!call.isOver) {

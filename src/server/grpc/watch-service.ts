@@ -5,6 +5,7 @@
 
 import { GRPC } from '../../base/error-codes.ts';
 import { encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
+import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -14,6 +15,7 @@ import { refusalText } from '../tenants/refusals.ts';
 import { WatchCharges } from '../tenants/watch-charges.ts';
 import { formatRpcError } from './code-names.ts';
 import { endWithCode, type Failure, headerAt, type LimitedContext, UNREADABLE_MESSAGE } from './service-context.ts';
+import { WatchBarrier } from './watch-barrier.ts';
 import { decodeWatchRequest } from './watch-requests.ts';
 
 export function watchMethods(context: LimitedContext): Served<'etcdserverpb.Watch'> {
@@ -28,7 +30,7 @@ function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | num
 	if (typeof watch === 'number') {
 		return watch;
 	}
-	const watcher: Watcher = { context, stream, watch, charges };
+	const watcher: Watcher = { context, stream, watch, charges, barrier: new WatchBarrier(context.worker, context.clock ?? STOPPED_CLOCK) };
 	return {
 		request: (bytes, identity) => handleRequest(watcher, bytes, identity),
 		// As in etcd, a client that half-closes the stream keeps its watches.
@@ -70,10 +72,12 @@ interface Watcher {
 	readonly stream: RpcStream;
 	readonly watch: WatchStream;
 	readonly charges: WatchCharges;
+	readonly barrier: WatchBarrier;
 }
 
 function handleRequest(watcher: Watcher, bytes: Uint8Array, identity: Identity): Failure | null {
-	const { watch, stream } = watcher;
+	const { watch, stream, barrier } = watcher;
+	barrier.release();
 	const message = decodeWatchRequest(bytes);
 	switch (message?.kind) {
 		case 'create':
@@ -83,7 +87,7 @@ function handleRequest(watcher: Watcher, bytes: Uint8Array, identity: Identity):
 			watch.cancel(message.watchId);
 			break;
 		case 'progress':
-			watch.progress();
+			barrier.run(() => watch.progress());
 			break;
 		case 'none':
 			break;
@@ -95,12 +99,16 @@ function handleRequest(watcher: Watcher, bytes: Uint8Array, identity: Identity):
 	return null;
 }
 
-function create({ context: { tenants }, watch, charges }: Watcher, request: WatchRequest, identity: Identity): Failure | null {
+function create({ context: { tenants }, watch, charges, barrier }: Watcher, request: WatchRequest, identity: Identity): Failure | null {
 	const admitted = tenants.isOn ? tenants.admitWatch(identity, request.key) : null;
 	if (admitted !== null && typeof admitted !== 'function') {
 		return { grpc: GRPC.resourceExhausted, text: refusalText(admitted) };
 	}
 	charges.onCreate(admitted);
-	watch.create(request);
+	if (request.startRevision === 0) {
+		barrier.run((revision) => watch.create(request, revision));
+	} else {
+		watch.create(request);
+	}
 	return null;
 }

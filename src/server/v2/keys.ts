@@ -121,7 +121,7 @@ function read(exchange: Admitted): void {
 	const { parameters } = exchange;
 	const what = { path: Buffer.from(exchange.path, 'latin1'), recursive: parameters.recursive };
 	if (exchange.request.method !== 'GET' || !parameters.quorum) {
-		serveRead(exchange, what);
+		exchange.worker.awaitPromises(() => serveRead(exchange, what));
 	} else if (acceptOrRedirect({ ...exchange, routing: exchange.authorizer.routing(exchange.options.writeRouting) })) {
 		exchange.worker.awaitLinearizable((code) => {
 			if (code === CODES.ok.code) {

@@ -132,6 +132,10 @@ export class MigratingWorker implements ApiWorker {
 		);
 	}
 
+	awaitPromises(done: Parameters<ApiWorker['awaitPromises']>[0]): void {
+		this.#real.awaitPromises(done);
+	}
+
 	requestLease(id: bigint, renew: boolean, done: Parameters<ApiWorker['requestLease']>[2]): void {
 		if (isWritable(this.#local.migration)) {
 			this.#real.requestLease(id, renew, done);

@@ -1,7 +1,7 @@
 /**
- * Runs etcd's robustness traffic and checkers (the Go program in this folder) against three members. Each round starts a new cluster and injects
+ * Runs etcd's robustness traffic and checkers (the Go program in this folder) against a cluster. Each round starts a new cluster and injects
  * every fault once, in random order. ROBUSTNESS_ROUNDS is the number of rounds for each workload. RELEASE names an earlier release, which one member
- * runs in odd rounds, and two members in even rounds.
+ * runs in odd rounds, and two members in even rounds. MEMBERS is 3 or 5.
  */
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
@@ -21,6 +21,7 @@ interface Result {
 
 const ROUNDS = Number(process.env['ROBUSTNESS_ROUNDS'] ?? 2);
 const OLD = process.env['RELEASE'] as Release | undefined;
+const MEMBERS = Number(process.env['MEMBERS'] ?? 3);
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** Ignored by git, so that later runs reuse the build. */
 const PROGRAM = fileURLToPath(new URL('../../../.prove/robustness', import.meta.url));
@@ -63,8 +64,11 @@ async function validate(driver: Child): Promise<Result> {
 }
 
 async function runRound(workload: string, round: number, label: string): Promise<void> {
-	const mixed = OLD === undefined ? null : await Installations.of({ m1: OLD, m2: round % 2 === 0 ? OLD : 'current', m3: 'current' });
-	const members = await startFaultyMembers(FLAGS, mixed?.wrap);
+	const mixed =
+		OLD === undefined
+			? null
+			: await Installations.of({ m1: OLD, m2: round % 2 === 0 ? OLD : 'current', m3: 'current', m4: 'current', m5: 'current' });
+	const members = await startFaultyMembers(FLAGS, mixed?.wrap, MEMBERS);
 	const { cluster } = members;
 	const driver = startProgram(PROGRAM, [workload, ...cluster.members.map((member) => member.clientUrl)]);
 	try {

@@ -144,6 +144,26 @@ export const FOCUS = {
 		watches: { clients: 2 },
 		leases: { clients: 4, secondsMax: 2, renewalsMax: 10, lockPercent: 40 },
 	},
+	/** Five voters serve reads while leaders change. */
+	witnesses: {
+		...CALM,
+		members: 5,
+		stormMicroseconds: 8 * SECOND,
+		electionTicks: 3,
+		checkQuorum: false,
+		faults: { ...NO_FAULTS, pause: SECOND, partition: SECOND },
+		workload: ONE_KEY,
+	},
+	/** Members whose stores lag by several membership changes receive reads. */
+	staleConfigurations: {
+		...CALM,
+		members: 5,
+		stormMicroseconds: 8 * SECOND,
+		strictReconfigCheck: false,
+		faults: { ...NO_FAULTS, stall: 500 * MILLISECOND, clog: SECOND, pause: SECOND },
+		workload: ONE_KEY,
+		changes: { ...MANY_CHANGES, membersMax: 8 },
+	},
 	/** Members of different priorities restart. */
 	priorities: { ...CALM, faults: { ...NO_FAULTS, crash: 8 * SECOND }, leadership: { prioritySeed: 1 } },
 	/** The operator moves leadership between members of different priorities. */

@@ -206,9 +206,9 @@ export const PLANTED: readonly PlantedBug[] = [
 		name: 'unknown-proposal-retried',
 		about: 'a forwarded proposal with an unknown outcome is reported as rejected, and proposed again: etcd-io/etcd#14890',
 		file: 'src/raft/forwarding.ts',
-		find: '\t\tfor (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {',
+		find: '\t\t// Sent proposals stay in #sent',
 		replace:
-			'\t\tthis.#sent.forEach((sent) => { for (const id of sent.requestIds) { if (id !== null) { this.#draft.refuse(id, refused); } } });\n\t\tthis.#sent.clear();\n\t\tthis.#sentCount = 0;\n\t\tfor (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {',
+			'\t\tthis.#sent.forEach((sent) => { for (const id of sent.requestIds) { if (id !== null) { this.#draft.refuse(id, refused); } } });\n\t\tthis.#sent.clear();\n\t\tthis.#sentCount = 0;\n\t\t// Sent proposals stay in #sent',
 		seedsMax: 100,
 		caughtBy: 18,
 		focus: null,

@@ -23,10 +23,12 @@ export class ReadsAreConfirmed extends NoopObserver {
 
 	override onSend({ slot }: ObservedMember, { to, term, message }: Envelope): void {
 		this.#count++;
-		if (message.kind === 'forward_read') {
+		const isRead = message.kind === 'forward_read' || message.kind === 'read_request';
+		// A request may be repeated with the same context.
+		if (isRead && !this.#reads.has(`${slot}/${message.context}`)) {
 			this.#reads.set(`${slot}/${message.context}`, this.#count);
 		}
-		if (message.kind === 'forward_read' || message.kind === 'heartbeat_reply' || message.kind === 'heartbeat_status') {
+		if (isRead || message.kind === 'heartbeat_reply' || message.kind === 'heartbeat_status') {
 			this.#confirmations.set(`${slot}/${term}`, this.#count);
 		} else if (message.kind === 'read_reply' && message.index > 0) {
 			const sentAt = this.#reads.get(`${to}/${message.context}`) ?? 0;

@@ -59,11 +59,21 @@ test('raft: promises: with five voters, a promise needs one more acknowledgment'
 	deepEqual(promisesOf(member).flat(), [3, 3, 4, 3, 5, 3]);
 });
 
-test('raft: promises: a follower without watchers gets a promise only for its own writes', () => {
+test('raft: promises: without watchers, promises are made only for forwarded writes, and then to all followers', () => {
 	const member = write(watchedLeader(undefined, false));
+	deepEqual(promisesOf(member), []);
 	member.receive(3, TERM, { kind: 'forward_propose', boot: 1, sequence: 1, kinds: [1], proposals: [Buffer.from('x')] });
 	member.fsyncAll();
-	deepEqual(promisesOf(member).flat(), [3, 3, 3, 4]);
+	deepEqual(promisesOf(member).flat(), [3, 3, 2, 3, 3, 4, 2, 4]);
+});
+
+test('raft: promises: a follower that has missed three heartbeats gets none', () => {
+	const member = watchedLeader();
+	for (let i = 0; i < 3; i++) {
+		member.step({ kind: 'tick' });
+		member.receive(2, TERM, status(0, 2));
+	}
+	deepEqual(promisesOf(write(member)), [[2, 3]]);
 });
 
 test('raft: promises: a learner and an earlier release get none', () => {
@@ -147,6 +157,34 @@ test("raft: promises: reads: a follower's request is granted at once, at the hig
 	const member = write(watchedLeader());
 	member.receive(2, TERM, { kind: 'forward_read', context: 1 });
 	deepEqual([repliesOf(member), member.sent('heartbeat')], [[3], []]);
+});
+
+test("raft: promises: reads: a follower's fsynced index caps its own promise", () => {
+	const member = write(watchedLeader(membershipOf([1, 2])));
+	member.receive(2, TERM, { kind: 'read_request', context: 1, match: 2, membershipIndex: 0 });
+	member.receive(2, TERM, { kind: 'read_request', context: 2, match: 3, membershipIndex: 0 });
+	deepEqual(repliesOf(member), [2, 3]);
+});
+
+test("raft: promises: reads: a follower's fsynced index does not cap the promise of another", () => {
+	const member = write(watchedLeader());
+	member.receive(2, TERM, { kind: 'read_request', context: 1, match: 2, membershipIndex: 0 });
+	deepEqual(repliesOf(member), [3]);
+});
+
+test('raft: promises: reads: the leader makes an offer only in its own term and configuration, and without an uncommitted promise', () => {
+	const membership = membershipOf([1, 2, 3, 4, 5]);
+	const member = watchedLeader(membership);
+	const request = (context, term, membershipIndex) => member.receive(2, term, { kind: 'read_request', context, match: 2, membershipIndex });
+	request(1, TERM, membership.index);
+	request(2, TERM - 1, membership.index);
+	request(3, TERM, membership.index + 1);
+	write(member).receive(3, TERM, accepted(3));
+	request(4, TERM, membership.index);
+	deepEqual(
+		member.sent('read_offer').map(({ message }) => message),
+		[{ kind: 'read_offer', context: 1, index: 2 }],
+	);
 });
 
 for (const [name, membership, from, term] of [

@@ -93,7 +93,7 @@ export class ApiHarness {
 	iterate(term = 1): void {
 		this.actor.endIteration();
 		for (const { requestId } of this.take('query')) {
-			this.actor.receive({ kind: 'query_result', requestId, result: { term } });
+			this.actor.receive({ kind: 'query_result', requestId, result: { member: SELF, term } });
 		}
 	}
 

@@ -176,3 +176,30 @@ test("api: leases: a request to a remote leader carries the raft actor's current
 	harness.iterate(5);
 	assert.deepEqual(harness.queries[0].query.witness, { member: SELF, term: 5 });
 });
+
+/** Sends a renewal for which this member confirms the term, and lets the leader respond. */
+function unconfirmedRenewal() {
+	const { harness, results, request } = openWorker();
+	harness.leader(OTHER);
+	request(7n);
+	harness.actor.endIteration();
+	const [{ requestId, about: readId }] = harness.take('query');
+	harness.actor.receive({ kind: 'query_result', requestId, result: { member: SELF, term: 1, match: 0, confirmsTerm: true } });
+	harness.queries[0].done({ code: 0, remaining: [9], granted: [9] });
+	return { harness, results, readId };
+}
+
+test("api: leases: the leader's response waits for the read that confirms its term", () => {
+	const { harness, results, readId } = unconfirmedRenewal();
+	assert.deepEqual(results, []);
+	harness.actor.receive({ kind: 'read_granted', requestId: readId, index: 1 });
+	assert.deepEqual(results, [[0, 9, 9]]);
+});
+
+test('api: leases: a renewal is repeated if that read is rejected', () => {
+	const { harness, results, readId } = unconfirmedRenewal();
+	harness.actor.receive({ kind: 'refused', requestId: readId, code: CODES.leader_changed.code });
+	harness.ticks(1);
+	harness.iterate();
+	assert.deepEqual([results, harness.queries.length], [[], 2]);
+});

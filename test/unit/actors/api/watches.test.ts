@@ -65,7 +65,9 @@ class Harness {
 test("api: watches: a create request carries the worker ID, the stream and the worker's revision", () => {
 	const harness = new Harness();
 	harness.open().stream.create({ ...REQUEST, startRevision: 5, watchId: 9n });
-	assert.deepEqual(harness.posted, [{ kind: 'watch_create', workerId: 3, stream: 1, stamp: 7, ...REQUEST, startRevision: 5, watchId: 9n }]);
+	assert.deepEqual(harness.posted, [
+		{ kind: 'watch_create', workerId: 3, stream: 1, stamp: 7, hasWaited: false, ...REQUEST, startRevision: 5, watchId: 9n },
+	]);
 });
 
 test('api: watches: an empty key means the smallest key', () => {

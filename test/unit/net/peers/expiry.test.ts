@@ -81,3 +81,14 @@ test('peer link: expiry: requests that have been queued for the request timeout 
 test('peer link: expiry: requests that have been queued for a shorter time are delivered', async (t) => {
 	assert.deepEqual(await deliveredAfter(t, TIMING.requestMilliseconds - 1), ['forward_propose', 'timeout_now', 'vote_reply']);
 });
+
+test('peer link: expiry: messages between witnesses are not queued while the link is down', async (t) => {
+	const kinds = await delivered(t, (link) => {
+		link.drop('reset');
+		for (const kind of ['witness_request', 'witness_reply']) {
+			link.send(encodeEnvelope({ from: 1, to: 2, term: 1, message: { kind, context: 1 } }), false);
+		}
+		enqueue(link);
+	});
+	assert.deepEqual(kinds, ['vote_reply']);
+});

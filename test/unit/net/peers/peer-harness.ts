@@ -119,7 +119,7 @@ export class TestCluster {
 		};
 		network.links.subscribe({
 			received: (from, bytes) => member.received.add({ from, bytes }),
-			linkUp: (other, takesPromises) => member.ups.add([other, takesPromises]),
+			linkUp: (other, { takesPromises, takesWitnesses }) => member.ups.add([other, takesPromises && takesWitnesses]),
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			unreachable: (other) => member.unreachables.add(other),
 			rttMeasured: (other) => member.measured.add(other),

@@ -40,9 +40,18 @@ async function serve(body: string): Promise<string> {
 test('peer RPCs: leases: a request reaches the lessor with its 64-bit IDs intact, and the response returns', async () => {
 	const [one] = [await cluster.open(1), await cluster.open(2)];
 	introduce(...cluster.members);
-	const response = await callAt([UNREACHABLE_URL, one.url], LEASES, { ids: IDS, renew: true, witness: { member: 2, term: 5 } });
+	const response = await callAt([UNREACHABLE_URL, one.url], LEASES, {
+		ids: IDS,
+		renew: true,
+		witness: { member: 2, term: 5, match: 9, confirmsTerm: true },
+	});
 	assert.deepEqual(response, { code: 0, remaining: IDS.map(() => 3), granted: IDS.map(() => 9) });
-	assert.deepEqual(one.leaseRequests, [{ ids: IDS, renew: true, witness: { member: 2, term: 5 } }]);
+	assert.deepEqual(one.leaseRequests, [{ ids: IDS, renew: true, witness: { member: 2, term: 5, match: 9, confirmsTerm: true } }]);
+});
+
+test('peer RPCs: leases: the witness of release 0.5 caps no promise, and confirms no term', () => {
+	const { witness } = LEASES.read('{"renew":true,"ids":["7"],"witness":{"member":2,"term":5}}');
+	assert.deepEqual(witness, { member: 2, term: 5, match: null, confirmsTerm: false });
 });
 
 test('peer RPCs: leases: a request from an earlier release has no witness', () => {

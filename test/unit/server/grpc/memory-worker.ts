@@ -107,6 +107,10 @@ export class MemoryWorker implements ApiWorker {
 		done({ failure: null });
 	}
 
+	awaitPromises(done): void {
+		done(null);
+	}
+
 	awaitApplied(done: ReadDone): void {
 		done(0, null);
 	}

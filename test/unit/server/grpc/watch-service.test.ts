@@ -63,6 +63,7 @@ test('grpc: watch: all options of a create request reach the watch actor', async
 		{
 			kind: 'watch_create',
 			workerId: 0,
+			hasWaited: false,
 			watchId: -2n,
 			key: 'a',
 			rangeEnd: 'b',

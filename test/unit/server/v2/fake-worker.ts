@@ -89,6 +89,7 @@ export function fakeWorker(members: readonly MemberRecord[] = [ALONE]): FakeWork
 		pinRevision() {
 			throw new Error('the v2 front end must not pin revisions');
 		},
+		awaitPromises: (done) => done(null),
 		awaitLinearizable(done) {
 			done(worker.refuseWith);
 		},
