@@ -4,7 +4,7 @@ import type { WorldOptions } from './cluster/options.ts';
 import { World } from './cluster/world.ts';
 
 const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? 1);
-const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 8);
+const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 16);
 const STEPS = 2_500;
 
 function play(seed: number, options: WorldOptions): World {
