@@ -1,7 +1,8 @@
 /** `npm run bench -- watch`: event delivery to thousands of watchers. Every run gets a new server, so that its memory grows only by the watchers. */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Command } from '../harness/driver.ts';
 import { PREFIX } from '../harness/loads.ts';
-import { AGAINST, integer, keysOf, parseOptions, RANDOM_SEED, SET_UP, someOf, timing, type Values } from '../harness/options.ts';
+import { AGAINST, integer, keysOf, list, parseOptions, RANDOM_SEED, SET_UP, someOf, timing, type Values } from '../harness/options.ts';
 import { usageOf } from '../harness/processes.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
@@ -22,17 +23,21 @@ const ROWS = {
 	fast: { ...BASE, watchers: 100, perStream: 10, clients: 10 },
 	'fast-and-slow': { ...BASE, watchers: 100, perStream: 10, clients: 10, slow: 1_000 },
 };
-type RowName = keyof typeof ROWS;
+const SHARED_STREAM = { mode: 'shared-stream', prefix: PREFIX, watchers: 1_000, keys: 200, valueBytes: 16 } as const;
+const SHARED_STREAM_ROWS = { 'shared-stream': { ...SHARED_STREAM, pause: 0.005 }, 'shared-stream-rate': { ...SHARED_STREAM, rate: 200 } };
+type FleetRow = keyof typeof ROWS;
+type RowName = FleetRow | keyof typeof SHARED_STREAM_ROWS;
 
 const OPTIONS = {
-	rows: someOf(keysOf(ROWS)),
+	rows: someOf<RowName>([...keysOf(ROWS), ...keysOf(SHARED_STREAM_ROWS)]),
+	systems: list('quorate', (name) => name, 'quorate, etcd, own, single or PLACEMENT@CHECKOUT; ratios are relative to the first'),
 	against: AGAINST,
 	...timing({ runs: 5, seconds: 3, warmup: 2 }),
 	valueBytes: integer(256, 8, 'size of each value'),
 	seed: RANDOM_SEED,
 	...SET_UP,
 };
-type Options = Omit<Values<typeof OPTIONS>, 'rows'>;
+type Options = Omit<Values<typeof OPTIONS>, 'rows' | 'systems'> & { readonly systems?: readonly string[] };
 
 export async function benchWatches(args: readonly string[]): Promise<void> {
 	const options = parseOptions('watch [options]', OPTIONS, args);
@@ -44,12 +49,21 @@ export async function benchWatches(args: readonly string[]): Promise<void> {
 }
 
 export function measureWatchers(report: Report, step: RowName, options: Options): Promise<void> {
-	return report.alternate({ step, systems: ['quorate', ...options.against], runs: options.runs }, (system) =>
-		withSession({ ...options, system, connections: ROWS[step].clients }, (session) => measure(session, ROWS[step], options)),
+	const { systems = ['quorate'], against, runs } = options;
+	return report.alternate({ step, systems: [...systems, ...against], runs }, (system) =>
+		step === 'shared-stream' || step === 'shared-stream-rate'
+			? withSession({ ...options, system, connections: 1 }, (session) => measureSharedStream(session, SHARED_STREAM_ROWS[step]))
+			: withSession({ ...options, system, connections: ROWS[step].clients }, (session) => measure(session, ROWS[step], options)),
 	);
 }
 
-async function measure({ driver, cluster }: Session, row: (typeof ROWS)[RowName], { seconds, warmup, valueBytes }: Options): Promise<Measured> {
+async function measureSharedStream({ driver }: Session, command: Command): Promise<Measured> {
+	await pause(SETTLE_MS);
+	const result = await driver.run(command);
+	return { figures: { time: result.seconds * 1_000, ...latenciesOf(result), clientCpu: (result.cpuSeconds * 1e6) / result.event.count } };
+}
+
+async function measure({ driver, cluster }: Session, row: (typeof ROWS)[FleetRow], { seconds, warmup, valueBytes }: Options): Promise<Measured> {
 	const { pids, endpoints } = cluster;
 	await pause(SETTLE_MS);
 	const empty = usageOf(pids);

@@ -13,13 +13,14 @@ const SOURCE = join(import.meta.dirname, '../stock-client');
 
 type KeyMode = 'fill' | 'put' | 'get' | 'get-serializable' | 'txn' | 'renew' | 'put-or-get';
 type BulkMode = 'put-each' | 'grant-each' | 'renew-each' | 'revoke-each' | 'list';
+type WatchMode = 'fleet' | 'fleet-puts' | 'shared-stream';
 type MixMode = 'fill-mix' | 'mix' | 'pod-updates';
 type RecordMode = 'route' | 'drain' | 'watch' | 'history';
 type CorpusMode = 'corpus' | 'sample' | 'fill-corpus' | 'fill-leases' | 'recover' | 'lease-updates' | 'secret-puts';
 
 /** The fields are explained in bench/stock-client/main.go. */
 export interface Command {
-	readonly mode: 'connect' | 'compact' | 'fleet' | 'fleet-puts' | 'proxy' | 'proxy-status' | KeyMode | BulkMode | MixMode | RecordMode | CorpusMode;
+	readonly mode: 'connect' | 'compact' | 'proxy' | 'proxy-status' | WatchMode | KeyMode | BulkMode | MixMode | RecordMode | CorpusMode;
 	readonly endpoints?: readonly string[];
 	readonly connections?: number;
 	readonly user?: string;
@@ -38,6 +39,7 @@ export interface Command {
 	readonly perStream?: number;
 	readonly slow?: number;
 	readonly awaitsEvents?: boolean;
+	readonly pause?: number;
 	readonly pageSize?: number;
 	readonly keepsHistory?: boolean;
 	readonly bytes?: number;

@@ -52,6 +52,8 @@ type command struct {
 	Slow      int `json:"slow"`
 	// For fleet-puts: whether each put waits until all watchers have received the previous event.
 	AwaitsEvents bool `json:"awaitsEvents"`
+	// For shared-stream without a Rate: the seconds between the response to a put and the next put.
+	Pause float64 `json:"pause"`
 	// For the mix: objects in a page of a list, or 0 for no lists.
 	PageSize int64 `json:"pageSize"`
 	// For the mix: true for no compactions.
@@ -142,6 +144,8 @@ func (d *driver) execute(c command) any {
 		d.fleet = d.openFleet(c)
 	case "fleet-puts":
 		return d.runFleet(c)
+	case "shared-stream":
+		return d.runSharedStream(c)
 	case "mix", "pod-updates":
 		return d.runMix(c)
 	case "corpus":
