@@ -5,12 +5,15 @@
  */
 import { RESPONSE_BYTES_MAX, WATCH_ITERATION_BYTES_MAX } from '../../base/limits.ts';
 import { encodeHeaderField, type ResponseHeader } from '../../protocol/etcdpb/response-header.ts';
-import { encodeWatchCanceled, encodeWatchEvents, REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
+import { encodeWatchCanceled, encodeWatchEvents, joinEvents, REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
+import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Routes } from '../../protocol/routes.ts';
 import { type Chunk, cutChunks } from '../../state/watch/chunks.ts';
 import type { WatchEvent } from '../../state/watch/event-encoding.ts';
+import type { EventBytes } from '../../state/watch/event-memory.ts';
 import type { Interest } from '../../state/watch/interest.ts';
 import { VARIANT_MASK, WATCH_FLAG, type Watcher, type WatchId, type WatchStream } from '../../state/watch/watcher.ts';
+import { BATCHING_LIMITS, type BatchingLimits, EventBatching } from './batching.ts';
 import type { WatchStreams } from './streams.ts';
 
 type Message = Routes['watch']['api'];
@@ -19,6 +22,18 @@ interface Row {
 	readonly response: Uint8Array;
 	/** The streams that receive this response, per API worker. The outgoing message shares these arrays, so appending a stream adds a recipient. */
 	readonly lists: (number[] | undefined)[];
+}
+
+export interface DeliveryOptions {
+	/** Approximate size of a response fragment. */
+	readonly fragmentBytes: number;
+	/** Only tests override the defaults. */
+	readonly batchingLimits?: BatchingLimits;
+}
+
+export interface DeliveryPorts {
+	readonly streams: WatchStreams;
+	readonly batchTimer: Executor | null;
 }
 
 export interface WatchOutbox {
@@ -58,6 +73,9 @@ export class SharedResponse {
 interface OutgoingChunk {
 	readonly chunk: Chunk;
 	readonly shared: SharedResponse;
+	readonly headerField: Uint8Array;
+	/** A copy of the events that outlives the slice. All batches that hold the chunk share it. */
+	copy: EventBytes | null;
 }
 
 interface WorkerRows {
@@ -80,6 +98,7 @@ const NO_CHUNKS: readonly OutgoingChunk[] = [];
 export class WatchDelivery {
 	readonly #streams: WatchStreams;
 	readonly fragmentBytes: number;
+	readonly #batching: EventBatching | null;
 	readonly #rowsByWorker: WorkerRows[] = [];
 	/** Counts the events sent, once per watcher. */
 	events = 0;
@@ -89,7 +108,9 @@ export class WatchDelivery {
 	/** The encoded form of `#header`, built on demand. */
 	#headerField: Uint8Array | null = null;
 
-	constructor(streams: WatchStreams, fragmentBytes: number, header: ResponseHeader) {
+	constructor({ fragmentBytes, batchingLimits = BATCHING_LIMITS }: DeliveryOptions, header: ResponseHeader, { streams, batchTimer }: DeliveryPorts) {
+		const send = (stream: WatchStream, response: Uint8Array): void => this.respondUntracked(stream.workerId, stream.number, response);
+		this.#batching = batchTimer === null ? null : new EventBatching(batchingLimits, { streams, timer: batchTimer, send });
 		this.#streams = streams;
 		this.fragmentBytes = fragmentBytes;
 		this.#header = header;
@@ -106,6 +127,7 @@ export class WatchDelivery {
 	}
 
 	respond(stream: WatchStream, response: Uint8Array): void {
+		this.#batching?.releaseStream(stream);
 		this.respondUntracked(stream.workerId, stream.number, response);
 		this.#streams.sent(stream, response.length);
 	}
@@ -117,13 +139,22 @@ export class WatchDelivery {
 
 	/** Sends a message about a streamed response, in order with the stream's other responses. */
 	post(stream: WatchStream, message: Message): void {
+		this.#batching?.releaseStream(stream);
 		const rows = this.#rowsOf(stream.workerId);
 		finishMessage(rows);
 		rows.messages.push(message);
 	}
 
-	send(shared: SharedResponse, { stream, id }: Watcher): void {
+	send(shared: SharedResponse, watcher: Watcher): void {
+		const { stream, id } = watcher;
 		const row = shared.row(id);
+		this.#streams.sent(stream, row.response.length);
+		if (this.#batching?.isHolding(stream) === true) {
+			// The shared row may already be in the message, where it would precede the released events.
+			this.#batching.releaseWatcher(watcher);
+			this.respondUntracked(stream.workerId, stream.number, row.response);
+			return;
+		}
 		let list = row.lists[stream.workerId];
 		if (list === undefined) {
 			list = [];
@@ -131,7 +162,6 @@ export class WatchDelivery {
 			this.#add(stream.workerId, list, row.response);
 		}
 		list.push(stream.number);
-		this.#streams.sent(stream, row.response.length);
 	}
 
 	/** Sends the collected events to all watchers of one key or range (an interest). Returns the total number of events sent to all watchers. */
@@ -153,7 +183,9 @@ export class WatchDelivery {
 			if (first !== undefined && watcher.next > first.chunk.firstRevision) {
 				outgoing = this.#prepare(events, variant, watcher.next);
 			}
-			this.#sendAll(outgoing, watcher, rescheduler);
+			// Events that need several responses are large, and may be fragments.
+			const isBatchable = outgoing.length === 1 && this.#batching?.appliesTo(watcher.stream, watchers.length) === true;
+			this.#sendAll(outgoing, watcher, rescheduler, isBatchable ? this.#batching : null);
 		}
 		return this.events - before;
 	}
@@ -176,14 +208,16 @@ export class WatchDelivery {
 		}
 		this.#headerField ??= encodeHeaderField(this.#header);
 		const headerField = this.#headerField;
-		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeWatchEvents(headerField, id, chunk)) }));
+		return chunks.map((chunk) => ({ chunk, shared: new SharedResponse((id) => encodeWatchEvents(headerField, id, chunk)), headerField, copy: null }));
 	}
 
-	#sendAll(outgoing: readonly OutgoingChunk[], watcher: Watcher, rescheduler: Rescheduler): void {
+	#sendAll(outgoing: readonly OutgoingChunk[], watcher: Watcher, rescheduler: Rescheduler, batching: EventBatching | null): void {
 		let isWithinRevision = false;
-		for (const { chunk, shared } of outgoing) {
+		for (const each of outgoing) {
+			const { chunk } = each;
 			// Never stop between the fragments of a revision.
 			if (!isWithinRevision && (this.#bytes >= WATCH_ITERATION_BYTES_MAX || !this.#streams.hasCredit(watcher.stream))) {
+				this.#batching?.releaseStream(watcher.stream);
 				rescheduler.reschedule(watcher, chunk.firstRevision);
 				return;
 			}
@@ -192,7 +226,13 @@ export class WatchDelivery {
 				this.cancelTooLarge(watcher, chunk);
 				return;
 			}
-			this.send(shared, watcher);
+			if (batching?.canHold(watcher.stream, chunk.bytes) === true) {
+				each.copy ??= { bytes: joinEvents(chunk), lo: 0, hi: chunk.bytes };
+				batching.hold(watcher, each.headerField, each.copy);
+			} else {
+				this.send(each.shared, watcher);
+				batching?.count(watcher.stream);
+			}
 			this.events += chunk.events.length;
 			watcher.flags &= ~WATCH_FLAG.quiet;
 			isWithinRevision = chunk.isFragment;

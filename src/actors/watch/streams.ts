@@ -105,12 +105,12 @@ export class WatchStreams {
 	}
 
 	hasCredit(stream: WatchStream): boolean {
-		return !stream.isClosed && stream.streamingWatchers === 0 && stream.unacked < this.#allowance();
+		return !stream.isClosed && stream.streamingWatchers === 0 && stream.unacked < this.allowance();
 	}
 
 	/** Resumes the parked watchers if at most half of the allowance is in use. Waiting for this keeps a stream from resuming for only a few bytes. */
 	maybeResume(stream: WatchStream, feed: { attach(watcher: Watcher): void }): void {
-		if (stream.parked !== null && this.hasCredit(stream) && stream.unacked <= this.#allowance() / 2) {
+		if (stream.parked !== null && this.hasCredit(stream) && stream.unacked <= this.allowance() / 2) {
 			for (const watcher of [...stream.parked]) {
 				stream.unpark(watcher);
 				feed.attach(watcher);
@@ -154,7 +154,8 @@ export class WatchStreams {
 		return { since, revision };
 	}
 
-	#allowance(): number {
+	/** The current limit on the unacknowledged bytes of each stream. */
+	allowance(): number {
 		const share = (this.#unackedMax - this.#unacked) / SHARE;
 		return Math.min(Math.max(share, WATCH_STREAM_UNACKED_BYTES_MIN), WATCH_STREAM_UNACKED_BYTES_MAX);
 	}

@@ -28,7 +28,7 @@ import type { WatchAcked, WatchCancel, WatchClose, WatchCreate, WatchProgress, W
 import { isEmpty, toWatchedKeys, type WatchedKeys } from '../../state/watch/watched-keys.ts';
 import { toWatchId, WATCH_FLAG, Watcher, type WatchId, type WatchStream } from '../../state/watch/watcher.ts';
 import type { Actor } from '../actor.ts';
-import { SharedResponse, WatchDelivery, type WatchOutbox } from './delivery.ts';
+import { type DeliveryOptions, SharedResponse, WatchDelivery, type WatchOutbox } from './delivery.ts';
 import { type FeedOptions, type FeedParts, WatchFeed, type WatchHistory, type WatchPins } from './feed.ts';
 import { RevisionTimes, WatchMeter } from './metrics.ts';
 import { WatchProgressTimer } from './progress.ts';
@@ -36,14 +36,12 @@ import { StreamCleanup } from './stream-cleanup.ts';
 import { WatchStreams } from './streams.ts';
 import { type NotifyStore, Subscription, type WatchRequest } from './subscription.ts';
 
-export interface WatchOptions extends FeedOptions {
+export interface WatchOptions extends FeedOptions, DeliveryOptions {
 	readonly ids: HeaderIds;
 	/** The number of the store directory (generation) to open at startup. */
 	readonly generation: number;
 	/** Ticks between progress notifications for an idle `progress_notify` watcher. */
 	readonly progressTicks: number;
-	/** Approximate size of a response fragment. */
-	readonly fragmentBytes: number;
 	/** From the memory budget. Defaults to WATCH_UNACKED_BYTES_MAX. */
 	readonly unackedBytesMax?: number;
 }
@@ -57,6 +55,8 @@ export interface WatchPorts {
 	readonly readers: ReaderProvider;
 	/** Runs the tasks that serve lagging watchers. */
 	readonly executor: Executor;
+	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If omitted, events are never held. */
+	readonly batchTimer?: Executor;
 	/** Defaults to a clock that never advances. */
 	readonly clock?: Clock;
 	/** The source of events. Defaults to the store's history. */
@@ -90,7 +90,8 @@ export class WatchActor implements Actor<'watch'> {
 		this.#clock = ports.clock ?? STOPPED_CLOCK;
 		this.#streams = new WatchStreams(this.#clock, options.unackedBytesMax);
 		this.#meter = new WatchMeter(this.#clock);
-		this.#delivery = new WatchDelivery(this.#streams, options.fragmentBytes, { ids: options.ids, revision: 0, term: 0 });
+		const header = { ids: options.ids, revision: 0, term: 0 };
+		this.#delivery = new WatchDelivery(options, header, { streams: this.#streams, batchTimer: ports.batchTimer ?? null });
 		this.#progress = new WatchProgressTimer(options.progressTicks);
 		this.#subscription = ports.notifyStore === undefined ? null : new Subscription(ports.notifyStore);
 		const parts = { readers: ports.readers, streams: this.#streams, delivery: this.#delivery, meter: this.#meter };

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WATCH_SLICE_RECORDS } from '../../../../src/base/limits.ts';
 import { getHistory } from '../../../../src/state/mvcc/history.ts';
-import { put, remove, WatchHarness } from './watch-harness.ts';
+import { put, remove, txn, WatchHarness } from './watch-harness.ts';
 
 const KIB_100 = 'v'.repeat(100 * 1_024);
+const ONE_RECORD = { recordsMax: 1, bytesMax: 1_000 };
 
 function fill(harness: WatchHarness, upTo: number): void {
 	while (harness.subject.state().revision < upTo) {
@@ -59,6 +60,19 @@ test('watch: compaction: a deletion at the compact revision is delivered (etcd-i
 	harness.create(1, 'k', { startRevision: 3 });
 	assert.deepEqual(harness.events(1), ['delete k@3']);
 });
+
+for (const [name, options] of Object.entries({ small: {}, streamed: { revisionLimits: ONE_RECORD, pageLimits: ONE_RECORD } })) {
+	test(`watch: compaction: as in etcd, a ${name} revision at the compact revision keeps the last change of each key`, () => {
+		const harness = new WatchHarness(options);
+		harness.commit(put('a'), txn(remove('a'), txn(put('b')), txn(remove('b')), put('c')));
+		harness.compact(3);
+		harness.sweepAll();
+		harness.changed();
+		harness.create(1, 'a', { rangeEnd: 'z', startRevision: 3 });
+		assert.deepEqual(harness.events(1), ['delete a@3', 'delete b@3', 'put c@3=']);
+		assert.equal(harness.pages.length > 0, name === 'streamed');
+	});
+}
 
 test('watch: compaction: a deletion at the compact revision survives a sliced sweep and a restart (etcd-io/etcd#17780, etcd-io/etcd#19179)', () => {
 	const harness = new WatchHarness();

@@ -112,6 +112,7 @@ export class WatchHarness {
 	/** The error code of each stream whose streamed response failed. */
 	readonly failed = new Map<number, number>();
 	readonly pages: WatchPage[] = [];
+	readonly batchTimers: (() => void)[] = [];
 
 	/** `engine` defaults to an in-memory engine. */
 	constructor(
@@ -128,6 +129,7 @@ export class WatchHarness {
 				outbox: { post: (_to, message, workerId = 0) => this.#record(message, workerId) },
 				readers: { openGeneration: (generation) => this.#openGeneration(generation) },
 				executor: { run: (work) => this.#tasks.push(work) },
+				batchTimer: { run: (work) => this.batchTimers.push(work) },
 				...ports,
 			},
 		);
@@ -247,6 +249,13 @@ export class WatchHarness {
 	/** Number of scheduled tasks. */
 	get pending(): number {
 		return this.#tasks.length;
+	}
+
+	endBatchIntervals(count: number): void {
+		for (let i = 0; i < count; i++) {
+			this.#tasks.push(...this.batchTimers.splice(0));
+			this.iterate();
+		}
 	}
 
 	tick(ticks = 1): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { BATCHING_LIMITS } from '../../../../src/actors/watch/batching.ts';
 import type { WatchOptions } from '../../../../src/actors/watch/watch-actor.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
@@ -37,20 +38,28 @@ class World {
 	readonly model = new Model();
 	readonly #random: SeededRandom;
 	readonly #watchers = new Map<string, Expected>();
+	readonly #cancelRequests = new Set<string>();
 	readonly #all: Expected[] = [];
 	readonly #unacked: number[] = Array.from({ length: STREAMS }, () => 0);
 	readonly #isStreaming: boolean;
+	readonly #isBatching: boolean;
+	/** The events that a watcher may miss without being canceled. */
+	readonly #overwritten = new Set<string>();
 	#value = 0;
 
 	constructor(seed: number, options: Partial<WatchOptions> = {}) {
 		this.harness = new WatchHarness({ fragmentBytes: 200_000, progressTicks: 3, sliceRecords: 9, ...options });
 		this.#isStreaming = options.revisionLimits !== undefined;
+		this.#isBatching = options.batchingLimits !== undefined;
 		this.#random = new SeededRandom(seed);
 	}
 
 	run(): void {
 		for (let step = 0; step < STEPS; step++) {
 			this.#step();
+			if (this.#isBatching && this.#withProbability(30)) {
+				this.harness.endBatchIntervals(1);
+			}
 			if (this.#isStreaming) {
 				this.#readPages();
 			}
@@ -129,15 +138,14 @@ class World {
 		}
 	}
 
-	/** A compaction drops the changes that were overwritten within its own revision. The model keeps them, so it avoids such revisions. */
 	#pickCompaction(distanceMax: number): number {
-		const changesKeyTwice = (revision: number): boolean => {
-			const keys = this.model.events.filter(({ main }) => main === revision).map(({ key }) => key);
-			return new Set(keys).size < keys.length;
-		};
-		let revision = Math.max(1, this.model.revision - this.#random.below(distanceMax));
-		while (this.#isStreaming && changesKeyTwice(revision)) {
-			revision--;
+		const revision = Math.max(1, this.model.revision - this.#random.below(distanceMax));
+		if (revision > this.model.compactRevision) {
+			// As in etcd, a compaction keeps only the last change of each key within its own revision.
+			const events = this.model.events.filter(({ main }) => main === revision);
+			for (const event of events.filter((each) => each !== events.findLast(({ key }) => key === each.key))) {
+				this.#overwritten.add(formatModelEvent(event));
+			}
 		}
 		return revision;
 	}
@@ -175,6 +183,7 @@ class World {
 
 	#cancel(): void {
 		const { stream, id } = this.#pick([...this.#watchers.values(), { stream: 0, id: 999 }]);
+		this.#cancelRequests.add(`${stream}/${id}`);
 		this.harness.cancel(stream, BigInt(id));
 	}
 
@@ -207,6 +216,11 @@ class World {
 			return;
 		}
 		const watcher = this.#watchers.get(`${stream}/${response.id}`);
+		const isConfirmation = response.canceled && response.compactRevision === 0 && this.#cancelRequests.delete(`${stream}/${response.id}`);
+		if (watcher === undefined && isConfirmation) {
+			// As in etcd, a cancel request is confirmed even if a compaction has just canceled the watcher.
+			return;
+		}
 		assert.ok(watcher !== undefined, `stream ${stream} received a response for unknown watcher ${response.id}`);
 		if (response.canceled) {
 			watcher.ended = response.compactRevision > 0 ? response.compactRevision : 'client';
@@ -249,6 +263,7 @@ class World {
 		this.harness.changed();
 		for (let idle = 0; idle < 2; ) {
 			this.harness.settle();
+			this.harness.endBatchIntervals(BATCHING_LIMITS.intervalsMax);
 			this.#listen();
 			idle = this.#unacked.every((bytes) => bytes === 0) ? idle + 1 : 0;
 			for (let stream = 0; stream < STREAMS; stream++) {
@@ -268,8 +283,8 @@ class World {
 	}
 
 	#check(watcher: Expected): void {
-		const expected = this.#expected(watcher);
 		const received = watcher.responses.flatMap(({ events }) => events.map((event) => formatEvent(event)));
+		const expected = this.#expected(watcher).filter((event) => !this.#overwritten.has(event) || received.includes(event));
 		if (watcher.ended === null) {
 			assert.deepEqual(received, expected, describe(watcher));
 		} else {
@@ -289,7 +304,7 @@ class World {
 		const isWatched = (key: string): boolean => (end === '' ? key === lo : key >= lo && (end === '\0' || key < end));
 		return this.model.events
 			.filter(({ main, key, kv }) => main >= start && isWatched(key) && !(kv === null ? noDelete : noPut))
-			.map(({ main, key, kv }) => (kv === null ? `delete ${key}@${main}` : `put ${key}@${main}=${kv.value}`));
+			.map(formatModelEvent);
 	}
 
 	/** Checks that no revision spans two responses, except as fragments. */
@@ -314,6 +329,10 @@ class World {
 			assert.ok(event.previous === expected || (event.previous === null && event.mod - 1 < this.model.compactRevision), describe(watcher));
 		}
 	}
+}
+
+function formatModelEvent({ main, key, kv }: Model['events'][number]): string {
+	return kv === null ? `delete ${key}@${main}` : `put ${key}@${main}=${kv.value}`;
 }
 
 function revisionOf(event: string): number {
@@ -344,4 +363,13 @@ test('watch: model: the same holds if most revisions with several changes are st
 		{ numRuns: RUNS, seed: 20_261_231 },
 	);
 	assert.ok(pages >= 100, `only ${pages} pages were streamed`);
+});
+
+test('watch: model: the same holds if most small events are batched', () => {
+	const batchingLimits = { ...BATCHING_LIMITS, watchersMin: 1, burstResponses: 0, responsesPerInterval: 1 };
+	const options = fc.constantFrom<Partial<WatchOptions>>({}, { fragmentBytes: 500 }, { revisionLimits: { recordsMax: 2, bytesMax: 10_000 } });
+	fc.assert(
+		fc.property(fc.integer(), options, (seed, drawn) => new World(seed, { ...drawn, batchingLimits }).run()),
+		{ numRuns: RUNS, seed: 20_261_231 },
+	);
 });
