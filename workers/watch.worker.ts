@@ -1,6 +1,7 @@
 /** Entry point of a watch worker: the watch actor with its own store reader. */
 
 import { RevisionPins } from '../src/actors/api/revision-pins.ts';
+import { BATCH_INTERVAL_MILLISECONDS } from '../src/actors/watch/batching.ts';
 import type { NotifyStore } from '../src/actors/watch/subscription.ts';
 import { WatchActor } from '../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../src/base/bytes.ts';
@@ -36,6 +37,7 @@ export const open: OpenActor<'watch'> = async ({ config, self, workerId, facts, 
 			outbox,
 			readers: new LmdbReaders(config.dataDir),
 			executor,
+			batchTimer: { run: (work) => void setTimeout(() => runNow(work), BATCH_INTERVAL_MILLISECONDS).unref() },
 			clock: processClock,
 			notifyStore,
 			pins: new RevisionPins(reportPin, config.heartbeatInterval),
