@@ -52,11 +52,11 @@ interface Bucket {
 
 export const BATCH_INTERVAL_MILLISECONDS = 5;
 
-/** At this rate, the responses take about a quarter of a core in etcd's Go client. */
+/** At this rate, the responses take about half a core in etcd's Go client. A lower rate would delay clients that keep up. */
 export const BATCHING_LIMITS: BatchingLimits = {
 	watchersMin: 16,
 	burstResponses: 2_048,
-	responsesPerInterval: 128,
+	responsesPerInterval: 256,
 	intervalsMax: 10,
 	responseBytesMax: 16 * 2 ** 10,
 	heldBytesMax: 8 * 2 ** 20,

@@ -45,7 +45,7 @@ test('watch: batching: with the default limits, 1,000 watchers of a busy key rec
 		write(harness);
 		harness.endBatchIntervals(1);
 	}
-	assert.deepEqual(revisions(harness), [[2], [3], [4], [5, 6, 7, 8, 9]]);
+	assert.deepEqual(revisions(harness), [[2], [3], [4], [5], [6, 7, 8, 9]]);
 });
 
 test('watch: batching: lone watchers are not delayed, on the same stream or on another', () => {
