@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { Driver } from '../harness/driver.ts';
+import type { Member } from '../harness/member.ts';
 import { spread } from '../harness/results.ts';
 import { secondsOf } from '../harness/session.ts';
 import { LargeMember } from './member.ts';
@@ -114,7 +115,7 @@ async function addLearner(member: LargeMember, learner: LargeMember): Promise<vo
 }
 
 /** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
-export async function hasCaughtUp(learner: LargeMember, leader: LargeMember): Promise<boolean> {
+export async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
 	await learner.status();
 	const target = Number((await leader.status()).raftAppliedIndex);
 	await sleep(100);

@@ -3,6 +3,7 @@
 import { Driver } from '../harness/driver.ts';
 import { integer, keysOf, number, parseOptions, SET_UP, someOf, text } from '../harness/options.ts';
 import { setUp } from '../harness/report.ts';
+import { measureCatchUp } from './catch-up.ts';
 import { measureCompaction } from './compaction.ts';
 import { ensureCorpus } from './corpus.ts';
 import { measureHash, measureJoin } from './join.ts';
@@ -20,6 +21,7 @@ const CASES = {
 	hash: measureHash,
 	join: measureJoin,
 	voter: measureVoter,
+	'catch-up': measureCatchUp,
 	space: measureSpace,
 	leases: measureLeases,
 	large: measureLarge,
@@ -46,7 +48,7 @@ const OPTIONS = {
 };
 
 export async function benchScale(args: readonly string[]): Promise<void> {
-	const values = parseOptions('scale [options]     the system off is own without compression, and only runs in space and voter', OPTIONS, args);
+	const values = parseOptions('scale [options]     the system off is own without compression, and only runs in space, voter and catch-up', OPTIONS, args);
 	const { cases } = values;
 	const sizes = { gigabytes: values.gigabytes ?? GIGABYTES, largeGigabytes: values.gigabytes ?? LARGE_GIGABYTES };
 	const corpus = await ensureCorpus(values.kubeApiserver);

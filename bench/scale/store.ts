@@ -36,7 +36,7 @@ export const WARMUP_SECONDS = 2;
 export const SETTLE_POLLS_MAX = 1_200;
 /** More than the load generator's limit of requests in flight, because each object has at most one. */
 const LEASES_MIN = 5_000;
-const QUOTA_BYTES = 100e9;
+export const QUOTA_BYTES = 100e9;
 
 export class Store {
 	readonly options: StoreOptions;
