@@ -48,7 +48,11 @@ const OPTIONS = {
 };
 
 export async function benchScale(args: readonly string[]): Promise<void> {
-	const values = parseOptions('scale [options]     the system off is own without compression, and only runs in space, voter and catch-up', OPTIONS, args);
+	const values = parseOptions(
+		'scale [options]     the system off is own without compression, and only runs in space, voter and catch-up',
+		OPTIONS,
+		args,
+	);
 	const { cases } = values;
 	const sizes = { gigabytes: values.gigabytes ?? GIGABYTES, largeGigabytes: values.gigabytes ?? LARGE_GIGABYTES };
 	const corpus = await ensureCorpus(values.kubeApiserver);

@@ -273,6 +273,15 @@ export interface ClusterMember {
 	readonly clientUrls: readonly string[];
 	readonly isLearner: boolean;
 }
+/** A snapshot file of at most `bytesMax` bytes is being written. SnapshotSpooled follows. */
+export interface SnapshotSpooling {
+	readonly kind: 'snapshot_spooling';
+	readonly to: Slot;
+	readonly index: Index;
+	readonly term: Term;
+	readonly path: string;
+	readonly bytesMax: number;
+}
 /** A complete snapshot file, to be streamed to a member and then deleted. */
 export interface SnapshotSpooled {
 	readonly kind: 'snapshot_spooled';
@@ -282,6 +291,15 @@ export interface SnapshotSpooled {
 	readonly path: string;
 	/** False if the file could not be written. The peer actor reports the failure to the raft actor. */
 	readonly ok: boolean;
+}
+
+// ---- peer -> store
+
+/** A snapshot has begun to arrive at `partialPath`. If Raft accepts the complete file, Restore follows with the same `path`. */
+export interface SnapshotArriving {
+	readonly kind: 'snapshot_arriving';
+	readonly partialPath: string;
+	readonly path: string;
 }
 
 // ---- raft -> peer

@@ -70,6 +70,7 @@ export interface Routes {
 			| m.QueryResult<'space' | 'defragment'>;
 		readonly peer:
 			| m.MembersChanged
+			| m.SnapshotSpooling
 			| m.SnapshotSpooled
 			| LeaseResponseMessage
 			| m.Query<'store', 'hashes' | 'compaction_hashes'>
@@ -87,7 +88,7 @@ export interface Routes {
 			| m.SnapshotReceived
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
-		readonly store: LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
+		readonly store: LeaseRequestMessage | m.SnapshotArriving | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
 	readonly watch: {

@@ -36,6 +36,8 @@ export const WIRE = {
 	restored: { tag: 21, fields: ['index', 'term', 'membership'] },
 	settled: { tag: 22, fields: ['upTo', 'term', 'revision', 'visible', 'isUrgent', 'generation', 'requestIds', 'codes', 'responses'] },
 	members_changed: { tag: 23, fields: ['clusterId', 'members', 'removed'] },
+	snapshot_spooling: { tag: 200, fields: ['to', 'index', 'term', 'path', 'bytesMax'] },
+	snapshot_arriving: { tag: 201, fields: ['partialPath', 'path'] },
 	snapshot_spooled: { tag: 24, fields: ['to', 'index', 'term', 'path', 'ok'] },
 	send: { tag: 25, fields: ['frames'] },
 	received: { tag: 26, fields: ['from', 'bytes'] },

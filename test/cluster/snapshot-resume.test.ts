@@ -1,10 +1,13 @@
-/** A follower catches up from a snapshot through a proxy that closes every connection long before it has carried the whole snapshot. */
+/** A follower catches up from a snapshot although the transfer is interrupted, by a proxy that closes every connection early or by restarts. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { Cluster } from '../support/cluster.ts';
+import { Cluster, withCluster } from '../support/cluster.ts';
 import { CuttingProxy } from '../support/cutting-proxy.ts';
+import { eventually } from '../support/eventually.ts';
 import { untilLogCompacted } from '../support/log-start.ts';
 import { clusterSpec, formatInitialCluster, Member, makeAddresses } from '../support/member.ts';
 import { toHttps } from '../support/secure-members.ts';
@@ -53,3 +56,23 @@ for (const isSecure of [false, true]) {
 		assert.ok(Math.max(...members.map(resumptionsOf)) >= 3, members.map((member) => member.tail(20)).join('\n'));
 	});
 }
+
+test('cluster: snapshot resume: a follower that is killed while it loads an arriving snapshot catches up after its restart', async () => {
+	await withCluster(3, { flags: { ...FLAGS, 'snapshot-send-rate': '3' } }, async (cluster) => {
+		const follower = await cluster.follower();
+		await follower.kill('SIGKILL');
+		const leader = await cluster.leader();
+		for (let i = 0; i < VALUES; i++) {
+			await leader.client.put(`key/${i}`, randomBytes(VALUE_BYTES).toString('base64'));
+		}
+		await untilLogCompacted(leader, VALUES, () => leader.client.put('more', ''));
+		const started = follower.start().catch(() => {});
+		const loadedBytes = () => statSync(join(follower.dataDir, 'store/2/data.mdb'), { throwIfNoEntry: false })?.size ?? 0;
+		await eventually(() => loadedBytes() > VALUE_BYTES, { what: 'the first loaded chunk', withinMs: 60_000 });
+		await follower.kill('SIGKILL');
+		await started;
+		assert.ok(!follower.lines.some((line) => line.includes('"received a snapshot"')), 'loading began only after the transfer');
+		await follower.start();
+		await cluster.assertEqualStores();
+	});
+});

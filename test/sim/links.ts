@@ -152,6 +152,11 @@ export class SimLinks implements PeerLinks {
 		}
 	}
 
+	/** Does nothing, because a simulated file is written in one step. */
+	sendSnapshotPrefix(): void {}
+
+	cancelSnapshotPrefix(): void {}
+
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void {
 		const address = this.#others.get(file.to);
 		if (address === undefined || this.#snapshots.has(file.to)) {

@@ -194,6 +194,9 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		}
 	}
 
+	/** Does nothing, because a simulated file arrives in one step. */
+	preload(): void {}
+
 	discardFile(path: string): void {
 		this.#world.disk.files.delete(path);
 	}

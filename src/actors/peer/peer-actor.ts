@@ -10,7 +10,8 @@ import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { LeaseRequest, LeaseResponse } from '../../protocol/interfaces/leader-leases.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
-import type { PeerHash, RttHistory, SnapshotSpooled } from '../../protocol/messages.ts';
+import type { ArrivingSnapshot } from '../../protocol/interfaces/store-environment.ts';
+import type { PeerHash, RttHistory, SnapshotSpooled, SnapshotSpooling } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { Actor, Outbox } from '../actor.ts';
@@ -64,9 +65,15 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 				return;
 			case 'role_changed':
 				this.#leaderTerm = message.role === 'leader' ? message.term : null;
+				if (this.#leaderTerm === null) {
+					this.#links.cancelSnapshotPrefix();
+				}
 				return;
 			case 'members_changed':
 				this.#links.setMembers(message.clusterId, message.members, message.removed);
+				return;
+			case 'snapshot_spooling':
+				this.#sendSnapshotPrefix(message);
 				return;
 			case 'snapshot_spooled':
 				this.#sendSnapshot(message);
@@ -119,6 +126,10 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 
 	rttMeasured(member: Slot, milliseconds: number): void {
 		this.#outbox.post('raft', { kind: 'rtt_measured', member, milliseconds });
+	}
+
+	snapshotArriving({ partialPath, path }: ArrivingSnapshot): void {
+		this.#outbox.post('store', { kind: 'snapshot_arriving', partialPath, path });
 	}
 
 	snapshotReceived(arrival: IncomingSnapshot): void {
@@ -186,10 +197,17 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 		}
 	}
 
+	#sendSnapshotPrefix({ to, index, term, path, bytesMax }: SnapshotSpooling): void {
+		if (this.#leaderTerm !== null) {
+			this.#links.sendSnapshotPrefix({ to, index, term, leaderTerm: this.#leaderTerm, path }, bytesMax);
+		}
+	}
+
 	/** Only a leader may send a snapshot. If this member lost leadership while the file was being written, the file is discarded. */
 	#sendSnapshot(message: SnapshotSpooled): void {
 		const { to, index, term, path } = message;
 		if (!message.ok) {
+			this.#links.cancelSnapshotPrefix();
 			this.#reportSnapshot(to, index, false);
 			return;
 		}

@@ -92,10 +92,14 @@ export class StoreSnapshots {
 			return;
 		}
 		this.#spooling = true;
-		this.#ports.environment.spool(applied, (path, { index, term }) => {
+		const { environment, outbox } = this.#ports;
+		const done = (path: string | null, { index, term }: AppliedPoint): void => {
 			this.#spooling = false;
 			this.#spools.shift();
-			this.#ports.outbox.post('peer', { kind: 'snapshot_spooled', to, index, term, path: path ?? '', ok: path !== null });
+			outbox.post('peer', { kind: 'snapshot_spooled', to, index, term, path: path ?? '', ok: path !== null });
+		};
+		environment.spool(applied, done, (path, bytesMax) => {
+			outbox.post('peer', { kind: 'snapshot_spooling', to, index: applied.index, term: applied.term, path, bytesMax });
 		});
 	}
 

@@ -155,6 +155,9 @@ export class StoreActor implements Actor<'store'> {
 				assert(message.index > this.#queuedUpTo, () => `snapshot index ${message.index} is not above the last queued index ${this.#queuedUpTo}`);
 				this.#snapshots.received(message);
 				break;
+			case 'snapshot_arriving':
+				this.#ports.environment.preload(message);
+				break;
 			case 'spool_snapshot':
 				this.#snapshots.requested(message.to);
 				this.#maintenance.corruption.postpone();

@@ -27,7 +27,7 @@ import { COMPACTION_HASH, callPeer, HASH } from './rpcs.ts';
 import { recentRttMetrics } from './rtt-stats.ts';
 import { type PeerServerPorts, SNAPSHOT_PATH, servePeers } from './server.ts';
 import { SnapshotReceiver } from './snapshots/receiver.ts';
-import { sendSnapshotFile } from './snapshots/sender.ts';
+import { OutgoingTransfer } from './snapshots/sender.ts';
 import { PeerTraffic, type Traffic } from './traffic.ts';
 
 export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
@@ -69,6 +69,7 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			// The sender may notice a broken connection a whole stall timeout later than the receiver.
 			keepMilliseconds: options.timing.snapshotStallMilliseconds + options.timing.snapshotResumeMilliseconds,
 			logger: options.logger,
+			arriving: (file) => options.executor.run(() => links.events.snapshotArriving(file)),
 			arrived: (arrival) => options.executor.run(() => links.events.snapshotReceived(arrival)),
 		});
 		const ports: PeerServerPorts = {
@@ -109,7 +110,9 @@ class UndiciPeerLinks implements PeerLinks {
 	/** Keyed by sender and channel. A new connection replaces the old one, which is half-open or soon will be. */
 	readonly #inbound = new Map<string, { readonly from: Slot; readonly connection: PeerInbound }>();
 	/** Snapshot transfers in progress, by recipient. */
-	readonly #snapshots = new Map<Slot, AbortController>();
+	readonly #snapshots = new Map<Slot, OutgoingTransfer>();
+	/** The transfer whose file is still being written. The store writes one file at a time. */
+	#prefix: OutgoingTransfer | null = null;
 	readonly #checks: NodeJS.Timeout;
 	/** The last TLS rejection on the peer port. `at` is from performance.now(). */
 	#refusal: { readonly text: string; readonly at: number } | null = null;
@@ -186,6 +189,20 @@ class UndiciPeerLinks implements PeerLinks {
 		}
 	}
 
+	sendSnapshotPrefix(file: OutgoingSnapshot, bytesMax: number): void {
+		this.cancelSnapshotPrefix();
+		const member = this.#peers.get(file.to)?.address;
+		if (member !== undefined && !this.#isClosed && !this.#snapshots.has(file.to)) {
+			this.#prefix = this.#newTransfer(file, member);
+			this.#prefix.sendPrefix(bytesMax);
+		}
+	}
+
+	cancelSnapshotPrefix(): void {
+		this.#prefix?.abort();
+		this.#prefix = null;
+	}
+
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void {
 		const member = this.#peers.get(file.to)?.address;
 		const finish = (ok: boolean): void => {
@@ -197,10 +214,14 @@ class UndiciPeerLinks implements PeerLinks {
 			finish(false);
 			return;
 		}
-		const abort = new AbortController();
-		this.#snapshots.set(file.to, abort);
-		const streamed = this.#traffic.of(member.id).snapshot(this.#streamSnapshot(file, member, abort.signal));
-		streamed.then((ok) => {
+		if (this.#prefix?.file.path !== file.path || this.#prefix.file.leaderTerm !== file.leaderTerm) {
+			this.cancelSnapshotPrefix();
+		}
+		const transfer = this.#prefix ?? this.#newTransfer(file, member);
+		this.#prefix = null;
+		this.#snapshots.set(file.to, transfer);
+		transfer.complete();
+		transfer.result.then((ok) => {
 			this.#snapshots.delete(file.to);
 			finish(ok);
 		});
@@ -281,8 +302,9 @@ class UndiciPeerLinks implements PeerLinks {
 		this.#isClosed = true;
 		clearInterval(this.#checks);
 		clearTimeout(this.#exitTimer ?? undefined);
-		for (const abort of this.#snapshots.values()) {
-			abort.abort();
+		this.cancelSnapshotPrefix();
+		for (const transfer of this.#snapshots.values()) {
+			transfer.abort();
 		}
 		for (const [slot, peer] of this.#peers) {
 			this.#removePeer(slot, peer);
@@ -389,17 +411,22 @@ class UndiciPeerLinks implements PeerLinks {
 		return { url, path, headers, expected: this.roster.headersFrom(member), tls, timeoutMilliseconds: timing.dialMilliseconds };
 	}
 
-	#streamSnapshot(file: OutgoingSnapshot, member: PeerAddress, signal: AbortSignal): Promise<boolean> {
+	#newTransfer(file: OutgoingSnapshot, member: PeerAddress): OutgoingTransfer {
 		const { timing, logger, snapshotBytesPerSecond: bytesPerSecond = 0 } = this.#options;
 		// The member's URLs can be updated during the transfer.
 		const request = (urlNumber: number): PeerRequest => this.#request(this.#peers.get(file.to)?.address ?? member, SNAPSHOT_PATH, urlNumber);
-		return sendSnapshotFile(file, member.id, { request, timing, bytesPerSecond, logger, signal });
+		const transfer = new OutgoingTransfer(file, member.id, { request, timing, bytesPerSecond, logger });
+		void this.#traffic.of(member.id).snapshot(transfer.result);
+		return transfer;
 	}
 
 	#removePeer(slot: Slot, peer: OutgoingPeer): void {
 		peer.close();
 		this.#peers.delete(slot);
 		this.#snapshots.get(slot)?.abort();
+		if (this.#prefix?.file.to === slot) {
+			this.cancelSnapshotPrefix();
+		}
 		for (const { from, connection } of this.#inbound.values()) {
 			if (from === slot) {
 				connection.destroy();

@@ -25,6 +25,7 @@ export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.bulk]: '/raft/stream/bulk',
 };
 export const SNAPSHOT_PATH = '/raft/snapshot';
+export const SNAPSHOT_PREFIX_PATH = '/raft/snapshot/prefix';
 export const SNAPSHOT_OFFSET_PATH = '/raft/snapshot/offset';
 const REQUEST_BYTES_MAX = 64 * 2 ** 10;
 
@@ -106,6 +107,7 @@ export type PeerRoute = { readonly method: string | null; readonly path: string 
 export const PEER_ROUTES: readonly PeerRoute[] = [
 	...PEER_RPCS.map((rpc) => rpcRoute(rpc as PeerRpc<unknown, unknown>)),
 	{ method: 'POST', path: SNAPSHOT_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
+	{ method: 'POST', path: SNAPSHOT_PREFIX_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
 	{ method: 'GET', path: SNAPSHOT_OFFSET_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
 	{
 		method: 'POST',

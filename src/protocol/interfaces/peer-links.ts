@@ -8,6 +8,7 @@ import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { DiskState } from '../disk-messages.ts';
 import type { Channel, ClusterMember, MemberHash, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
 import type { LeaseRequest, LeaseResponse } from './leader-leases.ts';
+import type { ArrivingSnapshot } from './store-environment.ts';
 
 /** `clientUrls` and `isLearner` are used only for member listings. They default to an empty list and false. */
 export type PeerAddress = Omit<ClusterMember, 'clientUrls' | 'isLearner'> & Partial<ClusterMember>;
@@ -35,6 +36,7 @@ export interface PeerEvents {
 	unreachable(member: Slot): void;
 	/** Called about once per second for each connected member. */
 	rttMeasured(member: Slot, milliseconds: number): void;
+	snapshotArriving(file: ArrivingSnapshot): void;
 	snapshotReceived(arrival: IncomingSnapshot): void;
 	/** A peer requests the replication progress, which only a leader tracks. In all request handlers, `done` is called at most once. */
 	onProgressRequest(done: (progress: readonly MemberProgress[]) => void): void;
@@ -63,6 +65,10 @@ export interface PeerLinks {
 	sendReport(to: Slot, bytes: Uint8Array): void;
 	/** Writes the queued frames, with one write per connection. */
 	flush(): void;
+	/** May start to stream a file that is still being written. Only sendSnapshot() completes the transfer. It cancels an earlier prefix. */
+	sendSnapshotPrefix(file: OutgoingSnapshot, bytesMax: number): void;
+	/** Ends the transfer that sendSnapshotPrefix() started, unless sendSnapshot() has continued it. */
+	cancelSnapshotPrefix(): void;
 	/** Streams the file, then deletes it even on failure. `ok` is true if the whole file arrived. Only one transfer per member may run at a time. */
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void;
 	/** Requests the store hashes of all other members, or their stored hashes of a compaction. Members that do not respond are left out of the result. */

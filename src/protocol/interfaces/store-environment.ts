@@ -13,6 +13,12 @@ export interface AppliedPoint {
 	readonly term: Term;
 }
 
+/** A snapshot file that grows at `partialPath`. It is renamed to `path` once it is complete, or else deleted. */
+export interface ArrivingSnapshot {
+	readonly partialPath: string;
+	readonly path: string;
+}
+
 /** Called when a checkpoint's data is fsynced. The checkpoint replaces the previous one only after `proceed` has been called. */
 export type CheckpointGate = (proceed: () => void) => void;
 
@@ -41,8 +47,11 @@ export interface StoreEnvironment {
 	/**
 	 * Writes (spools) a snapshot of the latest commit to a file in the background. The commit must be at `point`. `done` receives the path, or null on
 	 * failure. If a snapshot is already being written, `done` receives its path and point instead. Each caller must call discardFile() once.
+	 * `begun` receives the path of a new file, which may not exist yet, and an upper bound of its size.
 	 */
-	spool(point: AppliedPoint, done: (path: string | null, point: AppliedPoint) => void): void;
+	spool(point: AppliedPoint, done: (path: string | null, point: AppliedPoint) => void, begun?: (path: string, bytesMax: number) => void): void;
+	/** May start to build a generation from the file, so that install() has less to do. It does not change the store. */
+	preload(file: ArrivingSnapshot): void;
 	/**
 	 * Builds a new generation from a snapshot file at `point`, checkpoints it and switches to it, then calls `done`. If the file is unusable or is at a
 	 * different point, `ok` is false and nothing has changed.

@@ -141,7 +141,9 @@ export class TreePage {
 		const begins = Array.from({ length: this.#count }, (_, i) => this.#nodeAt(i)).sort((a, b) => a - b);
 		let free = 0;
 		for (const at of begins) {
-			this.#check(at >= free, `the node at offset ${at} overlaps another that ends at ${free}`);
+			if (at < free) {
+				throw this.#damage(`the node at offset ${at} overlaps another that ends at ${free}`);
+			}
 			free = at + this.#nodeBytes(at);
 		}
 	}
@@ -193,7 +195,9 @@ export class TreePage {
 		const dataAt = at + NODE_HEADER_BYTES + this.#keyBytes(at);
 		const size = this.#dataBytes(at);
 		const flags = this.#nodeFlags(at);
-		this.#check((flags & NODE_FLAG.tree) === 0, `node ${i} is a tree instead of data, so LMDB would refuse to write it`);
+		if ((flags & NODE_FLAG.tree) !== 0) {
+			throw this.#damage(`node ${i} is a tree instead of data, so LMDB would refuse to write it`);
+		}
 		return flags === NODE_FLAG.big ? this.#largeValue(i, dataAt, file, onOverflow) : this.bytes.subarray(dataAt, dataAt + size);
 	}
 
@@ -203,7 +207,9 @@ export class TreePage {
 		const first = uint64(this.bytes, dataAt);
 		const pages = uint64(this.bytes, dataAt + 16);
 		const needed = Math.floor((PAGE_HEADER_BYTES - 1 + size) / PAGE_BYTES) + 1;
-		this.#check(pages >= needed, `node ${i} of ${size} bytes needs ${needed} overflow pages but has ${pages}`);
+		if (pages < needed) {
+			throw this.#damage(`node ${i} of ${size} bytes needs ${needed} overflow pages but has ${pages}`);
+		}
 		onOverflow(first, pages);
 		if (this.#overflow.length < needed * PAGE_BYTES) {
 			this.#overflow = Buffer.allocUnsafe(needed * PAGE_BYTES);
@@ -213,7 +219,9 @@ export class TreePage {
 		checkHeader(file, bytes, first);
 		const [flags, counted] = [bytes.readUInt16LE(18), bytes.readUInt32LE(20)];
 		// When the value is deleted, LMDB frees as many pages as the first page's header specifies.
-		this.#check(counted <= pages, `node ${i}: overflow page ${first} has page count ${counted}, but the node has ${pages}`);
+		if (counted > pages) {
+			throw this.#damage(`node ${i}: overflow page ${first} has page count ${counted}, but the node has ${pages}`);
+		}
 		if (flags !== FLAG.overflow || counted !== pages) {
 			file.note(`overflow page ${first} has flags ${flags} and page count ${counted}, and its node has ${pages}`);
 		}
@@ -256,12 +264,6 @@ export class TreePage {
 			throw this.#damage(`the node at offset ${at} has invalid flags ${flags}`);
 		}
 		return flags;
-	}
-
-	#check(isRight: boolean, rule: string): void {
-		if (!isRight) {
-			throw this.#damage(rule);
-		}
 	}
 
 	#damage(rule: string): PageDamage {

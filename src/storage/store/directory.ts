@@ -16,11 +16,10 @@ import type { Engine } from '../../base/engine.ts';
 import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { DefragmentFailure } from '../../protocol/defragment-messages.ts';
-import type { AppliedPoint, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
+import type { AppliedPoint, ArrivingSnapshot, CheckpointGate, Defragmenter, StoreEnvironment } from '../../protocol/interfaces/store-environment.ts';
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
-import { asDiskFault, fsyncDirectory, isMissing, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
+import { asDiskFault, fsyncDirectory, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
-import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
 import { StoreCurrent } from './current.ts';
@@ -28,7 +27,7 @@ import { DefragmentRun } from './defragment-run.ts';
 import { type GenerationOptions, NOTHING_APPLIED, StoreGeneration, type StoreSettings } from './generation.ts';
 import { runJob, runOnExecutor } from './jobs.ts';
 import { CheckpointMetrics, engineMetrics } from './metrics.ts';
-import { loadSnapshot } from './snapshot-install.ts';
+import { SnapshotBuild } from './snapshot-build.ts';
 import { runSnapshotJob } from './snapshot-job.ts';
 import { type RunSnapshotJob, SnapshotSpool } from './snapshot-spool.ts';
 import { BACKUP_FOLDER, VERIFY_FOLDER } from './work-folders.ts';
@@ -65,6 +64,8 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	readonly #spoolReferences = new Map<string, number>();
 	#spooled = 0;
 	#defragment: DefragmentRun | null = null;
+	/** The build for the snapshot that began to arrive last. It never runs beside an install or a defragmentation. */
+	#preload: SnapshotBuild | null = null;
 	#isInstalling = false;
 	#isClosed = false;
 
@@ -178,6 +179,8 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		if (this.#isInstalling) {
 			return { isDiskFull: false, text: 'the member is installing a snapshot' };
 		}
+		// The copy gets a higher number, so the preloaded generation could no longer become the current one.
+		this.#discardPreload();
 		const number = ++this.#newest;
 		const former = { number: this.#generation, store: this.#current };
 		const run = DefragmentRun.begin(former, { number, options: this.#generationOptions(number) }, this.#currentFile);
@@ -208,7 +211,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		});
 	}
 
-	spool(point: AppliedPoint, done: (path: string | null, point: AppliedPoint) => void): void {
+	spool(point: AppliedPoint, done: (path: string | null, point: AppliedPoint) => void, begun?: (path: string, bytesMax: number) => void): void {
 		assert(!this.#isClosed, 'snapshot requested from a closed store');
 		if (this.#spooling !== null) {
 			this.#spooling.waiting.push(done);
@@ -223,6 +226,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		this.#spooling = spooling;
 		// The pages in use are an upper estimate of the file's size.
 		const totalBytes = this.usedBytes();
+		begun?.(file, totalBytes);
 		const report = logProgress(this.#ports.logger, 'still writing a snapshot', point.index, this.#ports.now);
 		runJob(this.#ports.executor, async () => {
 			const reason = await spool.run(offload, (bytes) => report(bytes, totalBytes));
@@ -244,21 +248,28 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		});
 	}
 
+	preload(file: ArrivingSnapshot): void {
+		this.#discardPreload();
+		if (!this.#isInstalling && !this.#isClosed && this.#defragment === null) {
+			this.#preload = this.#beginBuild(file);
+		}
+	}
+
 	install(file: string, expected: AppliedPoint, done: (ok: boolean) => void): void {
 		assert(!this.#isInstalling && !this.#isClosed, 'snapshot install started during another install or on a closed store');
 		this.#isInstalling = true;
 		const { executor } = this.#ports;
-		const number = ++this.#newest;
 		this.#defragment?.interrupt();
+		if (this.#preload?.isWaitingFor(file) === false) {
+			this.#discardPreload();
+		}
+		const build = this.#preload ?? this.#beginBuild({ partialPath: file, path: file });
+		this.#preload = null;
 		runJob(executor, async () => {
-			const next = await runOnExecutor(executor, () => {
-				this.#currentFile.remove(number);
-				return StoreGeneration.create(this.#generationOptions(number));
-			});
-			const isComplete = await this.#build(file, expected, next);
+			const isComplete = await build.complete(expected, this.#saves);
 			await runOnExecutor(executor, () => {
 				this.#isInstalling = false;
-				this.#finishInstall(number, next, isComplete);
+				this.#finishInstall(build, isComplete);
 				// The store can be closed during an install. In that case `done` is skipped, because it would access the closed store.
 				if (!this.#isClosed) {
 					done(isComplete);
@@ -292,6 +303,7 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		assert(!this.#isClosed, 'store closed twice');
 		this.#isClosed = true;
 		this.#spooling?.spool.cancel();
+		this.#discardPreload();
 		this.#defragment?.close();
 		this.#current.close();
 	}
@@ -320,63 +332,22 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return { ...this.#options, directory: this.#currentFile.pathOf(generation), executor, now, logger };
 	}
 
-	/** Returns false if the snapshot is unusable or the disk is full. Neither is fatal, because the existing store is untouched. */
-	async #build(file: string, expected: AppliedPoint, next: StoreGeneration): Promise<boolean> {
-		const began = performance.now();
-		try {
-			const point = await this.#load(file, expected, next);
-			if (point !== null) {
-				const fsyncBegan = performance.now();
-				await this.#checkpoint(next, point);
-				this.#saves.installed(began, fsyncBegan);
-			}
-			return point !== null;
-		} catch (error) {
-			if (!(error instanceof FatalError) || error.reason !== 'disk_full') {
-				throw error;
-			}
-			this.#ports.logger.log('error', 'not enough disk space to install the snapshot', { path: file, error: error.message });
-			return false;
-		}
+	#beginBuild(file: ArrivingSnapshot): SnapshotBuild {
+		const number = ++this.#newest;
+		return new SnapshotBuild(file, number, this.#generationOptions(number), this.#currentFile);
 	}
 
-	/** Returns null if the file is unusable or is not the expected snapshot. */
-	async #load(file: string, expected: AppliedPoint, next: StoreGeneration): Promise<AppliedPoint | null> {
-		const { executor, logger, now } = this.#ports;
-		const report = logProgress(logger, 'still installing a snapshot', expected.index, now);
-		const fsyncs = new PeriodicFsync(() => next.fsync());
-		let loadedBytes = 0;
-		const loaded = async (bytes: number, totalBytes: number): Promise<void> => {
-			await runOnExecutor(executor, () => next.engine.commit());
-			await fsyncs.wrote(bytes - loadedBytes);
-			loadedBytes = bytes;
-			report(bytes, totalBytes);
-		};
-		try {
-			const point = await loadSnapshot(file, next.engine, this.#options.trees, executor, loaded).finally(() => fsyncs.settle());
-			return point?.index === expected.index && point.term === expected.term ? point : null;
-		} catch (error) {
-			if (isMissing(error)) {
-				return null;
-			}
-			throw asDiskFault(error, `loading the snapshot ${file}`);
-		}
+	#discardPreload(): void {
+		this.#preload?.discard();
+		this.#preload = null;
 	}
 
-	#checkpoint(next: StoreGeneration, point: AppliedPoint): Promise<AppliedPoint> {
-		return new Promise((resolve, reject) => {
-			runOnExecutor(this.#ports.executor, () => {
-				assert(next.startCheckpoint(point, resolve), 'the new generation has nothing to checkpoint');
-			}).catch(reject);
-		});
-	}
-
-	#finishInstall(number: number, next: StoreGeneration, isComplete: boolean): void {
+	#finishInstall(build: SnapshotBuild, isComplete: boolean): void {
 		if (!isComplete || this.#isClosed) {
-			next.close();
-			this.#currentFile.remove(number);
+			build.discard();
 			return;
 		}
+		const { number, store: next } = build;
 		assert(number > this.#generation, () => `new generation ${number} is not above the current one, ${this.#generation}`);
 		const former = this.#current;
 		this.#spooling?.spool.cancel();

@@ -1,6 +1,6 @@
 /**
  * Loads a snapshot file into a new, empty store, with one transaction per chunk. Each chunk's checksum is verified before its records are used. A
- * file that is corrupt, truncated or in another format is rejected.
+ * file that is corrupt, truncated or in another format is rejected. The file may still be growing.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { ENGINE_KEY_BYTES_MAX, type Engine, type Tree, type WriteView } from '../../base/engine.ts';
@@ -19,8 +19,16 @@ import {
 	TRAILER_BYTES,
 } from './snapshot-format.ts';
 
-/** Called after each chunk, with the bytes of the file that have been loaded. Loading waits for the result. */
-export type ChunkLoaded = (bytes: number, totalBytes: number) => Promise<void>;
+export interface LoadHooks {
+	/** Called after each chunk, with the bytes of the file that have been loaded. Loading waits for the result. */
+	readonly loaded: (bytes: number, totalBytes: number) => Promise<void>;
+	/** Called at the end of the file. Returns false if the file has its final size, or else true after a pause. */
+	readonly waitForMore: () => Promise<boolean>;
+	/** Once this is true, the engine is no longer used. */
+	readonly isCanceled: () => boolean;
+}
+
+const NO_HOOKS: LoadHooks = { loaded: async () => {}, waitForMore: async () => false, isCanceled: () => false };
 
 interface Progress {
 	at: number;
@@ -43,8 +51,19 @@ function readExactly(file: number, at: number, size: number, into: Buffer = Buff
 	return bytes;
 }
 
+/** Waits until the file has this size or stops growing. Returns its size. */
+async function untilSize(file: number, size: number, hooks: LoadHooks): Promise<number> {
+	for (;;) {
+		const found = fstatSync(file).size;
+		if (found >= size || !(await hooks.waitForMore())) {
+			return found;
+		}
+	}
+}
+
 /** Returns the next verified payload, 'end' at the trailer, or null if the file is corrupt. */
-function nextPayload(file: number, progress: Progress): Buffer | 'end' | null {
+async function nextPayload(file: number, progress: Progress, hooks: LoadHooks): Promise<Buffer | 'end' | null> {
+	await untilSize(file, progress.at + CHUNK_HEAD_BYTES, hooks);
 	const head = readExactly(file, progress.at, CHUNK_HEAD_BYTES);
 	const size = head?.readUInt32LE(0) ?? CHUNK_BYTES_MAX + 1;
 	if (head === null || size > CHUNK_BYTES_MAX) {
@@ -56,6 +75,7 @@ function nextPayload(file: number, progress: Progress): Buffer | 'end' | null {
 	if (size > progress.buffer.length) {
 		progress.buffer = Buffer.allocUnsafe(size);
 	}
+	await untilSize(file, progress.at + CHUNK_HEAD_BYTES + size, hooks);
 	const payload = readExactly(file, progress.at + CHUNK_HEAD_BYTES, size, progress.buffer);
 	if (payload === null || crc32(payload) !== head.readUInt32LE(4)) {
 		return null;
@@ -86,31 +106,37 @@ export async function loadSnapshot(
 	engine: Engine,
 	trees: readonly string[],
 	executor: Executor,
-	loaded: ChunkLoaded = async () => {},
+	hooks: LoadHooks = NO_HOOKS,
 ): Promise<AppliedPoint | null> {
 	const file = openSync(path, 'r');
 	try {
-		const { size } = fstatSync(file);
-		const header = decodeHeader(readExactly(file, 0, Math.min(size, HEADER_BYTES_MAX)) ?? Buffer.alloc(0));
+		const firstBytes = Math.min(await untilSize(file, HEADER_BYTES_MAX, hooks), HEADER_BYTES_MAX);
+		const header = decodeHeader(readExactly(file, 0, firstBytes) ?? Buffer.alloc(0));
 		const toTree = header?.trees.map((name) => trees.indexOf(name)) ?? [];
 		if (header === null || toTree.includes(-1)) {
 			return null;
 		}
 		const progress: Progress = { at: header.bytes, records: 0, payloadsCrc: 0, buffer: Buffer.allocUnsafe(CHUNK_BYTES) };
 		for (;;) {
-			const payload = nextPayload(file, progress);
+			const payload = await nextPayload(file, progress, hooks);
 			if (payload === null) {
 				return null;
 			}
 			if (payload === 'end') {
+				const size = await untilSize(file, Number.POSITIVE_INFINITY, hooks);
 				const trailer = readExactly(file, progress.at, TRAILER_BYTES);
 				const isWhole = trailer?.equals(encodeTrailer(progress)) === true && size === progress.at + TRAILER_BYTES;
 				return isWhole ? header.point : null;
 			}
-			if (!(await runOnExecutor(executor, () => engine.write((view) => putRecords(view, payload, toTree, progress))))) {
+			const write = (): boolean => {
+				const isValid = engine.write((view) => putRecords(view, payload, toTree, progress));
+				engine.commit();
+				return isValid;
+			};
+			if (!(await runOnExecutor(executor, () => !hooks.isCanceled() && write()))) {
 				return null;
 			}
-			await loaded(progress.at, size);
+			await hooks.loaded(progress.at, fstatSync(file).size);
 		}
 	} finally {
 		closeSync(file);

@@ -2,6 +2,7 @@
  * Receives snapshots from other members. It streams the body to <directory>/<name>.part, verifies the length and CRC-32, fsyncs, and only then
  * renames the file. There is one transfer at a time. If its connection breaks, the file is kept for a limited time, and only a request with the same
  * transfer ID and metadata can continue it (sender.ts). The transfer of an older release has no ID, and its file is not kept.
+ * A prefix, the start of a file that the sender is still writing, is kept and continued in the same way.
  */
 import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -12,11 +13,12 @@ import { type Metric, refusedSnapshots } from '../../../base/metric.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { IncomingSnapshot } from '../../../protocol/interfaces/peer-links.ts';
+import type { ArrivingSnapshot } from '../../../protocol/interfaces/store-environment.ts';
 import { fsyncDirectoryAsync } from '../../../storage/fs/durable-files.ts';
 import { freeBytesOf, isDiskFull } from '../../../storage/fs/full-disk.ts';
 import { removeGradually } from '../../../storage/fs/remove-gradually.ts';
 import { logProgress } from '../../../storage/fs/snapshot-progress.ts';
-import { refuse } from '../server.ts';
+import { refuse, SNAPSHOT_PREFIX_PATH } from '../server.ts';
 import { PartialFile } from './partial-file.ts';
 import { SNAPSHOT_CHECKSUM_BYTES, SNAPSHOT_HEADERS } from './sender.ts';
 
@@ -33,15 +35,21 @@ export interface SnapshotReceiverOptions {
 	/** How long an interrupted transfer can be resumed. */
 	readonly keepMilliseconds: number;
 	readonly logger: Logger;
+	readonly arriving: (file: ArrivingSnapshot) => void;
 	readonly arrived: (arrival: IncomingSnapshot) => void;
 }
 
-/** The snapshot's metadata from the request headers. `size` is that of the whole file, without the checksum. */
-type Announced = Omit<IncomingSnapshot, 'path'> & { readonly size: number; readonly id: string | null; readonly offset: number };
+/** The snapshot's metadata from the request headers. `size` is that of the whole file, without the checksum. For a prefix, it is an upper bound. */
+type Announced = Omit<IncomingSnapshot, 'path'> & {
+	readonly size: number;
+	readonly id: string | null;
+	readonly offset: number;
+	readonly isPrefix: boolean;
+};
 type Refusal = { readonly status: number; readonly reason: string };
 
 interface Transfer {
-	readonly announced: Announced;
+	announced: Announced;
 	readonly file: PartialFile;
 	/** A complete transfer is remembered, because the sender may not have received the response. */
 	isComplete: boolean;
@@ -151,12 +159,15 @@ export class SnapshotReceiver {
 	}
 
 	#reject(from: Slot, request: IncomingMessage, response: ServerResponse, { status, reason }: Refusal): void {
-		this.#refusedForSpace += status === INSUFFICIENT_STORAGE ? 1 : 0;
-		this.#options.logger.log('warn', 'rejected a snapshot', { from, reason });
+		// The whole file follows a rejected prefix, and may be accepted because it is smaller than the upper bound.
+		if (request.url !== SNAPSHOT_PREFIX_PATH) {
+			this.#refusedForSpace += status === INSUFFICIENT_STORAGE ? 1 : 0;
+			this.#options.logger.log('warn', 'rejected a snapshot', { from, reason });
+		}
 		refuse(request, response, status, reason);
 	}
 
-	/** Returns null once the file is stored and Raft has been notified. Throws after a network or disk error. */
+	/** Returns null once a prefix is stored, or once the whole file is stored and Raft has been notified. Throws after a network or disk error. */
 	async #store(announced: Announced, request: IncomingMessage): Promise<Refusal | null> {
 		const transfer = announced.offset === 0 ? await this.#begin(announced) : this.#resume(announced);
 		if ('status' in transfer) {
@@ -164,7 +175,14 @@ export class SnapshotReceiver {
 		}
 		let isResumable = false;
 		try {
-			const appended = await transfer.file.append(request);
+			const appended = await transfer.file.append(request, announced);
+			if (appended.kind === 'prefix') {
+				isResumable = true;
+				return null;
+			}
+			if (appended.kind === 'too_long') {
+				return { status: 413, reason: `the snapshot is longer than the announced ${announced.size} bytes` };
+			}
 			if (appended.kind === 'interrupted') {
 				isResumable = announced.id !== null;
 				throw appended.error;
@@ -172,7 +190,7 @@ export class SnapshotReceiver {
 			if (appended.kind === 'mismatch') {
 				return { status: 422, reason: 'snapshot checksum mismatch' };
 			}
-			const path = `${transfer.file.path.slice(0, -UNFINISHED.length)}${FINISHED}`;
+			const path = finishedPathOf(transfer.file.path);
 			await rename(transfer.file.path, path);
 			await fsyncDirectoryAsync(this.#options.directory);
 			transfer.isComplete = true;
@@ -197,20 +215,23 @@ export class SnapshotReceiver {
 		}
 		this.#count += 1;
 		const path = join(directory, `${index}-${term}-from-${from}-${this.#count}${UNFINISHED}`);
-		const file = new PartialFile(
-			path,
-			size,
-			logProgress(logger, 'still receiving a snapshot', index, () => performance.now()),
-		);
+		const file = new PartialFile(path, {
+			report: logProgress(logger, 'still receiving a snapshot', index, () => performance.now()),
+			created: () => this.#options.arriving({ partialPath: path, path: finishedPathOf(path) }),
+		});
 		this.#transfer = { announced, file, isComplete: false };
 		return this.#transfer;
 	}
 
 	#resume(announced: Announced): Transfer | Refusal {
 		const transfer = this.#unfinished;
-		const fields = ['id', 'from', 'index', 'term', 'leaderTerm', 'size'] as const;
+		const fields = ['id', 'from', 'index', 'term', 'leaderTerm'] as const;
 		if (transfer?.file.written === announced.offset && fields.every((field) => transfer.announced[field] === announced[field])) {
-			return transfer;
+			const { size, isPrefix } = transfer.announced;
+			if (isPrefix ? announced.size <= size : announced.size === size) {
+				transfer.announced = announced;
+				return transfer;
+			}
 		}
 		return { status: CONFLICT, reason: `this transfer cannot be resumed at offset ${announced.offset}` };
 	}
@@ -227,6 +248,10 @@ export class SnapshotReceiver {
 	}
 }
 
+function finishedPathOf(partialPath: string): string {
+	return `${partialPath.slice(0, -UNFINISHED.length)}${FINISHED}`;
+}
+
 function announcement(from: Slot, request: IncomingMessage): Announced | Refusal {
 	const number = (name: string): number => {
 		const text = request.headers[name.toLowerCase()];
@@ -235,7 +260,8 @@ function announcement(from: Slot, request: IncomingMessage): Announced | Refusal
 	const index = number(SNAPSHOT_HEADERS.index);
 	const term = number(SNAPSHOT_HEADERS.term);
 	const leaderTerm = number(SNAPSHOT_HEADERS.leaderTerm);
-	const length = number('Content-Length');
+	const isPrefix = request.url === SNAPSHOT_PREFIX_PATH;
+	const length = isPrefix ? number(SNAPSHOT_HEADERS.bytesMax) + SNAPSHOT_CHECKSUM_BYTES : number('Content-Length');
 	const isValid = [index, term, leaderTerm, length].every((value) => Number.isSafeInteger(value) && value > 0);
 	if (!isValid || term > leaderTerm || length < SNAPSHOT_CHECKSUM_BYTES) {
 		return { status: 400, reason: 'missing or invalid snapshot index, term, leader term or length' };
@@ -246,5 +272,14 @@ function announcement(from: Slot, request: IncomingMessage): Announced | Refusal
 	if (!Number.isSafeInteger(size)) {
 		return { status: 400, reason: 'missing or invalid snapshot offset' };
 	}
-	return { from, index: toIndex(index), term: toTerm(term), leaderTerm: toTerm(leaderTerm), size, id: typeof id === 'string' ? id : null, offset };
+	return {
+		from,
+		index: toIndex(index),
+		term: toTerm(term),
+		leaderTerm: toTerm(leaderTerm),
+		size,
+		id: typeof id === 'string' ? id : null,
+		offset,
+		isPrefix,
+	};
 }

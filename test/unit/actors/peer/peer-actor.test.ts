@@ -33,11 +33,14 @@ function openActor() {
 	const calls: unknown[] = [];
 	const streams: { readonly file: OutgoingSnapshot; readonly done: (ok: boolean) => void }[] = [];
 	const hashRequests: { readonly revision: number; readonly done: (hashes: readonly MemberHash[]) => void }[] = [];
+	const prefixes: unknown[] = [];
 	const links: PeerLinks = {
 		subscribe: () => {},
 		setMembers: (clusterId, members, removed) => calls.push(['setMembers', clusterId, members, removed]),
 		send: (to, channel, replaceable, bytes) => calls.push(['send', to, channel, replaceable, bytes]),
 		flush: () => calls.push(['flush']),
+		sendSnapshotPrefix: (file) => prefixes.push(file.leaderTerm),
+		cancelSnapshotPrefix: () => prefixes.push('canceled'),
 		sendSnapshot: (file, done) => streams.push({ file, done }),
 		fetchHashes: (revision, done) => hashRequests.push({ revision, done }),
 		stats: () => STATS,
@@ -46,7 +49,7 @@ function openActor() {
 	};
 	const actor = new PeerActor({ outbox: { post: (to, message) => posted.push([to, message]) }, links, logger: SILENT });
 	actor.start();
-	return { actor, posted, calls, streams, hashRequests };
+	return { actor, posted, calls, streams, prefixes, hashRequests };
 }
 
 test('actors: peer: the frames of an iteration are queued in order and flushed once', () => {
@@ -177,4 +180,16 @@ test("actors: peer: an API worker's query returns the link statistics", () => {
 	const { actor, posted } = openActor();
 	actor.receive({ kind: 'query', requestId: toRequestId(2, 7), by: 'api', topic: 'stats', about: 0 });
 	assert.deepEqual(posted, [['api', { kind: 'query_result', requestId: toRequestId(2, 7), result: STATS }]]);
+});
+
+test('peer actor: snapshot: only a leader sends a prefix, which ends if the file fails or leadership is lost', () => {
+	const { actor, prefixes } = openActor();
+	const spooling = { ...SPOOLED, kind: 'snapshot_spooling', bytesMax: 100 } as const;
+	actor.receive(spooling);
+	actor.receive({ kind: 'role_changed', role: 'leader', term: TERM, leader: SELF, silence: 0 });
+	actor.receive(spooling);
+	actor.receive({ ...SPOOLED, ok: false });
+	actor.receive(spooling);
+	actor.receive({ kind: 'role_changed', role: 'follower', term: TERM, leader: OTHER, silence: 0 });
+	assert.deepEqual(prefixes, [TERM, 'canceled', TERM, 'canceled']);
 });

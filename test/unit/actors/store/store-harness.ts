@@ -71,6 +71,8 @@ export class TestEnvironment implements StoreEnvironment {
 		this.spools.push({ point, done });
 	}
 
+	preload(): void {}
+
 	install(path: string, _point: AppliedPoint, done: (ok: boolean) => void): void {
 		this.installs.push({ path, done });
 	}

@@ -123,6 +123,7 @@ export class TestCluster {
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			unreachable: (other) => member.unreachables.add(other),
 			rttMeasured: (other) => member.measured.add(other),
+			snapshotArriving: () => {},
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
 			onDiskRequest: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
 			onApiQuery: (topic, _about, done) => done(topic === 'versions' ? '{"version":7,"stored":null}' : '{}'),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
-import { mkdir, open, readdir, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, open, readdir, stat, writeFile } from 'node:fs/promises';
 import { type ClientRequest, createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -51,19 +51,23 @@ async function hash(path: string): Promise<string> {
 	return digest.digest('hex');
 }
 
+function outgoing(to: TestMember, path: string): OutgoingSnapshot {
+	return { to: to.slot, index: 700 as Index, term: 4 as Term, leaderTerm: 5 as Term, path };
+}
+
 function send(from: TestMember, to: TestMember, path: string): Promise<boolean> {
-	const file: OutgoingSnapshot = { to: to.slot, index: 700 as Index, term: 4 as Term, leaderTerm: 5 as Term, path };
-	return new Promise((resolve) => from.network.links.sendSnapshot(file, resolve));
+	return new Promise((resolve) => from.network.links.sendSnapshot(outgoing(to, path), resolve));
 }
 
 /** A manual sender that can stall or send wrong headers. `status` resolves with the HTTP status, or null if the connection broke. */
 function sendByHand(
 	to: TestMember,
 	headers: Record<string, string | number>,
+	path = '/raft/snapshot',
 ): { readonly sender: ClientRequest; readonly status: Promise<number | null> } {
 	const identity = { 'X-Etcd-Cluster-ID': CLUSTER_ID, 'X-Server-From': 'abc1', 'X-Raft-To': to.id };
 	const point = { 'X-Raft-Snapshot-Index': 700, 'X-Raft-Snapshot-Term': 4, 'X-Raft-Leader-Term': 5 };
-	const sender = request(`${to.url}/raft/snapshot`, { method: 'POST', agent: false, headers: { ...identity, ...point, ...headers } });
+	const sender = request(`${to.url}${path}`, { method: 'POST', agent: false, headers: { ...identity, ...point, ...headers } });
 	const status = new Promise<number | null>((resolve) => {
 		sender.on('response', (response) => {
 			response.resume();
@@ -205,7 +209,14 @@ test('peer snapshot: snapshots of a previous process are deleted at startup, and
 	for (const name of ['1-1-from-2-1.part', '9-2-from-2-3.snapshot', 'README']) {
 		await writeFile(join(directory, name), 'x');
 	}
-	await SnapshotReceiver.open({ directory, stallMilliseconds: 1_000, keepMilliseconds: 1_000, logger: SILENT, arrived: () => {} });
+	await SnapshotReceiver.open({
+		directory,
+		stallMilliseconds: 1_000,
+		keepMilliseconds: 1_000,
+		logger: SILENT,
+		arriving: () => {},
+		arrived: () => {},
+	});
 	assert.deepEqual(await readdir(directory), ['README']);
 });
 
@@ -322,3 +333,94 @@ test('peer snapshot: resume: a member of an older release is sent the whole file
 	assert.equal(await send(a, b, await spool(a, 1)), true);
 	assert.deepEqual(lengths, [2 ** 20 + 14, 2 ** 20 + 14]);
 });
+
+function untilReceived(member: TestMember, bytes: number): Promise<unknown> {
+	const sizeOf = async (name?: string) => (name === undefined ? 0 : (await stat(join(member.directory, 'incoming', name))).size);
+	return eventually(async () => (await sizeOf((await incoming(member))[0])) >= bytes, { what: `${bytes} received bytes` });
+}
+
+/** Sends the complete file, and returns the name under which it arrived intact. */
+async function completeTransfer(from: TestMember, to: TestMember, path: string): Promise<string> {
+	const before = await hash(path);
+	assert.equal(await send(from, to, path), true);
+	await to.snapshots.untilCount(1);
+	assert.equal(await hash(to.snapshots.values[0]?.path ?? ''), before);
+	return (await incoming(to)).join();
+}
+
+test('peer snapshot: prefix: a file is sent as it grows, and reaches Raft only once it is complete', LIMIT, async () => {
+	const [a, b] = await openPair();
+	a.network.links.sendSnapshotPrefix(outgoing(b, join(a.directory, 'spool')), 2 ** 24);
+	const path = await spool(a, 3);
+	await untilReceived(b, 3 * 2 ** 20);
+	await appendFile(path, Buffer.alloc(2 ** 21, 'later'));
+	await untilReceived(b, 5 * 2 ** 20);
+	assert.deepEqual(b.snapshots.values, []);
+	assert.equal(await completeTransfer(a, b, path), '700-4-from-1-1.snapshot');
+	assert.ok(!b.lines.values.includes('failed to receive a snapshot'));
+});
+
+test('peer snapshot: prefix: a broken prefix is resumed, not sent again', LIMIT, async (t) => {
+	const [a, b] = await openPair();
+	const proxy = await CuttingProxy.open(b.url, 3_000_000);
+	t.after(() => proxy.close());
+	route(a, b, proxy.url);
+	const path = await spool(a, 1);
+	a.network.links.sendSnapshotPrefix(outgoing(b, path), 2 ** 24);
+	await untilReceived(b, 2 ** 20);
+	await appendFile(path, Buffer.alloc(2 ** 23, 'later'));
+	await b.lines.until((lines) => lines.includes('failed to receive a snapshot'));
+	assert.equal(await completeTransfer(a, b, path), '700-4-from-1-1.snapshot');
+});
+
+test('peer snapshot: prefix: the prefix of an earlier term is not continued', LIMIT, async () => {
+	const [a, b] = await openPair();
+	const path = await spool(a, 2);
+	a.network.links.sendSnapshotPrefix({ ...outgoing(b, path), leaderTerm: 4 as Term }, 2 ** 24);
+	await untilReceived(b, 2 ** 21);
+	assert.equal(await completeTransfer(a, b, path), '700-4-from-1-2.snapshot');
+});
+
+test('peer snapshot: prefix: a canceled prefix expires, and never reaches Raft', LIMIT, async () => {
+	const [a, b] = await openPair({ snapshotStallMilliseconds: 1_000, snapshotResumeMilliseconds: 1 });
+	a.network.links.sendSnapshotPrefix(outgoing(b, await spool(a, 2)), 2 ** 24);
+	await untilReceived(b, 2 ** 20);
+	a.network.links.cancelSnapshotPrefix();
+	await eventually(async () => (await incoming(b)).length === 0, { what: 'the partial file to be deleted' });
+	assert.deepEqual(b.snapshots.values, []);
+});
+
+test('peer snapshot: prefix: a bound that is invalid, exceeded or too large for the disk leaves no file', LIMIT, async () => {
+	const [, b] = await openPair();
+	const statuses = [];
+	for (const bytesMax of ['many', 10, 2 ** 50]) {
+		const { sender, status } = sendByHand(b, { 'X-Raft-Snapshot-Bytes-Max': bytesMax }, '/raft/snapshot/prefix');
+		sender.end('eleven byte');
+		statuses.push(await status);
+	}
+	assert.deepEqual([statuses, await incoming(b)], [[400, 413, 507], []]);
+});
+
+for (const status of [404, 507]) {
+	test(`peer snapshot: prefix: a member that rejects the prefix with ${status} is sent the whole file`, LIMIT, async (t) => {
+		const [a, b] = await openPair();
+		const uploads: unknown[] = [];
+		const other = createServer((upload, response) => {
+			if (upload.method !== 'POST') {
+				response.writeHead(404).end();
+			} else if (uploads.push(upload.headers['content-length'] ?? upload.url) === 1) {
+				response.writeHead(status).end(() => upload.destroy());
+			} else {
+				upload.resume().on('end', () => response.end());
+			}
+		});
+		await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
+		t.after(() => other.close().closeAllConnections());
+		route(a, b, `http://127.0.0.1:${(other.address() as AddressInfo).port}`);
+		const path = await spool(a, 8);
+		a.network.links.sendSnapshotPrefix(outgoing(b, path), 2 ** 24);
+		await eventually(() => uploads.length === 1, { what: 'the prefix' });
+		assert.equal(await send(a, b, path), true);
+		assert.deepEqual(uploads, ['/raft/snapshot/prefix', String(2 ** 23 + 14)]);
+	});
+}

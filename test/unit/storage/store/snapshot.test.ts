@@ -326,3 +326,93 @@ it('snapshot: spool: a corrupt record is fatal for the sender and reaches no oth
 	});
 	await assert.rejects(spooling, { reason: 'store_damaged' });
 });
+
+/** A store that has loaded the start of a snapshot, whose file ends in the middle of a chunk. `arrive` completes and renames the file. */
+async function preloading() {
+	const from = open('from');
+	fill(from);
+	const whole = await spooled(from);
+	const bytes = fs.readFileSync(whole);
+	const to = open('to');
+	fill(to, 10);
+	to.checkpointNow(pointAt(3, 1));
+	const file = { partialPath: path.join(base, 'a.part'), path: path.join(base, 'a.snapshot') };
+	fs.writeFileSync(file.partialPath, '');
+	to.preload(file);
+	fs.appendFileSync(file.partialPath, bytes.subarray(0, 2_500_000));
+	const next = path.join(base, 'to', 'store', '2');
+	const untilLoaded = (size: number) => eventually(() => fs.statSync(path.join(next, 'data.mdb')).size > size, { what: 'loaded chunks' });
+	await untilLoaded(2 ** 20);
+	const rest = bytes.subarray(2_500_000);
+	const arrive = (content: Buffer = rest) => {
+		fs.appendFileSync(file.partialPath, content);
+		fs.renameSync(file.partialPath, file.path);
+	};
+	const untilDiscarded = () => eventually(() => !fs.existsSync(next), { what: 'the generation to be deleted' });
+	return { to, file, whole, rest, next, arrive, untilLoaded, untilDiscarded, wanted: digest(from.engine), kept: digest(to.engine) };
+}
+
+it('snapshot: preload: the install continues the generation that was built while the file arrived', async () => {
+	const { to, file, arrive, wanted } = await preloading();
+	fill(to, 20);
+	arrive();
+	assert.equal(await install(to, file.path), true);
+	assert.deepEqual([digest(to.engine), to.generation, to.checkpointed], [wanted, 2, pointAt(9, 2)]);
+});
+
+it('snapshot: preload: a crash before the install leaves the previous store', async () => {
+	const { whole, arrive, untilLoaded, kept } = await preloading();
+	arrive();
+	await untilLoaded(fs.statSync(whole).size);
+	fs.cpSync(path.join(base, 'to'), path.join(base, 'cut'), { recursive: true });
+	assert.deepEqual([digest(open('cut').engine), fs.readdirSync(path.join(base, 'cut', 'store')).sort()], [kept, ['1', 'CURRENT']]);
+});
+
+for (const name of ['partialPath', 'path'] as const) {
+	it(`snapshot: preload: the generation is deleted with the file at its ${name}`, async () => {
+		const { to, file, arrive, untilDiscarded, kept } = await preloading();
+		if (name === 'path') {
+			arrive();
+		}
+		fs.rmSync(file[name]);
+		await untilDiscarded();
+		assert.equal(digest(to.engine), kept);
+	});
+}
+
+it('snapshot: preload: a file that ends early is rejected', async () => {
+	const { to, file, rest, next, arrive, kept } = await preloading();
+	arrive(rest.subarray(0, -1));
+	assert.deepEqual([await install(to, file.path), digest(to.engine), fs.existsSync(next)], [false, kept, false]);
+});
+
+it('snapshot: preload: the install of another file does not use it', async () => {
+	const { to, whole, next, wanted } = await preloading();
+	assert.deepEqual([await install(to, whole), digest(to.engine), to.generation, fs.existsSync(next)], [true, wanted, 3, false]);
+});
+
+it('snapshot: preload: a full disk ends it, and the install starts again', async (t) => {
+	const { to, file, arrive, untilDiscarded, wanted } = await preloading();
+	const writes = t.mock.method(Object.getPrototypeOf(to.engine), 'write', () => {
+		throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
+	});
+	arrive();
+	await untilDiscarded();
+	writes.mock.restore();
+	assert.deepEqual([await install(to, file.path), digest(to.engine)], [true, wanted]);
+});
+
+it('snapshot: preload: a defragmentation ends it, and the install starts again', async () => {
+	const { to, file, next, arrive, wanted } = await preloading();
+	assert.deepEqual([to.beginCopy(), fs.existsSync(next)], [null, false]);
+	arrive();
+	assert.deepEqual([await install(to, file.path), digest(to.engine), to.generation], [true, wanted, 4]);
+});
+
+it('snapshot: preload: closing the store deletes the generation at once', async () => {
+	const { to, next, arrive } = await preloading();
+	arrive();
+	opened.splice(opened.indexOf(to), 1);
+	to.close();
+	assert.equal(fs.existsSync(next), false);
+});
