@@ -1,17 +1,15 @@
-/** Generates docs/reference/metrics.md from a running member's /metrics, so names, types and help texts match what Prometheus scrapes. */
+/** Generates docs/reference/metrics.md from a running member's /metrics, and adds the metrics that only the source code shows. */
+import { type Described, declaredMetrics } from './declared-metrics.ts';
 import { cell, code, generatedFrom, table } from './markdown.ts';
-
-interface Described {
-	readonly name: string;
-	readonly type: string;
-	readonly help: string;
-}
 
 /** These metrics depend on the operating system. They are omitted so that the page is the same on every platform. */
 const OF_SYSTEM = /^(process_|os_fd_|nodejs_)/;
 /** A metric is listed in the first section whose pattern matches. */
 const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Always zero or empty', /^etcd_grpc_proxy_|commit_(rebalance|spill)_duration/],
+	['Backups and the log archive', /^quorate_backup/],
+	['Tenants', /^quorate_tenant_/],
+	['Live migration', /^quorate_migration_/],
 	['Leader, Raft and elections', /leader|heartbeat|_raft_|tuning|learner|read_indexes/],
 	['Write path', /proposals|quorate_write_|append_acknowledged|_apply|store_apply|store_batch|disk_wal/],
 	['Members and peer network', /network_(peer|disconnected|active|known|snapshot)|quorate_peer_|member_slot|snapshots_refused/],
@@ -32,6 +30,9 @@ const INTRODUCTION = `# Metrics
 * Metrics that start with \`etcd_\`, \`grpc_\`, \`process_\` or \`os_\` have the same names, labels and buckets as in etcd 3.7,
   so dashboards and alerts for etcd work unchanged.
 * Metrics that start with \`quorate_\` exist only in quorate.
+* The metrics of backups, tenants, migrations, prefixes and certificates exist only while that feature is in use.
+  Only the leader reports \`quorate_store_comparison_*\` and \`quorate_migration_lag_revisions\`.
+* A proxy also serves [the number of its watchers](../how-to/proxy.md), under the same name as a member.
 * Counters reset to 0 when the member restarts.
 * [config/prometheus/rules.yml](../../config/prometheus/rules.yml) contains Prometheus alerting rules, and
   [config/grafana/quorate.json](../../config/grafana/quorate.json) is a Grafana dashboard.
@@ -40,18 +41,6 @@ quorate does not export etcd's Go runtime metrics (\`go_*\`) or its v2 read coun
 For v2 reads, use \`/v2/stats/store\`.
 `;
 const END = `
-## Live migration
-
-These metrics exist only after a [live migration](../how-to/live-migration.md) has been started.
-
-| Metric | Type | Meaning |
-|---|---|---|
-| \`quorate_migration_blockers\` | gauge | Conditions that prevent the cutover of the migration from etcd. |
-| \`quorate_migration_equal_revision\` | gauge | The last revision at which the hashes of both clusters were equal. |
-| \`quorate_migration_equal_seconds\` | gauge | Time for which every comparison of the hashes has found them equal. |
-| \`quorate_migration_lag_revisions\` | gauge | Revisions of etcd that the leader has not applied yet. Only the leader reports it. |
-| \`quorate_migration_phase\` | gauge | 1 for the current phase (label \`phase\`) of the migration from etcd, otherwise 0. |
-
 ## Process
 
 \`process_*\` (CPU, memory, file descriptors, network), \`os_fd_*\` and \`nodejs_version_info\` describe the process.
@@ -74,14 +63,23 @@ Their availability depends on the operating system.
 
 /** `page` is the response body of GET /metrics. */
 export function metricsPage(page: string): string {
-	const described = metricsOf(page).filter(({ name }) => !OF_SYSTEM.test(name));
-	const sections = SUBJECTS.map(([title], subject) => {
-		const own = described.filter(({ name }) => SUBJECTS.findIndex(([, pattern]) => pattern.test(name)) === subject);
-		const rows = own.sort((one, other) => (one.name < other.name ? -1 : 1)).map(({ name, type, help }) => [code(name), type, cell(help)]);
-		return { title, rows };
+	const scraped = metricsOf(page);
+	const ofProxy = declaredMetrics(['src/proxy']);
+	const ofMirror = declaredMetrics(['src/admin/ctl/mirror']);
+	const known = [...scraped, ...ofProxy, ...ofMirror].map(({ name }) => name);
+	const ofMember = [...scraped, ...declaredMetrics(['src', 'workers'], known)];
+	const [zero, ...rest] = SUBJECTS.map(([title], subject) => {
+		const own = ofMember.filter(({ name }) => SUBJECTS.findIndex(([, pattern]) => pattern.test(name)) === subject);
+		return section(title, own);
 	});
-	const [zero, ...rest] = sections.map(({ title, rows }) => `\n## ${title}\n\n${table(['Metric', 'Type', 'Meaning'], rows)}`);
-	return [generatedFrom("a member's metrics"), INTRODUCTION, ...rest, zero, END].join('');
+	const others = [section('Served by `quorate grpc-proxy`', ofProxy), section('Served by `quorate mirror`', ofMirror)];
+	return [generatedFrom("a member's metrics and the source code"), INTRODUCTION, ...rest, zero, ...others, END].join('');
+}
+
+function section(title: string, metrics: readonly Described[]): string {
+	const sorted = metrics.filter(({ name }) => !OF_SYSTEM.test(name)).sort((one, other) => (one.name < other.name ? -1 : 1));
+	const rows = sorted.map(({ name, type, help }) => [code(name), type, cell(help)]);
+	return `\n## ${title}\n\n${table(['Metric', 'Type', 'Meaning'], rows)}`;
 }
 
 function metricsOf(page: string): readonly Described[] {
