@@ -3,13 +3,12 @@
  * the recorded runs of the suite and of the overview. tidy/figures.test.ts checks that both files match those runs.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { drawOverview, type Sample } from '../overview/report.ts';
 import { RESULTS, type Results } from '../suite/results.ts';
-import { caseSections, headlineRows, projectionTable, sourceLines } from './tables.ts';
+import { headlineChart, headlineLines, OVERVIEW } from './headline.ts';
+import { caseSections, projectionTable, sourceLines, summaryLines } from './tables.ts';
 
 export const PAGE = 'docs/reference/performance.md';
 const CHART = 'docs/images/latency.svg';
-const OVERVIEW = 'bench/results/overview.json';
 const README = 'README.md';
 const BEGINNING = '<!-- figures, written by npm run bench -- figures -->';
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->';
@@ -32,16 +31,14 @@ export function withHeadline(readme: string, read: (path: string) => string): st
 	if (from < 0 || to < 0) {
 		throw new Error(`${README}: the marks ${HEADLINE} and ${END} are missing or out of order`);
 	}
-	return `${readme.slice(0, from)}${HEADLINE}\n${headlineRows(JSON.parse(read(OVERVIEW)).samples).join('\n')}\n${readme.slice(to)}`;
+	return `${readme.slice(0, from)}${HEADLINE}\n${headlineLines(JSON.parse(read(OVERVIEW))).join('\n')}\n${readme.slice(to)}`;
 }
 
 export function writeFigures(): void {
 	const read = (path: string): string => readFileSync(path, 'utf8');
 	writeFileSync(PAGE, withFigures(read(PAGE), read));
 	writeFileSync(README, withHeadline(read(README), read));
-	const { samples, options } = JSON.parse(read(OVERVIEW));
-	const charted = (samples as readonly Sample[]).filter(({ rtt, title }) => rtt === 20 && ['put', 'linearizable get'].includes(title));
-	writeFileSync(CHART, drawOverview(charted, options.systems));
+	writeFileSync(CHART, headlineChart(JSON.parse(read(OVERVIEW))));
 }
 
 function section(results: Results): string {
@@ -55,6 +52,7 @@ function section(results: Results): string {
 		'It also ignores that batches become smaller, and therefore less efficient, when threads do not have to wait for a core.',
 	];
 	return [
+		...['## Summary', '', ...summaryLines(results), ''],
 		...['## The run', '', ...sourceLines(results)],
 		...caseSections(results),
 		...(projection.length === 0 ? [] : ['', '## More cores: a projection', '', ...aboutProjection, '', ...projection]),

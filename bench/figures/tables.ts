@@ -1,20 +1,28 @@
-/** Renders the suite's results as Markdown: the tables of docs/reference/performance.md and the headline figures of the README. */
-import { isDeepStrictEqual } from 'node:util';
+/** Renders the suite's results as Markdown: the tables of docs/reference/performance.md. */
+import type { Machine } from '../harness/machine.ts';
 import { ratiosOf, type Series, samplesOf, spread, valuesOf } from '../harness/results.ts';
 import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
-import type { Sample } from '../overview/report.ts';
 import { judge } from '../suite/bounds.ts';
 import { CASES, type Case, type Step } from '../suite/cases.ts';
-import { errorCount, RESULTS, type Results } from '../suite/results.ts';
+import { errorCount, RESULTS, type Recorded, type Results } from '../suite/results.ts';
 
 const PLACEMENTS = ['own', 'single'] as const;
-const COMPARED = ['etcd', ...PLACEMENTS] as const;
-const HEADLINES = [
-	{ label: 'Put at a follower, 20 ms between members', rtt: 20, at: 'follower', title: 'put' },
-	{ label: 'Linearizable get at a follower, 20 ms', rtt: 20, at: 'follower', title: 'linearizable get' },
-	{ label: 'Put at the leader, 20 ms', rtt: 20, at: 'leader', title: 'put' },
-	{ label: 'Put at the leader, 2 ms', rtt: 2, at: 'leader', title: 'put' },
-	{ label: 'Pause after the leader is killed', rtt: 2, at: 'follower', title: 'failover pause' },
+export const COMPARED = ['etcd', ...PLACEMENTS] as const;
+const COLUMNS = ['Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
+const SUMMARY_ROWS_MAX = 10;
+/** The summary has the first ten of these that were measured. The last row takes the place of `start-idle` in results that lack it. */
+const SUMMARY = [
+	{ label: 'The Kubernetes mix at full load, three members', step: 'mix-three/full', figure: 'throughput' },
+	{ label: "The mix at a third of etcd's peak, three members", step: 'mix-three/third', figure: 'writeP50' },
+	{ label: 'The mix at full load, one member', step: 'mix-one/full', figure: 'memory' },
+	{ label: '100 readers, one member', step: 'values/get', figure: 'throughput' },
+	{ label: '100 writers, one member', step: 'one/put-100', figure: 'throughput' },
+	{ label: '100 writers, three members', step: 'three/put-100', figure: 'throughput' },
+	{ label: '1 writer, three members', step: 'three/put-1', figure: 'throughput' },
+	{ label: 'SIGKILL of the leader', step: 'fail-over/kill', figure: 'longestGap' },
+	{ label: 'The mix in the 10 s after a restart of all three members', step: 'start/first', figure: 'writeP50' },
+	{ label: 'Puts in the 10 s after a restart, one member with idle CPU', step: 'start-idle/first', figure: 'writeP50' },
+	{ label: '4 writers of 256 KiB, one member', step: 'values/large-put', figure: 'throughput' },
 ] as const;
 const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'mix@full': 'the Kubernetes mix at full load',
@@ -23,16 +31,38 @@ const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'put@100': '100 writers',
 };
 
+export function summaryLines(results: Results): readonly string[] {
+	const rows = summaryOf(results).map(({ label, step, figure }) => [label, FIGURES[figure].join(', '), ...figureCells(results, step, figure)]);
+	return [
+		`Measured on commit ${commitOf(results.machine)}. **The members and the load generator shared ${results.machine.cores} cores.**`,
+		'',
+		...table(['Workload', ...COLUMNS], rows),
+		'',
+		'The tables show the medians of the runs. Ratios are computed per run and shown as **median** (minimum to maximum).',
+		'A ratio above 1 is better for throughput, and a ratio below 1 is better for everything else.',
+		'If the range includes 1, the difference is not significant.',
+	];
+}
+
+function summaryOf(results: Results): readonly (typeof SUMMARY)[number][] {
+	return SUMMARY.filter(({ step, figure }) => isMeasured(results, step, figure)).slice(0, SUMMARY_ROWS_MAX);
+}
+
+export function commitOf({ commit, isDirty }: Machine): string {
+	return isDirty ? `${commit} with changes` : commit;
+}
+
 export function sourceLines({ machine, versions, seed, scale, samples, failures }: Results): readonly string[] {
-	const { cores, cpu, memoryGiB, kernel, filesystem, node, commit, isDirty } = machine;
+	const { cores, cpu, memoryGiB, kernel, filesystem, node } = machine;
 	const others = [
 		`etcd ${versions.etcd}`,
 		...(versions.kubeApiserver === null ? [] : [`kube-apiserver ${versions.kubeApiserver}`]),
 		...(versions.baseline === null ? [] : [`the baseline for regressions is quorate ${versions.baseline} with \`--placement single\``]),
 	];
 	return [
-		`* Commit ${commit}${isDirty ? ' with changes' : ''}; ${others.join('; ')}.`,
+		`* Commit ${commitOf(machine)}; ${others.join('; ')}.`,
 		`* ${cores} cores (${cpu}), ${memoryGiB} GiB of memory, Linux ${kernel}, ${filesystem}, Node ${node}.`,
+		`* The load average at the start was ${machine.loadBefore}.`,
 		`* Runs: ${new Set(samples.map(({ run }) => run)).size}, seed ${seed}. The raw results are in [${RESULTS}](../../${RESULTS}).`,
 		...(scale === 1 ? [] : [`* **A trial: all times were multiplied by ${scale}, so the figures are not meaningful.**`]),
 		...failures.map((failure) => `* **Failed:** ${failure}`),
@@ -43,7 +73,7 @@ export function sourceLines({ machine, versions, seed, scale, samples, failures 
 export function caseSections(results: Results): readonly string[] {
 	return CASES.filter(({ systems }) => systems.includes('etcd')).flatMap((each) => {
 		const rows = each.steps.flatMap((step) => stepRows(results, each, step));
-		const head = ['Workload (warm-up + measured time)', 'Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
+		const head = ['Workload (warm-up + measured time)', ...COLUMNS];
 		return rows.length === 0 ? [] : ['', `## ${each.title}`, '', warmUpOf(each), '', ...table(head, rows)];
 	});
 }
@@ -64,19 +94,25 @@ function figuresOf({ load, during }: Step): readonly Figure[] {
 		const pace: Figure = load.endsWith('/s') ? 'writeP50' : 'throughput';
 		return [pace, 'writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
 	}
+	if (load.endsWith('/s')) {
+		return ['writeP50', 'writeP99', 'cpu'];
+	}
 	return ['throughput', 'writeP99', 'getP99', 'cpu', 'written'];
 }
 
 function stepRows(results: Results, each: Case, step: Step): readonly (readonly string[])[] {
 	const name = `${each.name}/${step.name}`;
-	const rows = figuresOf(step).flatMap((figure) => {
-		const of = (system: Series['system']): Series => ({ step: name, system, figure });
-		const values = COMPARED.map((system) => valuesOf(results, of(system)));
-		const medians = values.map((runs) => (runs.length === 0 ? '' : showNumber(spread(runs).median)));
-		const ratios = PLACEMENTS.map((system) => withSpread(ratiosOf(results, of(system), of('etcd'))));
-		return values.flat().length === 0 ? [] : [[FIGURES[figure].join(', '), ...medians, ...ratios]];
+	const measured = figuresOf(step).filter((figure) => isMeasured(results, name, figure));
+	const rows = measured.map((figure) => {
+		const isInSummary = summaryOf(results).some((row) => row.step === name && row.figure === figure);
+		const cells = isInSummary ? ['see the [summary](#summary)', '', '', '', ''] : figureCells(results, name, figure);
+		return [FIGURES[figure].join(', '), ...cells];
 	});
 	const samples = COMPARED.map((system) => samplesOf(results, { step: name, system }));
+	const busy = samples.map((runs) => busyCell(runs, results.machine));
+	if (step.during === undefined && busy.some((cell) => cell !== '')) {
+		rows.push(['machine busy, %', ...busy, '', '']);
+	}
 	const lists = samples.map((runs) => runs.flatMap((run) => run.lists));
 	const counts = {
 		'failed requests (total of all runs)': samples.map(errorCount),
@@ -91,6 +127,29 @@ function stepRows(results: Results, each: Case, step: Step): readonly (readonly 
 	const times = step.during === 'start-kube-apiserver' ? '' : ` (${step.warmup} + ${step.seconds} s)`;
 	const title = `${step.title}${step.load.includes('THIRD') ? `: ${rate} per second` : ''}${times}`;
 	return rows.map((row, at) => [at === 0 ? title : '', ...row]);
+}
+
+function isMeasured(results: Results, step: string, figure: Figure): boolean {
+	return COMPARED.some((system) => valuesOf(results, { step, system, figure }).length > 0);
+}
+
+/** Returns the median of each system, and the ratio of each placement to etcd. */
+function figureCells(results: Results, step: string, figure: Figure): readonly string[] {
+	const of = (system: Series['system']): Series => ({ step, system, figure });
+	const values = COMPARED.map((system) => valuesOf(results, of(system)));
+	const medians = values.map((runs) => (runs.length === 0 ? '' : showNumber(spread(runs).median)));
+	return [...medians, ...PLACEMENTS.map((system) => withSpread(ratiosOf(results, of(system), of('etcd'))))];
+}
+
+/** If the machine's load was not recorded, the CPU time of the members and the load generator gives a lower bound. */
+function busyCell(runs: readonly Recorded[], { cores }: Machine): string {
+	const recorded = runs.flatMap(({ busyPercent }) => busyPercent ?? []);
+	if (recorded.length > 0) {
+		return spread(recorded).median.toFixed(0);
+	}
+	const coresUsed = runs.map(({ figures: { cpu = 0, clientCpu = 0, throughput = 0 } }) => ((cpu + clientCpu) * throughput) / 1e6);
+	const percent = Math.floor((100 * spread(coresUsed).median) / cores);
+	return percent > 0 ? `at least ${percent}` : '';
 }
 
 /** Projects the throughput limit that the busiest thread sets when every thread has its own core. */
@@ -109,24 +168,12 @@ export function projectionTable(results: Results): readonly string[] {
 	return rows.length === 0 ? [] : table(head, rows);
 }
 
-/** Returns the README's table of median latencies from a run of the overview. */
-export function headlineRows(samples: readonly Sample[]): readonly string[] {
-	const rows = HEADLINES.map(({ label, ...wanted }) => [
-		label,
-		...COMPARED.map((system) => {
-			const runs = samples.filter(({ rtt, at, title, ...sample }) => sample.system === system && isDeepStrictEqual({ rtt, at, title }, wanted));
-			return runs.length === 0 ? '' : showNumber(spread(runs.map(({ milliseconds }) => milliseconds)).median);
-		}),
-	]);
-	return table(['Median, in milliseconds', 'etcd 3.7', 'quorate, `own`', 'quorate, `single`'], rows);
-}
-
 function withSpread(values: readonly number[]): string {
 	const { min, median, max } = spread(values);
 	return values.length === 0 ? '' : `**${showNumber(median)}** (${showNumber(min)} to ${showNumber(max)})`;
 }
 
-function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
 	const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
 	return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)];
 }

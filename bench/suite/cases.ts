@@ -60,10 +60,15 @@ export const CASES: readonly Case[] = [
 		name: 'start',
 		title: 'The mix at 300 requests per second after a restart, three members with mutual TLS',
 		warmUp: {},
-		steps: [
-			{ name: 'first', title: 'the first ten seconds', load: 'mix@300/s', warmup: 0, seconds: 10, before: 'restart' },
-			{ name: 'later', title: 'after the first ten seconds', load: 'mix@300/s', warmup: 0, seconds: 5 },
-		],
+		steps: afterRestart('mix@300/s'),
+	},
+	{
+		...DEFAULTS,
+		name: 'start-idle',
+		title: '300 puts per second after a restart, one member with a small store',
+		systems: CURRENT,
+		warmUp: {},
+		steps: afterRestart('put@300/s'),
 	},
 	{
 		...DEFAULTS,
@@ -109,3 +114,10 @@ export const CASES: readonly Case[] = [
 		steps: [{ name: 'kill', title: 'SIGKILL of the leader', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
 	},
 ];
+
+function afterRestart(load: string): readonly Step[] {
+	return [
+		{ name: 'first', title: 'the first ten seconds', load, warmup: 0, seconds: 10, before: 'restart' },
+		{ name: 'later', title: 'after the first ten seconds', load, warmup: 0, seconds: 5 },
+	];
+}

@@ -2,10 +2,11 @@
 import type { Machine } from '../harness/machine.ts';
 import type { Sample } from '../harness/sample.ts';
 import type { SystemName } from './cases.ts';
+import type { SampleWithLoad } from './machine-load.ts';
 
 export const RESULTS = 'bench/results/suite.json';
 
-export interface Recorded extends Sample {
+export interface Recorded extends SampleWithLoad {
 	/** CASE/STEP */
 	readonly step: string;
 	readonly system: SystemName;

@@ -1,9 +1,9 @@
 /** Runs one case of the suite. In each run, it executes all steps on one system after another. */
 import { samplesOf } from '../harness/results.ts';
-import type { Sample } from '../harness/sample.ts';
 import { openSession, type Session } from '../harness/session.ts';
 import type { Case, Step, SystemName } from './cases.ts';
 import { timeKubeApiserver } from './kube-apiserver.ts';
+import { measureWithLoad, type SampleWithLoad } from './machine-load.ts';
 import type { Recorded } from './results.ts';
 
 export interface RunOptions {
@@ -80,7 +80,7 @@ function thirdOfEtcd(samples: readonly Recorded[], { name }: Case, run: number):
 	return Math.ceil(full.figures.throughput / 3);
 }
 
-async function runStep(session: Session, step: Step, kubeApiserver: string | null): Promise<Sample> {
+async function runStep(session: Session, step: Step, kubeApiserver: string | null): Promise<SampleWithLoad> {
 	const { load, warmup, seconds } = step;
 	const { cluster, driver } = session;
 	await session.fill(load);
@@ -105,5 +105,5 @@ async function runStep(session: Session, step: Step, kubeApiserver: string | nul
 		]);
 		return { ...sample, figures: { ...sample.figures, ready } };
 	}
-	return session.measure(load, { warmup, seconds });
+	return measureWithLoad(session, load, { warmup, seconds });
 }

@@ -50,7 +50,8 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 			const what = `${each.name} on ${systemRun.system}, run ${systemRun.run}`;
 			samples.push(...systemRun.samples);
 			for (const sample of options.verbose ? systemRun.samples : []) {
-				progress.print(`${sample.step} on ${systemRun.system}: ${sample.load}\n${describeSample(sample)}`);
+				const busy = sample.busyPercent === undefined ? '' : `, machine ${sample.busyPercent.toFixed(0)} % busy`;
+				progress.print(`${sample.step} on ${systemRun.system}: ${sample.load}${busy}\n${describeSample(sample)}`);
 			}
 			if (systemRun.failure !== null) {
 				failures.push(`${what}: ${systemRun.failure}`);

@@ -1,14 +1,17 @@
-import { deepEqual, equal, match, throws } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { headlineChart } from '../../../bench/figures/headline.ts';
 import { withFigures, withHeadline } from '../../../bench/figures/page.ts';
-import { caseSections, projectionTable, sourceLines } from '../../../bench/figures/tables.ts';
+import { caseSections, projectionTable, sourceLines, summaryLines } from '../../../bench/figures/tables.ts';
+import { busyPercent } from '../../../bench/suite/machine-load.ts';
 import { runsOf, suiteResults } from './suite-fixture.ts';
 
 const PUTS = [...runsOf('one/put-100', 'etcd', 'throughput', [100, 200, 100]), ...runsOf('one/put-100', 'own', 'throughput', [160, 200, 150])];
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->\nold\n<!-- end of figures -->';
 
 test('bench: figures: a row has the warm-up, the medians, and the ratio with its spread', () => {
-	equal(caseSections(suiteResults(PUTS)).at(-1), '| 100 writers (0.2 + 1.2 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
+	const lone = PUTS.map((sample) => ({ ...sample, step: 'one/put-1' }));
+	equal(caseSections(suiteResults(lone)).at(-1), '| 1 writer (0.2 + 1.5 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
 });
 
 test('bench: figures: failed requests and unfinished lists are shown', () => {
@@ -45,12 +48,37 @@ test('bench: figures: a text without the markers is rejected', () => {
 	throws(() => withFigures('text', () => '{}'), /performance\.md: the marks/);
 });
 
-test('bench: figures: the README headline has the median of each system', () => {
-	const samples = Object.entries({ etcd: [50, 40, 90], own: [30] }).flatMap(([system, runs]) =>
-		runs.map((milliseconds) => ({ system, rtt: 20, at: 'follower', title: 'put', milliseconds })),
+test('bench: figures: the summary names the commit, and its figures are not repeated', () => {
+	match(summaryLines(suiteResults(PUTS)).join('\n'), /commit abc.*\| 100 \| 160 \|/s);
+	doesNotMatch(caseSections(suiteResults(PUTS)).join('\n'), /160/);
+});
+
+test("bench: figures: the machine's load is shown as recorded, or else as a lower bound", () => {
+	const figures = { throughput: 300, cpu: 1_500, clientCpu: 500 };
+	const recorded = runsOf('start-idle/first', 'etcd', 'cpu', [0], { figures, busyPercent: 41 });
+	const older = runsOf('start-idle/first', 'own', 'cpu', [0], { figures });
+	const machine = { ...suiteResults([]).machine, cores: 2 };
+	equal(caseSections(suiteResults([...recorded, ...older], { machine })).at(-1), '|  | machine busy, % | 41 | at least 30 |  |  |  |');
+});
+
+test('bench: figures: stolen time counts as busy, and the wait for a disk as idle', () => {
+	equal(busyPercent({ before: 'cpu  5 0 0 5 0 0 0 0 0 0\n', after: 'cpu  25 0 10 45 20 0 0 10 7 0\n' }), 40);
+});
+
+function overviewOf(options) {
+	const samples = Object.entries({ etcd: [50, 40, 90], 'own@/old': [77], own: [30] }).flatMap(([system, runs]) =>
+		runs.map((milliseconds) => ({ system, rtt: 20, at: 'leader', title: 'lease renewal', milliseconds })),
 	);
-	match(
-		withHeadline(HEADLINE, () => JSON.stringify({ samples })),
-		/^\| Put at a follower, 20 ms between members \| 50\.0 \| 30\.0 \| {2}\|$/m,
-	);
+	return { machine: suiteResults([]).machine, options: { runs: 5, seconds: 3, warmup: 6, kills: 0, members: 3, ...options }, samples };
+}
+
+test('bench: figures: the README shows the medians that were measured, without other checkouts', () => {
+	const text = withHeadline(HEADLINE, () => JSON.stringify(overviewOf({})));
+	match(text, /^\| Lease renewal at the leader, 20 ms \| 50\.0 \| 30\.0 \|$/m);
+	doesNotMatch(text + headlineChart(overviewOf({})), /single|own@|NaN|kill|too short/);
+});
+
+test('bench: figures: the README states the method, and marks a measurement that is too short', () => {
+	const text = withHeadline(HEADLINE, () => JSON.stringify(overviewOf({ seconds: 1, kills: 2 })));
+	match(text, /commit abc.*5 runs of 1 s.*2 kills.*too short/s);
 });
