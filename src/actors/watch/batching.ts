@@ -42,6 +42,7 @@ interface Batch {
 }
 
 interface Bucket {
+	/** Counts held events as the responses that they would have been. Counting only sent responses would keep the client at the threshold's load. */
 	responses: number;
 	/** Changes only when an interval ends, so that one revision is never held because of its own responses. */
 	isHolding: boolean;
@@ -113,6 +114,7 @@ export class EventBatching {
 			this.releaseWatcher(watcher);
 			bucket.batches.set(watcher, { headerField, events: [events], bytes });
 		}
+		bucket.responses++;
 		bucket.heldBytes += bytes;
 		this.#heldBytes += bytes;
 		this.#ports.streams.sent(stream, bytes);
@@ -144,7 +146,6 @@ export class EventBatching {
 
 	#send(bucket: Bucket, { stream, id }: Watcher, { headerField, events, bytes }: Batch): void {
 		const response = encodeWatchEvents(headerField, id, { events, bytes, isFragment: false });
-		bucket.responses++;
 		bucket.heldBytes -= bytes;
 		this.#heldBytes -= bytes;
 		this.#ports.streams.sent(stream, response.length - bytes);

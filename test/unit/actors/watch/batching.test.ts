@@ -41,11 +41,11 @@ test('watch: batching: with the default limits, 1,000 watchers of a busy key rec
 	for (let i = 0; i < 1_000; i++) {
 		harness.create(1, 'k');
 	}
-	for (let i = 0; i < 8; i++) {
+	for (let i = 0; i < 13; i++) {
 		write(harness);
 		harness.endBatchIntervals(1);
 	}
-	assert.deepEqual(revisions(harness), [[2], [3], [4], [5], [6, 7, 8, 9]]);
+	assert.deepEqual(revisions(harness), [[2], [3], [4], [5, 6, 7, 8, 9, 10, 11, 12, 13, 14]]);
 });
 
 test('watch: batching: lone watchers are not delayed, on the same stream or on another', () => {
