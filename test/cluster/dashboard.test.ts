@@ -12,7 +12,16 @@ import { showMs } from '../../src/clients/status/format.ts';
 import type { LeaderRttHistory } from '../../src/protocol/interfaces/dashboard-state.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { nextState } from '../support/dashboard-events.ts';
-import { buildDashboard, findBroken, findCutOff, ONE_TAB, openBrowser, reopenDashboard } from '../support/dashboard-page.ts';
+import {
+	buildDashboard,
+	expand,
+	findBroken,
+	findCrossedLabels,
+	findCutOff,
+	ONE_TAB,
+	openBrowser,
+	reopenDashboard,
+} from '../support/dashboard-page.ts';
 import { eventually } from '../support/eventually.ts';
 import { fullTest } from '../support/full-form.ts';
 import { LeaseClient } from '../support/lease-client.ts';
@@ -109,10 +118,35 @@ test("dashboard: state: the metrics in a member's state match its /metrics", asy
 	);
 });
 
+test('dashboard: latency: the first screen shows the health, the write latency, its cause and one RTT for each follower', async () => {
+	const { page, errors } = await reopenDashboard(browser, shown.clientUrl);
+	const summary = page.locator('[data-latency="measured"]');
+	const rtts = page.locator('.dot text').filter({ hasText: /\d m?s/ });
+	await eventually(
+		async () => {
+			await shown.client.put('timed', 'v');
+			return (await summary.count()) === 1 && (await rtts.count()) === 2;
+		},
+		{ what: 'a measured write and two RTTs' },
+	);
+	assert.match((await summary.textContent()) ?? '', /\d m?s mean at the leader.*The longest stage is/);
+	assert.equal(await page.locator('[data-headline]').count(), 1);
+	assert.doesNotMatch((await page.locator('.collapsible').allTextContents()).join(), /\d ms/);
+	assert.ok(await page.evaluate('document.body.scrollHeight <= innerHeight'), 'the view fits on one screen');
+	assert.deepEqual(errors, []);
+});
+
+test('dashboard: latency: a link to a span of the RTT history opens that section', async () => {
+	const { page } = await reopenDashboard(browser, shown.clientUrl, 'cluster');
+	await page.goto(`${shown.clientUrl}/dashboard/#latency?span=day`);
+	await page.locator('.choice[aria-current]:text-is("day")').waitFor();
+});
+
 fullTest("dashboard: latency: a follower's RTTs match /metrics", async () => {
 	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 	const id = (await nextState(leader)).members.find(({ name }) => name === follower.name)?.id ?? '';
 	const { page } = await reopenDashboard(browser, leader.clientUrl);
+	await expand(page, 'Followers');
 	const cell = page.locator(`tr[data-follower="${follower.name}"] td`).nth(3);
 	await eventually(
 		async () => {
@@ -147,6 +181,7 @@ fullTest("dashboard: latency: every member shows the same leader's followers, an
 	const followers = cluster.members.filter((member) => member !== leader).map(({ name }) => name);
 	for (const member of cluster.members) {
 		const { page, errors } = await reopenDashboard(browser, member.clientUrl);
+		await expand(page, 'Writes', 'Followers');
 		for (const name of followers) {
 			await page.locator(`tr[data-follower="${name}"][data-state="ok"]`).waitFor();
 		}
@@ -158,7 +193,7 @@ fullTest("dashboard: latency: every member shows the same leader's followers, an
 test('dashboard: views: each is reachable by keyboard and shows its data', async () => {
 	const { page, errors } = await reopenDashboard(browser, shown.clientUrl);
 	for (const [key, title, content] of [
-		['2', 'Cluster', 'tr[data-member="m3"]'],
+		['2', 'Cluster', 'tr[data-member="m3"] td[data-title="applied entries/s"]'],
 		['3', 'Load', 'h2:text("Requests by method")'],
 		['4', 'Threads', 'td span:text-is("raft/0")'],
 		['5', 'Keys', 'h2:text("Keyspace")'],
@@ -174,11 +209,14 @@ test('dashboard: views: each is reachable by keyboard and shows its data', async
 
 test('dashboard: views: nothing is cut off on a small screen or a phone', async () => {
 	const { page } = await reopenDashboard(browser, shown.clientUrl);
-	for (const width of [1_280, 860, 390]) {
+	for (const width of [1_280, 1_060, 860, 390]) {
 		await page.setViewportSize({ width, height: 800 });
 		for (const key of ['1', '2', '3', '4', '5', '6']) {
 			await page.keyboard.press(key);
 			await page.locator('main h2').first().waitFor();
+			if (key === '1') {
+				await expand(page);
+			}
 			assert.deepEqual([await findCutOff(page), await findBroken(page)], [[], []], `view ${key} at ${width} pixels`);
 		}
 	}
@@ -461,6 +499,7 @@ test('dashboard: latency: a paused follower turns red and raises an alert', asyn
 		await route.continue();
 	});
 	const { page } = await reopenDashboard(browser, leader.clientUrl);
+	await expand(page, 'RTT history', 'Followers');
 	await plot?.waitFor();
 	assert.equal(plotsBefore, 0, 'the plot is not drawn before it has data');
 	await page.unroute('**/dashboard/past');
@@ -472,6 +511,7 @@ test('dashboard: latency: a paused follower turns red and raises an alert', asyn
 		console.log(`figure: red after ${Math.round(performance.now() - began)} ms`);
 		await page.locator('[data-headline="etcdMembersDown"]', { hasText: follower.name }).waitFor();
 		await page.locator(`[data-dot="${follower.name}"][data-kind="down"]`).waitFor();
+		assert.deepEqual(await findCrossedLabels(page), []);
 		await page.keyboard.press('6');
 		await page.locator('[data-alert="etcdMembersDown"]', { hasText: follower.name }).first().waitFor();
 		await page.keyboard.press('2');
@@ -480,11 +520,13 @@ test('dashboard: latency: a paused follower turns red and raises an alert', asyn
 		follower.resume();
 	}
 	await page.keyboard.press('1');
+	await expand(page, 'Followers');
 	await page.locator(`tr[data-follower="${follower.name}"][data-state="ok"]`).waitFor();
 });
 
 test('dashboard: placement: the page shows an RTT for every pair, a prediction for every member, and a recommendation', async () => {
 	const { page, errors } = await reopenDashboard(browser, shown.clientUrl);
+	await expand(page, 'Leader placement');
 	await page.locator('[data-advice="stay"], [data-advice="move"]').waitFor();
 	const figures = page.locator('tr[data-rtts] td, [data-prediction] .figure').filter({ hasText: /\d/ });
 	await eventually(async () => (await figures.count()) === 6 + 3, { what: 'six RTTs and three predictions' });
@@ -508,6 +550,7 @@ test('dashboard: elections: a transfer appears with its reason', async () => {
 	const id = (await nextState(leader)).members.find(({ name }) => name === follower.name)?.id ?? '';
 	const { code, stderr } = await quorateCtl(leader.clientUrl, ['move-leader', id]);
 	assert.equal(code, 0, stderr);
+	await expand(page, 'Elections');
 	await page.locator('tr[data-term]', { hasText: 'requested with move-leader' }).filter({ hasText: follower.name }).waitFor();
 });
 
@@ -515,6 +558,7 @@ test('dashboard: elections: a new election appears with its term and cause', asy
 	const [leader, follower] = [await cluster.leader(), await cluster.follower()];
 	const term = (await leader.client.status()).raftTerm;
 	const { page } = await reopenDashboard(browser, follower.clientUrl);
+	await expand(page, 'Elections');
 	await page.locator(`tr[data-term="${term}"]`).waitFor();
 	leader.pause();
 	try {

@@ -80,6 +80,17 @@ async function showDashboard(page: Page, clientUrl: string, view: View): Promise
 	return { page, errors };
 }
 
+/** Opens collapsible sections of the Leader latency view, and waits for their content. Without titles, it opens all of them. */
+export async function expand(page: Page, ...titles: readonly string[]): Promise<void> {
+	const headings = page.locator('.collapsible summary h2');
+	await headings.first().waitFor();
+	for (const title of titles.length > 0 ? titles : await headings.allTextContents()) {
+		const section = page.locator(`.collapsible:has(h2:text-is("${title}"))`);
+		await section.locator('summary').click();
+		await section.locator('summary + *').waitFor();
+	}
+}
+
 function currentView(page: Page, view: View): Locator {
 	return page.locator(`nav a[aria-current][href="#${view}"]`);
 }
@@ -90,12 +101,12 @@ const CUT_OFF = `[...document.querySelectorAll('body, body *')]
 	.filter((element) => element.getBoundingClientRect().right > innerWidth + 1 || element.scrollWidth > element.clientWidth + 1)
 	.map((element) => element.tagName + ' ' + element.className + ' ' + element.textContent.slice(0, 40))`;
 
-/** A page script that finds ports, durations and sizes in tables that are broken across lines. */
-const BROKEN = `[...document.querySelectorAll('main td')].flatMap((cell) => {
+/** A page script that finds URLs, ports, durations and sizes that are broken across lines. */
+const BROKEN = `[...document.querySelectorAll('main td, .addresses')].flatMap((cell) => {
 	const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT);
 	const found = [];
 	while (texts.nextNode()) {
-		for (const { 0: part, index } of texts.currentNode.data.matchAll(/:\\d+|[\\d.]+ (?:[KMG]iB|min|s|h)/g)) {
+		for (const { 0: part, index } of texts.currentNode.data.matchAll(/http:\\S+|:\\d+|[\\d.]+ (?:[KMG]iB|min|s|h)/g)) {
 			const range = document.createRange();
 			range.setStart(texts.currentNode, index);
 			range.setEnd(texts.currentNode, index + part.length);
@@ -106,6 +117,22 @@ const BROKEN = `[...document.querySelectorAll('main td')].flatMap((cell) => {
 	}
 	return found;
 })`;
+
+/** A page script that finds the members' labels through which a ring of the diagram is visible. */
+const CROSSED = `[...document.querySelectorAll('.dot text')].filter((label) => {
+	const covers = (element, { x, y }) => {
+		const box = element.getBBox();
+		return x >= box.x && x <= box.x + box.width && y >= box.y && y <= box.y + box.height;
+	};
+	const gaps = [...document.querySelectorAll('.star ellipse ~ .gap')];
+	return [...document.querySelectorAll('.star ellipse')]
+		.flatMap((ring) => Array.from({ length: ring.getTotalLength() / 4 }, (_, i) => ring.getPointAtLength(4 * i)))
+		.some((point) => covers(label, point) && !gaps.some((gap) => covers(gap, point)));
+}).map((label) => label.textContent)`;
+
+export function findCrossedLabels(page: Page): Promise<readonly string[]> {
+	return page.evaluate(CROSSED);
+}
 
 export function findBroken(page: Page): Promise<readonly string[]> {
 	return page.evaluate(BROKEN);

@@ -1,8 +1,8 @@
-/** `npm run dashboard:shots`: writes a screenshot of each view to docs/images, from three members under a light load. */
+/** `npm run dashboard:shots`: writes a screenshot of each view, and a small one of the first screen, to docs/images, from three members under a light load. */
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { startCluster } from './cluster.ts';
-import { buildDashboard, openBrowser, openDashboard, type View } from './dashboard-page.ts';
+import { buildDashboard, expand, openBrowser, openDashboard, type View } from './dashboard-page.ts';
 import { delay } from './eventually.ts';
 import type { Member } from './member.ts';
 
@@ -11,7 +11,8 @@ const VIEWS: readonly View[] = ['latency', 'cluster', 'load', 'actors', 'keys', 
 /** Time for the charts and rates to collect data. */
 const WATCH_MS = 15_000;
 const PUT_PAUSE_MS = 20;
-const [WIDTH, HEIGHT, LATENCY_HEIGHT] = [1_280, 800, 1_130];
+const VIEWPORT = { width: 1_280, height: 800 };
+const OVERVIEW_VIEWPORT = { width: 1_000, height: 690 };
 /** Folders for the space map, written only just before that view: the number of keys, and the bytes per value. */
 const FOLDERS = {
 	'/services/web/': [24, 900],
@@ -37,24 +38,26 @@ const browser = await openBrowser();
 try {
 	const leader = await cluster.leader();
 	const { page } = await openDashboard(browser, leader.clientUrl);
-	await page.setViewportSize({ width: WIDTH, height: LATENCY_HEIGHT });
+	await page.setViewportSize(OVERVIEW_VIEWPORT);
 	await page.emulateMedia({ colorScheme: 'dark' });
 	const end = performance.now() + WATCH_MS;
 	for (let i = 0; performance.now() < end; i++) {
 		await leader.client.put(`/services/${SERVICES[i % SERVICES.length]}/${i % 8}`, JSON.stringify({ host: `10.0.0.${i % 8}`, port: 8_080 }));
 		await delay(PUT_PAUSE_MS);
 	}
+	await page.screenshot({ path: `${DOCS}dashboard-overview.png` });
+	await page.setViewportSize(VIEWPORT);
+	await expand(page);
 	for (const view of VIEWS) {
 		if (view === 'space') {
 			await fillFolders(leader);
 		}
-		await page.setViewportSize({ width: WIDTH, height: view === 'latency' ? LATENCY_HEIGHT : HEIGHT });
 		await page.keyboard.press(String(VIEWS.indexOf(view) + 1));
 		await page.locator('main h2').first().waitFor();
 		if (view === 'keys') {
 			await page.locator('tr[data-folder="web/"]', { hasText: /\d (Ki)?B/ }).waitFor();
 		}
-		await page.screenshot({ path: `${DOCS}dashboard-${view}.png` });
+		await page.screenshot({ path: `${DOCS}dashboard-${view}.png`, fullPage: view === 'latency' });
 	}
 } finally {
 	await browser.close();

@@ -11,7 +11,6 @@ import { type Live, useLive } from './data/live.ts';
 import { addressOf, parseRoute, type Route } from './data/route.ts';
 import { KeysView } from './keys/view.tsx';
 import { Headline } from './latency/headline.tsx';
-import { replicationOf } from './latency/replication.ts';
 import { LatencyView } from './latency/view.tsx';
 import { ActorsView } from './load/actors-view.tsx';
 import { LoadView } from './load/view.tsx';
@@ -93,18 +92,17 @@ interface ViewProps {
 }
 
 function View({ route, live, state, alerts }: ViewProps) {
-	const replication = replicationOf(state, live.scrapes);
 	const headlineAlerts = alerts.filter(({ name }) => !QUIET_ALERTS.has(name));
 	const isOutdated = live.isDisconnected || live.silentSeconds > 0;
 	const isFirst = route.view === 'latency';
 	return (
 		<>
 			{(isFirst || ((headlineAlerts.length > 0 || isOutdated) && route.view !== 'alerts')) && (
-				<Headline state={state} alerts={headlineAlerts} replication={replication} isShort={!isFirst} isOutdated={isOutdated} />
+				<Headline state={state} alerts={headlineAlerts} isShort={!isFirst} isOutdated={isOutdated} />
 			)}
 			{(isFirst || route.view === 'cluster') && <MigrationPanel state={state} />}
 			{isFirst ? (
-				<LatencyView state={state} live={live} replication={replication} alerts={headlineAlerts} params={route.params} />
+				<LatencyView state={state} live={live} alerts={headlineAlerts} params={route.params} />
 			) : (
 				<SecondaryView route={route} live={live} state={state} alerts={alerts} />
 			)}

@@ -19,8 +19,11 @@ export interface Placement extends Omit<PlacementState, 'members'> {
 
 export const NO_REPORTS = 'No member reports the RTT matrix. Members of release 0.1.0 do not measure it.';
 export const RTT_NOTE = 'Network round trip only, with no disk write: the lowest of the last five probes in each direction.';
-const PREDICTION_NOTE =
-	'RTT from the member that receives a write to the leader, plus RTT and fsync of the fastest quorum. Excludes CPU time and the network to the client.';
+const PREDICTION_NOTE = [
+	'RTT from the member that receives a write to the leader, plus the wait for the fastest quorum of fsyncs.',
+	'The fsyncs of these two members need no further RTT, so with three voters a write takes one round trip.',
+	'Excludes CPU time and the network to the client.',
+].join(' ');
 const CONDITIONS: Readonly<Record<PlacedMember['condition'], string>> = {
 	ready: '',
 	lagging: 'lagging',

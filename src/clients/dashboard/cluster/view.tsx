@@ -1,8 +1,8 @@
-/** The Cluster view: each member's role, replication lag and store size, followed by alarms, the corruption check, backups and certificates. */
+/** The Cluster view: each member's role, replication lag and store size, then URLs, alarms, the corruption check, backups and certificates. */
 import type { ComponentChildren } from 'preact';
 import type { ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { entriesBehind } from '../../status/follower-stats.ts';
-import { showAge, showBytes, showTime } from '../../status/format.ts';
+import { showAge, showBytes, showRate, showTime } from '../../status/format.ts';
 import { titleIn, titleOf } from '../../status/member-title.ts';
 import { type Scrape, samplesOf, totalOf } from '../../status/metric-lines.ts';
 import { leaderOf } from '../../status/stream-state.ts';
@@ -17,11 +17,11 @@ const COLUMNS = [
 	{ title: 'version' },
 	{ title: 'uptime' },
 	{ title: 'raft index', isNumber: true },
+	{ title: 'applied entries/s', isNumber: true },
 	{ title: 'replication lag (entries)', isNumber: true },
 	{ title: 'apply lag (ms)', isNumber: true },
 	{ title: 'revision', isNumber: true },
 	{ title: 'store size and quota' },
-	{ title: 'client URLs' },
 ];
 
 /** The page keeps only one minute of metric scrapes, which limits the lag that it can measure. */
@@ -47,6 +47,7 @@ export function ClusterView({ state, live }: { readonly state: ClusterState; rea
 					}),
 				}))}
 			/>
+			<ClientUrls state={state} />
 			<h2>Alarms</h2>
 			{alarms.length === 0 ? (
 				<p class="good">✓ No active alarms.</p>
@@ -90,7 +91,7 @@ interface CellsProps {
 }
 
 function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): readonly ComponentChildren[] {
-	const { state, isStale, ageMs, clientUrls } = member;
+	const { state, isStale, ageMs } = member;
 	const name = (
 		<>
 			<strong>{titleOf(member)}</strong> <span class="faint">{member.id}</span>
@@ -103,10 +104,11 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 	) : (
 		(state?.role.replace('_', '-') ?? '')
 	);
-	const urls = clientUrls.map((url) => <Address key={url} url={url} />);
 	if (state === null) {
-		return [name, role, ...new Array<string>(COLUMNS.length - 3).fill('–'), urls];
+		return [name, role, ...new Array<string>(COLUMNS.length - 2).fill('–')];
 	}
+	const rates = isStale ? [] : ratesOf(scrapes, 'quorate_raft_applied_index');
+	const rate = rates.at(-1);
 	return [
 		name,
 		role,
@@ -115,8 +117,9 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 		<span key="age" class="whole">
 			{isStale ? '–' : showAge(Date.now() - state.startedAt)}
 		</span>,
+		state.lastIndex,
 		<>
-			{state.lastIndex} <Sparkline values={ratesOf(scrapes, 'quorate_raft_applied_index')} />
+			<Sparkline values={rates} /> {rate === undefined ? '–' : showRate(rate)}
 		</>,
 		lagEntries ?? '–',
 		lag === null ? '–' : lag === 0 ? '0' : `≤ ${lag.toFixed(0)}`,
@@ -127,19 +130,23 @@ function cellsOf(member: MemberRow, { lagEntries, lag, scrapes }: CellsProps): r
 			<Sparkline values={levelsOf(scrapes, 'etcd_mvcc_db_total_size_in_use_in_bytes')} />{' '}
 			<span class="faint whole">file {showBytes(state.fileBytes)}</span>
 		</>,
-		urls,
 	];
 }
 
-/** A URL that wraps before its port if the column is narrow. */
-function Address({ url }: { readonly url: string }) {
-	const port = /:\d+$/.exec(url)?.[0] ?? '';
+/** URLs are too long for a column of the members' table. */
+function ClientUrls({ state }: { readonly state: ClusterState }) {
 	return (
-		<span class="address">
-			{url.slice(0, url.length - port.length)}
-			<wbr />
-			{port}{' '}
-		</span>
+		<>
+			<h2>Client URLs</h2>
+			{state.members.map((member) => (
+				<p key={member.id} class="addresses">
+					<strong>{titleOf(member)}</strong>
+					{member.clientUrls.map((url) => (
+						<span key={url}>{url}</span>
+					))}
+				</p>
+			))}
+		</>
 	);
 }
 

@@ -30,7 +30,6 @@ export function Elections({ members }: { readonly members: readonly MemberRow[] 
 	const nameOf = (id: string): string => (id === '' ? 'removed member' : titleIn(members, id));
 	return (
 		<>
-			<h2>Elections</h2>
 			<Table
 				columns={COLUMNS}
 				rows={[...electionsOf(members)]

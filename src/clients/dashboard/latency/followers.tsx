@@ -33,7 +33,6 @@ export function Followers({ members, leader, leaderState, live }: FollowersProps
 	const followers = members.filter(({ id }) => id !== leader.id);
 	return (
 		<>
-			<h2>Followers of {titleOf(leader)}</h2>
 			<Table columns={COLUMNS} rows={followers.map((member) => rowOf(member, leaderState, acknowledged.get(member.id)))} />
 			<p class="faint">
 				Times are in ms. RTT is the network round trip of a probe on the heartbeat connection, with no disk write. RTT + fsync is the time until the

@@ -1,30 +1,27 @@
 /** The cluster's health in one sentence: the most important alert and its remedy, or a summary if there is no alert. */
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
-import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import { addressOf } from '../data/route.ts';
-import { partsOf, type Replication } from './replication.ts';
 
 interface HeadlineProps {
 	readonly state: ClusterState;
 	/** Only the first alert is shown. */
 	readonly alerts: readonly Alert[];
-	readonly replication: Replication;
 	/** Omits the alert's cause. Set in every view except Leader latency. */
 	readonly isShort?: boolean;
 	/** True while the member that serves the page is not responding, which means that `state` is stale. */
 	readonly isOutdated: boolean;
 }
 
-export function Headline({ state, alerts, replication, isShort = false, isOutdated }: HeadlineProps) {
+export function Headline({ state, alerts, isShort = false, isOutdated }: HeadlineProps) {
 	const [first] = isOutdated ? [outdated(state)] : alerts;
 	if (first === undefined) {
 		return (
 			<section class="headline good" aria-label="Cluster health" data-headline="good">
 				<StatusIcon kind="good" />
 				<p>
-					<strong>Healthy:</strong> {describe(state, replication)}
+					<strong>Healthy:</strong> {describe(state)}
 				</p>
 			</section>
 		);
@@ -67,16 +64,12 @@ export function StatusIcon({ kind }: { readonly kind: 'good' | 'warn' | 'bad' })
 	);
 }
 
-function describe(state: ClusterState, { slowest, slowLeader }: Replication): string {
+function describe(state: ClusterState): string {
 	const leader = leaderOf(state);
 	const { length } = state.members;
 	const leaderText = leader === null ? '' : `${titleOf(leader)} is the leader`;
 	if (length === 1) {
 		return `${leaderText} and the only member. If its disk fails, the data is lost.`;
 	}
-	const write =
-		slowest?.milliseconds == null || slowLeader?.isAwaited === true
-			? ''
-			: `, and replication to a quorum takes ${showRoughly(slowest.milliseconds)} (${partsOf(slowest)})`;
-	return `${leaderText}, ${length === 2 ? 'both' : `all ${length}`} members are responding${write}.`;
+	return `${leaderText}, and ${length === 2 ? 'both' : `all ${length}`} members are responding.`;
 }

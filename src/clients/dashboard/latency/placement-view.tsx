@@ -24,7 +24,6 @@ export function PlacementView({ state }: { readonly state: ClusterState }) {
 	const placement = placementOf(state);
 	return (
 		<section class="placement" aria-label="Leader placement">
-			<h2>Leader placement</h2>
 			{placement === null ? (
 				<p class="faint">{NO_REPORTS}</p>
 			) : (
@@ -38,6 +37,16 @@ export function PlacementView({ state }: { readonly state: ClusterState }) {
 			)}
 		</section>
 	);
+}
+
+/** The recommendation in a few words, highlighted if the leader should move. */
+export function PlacementHint({ state }: { readonly state: ClusterState }) {
+	const placement = placementOf(state);
+	if (placement === null) {
+		return null;
+	}
+	const { kind, what } = adviceOf(placement);
+	return <span class={kind === 'move' ? 'warn' : ''}>{what}</span>;
 }
 
 interface PlacementProps {

@@ -23,7 +23,6 @@ export function ReadStages({ members, live }: { readonly members: readonly Membe
 	const longest = Math.max(...rows.map(({ stages }) => sumOf(stages)));
 	return (
 		<section aria-label="Read latency breakdown">
-			<h2>Read latency breakdown</h2>
 			{rows.map(({ title, stages }) => (
 				<div class="write" key={title} data-read={title}>
 					<p>

@@ -11,6 +11,8 @@ export interface FollowerLatency {
 	readonly member: MemberRow;
 	/** Null if the follower is not responding to the leader. */
 	readonly milliseconds: number | null;
+	/** The median RTT of the leader's last five probes. Null if the follower is not responding. */
+	readonly rttMilliseconds: number | null;
 	/** True if nothing was written in the last few seconds, so that `milliseconds` is only the RTT. */
 	readonly isRttOnly: boolean;
 	/** True if this follower is one of the fastest voters that form a quorum. */
@@ -100,7 +102,8 @@ function latencyOf(member: MemberRow, { link, rttMax, durable, fsync }: Measured
 		{ kind: 'flush', title: 'disk fsync', milliseconds: ofDisk },
 		{ kind: 'queue', title: 'queueing', milliseconds: remainder },
 	];
-	return { member, milliseconds, isRttOnly: durable === null, isInQuorum: false, stages: isResponding ? stages : [] };
+	const rttMilliseconds = isResponding ? link.latest : null;
+	return { member, milliseconds, rttMilliseconds, isRttOnly: durable === null, isInQuorum: false, stages: isResponding ? stages : [] };
 }
 
 /** Returns the mean time in milliseconds from when the leader sends a batch until the member confirms its fsync. */

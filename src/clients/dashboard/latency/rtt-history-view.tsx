@@ -20,14 +20,14 @@ const MILLISECONDS_PER_SECOND = 1_000;
 export function RttHistoryView({ state, live, span, electionMs }: RttHistoryProps) {
 	return (
 		<section aria-label="Network RTT from the leader">
-			<h2 class="row">
+			<h3 class="row">
 				Network RTT from the leader (median, no disk write), last
 				{SPANS.map((each) => (
 					<Choice key={each} href={addressOf('latency', { span: each })} isCurrent={each === span}>
 						{each}
 					</Choice>
 				))}
-			</h2>
+			</h3>
 			{live.rttHistory === null ? <div class="chart" /> : <Plot state={state} series={live.rttHistory[span]} electionMs={electionMs} />}
 		</section>
 	);

@@ -1,6 +1,6 @@
 /**
- * The star diagram of the cluster. The leader is in the center, and each follower's distance from it shows the follower's latency. A ring marks the
- * latency at which a quorum is reached. For accessibility, shapes and labels repeat what the colors show.
+ * The star diagram of the cluster. The leader is in the center, and each follower's distance from it shows the follower's RTT. A ring marks the
+ * election timeout. For accessibility, shapes and labels repeat what the colors show.
  */
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showRate, showRoughly } from '../../status/format.ts';
@@ -16,7 +16,22 @@ interface StarProps {
 	readonly alerts: readonly Alert[];
 }
 
-/** Maps an alert name to the short label that is drawn below the affected member. */
+/** A member's name and status lines, and the rectangle that they occupy. */
+interface Label {
+	readonly name: string;
+	readonly lines: readonly string[];
+	readonly box: Point & { readonly width: number; readonly height: number };
+}
+
+interface DotProps {
+	readonly member: MemberRow;
+	readonly spot: Point;
+	readonly label: Label;
+	readonly kind: 'well' | 'marked' | 'down';
+	readonly isLeader: boolean;
+}
+
+/** Maps an alert name to the line that is added to the label of the affected member. */
 const MARKS: Readonly<Record<string, string>> = {
 	NOSPACE: 'store full',
 	CORRUPT: 'store corrupt',
@@ -27,11 +42,14 @@ const MARKS: Readonly<Record<string, string>> = {
 };
 const NAME_CHARACTERS_MAX = 18;
 const LINE = 15;
-/** While there is no leader, members are positioned as if they had this latency. */
+/** While there is no leader, members are positioned as if they had this RTT. */
 const NO_LEADER_MS = 10;
-
-/** Below this width in pixels, the label of a flooding client would overlap the label of the quorum ring. */
-const CLIENT_WIDTH = 480;
+/** Generous widths of a character in pixels, for a member's name and for the other lines of its label. */
+const NAME_CHARACTER_WIDTH = 10;
+const CHARACTER_WIDTH = 8;
+/** The distance from the center of a member's dot to its label. */
+const LABEL_GAP = 12;
+const LABEL_PADDING = 6;
 
 export function StarView({ state, replication, alerts }: StarProps) {
 	const { ref, width } = useWidth<HTMLDivElement>();
@@ -48,107 +66,87 @@ function Diagram({ state, replication, alerts, width }: StarProps & { readonly w
 	// Keep the member order, so that followers do not swap positions as latencies change.
 	const followers = state.members.flatMap(({ id }) => replication.followers.find(({ member }) => member.id === id) ?? []);
 	const star = starOf({ width, followers: followers.length, electionMs });
-	const isDown = ({ member, milliseconds }: FollowerLatency): boolean => (leader === null ? member.isStale : milliseconds === null);
-	const spots = followers.map((follower, i) => ({
-		way: follower,
-		spot: star.pointOf(i, isDown(follower) ? star.outside : star.radiusOf(follower.milliseconds ?? NO_LEADER_MS)),
-	}));
-	const spotOf = (id: string): Point => spots.find(({ way: follower }) => follower.member.id === id)?.spot ?? star;
+	const followerDots = followers.map((follower, i) => {
+		const { member, rttMilliseconds, isInQuorum } = follower;
+		const isDown = leader === null ? member.isStale : rttMilliseconds === null;
+		const spot = star.pointOf(i, isDown ? star.outside : star.radiusOf(rttMilliseconds ?? NO_LEADER_MS));
+		const dot = dotOf(member, { spot, status: statusOf(follower, replication), isDown, isLeader: false, alerts, width });
+		return { ...dot, spoke: isDown ? 'broken' : isInQuorum ? 'awaited' : '' };
+	});
+	const leaderDots = leader === null ? [] : [dotOf(leader, { spot: star, status: 'leader', isDown: false, isLeader: true, alerts, width })];
+	const dots = [...followerDots, ...leaderDots];
+	const spotOf = (id: string): Point => dots.find(({ member }) => member.id === id)?.spot ?? star;
 	const flood = alerts.find(({ name }) => name === 'clientFlood');
 	return (
 		<svg width={star.width} height={star.height} role="img" aria-label={describe(leader, replication)}>
-			{followers.length > 0 && (
-				<Rings star={star} replication={replication} electionMs={electionMs} isNamed={flood === undefined || width >= CLIENT_WIDTH} />
-			)}
-			{spots.map(({ way: follower, spot }) => (
-				<line
-					key={follower.member.id}
-					class={`spoke ${isDown(follower) ? 'broken' : follower.isInQuorum ? 'awaited' : ''}`}
-					x1={star.x}
-					y1={star.y}
-					x2={spot.x}
-					y2={spot.y}
-				/>
+			<TimeoutRing star={star} electionMs={electionMs} labels={dots.map(({ label }) => label)} />
+			{followerDots.map(({ member, spot, spoke }) => (
+				<line key={member.id} class={`spoke ${spoke}`} x1={star.x} y1={star.y} x2={spot.x} y2={spot.y} />
 			))}
 			{flood !== undefined && <Client state={state} member={flood.member} spot={spotOf(flood.member)} />}
-			{spots.map(({ way: follower, spot }) => (
-				<Dot
-					key={follower.member.id}
-					member={follower.member}
-					spot={spot}
-					star={star}
-					marks={marksOf(follower.member, alerts)}
-					line={lineOf(follower, replication)}
-					isDown={isDown(follower)}
-				/>
+			{dots.map((dot) => (
+				<Dot key={dot.member.id} {...dot} />
 			))}
-			{leader !== null && <Dot member={leader} spot={star} star={star} marks={marksOf(leader, alerts)} line="leader" isDown={false} isLeader />}
 		</svg>
 	);
 }
 
-interface RingsProps {
-	readonly star: Star;
-	readonly replication: Replication;
-	readonly electionMs: number;
-	/** False to hide the quorum ring's label, because another label would overlap it. */
-	readonly isNamed: boolean;
-}
-
-function Rings({ star, replication: { slowest }, electionMs, isNamed }: RingsProps) {
-	const [outer, inner] = [star.radiusOf(electionMs), star.radiusOf(slowest?.milliseconds ?? 0)];
-	const name = star.labelPointOf(outer);
+/** The ring has a gap wherever it would cross a member's label. */
+function TimeoutRing({ star, electionMs, labels }: { readonly star: Star; readonly electionMs: number; readonly labels: readonly Label[] }) {
+	const radius = star.radiusOf(electionMs);
+	const name = star.labelPointOf(radius);
 	return (
 		<>
-			<ellipse class="timeout" cx={star.x} cy={star.y} rx={outer} ry={star.verticalRadiusOf(outer)} />
+			<ellipse class="timeout" cx={star.x} cy={star.y} rx={radius} ry={star.verticalRadiusOf(radius)} />
+			{labels.map(({ box }, i) => (
+				<rect key={i} class="gap" {...box} />
+			))}
 			{['election', `timeout ${showRoughly(electionMs)}`].map((text, i) => (
-				<text key={text} class="border-name start" x={name.x} y={name.y + LINE * i}>
+				<text key={text} class="border-name" x={name.x} y={name.y + LINE * i}>
 					{text}
 				</text>
 			))}
-			{slowest?.milliseconds != null && (
-				<>
-					<ellipse class="majority" cx={star.x} cy={star.y} rx={inner} ry={star.verticalRadiusOf(inner)} />
-					{isNamed && (
-						<text class="border-name" x={star.x} y={star.y - star.verticalRadiusOf(inner) + LINE + 2}>
-							quorum {showRoughly(slowest.milliseconds)}
-						</text>
-					)}
-				</>
-			)}
 		</>
 	);
 }
 
-interface DotProps {
-	readonly member: MemberRow;
+interface DotOptions {
 	readonly spot: Point;
-	readonly star: Star;
-	readonly marks: readonly string[];
-	readonly line: string;
+	readonly status: string;
 	readonly isDown: boolean;
-	readonly isLeader?: boolean;
+	readonly isLeader: boolean;
+	readonly alerts: readonly Alert[];
+	/** The width of the diagram, which the label must not leave. */
+	readonly width: number;
 }
 
-function Dot({ member, spot: { x, y }, star, marks, line, isDown, isLeader = false }: DotProps) {
+function dotOf(member: MemberRow, { spot, status, isDown, isLeader, alerts, width: diagramWidth }: DotOptions): DotProps {
+	const title = titleOf(member);
+	const name = title.length > NAME_CHARACTERS_MAX ? `${title.slice(0, NAME_CHARACTERS_MAX)}…` : title;
+	const marks = marksOf(member, alerts);
+	const lines = [status, ...marks];
+	const width = Math.max(NAME_CHARACTER_WIDTH * name.length, ...lines.map(({ length }) => CHARACTER_WIDTH * length)) + LABEL_PADDING;
+	const height = LINE * (1 + lines.length) + LABEL_PADDING;
+	const x = Math.min(Math.max(0, spot.x - width / 2), diagramWidth - width);
+	// The leader's label is above its dot, away from the labels of nearby followers.
+	const y = isLeader ? spot.y - LABEL_GAP - height : spot.y + LABEL_GAP;
 	const kind = isDown ? 'down' : marks.length > 0 ? 'marked' : 'well';
-	const name = titleOf(member);
-	const shown = name.length > NAME_CHARACTERS_MAX ? `${name.slice(0, NAME_CHARACTERS_MAX)}…` : name;
-	const lines = [line, ...marks];
-	// Keep labels inside the diagram. A character is about seven pixels wide.
-	const half = 3.5 * Math.max(...[shown, ...lines].map(({ length }) => length));
-	const middle = Math.min(Math.max(x, half), star.width - half);
+	return { member, spot, label: { name, lines, box: { x, y, width, height } }, kind, isLeader };
+}
+
+function Dot({ member, spot: { x, y }, label: { name, lines, box }, kind, isLeader }: DotProps) {
+	const middle = box.x + box.width / 2;
 	return (
-		<g class={`dot ${kind} ${isLeader ? 'leader' : ''}`} data-dot={name} data-kind={kind}>
-			<title>{name}</title>
+		<g class={`dot ${kind} ${isLeader ? 'leader' : ''}`} data-dot={titleOf(member)} data-kind={kind}>
+			<title>{titleOf(member)}</title>
 			{kind === 'marked' ? <path d={`M${x} ${y - 13}l14 24h-28z`} /> : <circle cx={x} cy={y} r={isLeader ? 12 : 9} />}
 			{kind === 'down' && <path class="sign" d={`M${x - 4} ${y - 4}l8 8m0-8l-8 8`} />}
 			{kind === 'marked' && <path class="sign" d={`M${x} ${y - 5}v8m0 3v2`} />}
-			<text class="name" x={middle} y={y + 27}>
-				{shown}
+			<text class="name" x={middle} y={box.y + LINE}>
+				{name}
 			</text>
 			{lines.map((text, i) => (
-				<text key={text} class={i === 0 && !isDown ? '' : 'mark'} x={middle} y={y + 27 + LINE * (i + 1)}>
+				<text key={text} class={i === 0 && kind !== 'down' ? '' : 'mark'} x={middle} y={box.y + LINE * (i + 2)}>
 					{text}
 				</text>
 			))}
@@ -160,12 +158,11 @@ function marksOf({ id }: MemberRow, alerts: readonly Alert[]): readonly string[]
 	return alerts.filter(({ member }) => member === id).flatMap(({ name }) => MARKS[name] ?? []);
 }
 
-function lineOf({ member, milliseconds }: FollowerLatency, { slowest, hasLeader }: Replication): string {
-	if (milliseconds === null) {
+function statusOf({ member, rttMilliseconds }: FollowerLatency, { hasLeader }: Replication): string {
+	if (rttMilliseconds === null) {
 		return hasLeader || member.isStale ? 'no response' : 'no leader';
 	}
-	const role = member.learner ? ', learner' : member.id === slowest?.member.id ? ', quorum' : '';
-	return showRoughly(milliseconds) + role;
+	return showRoughly(rttMilliseconds) + (member.learner ? ', learner' : '');
 }
 
 /** Draws the client that triggered the clientFlood alert, with a line to the affected member. */
@@ -187,8 +184,8 @@ function Client({ state, member, spot }: { readonly state: ClusterState; readonl
 
 function describe(leader: MemberRow | null, { followers }: Replication): string {
 	const others = followers.map(
-		({ member, milliseconds }) =>
-			`${titleOf(member)} ${milliseconds === null ? 'is not responding' : `has a replication latency of ${showRoughly(milliseconds)}`}`,
+		({ member, rttMilliseconds }) =>
+			`${titleOf(member)} ${rttMilliseconds === null ? 'is not responding' : `has an RTT of ${showRoughly(rttMilliseconds)}`}`,
 	);
 	return [leader === null ? 'No leader' : `${titleOf(leader)} is the leader`, ...others].join('; ');
 }

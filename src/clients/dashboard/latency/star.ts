@@ -25,10 +25,12 @@ export interface Star extends Point {
 /** Margins for the labels at the sides and below the lowest follower. */
 const MARGIN_X = 68;
 const MARGIN_Y = 62;
-const HEIGHT_MIN = 264;
+const HEIGHT_MIN = 240;
 const RADIUS_MAX = 270;
 /** Leaves space for the leader and its label. */
 const RADIUS_MIN = 66;
+/** In a wide diagram, the nearest followers are at this share of the largest radius, which leaves space for long names. */
+const NEAREST_SHARE = 0.45;
 const NEAREST_MILLISECONDS = 0.2;
 /** The distance from the election timeout ring to followers that are not responding. */
 const OUTSIDE = 16;
@@ -42,6 +44,7 @@ const MARGIN = 2;
 
 export function starOf({ width, followers, electionMs }: { readonly width: number; readonly followers: number; readonly electionMs: number }): Star {
 	const radiusMax = Math.min(RADIUS_MAX, width / 2 - MARGIN_X);
+	const radiusMin = Math.max(RADIUS_MIN, NEAREST_SHARE * radiusMax);
 	const right = Math.ceil(followers / 2);
 	const angleOf = (follower: number): number => {
 		const isRight = follower < right;
@@ -58,7 +61,7 @@ export function starOf({ width, followers, electionMs }: { readonly width: numbe
 	const decades = Math.log10(Math.max(10, electionMs) / NEAREST_MILLISECONDS);
 	const radiusOf = (milliseconds: number): number => {
 		const share = Math.log10(Math.max(NEAREST_MILLISECONDS, milliseconds) / NEAREST_MILLISECONDS) / decades;
-		return RADIUS_MIN + (radiusMax - RADIUS_MIN) * Math.min(1, share);
+		return radiusMin + (radiusMax - radiusMin) * Math.min(1, share);
 	};
 	const pointOf = (follower: number, radius: number): Point => ({
 		x: x + radius * Math.cos(angleOf(follower)),

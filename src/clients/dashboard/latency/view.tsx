@@ -1,4 +1,4 @@
-/** The Leader latency view: each follower's replication latency, which follower a commit waits for, and the margin to the election timeout. */
+/** The Leader latency view: the write latency with its cause, and one RTT for each follower. All other figures are in collapsible sections. */
 import type { Alert, ClusterState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
@@ -6,54 +6,76 @@ import { SPANS } from '../../status/rtt-history.ts';
 import { leaderOf } from '../../status/stream-state.ts';
 import type { Live } from '../data/live.ts';
 import type { RouteParams } from '../data/route.ts';
+import { Collapsible } from '../parts/collapsible.tsx';
 import { Elections } from './elections.tsx';
 import { Followers } from './followers.tsx';
-import { PlacementView } from './placement-view.tsx';
+import { PlacementHint, PlacementView } from './placement-view.tsx';
 import { ReadStages } from './read-stages.tsx';
-import { partsOf, type Replication } from './replication.ts';
+import { partsOf, type Replication, replicationOf } from './replication.ts';
 import { RttHistoryView } from './rtt-history-view.tsx';
 import { StarView } from './star-view.tsx';
+import { writeLatencyOf } from './write-latency.ts';
 import { WriteStages } from './write-stages.tsx';
+import { WriteSummary } from './write-summary.tsx';
 
 interface LatencyProps {
 	readonly state: ClusterState;
 	readonly live: Live;
-	readonly replication: Replication;
 	readonly alerts: readonly Alert[];
 	readonly params: RouteParams;
 }
 
-export function LatencyView({ state, live, replication, alerts, params }: LatencyProps) {
+export function LatencyView({ state, live, alerts, params }: LatencyProps) {
 	const leader = leaderOf(state);
+	const replication = replicationOf(state, live.scrapes);
 	const isAlone = state.members.length === 1;
 	const hasOtherVoters = state.members.filter(({ learner }) => !learner).length > 1;
 	return (
 		<>
-			<div class="first">
-				<section aria-label="Replication latency">
-					<h2>
-						Replication latency <span class="faint">RTT + follower fsync, mean</span>
-					</h2>
-					<StarView state={state} replication={replication} alerts={alerts} />
-					{hasOtherVoters && <QuorumSummary replication={replication} />}
-					{!isAlone && (
-						<p class="faint note">The last few seconds, including queueing. Only the RTT while nothing is written. The scale is logarithmic.</p>
-					)}
-				</section>
-				{leader !== null && <WriteStages leader={leader} replication={replication} live={live} />}
+			<div class="first overview">
+				<WriteSummary latency={writeLatencyOf(state, live.scrapes, replication)} replication={replication} />
+				{!isAlone && (
+					<section aria-label="RTT from the leader">
+						<h2>RTT from the leader</h2>
+						<StarView state={state} replication={replication} alerts={alerts} />
+						<p class="faint note">Thick lines mark the fastest quorum. Distances are logarithmic.</p>
+					</section>
+				)}
 			</div>
-			<ReadStages members={state.members} live={live} />
-			{!isAlone && <PlacementView state={state} />}
-			{!isAlone && (
-				<RttHistoryView
-					state={state}
-					live={live}
-					span={SPANS.find((span) => span === params['span']) ?? 'hour'}
-					electionMs={leader?.state?.electionMs ?? 1_000}
-				/>
-			)}
-			{!isAlone && leader?.state != null && <Followers members={state.members} leader={leader} leaderState={leader.state} live={live} />}
-			<Elections members={state.members} />
+			<Collapsible title="Writes" hint="Stages on each member">
+				{hasOtherVoters && <QuorumSummary replication={replication} />}
+				{leader !== null && <WriteStages leader={leader} replication={replication} live={live} />}
+			</Collapsible>
+			<Collapsible title="Reads" hint="Stages of linearizable reads">
+				<ReadStages members={state.members} live={live} />
+			</Collapsible>
+			{!isAlone && <PeerSections state={state} live={live} params={params} />}
+			<Collapsible title="Elections" hint="Times and causes">
+				<Elections members={state.members} />
+			</Collapsible>
+		</>
+	);
+}
+
+/** The sections that apply only to a cluster of several members. */
+function PeerSections({ state, live, params }: Omit<LatencyProps, 'alerts'>) {
+	const leader = leaderOf(state);
+	const linkedSpan = SPANS.find((span) => span === params['span']);
+	return (
+		<>
+			<Collapsible title="Leader placement" hint={<PlacementHint state={state} />}>
+				<PlacementView state={state} />
+			</Collapsible>
+			<Collapsible title="RTT history" hint="The last hour or day" isInitiallyOpen={linkedSpan !== undefined}>
+				<RttHistoryView state={state} live={live} span={linkedSpan ?? 'hour'} electionMs={leader?.state?.electionMs ?? 1_000} />
+			</Collapsible>
+			<Collapsible title="Followers" hint="RTT percentiles, jitter and lag">
+				{leader?.state == null ? (
+					<p class="faint">The cluster has no leader.</p>
+				) : (
+					<Followers members={state.members} leader={leader} leaderState={leader.state} live={live} />
+				)}
+			</Collapsible>
 		</>
 	);
 }

@@ -2,20 +2,13 @@
 import type { MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
 import { showRoughly } from '../../status/format.ts';
 import { titleOf } from '../../status/member-title.ts';
-import { meanOf, type Scrape } from '../../status/metric-lines.ts';
 import type { Live } from '../data/live.ts';
-import { describeDominant, type Stage, sumOf } from '../parts/stage.ts';
+import { describeDominant, sumOf } from '../parts/stage.ts';
 import { StageBar } from '../parts/stage-bar.tsx';
 import { partsOf, type Replication, recentOf } from './replication.ts';
+import { WRITE_STAGES, writeStagesOf } from './write-latency.ts';
 
-const STAGES = [
-	{ kind: 'queue', title: 'queueing', name: 'quorate_write_lane_seconds' },
-	{ kind: 'flush', title: 'disk fsync', name: 'quorate_write_stage_seconds' },
-	{ kind: 'quorum', title: 'quorum wait', name: 'quorate_write_stage_seconds' },
-	{ kind: 'apply', title: 'apply', name: 'quorate_write_stage_seconds' },
-	{ kind: 'answer', title: 'response', name: 'quorate_write_lane_seconds' },
-] as const;
-const LEGEND = [...STAGES, { kind: 'network', title: 'network RTT' }] as const;
+const LEGEND = [...WRITE_STAGES, { kind: 'network', title: 'network RTT' }] as const;
 
 interface WriteStagesProps {
 	readonly leader: MemberRow;
@@ -24,7 +17,7 @@ interface WriteStagesProps {
 }
 
 export function WriteStages({ leader, replication, live }: WriteStagesProps) {
-	const own = stagesOf(recentOf(live.scrapes.get(leader.id)));
+	const own = writeStagesOf(recentOf(live.scrapes.get(leader.id)));
 	const rows = [
 		{ title: titleOf(leader), text: 'leader, request to response', stages: own },
 		...replication.followers
@@ -39,7 +32,6 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 	const longest = Math.max(...rows.map(({ stages }) => sumOf(stages)));
 	return (
 		<section aria-label="Write latency breakdown">
-			<h2>Write latency breakdown</h2>
 			{rows.map(({ title, text, stages }) => (
 				<div class="write" key={title} data-write={title}>
 					<p>
@@ -65,10 +57,4 @@ export function WriteStages({ leader, replication, live }: WriteStagesProps) {
 			</p>
 		</section>
 	);
-}
-
-/** Returns the mean duration of each stage, or an empty list if nothing was written. */
-function stagesOf(scrapes: readonly Scrape[]): readonly Stage[] {
-	const found = STAGES.map(({ kind, title, name }) => ({ kind, title, milliseconds: meanOf(scrapes, name, { stage: kind }) }));
-	return found.every(({ milliseconds }) => milliseconds === null) ? [] : found.map((each) => ({ ...each, milliseconds: each.milliseconds ?? 0 }));
 }

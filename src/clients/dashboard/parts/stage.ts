@@ -11,8 +11,12 @@ export function sumOf(stages: readonly Stage[]): number {
 	return stages.reduce((sum, { milliseconds }) => sum + milliseconds, 0);
 }
 
+export function longestOf(stages: readonly Stage[]): Stage | null {
+	return stages.toSorted((a, b) => b.milliseconds - a.milliseconds)[0] ?? null;
+}
+
 /** Names the dominant stage, as in "mostly disk fsync". Returns an empty string if no stage takes at least half of the time. */
 export function describeDominant(stages: readonly Stage[]): string {
-	const longest = stages.toSorted((a, b) => b.milliseconds - a.milliseconds)[0];
-	return longest === undefined || longest.milliseconds < sumOf(stages) / 2 ? '' : `mostly ${longest.title}`;
+	const longest = longestOf(stages);
+	return longest === null || longest.milliseconds < sumOf(stages) / 2 ? '' : `mostly ${longest.title}`;
 }

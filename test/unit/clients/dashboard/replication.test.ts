@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replicationOf } from '../../../../src/clients/dashboard/latency/replication.ts';
+import { describeCause, writeLatencyOf } from '../../../../src/clients/dashboard/latency/write-latency.ts';
 import { readSamples, type Scrape } from '../../../../src/clients/status/metric-lines.ts';
 import type { ClusterState, LinkState, MemberRow, SlowCause } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 
@@ -87,4 +88,45 @@ test("dashboard: replication: one more follower completes the quorum if it is fa
 test("dashboard: replication: commits wait for the leader's slow fsync if the followers alone are no quorum", () => {
 	const { slowest, slowLeader } = replicationOf(cluster([link('b', 1), link('c', 3, true)]), slowLeaderDisk());
 	assert.deepEqual([slowest?.member.id, slowLeader?.isAwaited], ['b', true]);
+});
+
+test("dashboard: replication: a follower's RTT excludes its fsync, and is unknown while it does not respond", () => {
+	const { followers } = replicationOf(cluster([link('b', 1), link('c', 3, true)]), measured(50));
+	assert.deepEqual(
+		followers.map(({ rttMilliseconds }) => rttMilliseconds),
+		[1, null],
+	);
+});
+
+/** The leader's metrics before and after one write, which spent 40 ms in `stage`. */
+function oneWrite(stage: string): ReadonlyMap<string, readonly Scrape[]> {
+	const name = 'quorate_write_stage_seconds';
+	const samples = readSamples([`${name}_count{stage="${stage}"} 1`, `${name}_sum{stage="${stage}"} 0.04`]);
+	const before = { at: 0, samples: new Map() };
+	return new Map([['a', [before, { at: 1_000, samples }]]]);
+}
+
+/** Returns the cause of a measured write latency, and otherwise the kind of the result. */
+function summarize(state: ClusterState, scrapes: ReadonlyMap<string, readonly Scrape[]>): string {
+	const replication = replicationOf(state, scrapes);
+	const latency = writeLatencyOf(state, scrapes, replication);
+	return latency.kind === 'measured' ? describeCause(latency.stages, replication) : latency.kind;
+}
+
+test('dashboard: write latency: a quorum wait is attributed to the follower that completes the quorum', () => {
+	assert.match(summarize(cluster([link('b', 80), link('c', 40)]), oneWrite('quorum')), /waiting for c .* network RTT/);
+});
+
+test('dashboard: write latency: a single voter needs no follower', () => {
+	assert.match(summarize(cluster([link('f', 1, true)]), oneWrite('flush')), /the leader's disk/);
+});
+
+test('dashboard: write latency: no figure is shown without a quorum, although the leader still fsyncs', () => {
+	assert.equal(summarize(cluster([link('b', 1, true), link('c', 1, true)]), oneWrite('flush')), 'unavailable');
+});
+
+test('dashboard: write latency: a cluster is reported as idle only after two scrapes', () => {
+	const scrape = { at: 0, samples: new Map() };
+	assert.equal(summarize(cluster([]), new Map([['a', [scrape]]])), 'pending');
+	assert.equal(summarize(cluster([]), new Map([['a', [scrape, scrape]]])), 'idle');
 });
