@@ -100,7 +100,7 @@ function QuorumSummary({ replication: { slowest, next, slowLeader, hasLeader } }
 			Commits wait for <strong>{titleOf(slowest.member)}</strong>, which completes the quorum in {replicated}.{' '}
 			<span class="faint">
 				{slowLeader !== null
-					? `They do not wait for the leader's own fsync (${showRoughly(slowLeader.milliseconds)}).`
+					? `They need not wait for the leader's own fsync (${showRoughly(slowLeader.milliseconds)}).`
 					: next?.milliseconds == null
 						? 'If it fails, the quorum is lost.'
 						: `If it fails, commits wait for ${titleOf(next.member)} (${showRoughly(next.milliseconds).replace(' ', '\u00a0')}).`}

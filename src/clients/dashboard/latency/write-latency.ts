@@ -49,10 +49,15 @@ export function writeLatencyOf(state: ClusterState, scrapes: ReadonlyMap<string,
 	return { kind: 'idle', predictedMilliseconds: placed?.fsyncMilliseconds == null ? null : placed.predictedMilliseconds };
 }
 
-/** Returns the mean duration of each stage on the leader, or an empty list if nothing was written. */
+/**
+ * Returns the mean duration of each stage that the leader has measured, or an empty list if nothing was written. The leader measures queueing and the
+ * response only for the writes of its own clients.
+ */
 export function writeStagesOf(scrapes: readonly Scrape[]): readonly Stage[] {
-	const found = WRITE_STAGES.map(({ kind, title, name }) => ({ kind, title, milliseconds: meanOf(scrapes, name, { stage: kind }) }));
-	return found.every(({ milliseconds }) => milliseconds === null) ? [] : found.map((each) => ({ ...each, milliseconds: each.milliseconds ?? 0 }));
+	return WRITE_STAGES.flatMap(({ kind, title, name }) => {
+		const milliseconds = meanOf(scrapes, name, { stage: kind });
+		return milliseconds === null ? [] : [{ kind, title, milliseconds }];
+	});
 }
 
 /** Names the longest stage of a write. If that is the quorum wait, it also names the follower that completes the quorum, and its longest stage. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replicationOf } from '../../../../src/clients/dashboard/latency/replication.ts';
-import { describeCause, writeLatencyOf } from '../../../../src/clients/dashboard/latency/write-latency.ts';
+import { describeCause, writeLatencyOf, writeStagesOf } from '../../../../src/clients/dashboard/latency/write-latency.ts';
 import { readSamples, type Scrape } from '../../../../src/clients/status/metric-lines.ts';
 import type { ClusterState, LinkState, MemberRow, SlowCause } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 
@@ -129,4 +129,8 @@ test('dashboard: write latency: a cluster is reported as idle only after two scr
 	const scrape = { at: 0, samples: new Map() };
 	assert.equal(summarize(cluster([]), new Map([['a', [scrape]]])), 'pending');
 	assert.equal(summarize(cluster([]), new Map([['a', [scrape, scrape]]])), 'idle');
+});
+
+test('dashboard: write latency: a stage that was not measured is omitted instead of shown as zero', () => {
+	assert.deepEqual(writeStagesOf(oneWrite('flush').get('a') ?? []), [{ kind: 'flush', title: 'disk fsync', milliseconds: 40 }]);
 });
