@@ -1,3 +1,6 @@
+/** Handles thrown values. */
+import { AssertionError } from './assert.ts';
+
 /** Returns the message of a thrown value. For an AggregateError (a failed connection to several addresses), joins the inner messages. */
 export function reasonOf(error: unknown): string {
 	if (error instanceof AggregateError) {
@@ -12,11 +15,14 @@ export function readOnlyHint(error: unknown): string {
 	return isReadOnly ? '; under systemd, add the directory to ReadWritePaths= of the unit (docs/how-to/operations.md)' : '';
 }
 
-/** Returns null if `work` throws. For parsers and system calls whose reason for failing does not matter. */
+/** Returns null if `work` throws. For parsers and system calls whose reason for failing does not matter. A failed assertion is rethrown. */
 export function orNull<T>(work: () => T): T | null {
 	try {
 		return work();
-	} catch {
+	} catch (error) {
+		if (error instanceof AssertionError) {
+			throw error;
+		}
 		return null;
 	}
 }

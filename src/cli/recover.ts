@@ -10,10 +10,10 @@ import { BUMP_REVISION, type Plan, rebuildCluster } from '../admin/recovery/rebu
 import { describeFindings, describeRebuilt, toJson } from '../admin/recovery/report.ts';
 import type { Survivor } from '../admin/recovery/survivor.ts';
 import { EXIT_CODES, FatalError } from '../base/exit-codes.ts';
-import { orNull } from '../base/reason.ts';
 import { toFailure } from '../runtime/failure.ts';
 import { hasLockFile, type LockResult, lockDirectory } from '../storage/data-dir/lock.ts';
 import { describeHolder, lockBySocket } from '../storage/data-dir/socket-lock.ts';
+import { isWritable } from '../storage/fs/permissions.ts';
 import { type RecoverArguments, readRecoverArguments } from './arguments/recover.ts';
 import { endProcess, printOrExit } from './fatal-exit.ts';
 
@@ -120,5 +120,5 @@ function canWrite(directory: string): boolean {
 	} catch (error) {
 		throw new FatalError('data_dir_unusable', `${directory}: must be a readable directory: ${String(error)}`, { cause: error });
 	}
-	return orNull(() => accessSync(directory, constants.W_OK)) !== null;
+	return isWritable(directory);
 }

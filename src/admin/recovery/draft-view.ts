@@ -54,9 +54,17 @@ export class DraftView implements WriteView {
 	/** Returns a function that takes the next change of the range. A tree is never written during a scan of it, so the positions stay valid. */
 	#within(direction: 1 | -1, tree: Tree, lo: Uint8Array, hi: Uint8Array | null): () => Change | undefined {
 		const changes = this.#of(tree);
-		let first = lowerBound(changes, lo);
-		let end = hi === null ? changes.length : lowerBound(changes, hi);
-		return () => (first < end ? changes[direction === 1 ? first++ : --end] : undefined);
+		const first = lowerBound(changes, lo);
+		const end = hi === null ? changes.length : lowerBound(changes, hi);
+		let position = direction === 1 ? first : end - 1;
+		return () => {
+			if (position < first || position >= end) {
+				return undefined;
+			}
+			const change = changes[position];
+			position += direction;
+			return change;
+		};
 	}
 
 	#set(tree: Tree, change: Change): void {

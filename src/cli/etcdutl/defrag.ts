@@ -6,9 +6,10 @@ import { sizeText } from '../../admin/ctl/sizes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { throttleProgress } from '../../storage/etcd/import.ts';
+import { isWritable } from '../../storage/fs/permissions.ts';
 import { defragmentStore } from '../../storage/store/defragment.ts';
 import { openReadOnlyStore } from '../../storage/store/read-only-store.ts';
-import { findSource, isWritable, withLock } from './source.ts';
+import { findSource, withLock } from './source.ts';
 
 export async function defrag(context: Context): Promise<void> {
 	const path = context.flags.text('data-dir');

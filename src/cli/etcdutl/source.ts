@@ -1,18 +1,18 @@
 /** Finds out what an etcdutl command was pointed at, and keeps a member from using that data while the command runs. */
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import { orNull } from '../../base/reason.ts';
 import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { lockDirectory } from '../../storage/data-dir/lock.ts';
 import { IDENTITY_FILE } from '../../storage/data-dir/member-identity.ts';
 import { describeHolder } from '../../storage/data-dir/socket-lock.ts';
 import { lockDatabase } from '../../storage/etcd/takeover/database-lock.ts';
 import { listMemberFolder } from '../../storage/etcd/takeover/member-folder.ts';
+import { isWritable } from '../../storage/fs/permissions.ts';
 import { hasCleanStop } from '../../storage/fs/run-marks.ts';
 import { openReadOnlyStore, type ReadOnlyStore } from '../../storage/store/read-only-store.ts';
 
@@ -112,10 +112,6 @@ async function takeLock({ warn }: Context, source: Source): Promise<Lock | null>
 		throw new FatalError('data_dir_busy', `${directory}: in use by ${describeHolder(result.holder)}: stop the member first`);
 	}
 	return result.lock;
-}
-
-export function isWritable(directory: string): boolean {
-	return orNull(() => accessSync(directory, constants.W_OK)) !== null;
 }
 
 async function isEncrypted(file: string): Promise<boolean> {

@@ -3,7 +3,7 @@ import type { Entry } from './entry.ts';
 import { follow, type State } from './follow.ts';
 import type { Key, Keys, Value } from './keys.ts';
 import { grant, Lease, revoke } from './lease.ts';
-import { acquire, Leadership, Lock, type LockOptions } from './lock.ts';
+import { acquire, Leadership, Lock, type LockOptions, tryAcquire } from './lock.ts';
 import { type Listing, type ListOptions, list, type ReadOptions, read, requestOf } from './reading.ts';
 import { type ClientPorts, type RequestOptions, Requests } from './requests.ts';
 import { Scope } from './scope.ts';
@@ -116,19 +116,19 @@ export abstract class ClusterClient implements Disposable {
 
 	/** Acquires a distributed lock, waiting for as long as another client holds it. */
 	async lock(name: string, options: LockOptions = {}): Promise<Lock> {
-		const { lease, ownership } = await acquire(this.#ports, name, '', options, true);
+		const { lease, ownership } = await acquire(this.#ports, { name, value: '', options });
 		return new Lock(name, lease, ownership);
 	}
 
 	/** Acquires a lock without waiting. Returns null if another client holds it. */
 	async tryLock(name: string, options: LockOptions = {}): Promise<Lock | null> {
-		const acquired = await acquire(this.#ports, name, '', options, false);
+		const acquired = await tryAcquire(this.#ports, { name, value: '', options });
 		return acquired === null ? null : new Lock(name, acquired.lease, acquired.ownership);
 	}
 
 	/** Joins a leader election and resolves once this client is elected. Observers see `value`, which is typically the leader's address. */
 	async campaign(name: string, value: Value, options: LockOptions = {}): Promise<Leadership> {
-		const { lease, ownership } = await acquire(this.#ports, name, value, options, true);
+		const { lease, ownership } = await acquire(this.#ports, { name, value, options });
 		return new Leadership(name, lease, ownership, this.#ports.requests);
 	}
 

@@ -2,6 +2,8 @@
  * Distributed locks and leader elections. Each contender creates a key with the prefix `NAME/`, and the oldest key wins. `etcdctl lock`, `etcdctl
  * elect` and etcd's Go client use the same key layout, so they interoperate with this client.
  */
+
+import { must } from '../../base/assert.ts';
 import { CompactedError, LeaseLostError } from './errors.ts';
 import { feedOf } from './feed.ts';
 import type { Value } from './keys.ts';
@@ -80,10 +82,26 @@ export interface Acquired {
 	readonly ownership: Ownership;
 }
 
-/** With `shouldWait`, waits indefinitely for the lock, even while no member is reachable. Otherwise returns null if another client holds it. */
-export function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: true): Promise<Acquired>;
-export function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: false): Promise<Acquired | null>;
-export async function acquire(ports: ClientPorts, name: string, value: Value, options: LockOptions, shouldWait: boolean): Promise<Acquired | null> {
+interface Contender {
+	readonly name: string;
+	readonly value: Value;
+	readonly options: LockOptions;
+}
+
+/** Waits indefinitely for the lock, even while no member is reachable. */
+export async function acquire(ports: ClientPorts, contender: Contender): Promise<Acquired> {
+	return must(await contend(ports, { ...contender, shouldWait: true }), 'the lock after waiting for it');
+}
+
+/** Returns null if another client holds the lock. */
+export function tryAcquire(ports: ClientPorts, contender: Contender): Promise<Acquired | null> {
+	return contend(ports, { ...contender, shouldWait: false });
+}
+
+async function contend(
+	ports: ClientPorts,
+	{ name, value, options, shouldWait }: Contender & { readonly shouldWait: boolean },
+): Promise<Acquired | null> {
 	const { ttlSeconds = TTL_SECONDS, signal } = { ...options };
 	if (name === '') {
 		throw new TypeError('name must not be empty');

@@ -7,8 +7,7 @@ export class SocketMessages implements AsyncIterable<string> {
 	#waiting: string[] = [];
 	#characters = 0;
 	#isOver = false;
-	/** True if the connection was closed because the consumer was too slow. The caller must reconnect to get the messages that it missed. */
-	isFull = false;
+	#isFull = false;
 	#wake: () => void = () => {};
 
 	/** `first` is sent as soon as the socket opens. */
@@ -18,6 +17,11 @@ export class SocketMessages implements AsyncIterable<string> {
 		socket.onmessage = ({ data }) => this.#take(String(data));
 		socket.onclose = () => this.end();
 		socket.onerror = () => this.end();
+	}
+
+	/** True if the connection was closed because the consumer was too slow. The caller must reconnect to get the messages that it missed. */
+	get isFull(): boolean {
+		return this.#isFull;
 	}
 
 	/** Closes the socket. Messages that have already arrived can still be read. */
@@ -51,7 +55,7 @@ export class SocketMessages implements AsyncIterable<string> {
 		this.#waiting.push(text);
 		this.#characters += text.length;
 		if (this.#characters > WAITING_CHARACTERS_MAX) {
-			this.isFull = true;
+			this.#isFull = true;
 			this.end();
 		} else {
 			this.#wake();

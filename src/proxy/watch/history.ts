@@ -50,13 +50,21 @@ export class ProxyHistory implements WatchHistory {
 	#evicted = 0;
 	#bufferedBytes = 0;
 	#lastId = 0;
-	liveWatchers = 0;
-	/** The number of events received from the cluster. */
-	received = 0;
+	#liveWatchers = 0;
+	#received = 0;
 
 	constructor(parts: FeedParts, ports: HistoryPorts) {
 		this.#parts = parts;
 		this.#ports = ports;
+	}
+
+	get liveWatchers(): number {
+		return this.#liveWatchers;
+	}
+
+	/** The number of events received from the cluster. */
+	get received(): number {
+		return this.#received;
 	}
 
 	get upstreamWatchers(): number {
@@ -105,7 +113,7 @@ export class ProxyHistory implements WatchHistory {
 		}
 		source.add(watcher);
 		source.wide += source.isAsWideAs(watcher) ? 1 : 0;
-		this.liveWatchers += 1;
+		this.#liveWatchers += 1;
 	}
 
 	remove(watcher: Watcher): void {
@@ -250,7 +258,7 @@ export class ProxyHistory implements WatchHistory {
 	#replay(source: Source, watcher: Watcher): boolean {
 		const alone = new WatchIndex();
 		alone.add(watcher);
-		this.liveWatchers += 1;
+		this.#liveWatchers += 1;
 		this.#send(alone, source.since(watcher.next));
 		if (watcher.interest?.index !== alone) {
 			return false;
@@ -264,7 +272,7 @@ export class ProxyHistory implements WatchHistory {
 		const { delivery } = this.#parts;
 		delivery.header = { ...delivery.header, revision, term };
 		source.position = Math.max(source.position, events.at(-1)?.event.revision ?? 0);
-		this.received += events.length;
+		this.#received += events.length;
 		this.#buffer(source, events);
 		this.#send(source, events);
 	}
@@ -347,6 +355,6 @@ export class ProxyHistory implements WatchHistory {
 			index.wide -= index.isAsWideAs(watcher) ? 1 : 0;
 		}
 		index.remove(watcher);
-		this.liveWatchers -= 1;
+		this.#liveWatchers -= 1;
 	}
 }

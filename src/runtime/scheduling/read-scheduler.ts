@@ -40,6 +40,7 @@ interface ReadAddress {
 	readonly debt: LeakyBucket;
 	/** Connections with unprocessed input, without duplicates. */
 	waiting: ConnectionReads[];
+	openConnections: number;
 }
 
 /** One connection's handle on the read scheduler. */
@@ -51,12 +52,16 @@ export interface ConnectionReads {
 	receive(bytes: number): boolean;
 	/** Charges this client for work that its most recent input caused elsewhere on the thread. */
 	charge(milliseconds: number): void;
+	/** Must be called once, when the connection has closed. */
+	close(): void;
 }
 
 export class ReadScheduler {
 	readonly #clock: LoopClock;
-	/** Outlives connections, so that reconnecting does not reset a client's usage. Only thousands of other addresses that connect can reset it. */
-	readonly #addresses = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
+	/** Addresses with an open connection. The connection limit bounds their number. */
+	readonly #connected = new Map<string, ReadAddress>();
+	/** Addresses without a connection. They are remembered so that reconnecting does not reset a client's usage. */
+	readonly #disconnected = new BoundedMap<string, ReadAddress>(READ_ADDRESSES_KEPT_MAX);
 	/** Addresses with unprocessed input, without duplicates. */
 	#waiting: ReadAddress[] = [];
 	/** The time of the last read from a light client. */
@@ -79,16 +84,27 @@ export class ReadScheduler {
 
 	open(remoteAddress: string, reader: SlicedReader): ConnectionReads {
 		const name = networkOf(remoteAddress);
-		const address = this.#addresses.get(name) ?? { use: new LeakyBucket(USE), debt: new LeakyBucket(DEBT), waiting: [] };
-		this.#addresses.set(name, address);
+		const address = this.#connected.get(name) ?? this.#disconnected.get(name) ?? newAddress();
+		this.#disconnected.delete(name);
+		this.#connected.set(name, address);
+		address.openConnections += 1;
 		const reads: ConnectionReads = {
 			address,
 			reader,
 			use: new LeakyBucket(USE),
 			receive: (bytes) => this.#receive(reads, bytes),
 			charge: (milliseconds) => address.debt.add(milliseconds, this.#clock.now()),
+			close: () => this.#close(name, address),
 		};
 		return reads;
+	}
+
+	#close(name: string, address: ReadAddress): void {
+		address.openConnections -= 1;
+		if (address.openConnections === 0) {
+			this.#connected.delete(name);
+			this.#disconnected.set(name, address);
+		}
 	}
 
 	#receive(reads: ConnectionReads, bytes: number): boolean {
@@ -102,7 +118,8 @@ export class ReadScheduler {
 			return false;
 		}
 		this.#connections += 1;
-		if (address.waiting.push(reads) === 1) {
+		address.waiting.push(reads);
+		if (address.waiting.length === 1) {
 			this.#waiting.push(address);
 			this.#runNext();
 		}
@@ -189,13 +206,18 @@ export class ReadScheduler {
 		const again: T[] = [];
 		let done = 0;
 		for (let now = began; done < waiting.length && now < until; now = this.#clock.now()) {
-			const each = waiting[done++] as T;
+			const each = waiting[done] as T;
+			done += 1;
 			if (read(each, now)) {
 				again.push(each);
 			}
 		}
 		return [...waiting.slice(done), ...again];
 	}
+}
+
+function newAddress(): ReadAddress {
+	return { use: new LeakyBucket(USE), debt: new LeakyBucket(DEBT), waiting: [], openConnections: 0 };
 }
 
 function hasMuchDebt({ debt }: ReadAddress, now: number): boolean {

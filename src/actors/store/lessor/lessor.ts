@@ -304,5 +304,7 @@ export class Lessor {
 
 /** Returns true if this is the first request that waits for the lease. */
 function waitIn(waiting: Map<bigint, LessorRequest[]>, request: LessorRequest): boolean {
-	return getOrInsert(waiting, request.id, (): LessorRequest[] => []).push(request) === 1;
+	const requests = getOrInsert(waiting, request.id, (): LessorRequest[] => []);
+	requests.push(request);
+	return requests.length === 1;
 }

@@ -171,6 +171,7 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		this.#frames.dropAssembly();
 		this.#chunks.length = 0;
 		this.#outbox.socketBacklog.update();
+		this.#reads.close();
 		this.#ports.wideWindows.closed(this.#uploads);
 		this.#ports.closed();
 	}

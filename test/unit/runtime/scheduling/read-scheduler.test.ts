@@ -1,6 +1,7 @@
 /** Tests that light clients are read ahead of heavy ones: runtime/scheduling/read-scheduler.ts in isolation, and in a flooded gRPC engine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { READ_ADDRESSES_KEPT_MAX } from '../../../../src/base/limits.ts';
 import type { RpcMethod } from '../../../../src/protocol/interfaces/rpc-engine.ts';
 import { ReadScheduler } from '../../../../src/runtime/scheduling/read-scheduler.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -178,4 +179,23 @@ test('read scheduler: input does not wait while the limit of waiting connections
 	isFirstDone = true;
 	rounds.shift()?.();
 	assert.deepEqual([...waits, second.receive(10_000)], [true, false, true]);
+});
+
+test('read scheduler: an address is forgotten only after its last connection has closed', () => {
+	const scheduler = new ReadScheduler({ now: () => 0, soon: () => {}, after: () => {} });
+	const open = (address) => scheduler.open(address, { readUntil: () => false });
+	const openOthers = () => Array.from({ length: READ_ADDRESSES_KEPT_MAX }, (_, i) => open(`10.1.${i >> 8}.${i & 255}`));
+	const first = open('10.0.0.1');
+	const others = openOthers();
+	const second = open('10.0.0.1');
+	assert.equal(second.address, first.address);
+	for (const reads of [first, ...others, second]) {
+		reads.close();
+	}
+	const reconnected = open('10.0.0.1');
+	assert.equal(reconnected.address, first.address);
+	for (const reads of [reconnected, ...openOthers()]) {
+		reads.close();
+	}
+	assert.notEqual(open('10.0.0.1').address, first.address);
 });
