@@ -144,7 +144,7 @@ snapshot-catchup-entries: 5000
 
 # ---- Limits ----
 
-# Maximum size of a client request. From 1024 to 33554432 bytes.
+# Maximum size of a client request. From 1KiB to 32MiB.
 max-request-bytes: 1572864
 
 # Serve the JSON gateway at /v3.
@@ -162,7 +162,7 @@ watch-progress-notify-interval: "10m0s"
 # ---- Space and integrity ----
 
 # Maximum size of the store in bytes, counting only pages in use, after compression. Above this size, puts fail with
-# NOSPACE. 0 means 2 GiB, and a negative value disables the quota.
+# NOSPACE. 0 means 2 GiB, and a negative value disables the quota. Accepts a unit, as in 8GiB.
 quota-backend-bytes: 0
 
 # Unit of --auto-compaction-retention: time (periodic) or revisions (revision). One of periodic, revision.
@@ -341,10 +341,11 @@ debug: false
 # Lowest severity to log. One of debug, info, warn, error, panic, fatal.
 log-level: "info"
 
-# Accepted but has no effect: log lines always have the format of etcd's zap logger. One of zap, capnslog.
+# Accepted but has no effect: JSON log lines always have the format of etcd's zap logger. One of zap, capnslog.
 logger: "zap"
 
-# Log format. json: one object per line. console: human-readable columns. One of json, console.
+# Log format. json: one object per line. console: human-readable columns. If no logging option is set and standard error
+# is a terminal, quorate prints a shorter, readable log instead. One of json, console.
 log-format: "json"
 
 # Comma-separated log outputs: stderr, stdout or file paths. default and systemd/journal both mean standard error, and
@@ -537,7 +538,7 @@ api-lanes: 0
 watch-lanes: 1
 
 # Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a
-# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 281474976710656 bytes.
+# third of the memory limit beyond 160 MiB, and follows changes of that limit. From 0 to 256TiB.
 memory-budget: 0
 
 # Which resources are monitored for load shedding. memory: the process's memory. all: also each API worker's heap usage,
@@ -570,5 +571,5 @@ lane-requests-max: 4096
 
 # Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. With the
 # default, 48 MiB are divided among the workers. Any other value applies to each worker, up to 48 MiB. If the sum over
-# all workers exceeds 48 MiB, a burst of writes at a follower can time out. From 1048576 to 4294967296 bytes.
+# all workers exceeds 48 MiB, a burst of writes at a follower can time out. From 1MiB to 4GiB.
 lane-bytes-max: 67108864

@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { terminalLines } from '../runtime/logging/terminal-format.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
@@ -68,7 +69,7 @@ function startMember(node: string, folder: string, name: Name): ChildProcess {
 	print(name, `started, pid ${child.pid}`);
 	for (const output of [child.stdout, child.stderr]) {
 		if (output !== null) {
-			createInterface({ input: output }).on('line', (line) => print(name, line));
+			createInterface({ input: output }).on('line', (line) => printLog(name, line));
 		}
 	}
 	return child;
@@ -83,6 +84,13 @@ function configFile(folder: string, name: Name): string {
 function signalAll(running: ReadonlyMap<Name, ChildProcess>, signal: NodeJS.Signals): void {
 	for (const child of running.values()) {
 		child.kill(signal);
+	}
+}
+
+function printLog(name: Name, line: string): void {
+	const lines = process.stdout.isTTY ? terminalLines(line) : [line];
+	for (const each of lines) {
+		print(name, each);
 	}
 }
 

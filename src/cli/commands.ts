@@ -1,4 +1,8 @@
 /** The subcommands of `quorate` other than the daemon and `quorate ctl`. Each is loaded on demand. */
+import { suggestion } from '../base/arguments/suggestions.ts';
+import { endProcess } from './fatal-exit.ts';
+import { ETCD_PROGRAMS, PROXY_NAMES, SHORT_NAMES } from './program-name.ts';
+
 type Run = (argv: readonly string[]) => unknown;
 
 export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string, () => Promise<Run>>([
@@ -11,6 +15,15 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string,
 	['test-cluster', async () => (await import('./test-cluster.ts')).runTestCluster],
 	['upgrade', runCtl],
 ]);
+
+/** Exits if the first argument resembles a command. Any other unknown argument is reported when the flags are parsed. */
+export function rejectMisspelledCommand(arg: string): void {
+	const names = [...COMMANDS.keys(), ...SHORT_NAMES, ...PROXY_NAMES, ...ETCD_PROGRAMS, 'ctl', 'help', 'version'];
+	const hint = arg.startsWith('-') ? '' : suggestion(arg, names);
+	if (hint !== '') {
+		endProcess('bad_flag', `unknown command ${arg}${hint}: see quorate --help`);
+	}
+}
 
 /** Runs the `quorate ctl` commands that need the same Node version as a member. ctl.ts runs on import and reads process.argv itself. */
 async function runCtl(): Promise<Run> {

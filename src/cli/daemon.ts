@@ -3,15 +3,18 @@
 import { existsSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
+import { isatty } from 'node:tty';
 import { hasData } from '../admin/preflight/has-data.ts';
 import { checkLmdbAddon } from '../admin/preflight/lmdb-addon.ts';
 import { JOINED_FILE } from '../base/invitations.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { type Configured, loadConfig } from '../config/load.ts';
+import { LOGGING_OPTIONS } from '../config/options/logging.ts';
+import { STANDARD_ERROR } from '../runtime/logging/non-blocking.ts';
 import { takeTestPipe } from '../runtime/process/test-variable.ts';
 import { disableFsync } from '../storage/fs/fsync.ts';
 import { becomeEtcd } from './as-etcd.ts';
-import { COMMANDS } from './commands.ts';
+import { COMMANDS, rejectMisspelledCommand } from './commands.ts';
 import { printOrExit } from './fatal-exit.ts';
 import { setUpProcess } from './process-setup.ts';
 import { programArguments, programName } from './program-name.ts';
@@ -30,6 +33,15 @@ async function resolveMembership(configured: Configured): Promise<Configured> {
 		return { ...configured, config: await preparePod(configured.config) };
 	}
 	return mayJoin(configured) ? (await import('./join-by-token.ts')).resolveJoin(configured) : configured;
+}
+
+/** Selects the readable log format if standard error is a terminal and no logging option is set. Scripts that start `etcd` expect JSON even there. */
+function withTerminalLog(configured: Configured): Configured {
+	const { config, settings } = configured;
+	if (programName() === 'etcd' || !isatty(STANDARD_ERROR) || settings.some(({ name }) => name in LOGGING_OPTIONS)) {
+		return configured;
+	}
+	return { ...configured, config: { ...config, logging: { ...config.logging, format: 'terminal' } } };
 }
 
 /** Called only once the member is serving. A cache saved after a failed startup would lack most of the code. */
@@ -55,6 +67,7 @@ async function main(): Promise<void> {
 		await runCommand(process.argv.slice(3));
 		return;
 	}
+	rejectMisspelledCommand(process.argv[2] ?? '');
 	const loaded = loadConfig(programArguments(), process.env, readConfigFile, hasData, programName() === 'etcd' ? 'etcd' : 'quorate');
 	if (loaded.kind !== 'serve') {
 		return printOrExit(loaded);
@@ -62,7 +75,7 @@ async function main(): Promise<void> {
 	const given = programName() === 'etcd' ? becomeEtcd(loaded) : loaded;
 	// A member that cannot run must not use up its join token or be added to a cluster.
 	const warnings = [...given.warnings, ...checkLmdbAddon(given.config)];
-	const configured = await resolveMembership({ ...given, warnings });
+	const configured = withTerminalLog(await resolveMembership({ ...given, warnings }));
 	if (configured.config.unsafeNoFsync) {
 		disableFsync();
 	}

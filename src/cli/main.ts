@@ -7,13 +7,13 @@ import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
 import { setHeapFloor } from '../runtime/threads/heap-floor.ts';
 import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
 import { startLibuvPool } from './libuv-pool.ts';
-import { programArguments, programName } from './program-name.ts';
+import { PROXY_NAMES, programArguments, programName } from './program-name.ts';
 
 ignoreSignals();
 startLibuvPool();
 
 /** The proxies have their own entry point, so that they do not load the member's code. */
-const isProxy = ['grpc-proxy', 'gateway'].includes(programArguments()[0] ?? '');
+const isProxy = PROXY_NAMES.includes(programArguments()[0] ?? '');
 if (!isProxy) {
 	setHeapFloor();
 }

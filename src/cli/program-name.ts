@@ -4,9 +4,10 @@
  */
 import { fileURLToPath } from 'node:url';
 
-const ETCD_PROGRAMS = ['etcd', 'etcdctl', 'etcdutl'] as const;
+export const ETCD_PROGRAMS = ['etcd', 'etcdctl', 'etcdutl'] as const;
+export const PROXY_NAMES: readonly string[] = ['grpc-proxy', 'gateway'];
 /** The `quorate ctl` commands that have a short form, such as `quorate backup`. */
-export const SHORT_NAMES: readonly (string | undefined)[] = ['backup', 'du', 'member', 'migrate', 'mirror', 'tenant'];
+export const SHORT_NAMES: readonly string[] = ['backup', 'du', 'member', 'migrate', 'mirror', 'tenant'];
 
 export type ProgramName = (typeof ETCD_PROGRAMS)[number] | 'quorate';
 
@@ -24,6 +25,20 @@ export function normalizeArguments(): void {
 	const named = first.startsWith('-') ? 'quorate' : programAt(first);
 	if (named !== 'quorate') {
 		process.argv[2] = named;
+	}
+}
+
+/** Rewrites `quorate help [COMMAND]` to `quorate [COMMAND] --help`, and `quorate version` to `quorate --version`, in process.argv. */
+export function expandHelpAndVersion(): void {
+	if (process.argv[2] === 'help') {
+		const args = process.argv.splice(2);
+		// Flags are dropped. After `--`, or after a flag that takes a value, --help would not keep the command from running.
+		const firstFlag = args.findIndex((arg) => arg.startsWith('-'));
+		const command = firstFlag === -1 ? args : args.slice(0, firstFlag);
+		process.argv.push(...command.filter((arg) => arg !== 'help'), '--help');
+	}
+	if (process.argv[2] === 'version') {
+		process.argv[2] = '--version';
 	}
 }
 

@@ -20,6 +20,7 @@ import type { Logger } from '../protocol/interfaces/logger.ts';
 import { bootstrapCluster, type ClusterBootstrap } from '../runtime/cluster-bootstrap.ts';
 import { logMetrics, openJsonLogger, reopenLogFiles } from '../runtime/logging/json-logger.ts';
 import { LogRotation } from '../runtime/logging/rotation.ts';
+import { logReady } from '../runtime/logging/serving-lines.ts';
 import { trimMallocRegularly } from '../runtime/malloc-trim.ts';
 import { endsThreads, exitWith } from '../runtime/process/exit.ts';
 import type { LauncherPipe } from '../runtime/process/launcher-pipe.ts';
@@ -70,7 +71,11 @@ export async function serve(
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
 	const logArchive = await openLogArchive(config, self, logger);
 	const metrics = () => [...logMetrics(), ...(renewal?.metrics() ?? []), ...(logArchive?.metrics() ?? [])];
-	const supervisor = new Supervisor({ config, self, threads: groups, pools, logger, metrics, ready: notice.ready, ...ends });
+	const ready = (): void => {
+		logReady(config, logger);
+		notice.ready();
+	};
+	const supervisor = new Supervisor({ config, self, threads: groups, pools, logger, metrics, ready, ...ends });
 	const endNow = (code: number): void => supervisor.endNow(code);
 	setThreadStopper(endNow);
 	const guard = new DataGuard({ directory: directory.path, logger, damaged: endSoon });
@@ -104,19 +109,14 @@ export async function serve(
 		'member-initialized': !directory.isNew,
 		...effectiveFields({ config, settings }),
 	});
-	warnOfOtherFiles(directory, logger);
-	for (const warning of [...directory.warnings, ...warnings]) {
-		logger.log('warn', warning);
-	}
+	logStartupWarnings(directory, warnings, logger);
 	certificates.watchExpiry();
 	if (config.enablePprof) {
 		serveProfiles(['main']);
 	}
 	await guard.beforeStart(directory.isNew);
 	if (config.forceNewCluster) {
-		const { forceNewCluster } = await import('../storage/data-dir/forced-cluster.ts');
-		const index = forceNewCluster(directory.path, self.memberId);
-		logger.log('warn', '--force-new-cluster: this member is now the only member of its cluster; omit the flag at the next start', { index });
+		await becomeOnlyMember(directory, self, logger);
 	}
 	await supervisor.start();
 	notice.opened();
@@ -128,6 +128,12 @@ export async function serve(
 	if (logger.isEnabled('debug')) {
 		setInterval(() => void supervisor.logLoad(), LOAD_LOG_MILLISECONDS).unref();
 	}
+}
+
+async function becomeOnlyMember(directory: DataDirectory, self: Self, logger: Logger): Promise<void> {
+	const { forceNewCluster } = await import('../storage/data-dir/forced-cluster.ts');
+	const index = forceNewCluster(directory.path, self.memberId);
+	logger.log('warn', '--force-new-cluster: this member is now the only member of its cluster; omit the flag at the next start', { index });
 }
 
 /** Returns null if log archiving is not enabled. */
@@ -146,10 +152,14 @@ async function handleEtcdData(config: TakeoverConfig, directory: DataDirectory, 
 	}
 }
 
-function warnOfOtherFiles({ otherFiles }: DataDirectory, logger: Logger): void {
+function logStartupWarnings(directory: DataDirectory, warnings: readonly string[], logger: Logger): void {
+	const { otherFiles } = directory;
 	if (otherFiles.length > 0) {
 		const files = otherFiles.slice(0, OTHER_FILES_LOGGED_MAX);
 		logger.log('warn', 'the data directory contains unrelated files, which are left untouched', { files, count: otherFiles.length });
+	}
+	for (const warning of [...directory.warnings, ...warnings]) {
+		logger.log('warn', warning);
 	}
 }
 

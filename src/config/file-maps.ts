@@ -1,5 +1,7 @@
 /** Translates the nested maps of etcd's configuration file (TLS, sockets and discovery) into options. */
-import type { OptionName } from './options/table.ts';
+
+import { suggestion } from '../base/arguments/suggestions.ts';
+import { ALL_NAMES, type OptionName } from './options/table.ts';
 import { NAMES } from './security-check.ts';
 import { badConfig, good, type Result, type Setting } from './setting.ts';
 
@@ -77,7 +79,8 @@ export function readFileMap(path: string, key: string, value: unknown): Settings
 }
 
 export function unknownKey(path: string, key: string): ReturnType<typeof badConfig> {
-	return badConfig(`--config-file ${path}: unknown key ${JSON.stringify(key)}: keys are flag names without the leading dashes`);
+	const hint = suggestion(key, [...ALL_NAMES, ...MAPS.keys()]);
+	return badConfig(`--config-file ${path}: unknown key ${JSON.stringify(key)}${hint}: keys are flag names without the leading dashes`);
 }
 
 /** A key with an empty value keeps its default, because etcd's sample file lists every key and leaves most of them empty. */

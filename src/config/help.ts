@@ -1,4 +1,6 @@
 /** Generates the text of --help from the option table. */
+
+import { showByteSize } from '../base/arguments/sizes.ts';
 import { showDuration } from './duration.ts';
 import { environmentName, GROUPS, type OptionName, optionSpec, shownDefault } from './options/table.ts';
 
@@ -54,7 +56,7 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
        quorate tenant set | list | status | remove
                                         (manage per-prefix limits: see quorate tenant --help)
        quorate mirror DESTINATION       (replicate to another cluster: see quorate mirror --help)
-       quorate migrate start | status | cutover | abort
+       quorate migrate start | status | cutover | finish | abort
                                         (move a running etcd here: see quorate migrate --help)
        quorate doctor [flags]           (diagnose problems: see quorate doctor --help)
        quorate upgrade --check          (check before an upgrade: see quorate upgrade --help)
@@ -66,6 +68,8 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
        quorate etcd | etcdctl | etcdutl (behave as that program: see quorate etcdutl --help)
        quorate test-cluster [-- COMMAND]
                                         (run a temporary cluster: see quorate test-cluster --help)
+       quorate help [COMMAND]           (print this text, or the help of a command)
+       quorate version                  (print the version)
 
 Runs one member of a quorate cluster. Without flags, it forms a single-member cluster that serves
 port 2379 and stores data in default.quorate. Each flag can also be set by an environment variable
@@ -90,6 +94,9 @@ export function rangeText(name: OptionName): string {
 	const spec = optionSpec(name);
 	switch (spec.type) {
 		case 'integer':
+			if (spec.unit === 'bytes') {
+				return spec.min < 0 ? ' Accepts a unit, as in 8GiB.' : ` From ${showByteSize(spec.min)} to ${showByteSize(spec.max)}.`;
+			}
 			return spec.min < 0 ? '' : ` From ${spec.min} to ${spec.max} ${spec.unit}.`;
 		case 'duration':
 			return ` From ${showDuration(spec.min)} to ${showDuration(spec.max)}.`;

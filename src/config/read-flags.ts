@@ -1,7 +1,8 @@
 /** Parses the server's command line like Go's flag package: --name value or --name=value, with one or two dashes. */
 import { type FlagTable, parseArguments, type SyntaxProblem } from '../base/arguments/parse.ts';
+import { suggestion } from '../base/arguments/suggestions.ts';
 import { type ForeignOption, foreignOption } from './options/foreign.ts';
-import { currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
+import { ALL_NAMES, currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
 import { badFlag, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 
 const TABLE: FlagTable<OptionName | ForeignOption> = {
@@ -44,7 +45,7 @@ function describe({ kind, name, argument: arg }: SyntaxProblem): string {
 	if (kind === 'bad_syntax') {
 		return unexpected(arg);
 	}
-	return kind === 'unknown_flag' ? `unknown flag --${name}: see quorate --help` : `flag --${name} needs a value`;
+	return kind === 'unknown_flag' ? `unknown flag --${name}${suggestion(name, ALL_NAMES, '--')}: see quorate --help` : `flag --${name} needs a value`;
 }
 
 function unexpected(arg: string): string {

@@ -1,5 +1,6 @@
 /** Parses and validates each option's value in isolation. Rules that involve several options are in check.ts. */
 import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../base/arguments/scalars.ts';
+import { parseByteSize, SIZE_RULE, showByteSize } from '../base/arguments/sizes.ts';
 import { unreachable } from '../base/assert.ts';
 import { showDuration } from './duration.ts';
 import { type ClusterMember, parseInitialCluster } from './initial-cluster.ts';
@@ -66,7 +67,7 @@ function parseValue(spec: OptionSpec, text: string): Parsed {
 		case 'boolean':
 			return parseSwitch(text);
 		case 'integer':
-			return parseInteger(spec, text);
+			return spec.unit === 'bytes' ? parseSize(spec, text) : parseInteger(spec, text);
 		case 'duration':
 			return parseTime(spec, text);
 		case 'urls': {
@@ -106,6 +107,17 @@ function parseInteger(spec: { readonly min: number; readonly max: number; readon
 		return { ok: true, value };
 	}
 	return { ok: false, rule: `must be an integer from ${spec.min} to ${spec.max} (${spec.unit})` };
+}
+
+function parseSize(spec: { readonly min: number; readonly max: number }, text: string): Parsed {
+	const bytes = parseByteSize(text);
+	if (bytes === null) {
+		return { ok: false, rule: SIZE_RULE };
+	}
+	if (bytes < spec.min || bytes > spec.max) {
+		return { ok: false, rule: `must be a size from ${showByteSize(spec.min)} to ${showByteSize(spec.max)}` };
+	}
+	return { ok: true, value: Number(bytes) };
 }
 
 function parseTime(spec: { readonly min: number; readonly max: number }, text: string): Parsed {

@@ -2,6 +2,8 @@
  * A query to a thread that may be blocked in the kernel, for example on a hung disk. On timeout, `get` returns the previous result. The query stays
  * outstanding, and the next call waits for it instead of starting another. Queries therefore never pile up, and no result is lost.
  */
+import { withTimeout } from './with-timeout.ts';
+
 export class StaleFallbackQuery<Result> {
 	readonly #query: () => Promise<Result>;
 	readonly #milliseconds: number;
@@ -24,15 +26,4 @@ export class StaleFallbackQuery<Result> {
 		}
 		return this.#previous;
 	}
-}
-
-/** Waits for `work`. Returns null if the timeout expires first. */
-export async function withTimeout<Result>(milliseconds: number, work: Promise<Result>): Promise<{ readonly result: Result } | null> {
-	let timer: NodeJS.Timeout | undefined;
-	const timeout = new Promise<null>((resolve) => {
-		timer = setTimeout(resolve, milliseconds, null);
-	});
-	const inTime = await Promise.race([work.then((result) => ({ result })), timeout]);
-	clearTimeout(timer);
-	return inTime;
 }

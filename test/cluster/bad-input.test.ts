@@ -84,7 +84,7 @@ async function withListener(host: string, work: (port: number) => Promise<void>)
 const QUICK: ReadonlySet<string> = new Set(['an unknown flag', 'a malformed URL', 'an address of another machine', 'a missing configuration file']);
 
 const INVALID_FLAGS: readonly (readonly [string, FatalReason, Readonly<Record<string, string>>, RegExp])[] = [
-	['an unknown flag', 'bad_flag', { 'snapshot-cuont': '5' }, /unknown flag --snapshot-cuont: see/],
+	['an unknown flag', 'bad_flag', { 'snapshot-cuont': '5' }, /unknown flag --snapshot-cuont \(did you mean --snapshot-count\?\): see/],
 	['a malformed URL', 'bad_config', { 'listen-peer-urls': 'localhost:2380' }, /--listen-peer-urls: "localhost:2380" must be a URL of the form/],
 	[
 		'a URL with a path',

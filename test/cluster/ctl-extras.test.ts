@@ -120,6 +120,7 @@ test('cluster: ctl: top shows the leader, and explain shows the stages of a writ
 	assert.deepEqual([top?.leader, top?.members.map(({ role }) => role)], ['m1', ['leader']]);
 	const { requests } = JSON.parse(await ctl(['explain', '/slow/', '--json']));
 	assert.deepEqual([requests[0].key, Object.keys(requests[0].stages)], ['/slow/key', ['queue', 'flush', 'quorum', 'apply', 'answer']]);
+	assert.match(await ctl(['top']), /LONGEST STAGE.* (queue|fsync|quorum|apply|response) \d+ %/s);
 });
 
 test('cluster: ctl: bash completion lists the keys under a prefix', async () => {

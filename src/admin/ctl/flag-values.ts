@@ -1,5 +1,6 @@
 /** Holds the typed values of a command's flags, parsed from the command line or the environment. */
 import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../../base/arguments/scalars.ts';
+import { parseByteSize, SIZE_RULE } from '../../base/arguments/sizes.ts';
 import type { Flag } from './flag.ts';
 
 type Value = boolean | string | bigint | number | readonly string[];
@@ -22,6 +23,7 @@ const TYPES: Readonly<Record<Flag['type'], ValueType>> = {
 	strings: { empty: '', parse: parseList, rule: '' },
 	int: { empty: '0', parse: (text) => parseInteger(text, -INT_MAX - 1n, INT_MAX), rule: 'must be an integer' },
 	uint: { empty: '0', parse: (text) => parseInteger(text, 0n, UINT_MAX), rule: 'must be a non-negative integer' },
+	size: { empty: '0', parse: parseByteSize, rule: SIZE_RULE },
 	duration: { empty: '0', parse: parseSignedDuration, rule: 'must be a duration such as 5s, 1m30s or 100ms' },
 };
 

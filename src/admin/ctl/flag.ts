@@ -1,8 +1,9 @@
 /** The definition of a command-line flag. */
 import type { FlagTable } from '../../base/arguments/parse.ts';
+import { suggestion } from '../../base/arguments/suggestions.ts';
 
-/** `strings` is a comma-separated list, or a repeated flag. `duration` uses Go's notation, such as 1m30s. */
-export type FlagType = 'bool' | 'string' | 'strings' | 'int' | 'uint' | 'duration';
+/** `strings` is a comma-separated list, or a repeated flag. `duration` uses Go's notation, such as 1m30s. `size` is in bytes, or has a unit. */
+export type FlagType = 'bool' | 'string' | 'strings' | 'int' | 'uint' | 'size' | 'duration';
 
 export interface Flag {
 	readonly name: string;
@@ -26,6 +27,12 @@ export function tableOf<Row extends Flag>(flags: readonly Row[]): FlagTable<Row>
 		byLetter: (letter) => flags.find(({ short }) => short === letter) ?? null,
 		isBoolean: ({ type }) => type === 'bool',
 	};
+}
+
+/** Returns the text that an error about an unknown flag appends to it, which may be empty. */
+export function flagSuggestion(given: string, flags: readonly Flag[]): string {
+	const names = flags.map(({ name }) => name);
+	return suggestion(given, names, '--');
 }
 
 /** Defines an etcdctl or etcdutl flag that is accepted but has no effect. */

@@ -35,8 +35,8 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
 	{ name: 'keepalive-time', type: 'duration', default: '2s', help: 'ignored (etcdctl compatibility); pings are sent every 10 s' },
 	{ name: 'keepalive-timeout', type: 'duration', default: '6s', help: 'ignored (etcdctl compatibility); pings time out after 5 s' },
 	{ name: 'key', type: 'string', help: 'client TLS key file' },
-	{ name: 'max-recv-bytes', type: 'int', help: 'maximum response size in bytes (0 means no limit)' },
-	{ name: 'max-request-bytes', type: 'int', help: 'maximum request size in bytes (0 means 2 MiB)' },
+	{ name: 'max-recv-bytes', type: 'size', help: 'maximum response size, such as 4194304 or 4MiB (0 means no limit)' },
+	{ name: 'max-request-bytes', type: 'size', help: 'maximum request size, such as 4194304 or 4MiB (0 means 2 MiB)' },
 	{ name: 'password', type: 'string', help: 'password for --user' },
 	{ name: 'user', type: 'string', help: 'name[:password] to authenticate with; prompts if the password is missing' },
 	{

@@ -9,7 +9,7 @@ import { channelOptions, readEnvironment, settingsOf } from './global-flags.ts';
 import { helpOf, nameOf } from './help.ts';
 import { Input, type Source } from './input.ts';
 import { Output } from './output.ts';
-import { type ParseResult, parse } from './parse.ts';
+import { type ParseResult, parse, subcommandSuggestion } from './parse.ts';
 import { Session, textOfError } from './session.ts';
 
 /** The parts of `process` that commands use, so that tests can replace them. */
@@ -37,6 +37,12 @@ async function run(parsed: ParseResult, out: Output, io: ProcessIo): Promise<num
 	const { kind, path, args, argsBeforeDashes, flags } = parsed;
 	if (kind === 'help') {
 		out.write(helpOf(path));
+		// As in etcdctl, an unknown subcommand is not an error.
+		const hint = subcommandSuggestion(path, args[0] ?? '');
+		if (hint !== '') {
+			out.flush();
+			io.stderr.write(`Warning: unknown command "${args[0]}" for "${nameOf(path)}"${hint}\n`);
+		}
 		return 0;
 	}
 	const warn = (line: string): void => {

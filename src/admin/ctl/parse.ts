@@ -3,8 +3,9 @@
  * Flags may appear anywhere before `--`, even before the command name. A command name may be shortened to any unambiguous prefix.
  */
 import { parseArguments, type SyntaxProblem } from '../../base/arguments/parse.ts';
+import { editDistance, suggestion } from '../../base/arguments/suggestions.ts';
 import type { Command } from './command.ts';
-import { type Flag, HELP_FLAG, tableOf } from './flag.ts';
+import { type Flag, flagSuggestion, HELP_FLAG, tableOf } from './flag.ts';
 import { FlagValues } from './flag-values.ts';
 
 export interface Parsed {
@@ -23,7 +24,7 @@ export function parse(root: Command, argv: readonly string[]): ParseResult {
 	const command = path.at(-1) ?? root;
 	const flags = new FlagValues([...flagsOf(path), HELP_FLAG]);
 	const { flags: given, args, argsBeforeDashes, problem: syntax } = parseArguments(remaining, 'pflag', tableOf(flags.all));
-	const [problem = syntax === null ? null : describe(syntax)] = given.flatMap(({ row, text }) => setFlag(flags, row, text) ?? []);
+	const [problem = syntax === null ? null : describe(syntax, flags.all)] = given.flatMap(({ row, text }) => setFlag(flags, row, text) ?? []);
 	if (problem !== null) {
 		return { kind: 'error', path, problem };
 	}
@@ -90,13 +91,13 @@ export function findSubcommand(commands: readonly Command[], arg: string): Comma
 }
 
 /** Uses etcdctl's wording. */
-function describe({ kind, name, argument: arg }: SyntaxProblem): string {
+function describe({ kind, name, argument: arg }: SyntaxProblem, flags: readonly Flag[]): string {
 	const isLong = arg.startsWith('--');
 	switch (kind) {
 		case 'bad_syntax':
 			return `bad flag syntax: ${arg}`;
 		case 'unknown_flag':
-			return isLong ? `unknown flag: --${name}` : `unknown shorthand flag: '${name}' in ${arg}`;
+			return isLong ? `unknown flag: --${name}${flagSuggestion(name, flags)}` : `unknown shorthand flag: '${name}' in ${arg}`;
 		case 'missing_value':
 			return `flag needs an argument: ${isLong ? `--${name}` : `'${name}' in ${arg}`}`;
 	}
@@ -110,20 +111,13 @@ function setFlag(flags: FlagValues, flag: Flag, text: string): string | null {
 
 /** Suggests the commands that start with the argument or are within an edit distance of 2. */
 function unknownCommand(root: Command, arg: string): string {
-	const near = (root.commands ?? []).filter(({ name }) => name.startsWith(arg) || distance(name, arg) <= 2);
+	const near = (root.commands ?? []).filter(({ name }) => name.startsWith(arg) || editDistance(name, arg) <= 2);
 	const hint = near.length === 0 ? '' : `\n\nDid you mean this?\n${near.map(({ name }) => `\t${name}\n`).join('')}`;
 	return `unknown command "${arg}" for "${root.name}"${hint}`;
 }
 
-/** The Levenshtein distance. */
-function distance(a: string, b: string): number {
-	let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-	for (let i = 1; i <= a.length; i++) {
-		const next = [i];
-		for (let j = 1; j <= b.length; j++) {
-			next.push(Math.min((row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1, (row[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1)));
-		}
-		row = next;
-	}
-	return row[b.length] ?? 0;
+/** Returns a suggestion if `arg` resembles a subcommand of the last command in `path`, otherwise an empty string. */
+export function subcommandSuggestion(path: readonly Command[], arg: string): string {
+	const names = (path.at(-1)?.commands ?? []).map(({ name }) => name);
+	return suggestion(arg, names);
 }

@@ -13,8 +13,8 @@ const INDENT = ' '.repeat(COLUMN);
 export function diagnosisLines({ seen, findings, unseen, plan = [] }: Diagnosis, painter: Painter): readonly string[] {
 	const nothing = findings.length === 0 && unseen.length === 0 ? [`No problems found. Checked: ${seen}.`] : [];
 	const found = findings.flatMap((finding) => [...linesOf(finding, painter), '']);
-	const unchecked = unseen.flatMap(({ where, why }) => wrapped(`${where === '' ? '' : `${where}: `}${why}`, 'unseen'));
-	const next = plan.flatMap((step, i) => wrapped(step, i === 0 ? 'then' : ''));
+	const unchecked = unseen.flatMap(({ where, why }) => wrapped(`${where === '' ? '' : `${where}: `}${why}`, 'unchecked'));
+	const next = plan.flatMap((step, i) => wrapped(step, i === 0 ? 'next' : ''));
 	return [...nothing, ...(unchecked.length + next.length === 0 ? found.slice(0, -1) : found), ...unchecked, ...next];
 }
 
@@ -27,7 +27,7 @@ function linesOf({ severity, name, where, what, why, remedy }: Finding, painter:
 	return [
 		`${painter.paint(COLORS[severity], severity.padEnd(COLUMN))}${painter.paint('strong', `${prefix}${what}`)} ${painter.paint('faint', `[${name}]`)}`,
 		...wrapped(why, ''),
-		...wrapped(remedy, 'do'),
+		...wrapped(remedy, 'fix'),
 	];
 }
 

@@ -1,6 +1,6 @@
 /** Parses a subcommand's arguments and renders its help, both from a table of flags. The flag syntax is the same as the server's. */
 
-import { type Flag, HELP_FLAG, tableOf } from '../../admin/ctl/flag.ts';
+import { type Flag, flagSuggestion, HELP_FLAG, tableOf } from '../../admin/ctl/flag.ts';
 import { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { parseArguments, type SyntaxProblem } from '../../base/arguments/parse.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
@@ -79,5 +79,9 @@ function setFlag(flags: FlagValues, row: CommandFlag, text: string): string | nu
 }
 
 function describe(command: CommandSpec, { kind, name, argument: arg }: SyntaxProblem): string {
-	return kind === 'missing_value' ? `--${name} requires a value` : `${kind === 'bad_syntax' ? arg : `--${name}`} is not a flag of ${command.name}`;
+	if (kind === 'missing_value') {
+		return `--${name} requires a value`;
+	}
+	const shown = kind === 'bad_syntax' ? arg : `--${name}`;
+	return `${shown} is not a flag of ${command.name}${flagSuggestion(name, [...command.flags, HELP_FLAG])}`;
 }

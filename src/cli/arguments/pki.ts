@@ -1,5 +1,6 @@
 /** Parses the command line of `quorate pki`. */
 import type { FlagValues } from '../../admin/ctl/flag-values.ts';
+import { suggestion } from '../../base/arguments/suggestions.ts';
 import { type CommandSpec, type Help, helpOf, readCommandLine, type UsageError, usageError } from './command-line.ts';
 
 export type PkiArguments =
@@ -82,6 +83,10 @@ export function readPkiArguments(argv: readonly string[]): PkiArguments {
 function commandOf(command: string | undefined, operands: readonly string[], common: CommonOptions, flags: FlagValues): PkiArguments {
 	if (command === undefined) {
 		return { kind: 'help', text: PKI_HELP };
+	}
+	const hint = suggestion(command, ['init', 'issue', 'renew', 'revoke']);
+	if (hint !== '') {
+		return usageError(PKI, `pki: unknown command ${JSON.stringify(command)}${hint}`);
 	}
 	if (command === 'init' && operands.length === 0) {
 		return { kind: 'init', name: flags.text('name') || 'quorate CA', ...common };

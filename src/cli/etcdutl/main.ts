@@ -4,7 +4,7 @@ import { helpOf, nameOf } from '../../admin/ctl/help.ts';
 import { Input } from '../../admin/ctl/input.ts';
 import { RESTORE_FLAGS } from '../../admin/ctl/maintenance/flags.ts';
 import { Output } from '../../admin/ctl/output.ts';
-import { parse } from '../../admin/ctl/parse.ts';
+import { parse, subcommandSuggestion } from '../../admin/ctl/parse.ts';
 import { help, version } from '../../admin/ctl/utility/help.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { useNativeChecksums } from '../../storage/fs/crc32.ts';
@@ -86,7 +86,7 @@ async function perform(argv: readonly string[], out: Output): Promise<void> {
 	const load = path.at(-1)?.load;
 	if (kind === 'help' && args.length > 0 && !flags.isOn('help')) {
 		// A script that calls `etcdutl snapshot save` must not conclude that it has a backup.
-		throw new Failure(EXIT.error, `unknown command "${args[0]}" for "${nameOf(path)}"`);
+		throw new Failure(EXIT.error, `unknown command "${args[0]}" for "${nameOf(path)}"${subcommandSuggestion(path, args[0] ?? '')}`);
 	}
 	if (kind === 'help' || load === undefined) {
 		out.write(helpOf(path));

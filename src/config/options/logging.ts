@@ -17,13 +17,13 @@ export const LOGGING_OPTIONS = {
 		type: 'choice',
 		choices: ['zap', 'capnslog'],
 		default: 'zap',
-		help: "Accepted but has no effect: log lines always have the format of etcd's zap logger.",
+		help: "Accepted but has no effect: JSON log lines always have the format of etcd's zap logger.",
 	},
 	'log-format': {
 		type: 'choice',
 		choices: ['json', 'console'],
 		default: 'json',
-		help: 'Log format. json: one object per line. console: human-readable columns.',
+		help: 'Log format. json: one object per line. console: human-readable columns. If no logging option is set and standard error is a terminal, quorate prints a shorter, readable log instead.',
 	},
 	'log-outputs': {
 		type: 'text',

@@ -82,6 +82,9 @@ export const ALIASES: ReadonlyMap<string, OptionName> = new Map(
 	}),
 );
 
+/** The main names and the aliases. */
+export const ALL_NAMES: readonly string[] = [...OPTION_NAMES, ...ALIASES.keys()];
+
 /** quorate's own options that were released like etcd's. Their ETCD_ variables still work, and a number out of range is still fitted. */
 export const FORMERLY_ETCD: readonly OptionName[] = ['snapshot-send-rate', 'value-compression'];
 

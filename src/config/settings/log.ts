@@ -10,7 +10,8 @@ export interface RotationSettings {
 }
 
 export interface LogSettings {
-	readonly format: 'json' | 'console';
+	/** `terminal` is not a value of --log-format. It is the default on a terminal. */
+	readonly format: 'json' | 'console' | 'terminal';
 	readonly standardError: boolean;
 	readonly standardOutput: boolean;
 	/** Paths, without duplicates. */

@@ -4,6 +4,7 @@
  */
 
 import { parseSignedDuration, parseWholeNumber } from '../../base/arguments/scalars.ts';
+import { parseByteSize } from '../../base/arguments/sizes.ts';
 import { showDuration } from '../duration.ts';
 import { FORMERLY_ETCD, isOwnOption, type OptionName, optionSpec } from '../options/table.ts';
 import { fitRetention } from '../retention.ts';
@@ -107,7 +108,8 @@ function fitNumber(name: OptionName, text: string): Fit | null {
 		return null;
 	}
 	const isTime = spec.type === 'duration';
-	const value = Number((isTime ? parseSignedDuration(text) : parseWholeNumber(text)) ?? Number.NaN);
+	const parseInteger = !isTime && spec.unit === 'bytes' ? parseByteSize : parseWholeNumber;
+	const value = Number((isTime ? parseSignedDuration(text) : parseInteger(text)) ?? Number.NaN);
 	if (Number.isNaN(value) || (value < 0 && !isTime && !SIGNED.includes(name))) {
 		return null;
 	}

@@ -162,10 +162,12 @@ export class OutgoingPeer {
 		this.#ports.traffic.sentFailures += 1;
 		this.#ports.traffic.disconnected += wasUp ? 1 : 0;
 		if (this.#logged.get(channel) !== reason) {
+			// All channels to a peer usually fail to connect for the same reason, and one warning is enough.
+			const level = !wasUp && [...this.#logged.values()].includes(reason) ? 'debug' : 'warn';
 			this.#logged.set(channel, reason);
 			// Start scripts search the log for this field of etcd's.
 			const mismatch = reason.startsWith('412 cluster ID mismatch') ? { error: 'cluster ID mismatch' } : {};
-			this.#log('warn', wasUp ? 'lost a connection to a peer' : 'could not connect to a peer', channel, { reason, ...mismatch });
+			this.#log(level, wasUp ? 'lost a connection to a peer' : 'could not connect to a peer', channel, { reason, ...mismatch });
 		}
 		if (!wasUp) {
 			return;

@@ -1,5 +1,5 @@
 /**
- * The log outputs of one thread: standard error, standard output and files, in JSON or console format. Several threads append to the same file with
+ * The log outputs of one thread: standard error, standard output and files, in the configured format. Several threads append to the same file with
  * one write per line, so lines are not interleaved. Rotation is in runtime/logging/rotation.ts.
  */
 import { FatalError } from '../../base/exit-codes.ts';
@@ -7,6 +7,7 @@ import { readOnlyHint } from '../../base/reason.ts';
 import type { LogSettings } from '../../config/settings/log.ts';
 import { type FileTarget, LineOutput } from './line-output.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT } from './non-blocking.ts';
+import { terminalLines } from './terminal-format.ts';
 
 /** `output` is the name used in --log-outputs. */
 export type ReportLost = (output: string, lines: number) => void;
@@ -14,14 +15,22 @@ export type ReportLost = (output: string, lines: number) => void;
 const FLUSH_MILLISECONDS = 300;
 /** The prefix of a fatal line in pino's output. */
 const FATAL = '{"level":"fatal"';
+const FORMATS: Readonly<Record<LogSettings['format'], (line: string) => string>> = {
+	json: (line) => line,
+	console: consoleLine,
+	terminal: (line) =>
+		terminalLines(line)
+			.map((each) => `${each}\n`)
+			.join(''),
+};
 
 export class LogOutputs {
-	readonly #isConsole: boolean;
+	readonly #format: (line: string) => string;
 	readonly #outputs: readonly LineOutput[];
 
 	/** Throws a FatalError (bad_config) if a file cannot be opened for writing. */
 	constructor(settings: LogSettings, reportLost: ReportLost) {
-		this.#isConsole = settings.format === 'console';
+		this.#format = FORMATS[settings.format];
 		const standard = (name: string, descriptor: number): LineOutput => new LineOutput({ descriptor }, (lines) => reportLost(name, lines));
 		this.#outputs = [
 			...(settings.standardError ? [standard('stderr', STANDARD_ERROR)] : []),
@@ -37,7 +46,10 @@ export class LogOutputs {
 
 	/** Called by pino for each line. */
 	write(line: string): void {
-		const text = this.#isConsole ? consoleLine(line) : line;
+		const text = this.#format(line);
+		if (text === '') {
+			return;
+		}
 		for (const output of this.#outputs) {
 			if (line.startsWith(FATAL)) {
 				output.writeFirst(text);

@@ -35,6 +35,11 @@ export class WorkerGroup {
 		this.#channel = options.workers > 1 ? new Broadcast('api_workers', (message) => this.#receive(message), options.name) : null;
 	}
 
+	/** True on exactly one worker of the member. */
+	get isFirst(): boolean {
+		return this.#options.worker === 0;
+	}
+
 	/** Creates a replicated map of counts. Must be called once per name on each worker. Changes broadcast before the call are lost. */
 	counts(name: SharedCounts): Counts {
 		const counts = new Counts(this.#options.worker, {
@@ -86,7 +91,12 @@ export class WorkerGroup {
 				resolve(replies.flat());
 			};
 			const timer = setTimeout(finish, milliseconds);
-			this.#pending.set(id, (results) => replies.push(results) === this.#options.workers - 1 && finish());
+			this.#pending.set(id, (results) => {
+				replies.push(results);
+				if (replies.length === this.#options.workers - 1) {
+					finish();
+				}
+			});
 			this.#channel?.post({ kind: 'query', id, name, args });
 		});
 	}

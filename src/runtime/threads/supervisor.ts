@@ -16,7 +16,7 @@ import type { OffloadJob } from '../../protocol/offload-jobs.ts';
 import { type Role, TARGETS } from '../../protocol/routes.ts';
 import { killProcess } from '../kill-process.ts';
 import { MetricsPage } from '../metrics-page.ts';
-import { withTimeout } from '../stale-fallback-query.ts';
+import { withTimeout } from '../with-timeout.ts';
 import { openChannel } from './channel.ts';
 import type { Self, ThreadTask } from './control.ts';
 import { doorbellMemory } from './doorbell.ts';
@@ -177,8 +177,6 @@ export class Supervisor {
 	#onServing(workerId: number): void {
 		this.#servingWorkers.add(workerId);
 		if (this.#servingWorkers.size === this.#options.config.apiLanes) {
-			this.#options.logger.log('info', 'ready to serve client requests', { clientUrls: this.#options.config.listenClientUrls });
-			logServing(this.#options.logger, this.#options.config.listenClientUrls);
 			this.#options.ready?.();
 		}
 	}
@@ -237,14 +235,4 @@ function hasRoute(a: Address, b: Address): boolean {
 	const fromA: readonly string[] = TARGETS[a.role];
 	const fromB: readonly string[] = TARGETS[b.role];
 	return addressKey(a) !== addressKey(b) && (fromA.includes(b.role) || fromB.includes(a.role));
-}
-
-/** These messages and fields are copied from etcd, because start scripts and test containers wait for them. */
-function logServing(logger: Logger, clientUrls: readonly string[]): void {
-	logger.log('info', 'grpc service status changed', { service: '', status: 'SERVING' });
-	for (const url of clientUrls) {
-		const isSecure = /^(https|unixs):/.test(url);
-		const message = isSecure ? 'serving client traffic securely' : 'serving client traffic insecurely; this is strongly discouraged!';
-		logger.log('info', message, { address: url.replace(/^\w+:\/\//, '') });
-	}
 }

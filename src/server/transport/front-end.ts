@@ -258,8 +258,12 @@ function expiryOf(endpoint: 'client' | 'peer', tls: TlsMaterial | null): readonl
 
 function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { logger, workers }: FrontEndPorts): ConnectionGate {
 	const affordable = affordableConnections(connectionsMax, 1);
-	if (affordable < connectionsMax) {
-		const fields = { 'lane-connections-max': connectionsMax, connections: affordable };
+	if (affordable < connectionsMax && (workers?.isFirst ?? true)) {
+		const fields = {
+			'lane-connections-max': connectionsMax,
+			connections: affordable,
+			remedy: 'to allow more connections, raise ulimit -n or LimitNOFILE',
+		};
 		logger.log('warn', 'client connection limit reduced to fit the open file limit of the process', fields);
 	}
 	// Scale the per-address limit as well, so that one address still cannot use up all connections.

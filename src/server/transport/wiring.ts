@@ -5,9 +5,10 @@ import { clusterWideOptions } from '../../config/cluster-wide-options.ts';
 import { clusterWideSecurity } from '../../config/cluster-wide-security.ts';
 import { divideMemory } from '../../config/memory-budget.ts';
 import { electionTicks } from '../../config/ticks.ts';
-import { claimPorts, clientClaimsOf, isSecureUrl, isSharedByWorkers } from '../../net/bind-url.ts';
+import { claimPorts, clientClaimsOf, isSharedByWorkers } from '../../net/bind-url.ts';
 import { TlsMaterial } from '../../net/tls/tls-material.ts';
 import { readTrust } from '../../net/tls/trust-files.ts';
+import { hasEphemeralPort, logServing } from '../../runtime/logging/serving-lines.ts';
 import { processClock } from '../../runtime/process-clock.ts';
 import { currentMemoryBytes, memoryBytes } from '../../runtime/process-limits.ts';
 import { minTtlSeconds } from '../../state/lease/ttl-bounds.ts';
@@ -34,10 +35,10 @@ export async function prepareClientPort(context: ApiContext) {
 			await claimPorts(config.socketReusePort, clientClaimsOf(config));
 		}
 		const frontEnd = await openApiFrontEnd(options, { ...ports, ...features, storeSizes: () => readers.sizes() });
-		// This message is copied from etcd, because scripts wait for it.
-		for (const { traffic, url } of workerId === 0 ? frontEnd.served : []) {
-			const how = isSecureUrl(url) ? 'securely' : 'insecurely; this is strongly discouraged!';
-			logger.log('info', `serving client traffic ${how}`, { traffic, address: url.replace(/^\w+:\/\//, '') });
+		if (workerId === 0 && hasEphemeralPort(config)) {
+			for (const listener of frontEnd.served) {
+				logServing(listener, logger);
+			}
 		}
 		return frontEnd;
 	};

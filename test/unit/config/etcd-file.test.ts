@@ -78,7 +78,11 @@ test('config: check: the output lists every file option, and is itself an equiva
 
 test('config: check: an error has the same message and exit code as at startup', () => {
 	const bad = (argv: readonly string[]) => checkConfig(argv, {}, () => ({ ok: true, text: 'election-timeout: 7' }));
-	assert.deepEqual(bad(['check', '--nmae', 'x']), { kind: 'error', exitCode: 2, line: 'quorate: unknown flag --nmae: see quorate --help' });
+	assert.deepEqual(bad(['check', '--nmae', 'x']), {
+		kind: 'error',
+		exitCode: 2,
+		line: 'quorate: unknown flag --nmae (did you mean --name?): see quorate --help',
+	});
 	const file = bad(['check', 'f.yml']);
 	assert.ok(file.kind === 'error' && file.exitCode === 1);
 	assert.match(file.line, /election-timeout \(in f\.yml\): "7" must be at least 5 times/);

@@ -205,3 +205,31 @@ test('config: the numbers of workers can be set as api-workers and watch-workers
 		Array(3).fill([3, 2]),
 	);
 });
+
+test('config: sizes: a flag, a variable and a file accept units', () => {
+	const sizes = { '8GiB': 2 ** 33, '8 gb': 8e9, '1.5MiB': 1_572_864, '4096B': 4096, '0xb': 11, '1_000': 1000, '-1': -1 };
+	for (const [text, bytes] of Object.entries(sizes)) {
+		assert.equal(load([`--quota-backend-bytes=${text}`]).config?.quotaBackendBytes, bytes);
+		assert.equal(load([], { ETCD_QUOTA_BACKEND_BYTES: text }).config?.quotaBackendBytes, bytes);
+		assert.equal(load(['--config-file', 'f'], {}, `quota-backend-bytes: ${text}`).config?.quotaBackendBytes, bytes);
+	}
+});
+
+test('config: sizes: an error names the units or the range', () => {
+	for (const text of ['8G', '1.5', 'GiB', '-1GiB', '1constructor', `${'9'.repeat(400)}B`]) {
+		refused(load([`--quota-backend-bytes=${text}`]), 1, /must be a size such as .*units: B, kB/);
+	}
+	refused(load(['--lane-bytes-max=1kB']), 1, /"1kB" must be a size from 1MiB to 4GiB/);
+	refused(load(['--snapshot-count=1kB']), 1, /must be an integer/);
+});
+
+test("config: sizes: a size beyond the range of one of etcd's options is fitted", () => {
+	assert.equal(load(['--max-request-bytes=1GiB']).config?.maxRequestBytes, 2 ** 25);
+});
+
+test('config: suggestions: only a flag or key that resembles an option gets one', () => {
+	refused(load(['--data-dri=x']), 2, /did you mean --data-dir\?/);
+	refused(load(['--quota=1']), 2, /did you mean --quota-backend-bytes\?/);
+	refused(load(['--config-file', 'f'], {}, 'api_workers: 2'), 1, /did you mean api-workers\?/);
+	refused(load(['--listen=x']), 2, /unknown flag --listen: see/);
+});

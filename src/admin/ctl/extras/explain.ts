@@ -6,7 +6,6 @@ import { optionalArgument, wantsJson } from './arguments.ts';
 import { explainCall } from './call-report.ts';
 import { tableOf } from './columns.ts';
 import { clusterState, memberJson } from './member-routes.ts';
-import { STAGE_LEGEND } from './stages.ts';
 import { failIfCritical, problemsOf, slowestOf, type TopCall } from './top-figures.ts';
 import { SLOW_COLUMNS } from './top-screen.ts';
 
@@ -54,7 +53,7 @@ async function show({ session, out }: Context, wanted: string, found: readonly T
 	}
 	if (others.length > 0) {
 		const [head = '', ...rows] = tableOf(SLOW_COLUMNS, others.slice(0, OTHERS_MAX));
-		out.line(`\n${terminal.paint('title', terminal.fit(`Other slow requests (${STAGE_LEGEND})`))}`);
+		out.line(`\n${terminal.paint('title', terminal.fit('Other slow requests'))}`);
 		out.line(terminal.paint('strong', terminal.fit(head)));
 		out.lines(rows.map((row) => terminal.fit(row)));
 	}

@@ -5,8 +5,8 @@ export type StageTimes = NonNullable<SlowCall['stages']>;
 
 export interface Stage {
 	readonly name: keyof StageTimes;
-	/** The character that represents this stage in the latency bar. */
-	readonly mark: string;
+	/** The stage's name in tables. */
+	readonly label: string;
 	readonly what: string;
 	/** What to check if this stage is slow. */
 	readonly advice: string;
@@ -15,48 +15,41 @@ export interface Stage {
 export const STAGES: readonly Stage[] = [
 	{
 		name: 'queue',
-		mark: 'q',
+		label: 'queue',
 		what: "until the write reached this member's log (through the leader, on a follower)",
 		advice: 'The member or its leader was busy with other requests, or short of CPU. `quorate ctl top` shows the load.',
 	},
 	{
 		name: 'flush',
-		mark: 'f',
+		label: 'fsync',
 		what: 'until this member had fsynced it (0 if a quorum was faster)',
 		advice: "This member's disk is slow, or another process is writing to it. `quorate check latency` measures disk latency.",
 	},
 	{
 		name: 'quorum',
-		mark: 'm',
+		label: 'quorum',
 		what: 'until a quorum of members had fsynced it',
 		advice: 'The other members are slow to acknowledge, because of the network or their disks. `quorate ctl top` shows which ones.',
 	},
 	{
 		name: 'apply',
-		mark: 'a',
+		label: 'apply',
 		what: 'until the store had applied it',
 		advice: 'The store was busy with large transactions, a compaction or many concurrent writes.',
 	},
 	{
 		name: 'answer',
-		mark: 's',
+		label: 'response',
 		what: 'until the response was sent',
 		advice: 'The thread that serves clients was busy with large ranges, or short of CPU.',
 	},
 ];
 
-export const STAGE_LEGEND = STAGES.map(({ name, mark }) => `${mark} ${name}`).join(', ');
-
-/** Draws the latency bar. Each stage's width is proportional to its duration. */
-export function stageBar(stages: StageTimes, columns: number): string {
+/** Names the longest stage and its share of the total, such as "quorum 62 %". */
+export function showLongestStage(stages: StageTimes): string {
 	const total = STAGES.reduce((sum, { name }) => sum + stages[name], 0);
-	let before = 0;
-	let drawn = '';
-	for (const { name, mark } of STAGES) {
-		before += stages[name];
-		drawn += mark.repeat(Math.max(0, Math.round((before / total) * columns) - drawn.length));
-	}
-	return total === 0 ? '' : drawn;
+	const { name, label } = longestOf(stages);
+	return total === 0 ? '' : `${label} ${Math.round((100 * stages[name]) / total)} %`;
 }
 
 export function longestOf(stages: StageTimes): Stage {

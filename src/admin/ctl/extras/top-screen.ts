@@ -4,7 +4,7 @@ import { sparkline } from '../bars.ts';
 import { escapeControls } from '../display-bytes.ts';
 import type { Color } from '../terminal.ts';
 import { type Column, tableOf } from './columns.ts';
-import { STAGE_LEGEND, stageBar } from './stages.ts';
+import { showLongestStage } from './stages.ts';
 import {
 	type Quantiles,
 	shortName,
@@ -35,7 +35,6 @@ const METHODS_MAX = 5;
 const PREFIXES_MAX = 5;
 const CLIENTS_MAX = 3;
 const SLOW_MAX = 20;
-const STAGE_BAR_COLUMNS = 12;
 const KEY_MAX = 40;
 
 export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint }: Viewport): readonly string[] {
@@ -65,7 +64,7 @@ export function drawTop({ figures, writes, reads }: TopView, { rows, fit, paint 
 	const slowRows = Math.min(SLOW_MAX, rows - lines.length - 3);
 	table('Busiest prefixes', PREFIX_COLUMNS, figures.prefixes.slice(0, PREFIXES_MAX));
 	table('Busiest clients', CLIENT_COLUMNS, figures.clients.slice(0, CLIENTS_MAX));
-	table(`Slowest requests in the last minute (${STAGE_LEGEND})`, SLOW_COLUMNS, figures.slow.slice(0, Math.max(0, slowRows)));
+	table('Slowest requests in the last minute', SLOW_COLUMNS, figures.slow.slice(0, Math.max(0, slowRows)));
 	return lines.slice(0, rows);
 }
 
@@ -117,7 +116,7 @@ export const SLOW_COLUMNS: readonly Column<TopCall>[] = [
 	{ title: 'KEY', cell: showKey },
 	{ title: 'CLIENT', cell: ({ client }) => client },
 	{ title: 'MEMBER', cell: ({ member }) => escapeControls(member) },
-	{ title: 'STAGES', cell: ({ stages }) => (stages === null ? '' : stageBar(stages, STAGE_BAR_COLUMNS)) },
+	{ title: 'LONGEST STAGE', cell: ({ stages }) => (stages === null ? '' : showLongestStage(stages)) },
 	{ title: 'TRACE', cell: ({ trace }) => trace.slice(0, TRACE_CHARACTERS) },
 ];
 

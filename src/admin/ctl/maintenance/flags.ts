@@ -5,7 +5,7 @@ export const LOCK_TIMEOUT = ignoredFlag('timeout', 'duration', 'the file is read
 
 export const RESTORE_FLAGS: readonly Flag[] = [
 	LOCK_TIMEOUT,
-	ignoredFlag('initial-memory-map-size', 'uint', 'the store grows as needed'),
+	ignoredFlag('initial-memory-map-size', 'size', 'the store grows as needed'),
 	{ name: 'wal-dir', type: 'string', help: 'the directory for the WAL (default: the data directory)' },
 	{ name: 'bump-revision', type: 'uint', help: "increase the snapshot's latest revision by this amount" },
 	{ name: 'data-dir', type: 'string', help: 'the data directory to create (default <name>.quorate, or <name>.etcd as etcdctl or etcdutl)' },

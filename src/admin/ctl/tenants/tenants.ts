@@ -1,5 +1,6 @@
 /** The `tenant` commands. Each member counts its own watches, requests and rejections, so `status` sums these counters over all voters. */
 
+import { parseByteSize, SIZE_RULE } from '../../../base/arguments/sizes.ts';
 import { isFromLearner } from '../../../clients/library/rpc-error.ts';
 import { showBytes as showSize } from '../../../clients/status/format.ts';
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
@@ -19,7 +20,6 @@ type State = quoratepb.TenantState.$Properties;
 const COUNTS = ['max_keys', 'max_leases', 'max_watches', 'max_requests'] as const;
 const USAGE = ['bytes', 'keys', 'leases', 'watches', 'requests', 'refused'] as const;
 const NONE = '-';
-const BYTE_UNITS: Readonly<Record<string, number>> = { '': 1, b: 1, kib: 2 ** 10, mib: 2 ** 20, gib: 2 ** 30, tib: 2 ** 40 };
 
 const LIST_COLUMNS: readonly Column<Tenant>[] = [
 	{ title: 'TENANT', cell: ({ name }) => name ?? '' },
@@ -59,9 +59,9 @@ export async function set(context: Context): Promise<void> {
 		Object.assign(tenant, { user: flags.text('for-user'), role: flags.text('for-role') });
 	}
 	if (flags.isGiven('max-bytes')) {
-		const bytes = parseByteSize(flags.text('max-bytes'));
+		const bytes = parseByteLimit(flags.text('max-bytes'));
 		if (bytes === null) {
-			throw new Failure(EXIT.badArguments, `--max-bytes=${flags.text('max-bytes')}: must be a size such as 1048576, 512MiB or 1.5GiB`);
+			throw new Failure(EXIT.badArguments, `--max-bytes=${flags.text('max-bytes')}: ${SIZE_RULE}`);
 		}
 		tenant.max_bytes = longFromNumber(bytes);
 	}
@@ -169,10 +169,8 @@ function nameArgument(context: Context): string {
 	return onlyArgument(context, `expected one argument, the tenant's name, got ${context.args.length}`);
 }
 
-/** Parses sizes such as 1048576, 512MiB and 1.5GiB. Returns null if the text is not a valid size. */
-function parseByteSize(text: string): number | null {
-	const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]*)$/i.exec(text) ?? [];
-	const factor = BYTE_UNITS[unit.toLowerCase()];
-	const bytes = Math.round(Number(digits) * (factor ?? 0));
-	return digits === '' || factor === undefined || !Number.isSafeInteger(bytes) ? null : bytes;
+/** Returns null if the text is not a valid limit. Unlike other sizes, a limit without a unit may have a fraction. */
+function parseByteLimit(text: string): number | null {
+	const bytes = parseByteSize(/^\d+\.\d+$/.test(text) ? `${text}B` : text);
+	return bytes !== null && bytes >= 0 && bytes <= Number.MAX_SAFE_INTEGER ? Number(bytes) : null;
 }

@@ -73,7 +73,7 @@ test('doctor: format: no findings print one line, and unchecked items are listed
 	assert.deepEqual(diagnosisLines(nothing, NO_COLORS), ['No problems found. Checked: 3 members.']);
 	assert.equal(exitCodeOf(nothing), 0);
 	const unseen = { ...nothing, unseen: [{ where: 'm1', why: 'it refuses' }] };
-	assert.deepEqual(diagnosisLines(unseen, NO_COLORS), ['unseen    m1: it refuses']);
+	assert.deepEqual(diagnosisLines(unseen, NO_COLORS), ['unchecked m1: it refuses']);
 	assert.equal(exitCodeOf(unseen), 3);
 });
 

@@ -1,0 +1,26 @@
+/** Parses and formats the values of size options. */
+import { parseWholeNumber } from './scalars.ts';
+
+const BINARY_UNITS = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 };
+/** A lone letter, as in 8G, is not a unit, because it is decimal in Kubernetes and binary in systemd and Docker. */
+const UNITS = { B: 1, kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12, ...BINARY_UNITS };
+const FACTORS: ReadonlyMap<string, number> = new Map(Object.entries(UNITS).map(([unit, factor]) => [unit.toLowerCase(), factor]));
+
+export const SIZE_RULE = `must be a size such as 1048576, 512MiB or 1.5GiB (units: ${Object.keys(UNITS).join(', ')})`;
+
+/** Accepts a whole number of bytes, or a non-negative number with a unit in any letter case. Returns null for invalid text. */
+export function parseByteSize(text: string): bigint | null {
+	const [, digits, unit = ''] = /^(\d+(?:\.\d+)?) ?([a-z]+)$/i.exec(text.trim()) ?? [];
+	const factor = FACTORS.get(unit.toLowerCase());
+	if (factor === undefined) {
+		return parseWholeNumber(text);
+	}
+	const bytes = Math.round(Number(digits) * factor);
+	return Number.isFinite(bytes) ? BigInt(bytes) : null;
+}
+
+/** Uses the largest binary unit that needs no rounding. */
+export function showByteSize(bytes: number): string {
+	const [unit, factor] = Object.entries(BINARY_UNITS).findLast(([, each]) => bytes >= each && bytes % each === 0) ?? ['', 1];
+	return `${bytes / factor}${unit}`;
+}
