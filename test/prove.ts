@@ -1,119 +1,113 @@
-/** `npm run prove -- ROW` runs one long test. It writes the result, figures, commit, date and machine to test/results/ROW.json. */
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { globSync, mkdirSync, writeFileSync } from 'node:fs';
-import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
-import { PLACEMENTS, PROVE_ROWS, type ProveRow } from './prove-rows.ts';
-import { combineOutcomes, type Outcome, runFiles } from './run-files.ts';
-import { runShort } from './run-short.ts';
+/** The command line of `npm run prove`, which runs the long tests. */
+import { readFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { qualify, summarize } from './prove-release.ts';
+import { REPORT } from './prove-report.ts';
+import { PROVE_GROUPS, PROVE_ROWS, rowsNamed } from './prove-rows.ts';
+import { currentCommit, fullSize, prove } from './prove-run.ts';
 import { installClients } from './setup.ts';
-import { build } from './support/built.ts';
-import { extendedGroups } from './tiers.ts';
 
-const FILE_SECONDS_MAX = 3 * 3600;
-const TEST_PLACEMENT = process.env['TEST_PLACEMENT'];
+const USAGE = `usage: npm run prove -- NAME...          runs tests or groups (or all) at their full size
+       npm run prove -- release          runs the tests that ${REPORT} lacks, at their release size
+       npm run prove -- release NAME...  repeats these tests or groups at their release size
+options of release:
+       --minutes N                       starts only the tests that are expected to end within N minutes
+       --check                           lists the missing and failed tests, and runs none`;
+const EXIT_USAGE = 2;
+/** Besides the variables in the table of long tests, these also change what a test does. */
+const SELECTING_VARIABLES = ['TEST_PLACEMENT', 'QUORATE_TEST_SERVER', 'CASES', 'CLIENTS', 'LOADS', 'SAMPLES', 'SCALE', 'SOURCE_VERSION', 'WATCHERS'];
 
-async function main(args: readonly string[]): Promise<void> {
-	const names = args.length === 1 && args[0] === 'all' ? Object.keys(PROVE_ROWS) : args;
-	const unknown = names.filter((name) => PROVE_ROWS[name] === undefined);
-	if (names.length === 0 || unknown.length > 0) {
-		console.log(`usage: npm run prove -- ROW... (or all)${unknown.length > 0 ? `; unknown row: ${unknown.join(', ')}` : ''}`);
-		for (const [name, { shows }] of Object.entries(PROVE_ROWS)) {
-			console.log(`  ${name.padEnd(18)} ${shows}`);
-		}
-		process.exitCode = 2;
-		return;
-	}
-	installClients(names.flatMap((name) => PROVE_ROWS[name]?.programs ?? []));
-	for (const name of names) {
-		const row = PROVE_ROWS[name];
-		if (row !== undefined && !(await prove(name, row))) {
-			process.exitCode = 1;
+class UsageError extends Error {}
+
+function listRows(): void {
+	console.log(USAGE);
+	for (const [group, { proves, rows }] of Object.entries(PROVE_GROUPS)) {
+		console.log(`\n${group}: ${proves}`);
+		for (const [name, { shows, parts }] of Object.entries(rows)) {
+			console.log(`  ${name.padEnd(20)} ${shows}${parts === undefined ? '' : ` (parts: ${Object.keys(parts).join(', ')})`}`);
 		}
 	}
 }
 
-async function prove(name: string, row: ProveRow): Promise<boolean> {
-	const started = new Date();
-	const commit = currentCommit();
-	const outcome = name === 'extended' ? await runExtended() : await runFull(row);
-	const hasPassed = outcome.failed === 0 && outcome.passed > 0;
-	writeResult({ name, row, started, commit, outcome, hasPassed });
-	console.log(`${name}: ${hasPassed ? 'passed' : 'FAILED'}: ${outcome.passed} passed, ${outcome.failed} failed`);
-	return hasPassed;
-}
-
-/** Returns an empty list if the members use their default placement, or the one that the row's tests choose. */
-function placementsOf({ inBothPlacements }: ProveRow): readonly string[] {
-	if (TEST_PLACEMENT !== undefined) {
-		return [TEST_PLACEMENT];
+function requireKnown(names: readonly string[]): void {
+	const unknown = names.filter((name) => rowsNamed(name).length === 0);
+	if (unknown.length > 0) {
+		listRows();
+		throw new UsageError(`unknown row: ${unknown.join(', ')}`);
 	}
-	return inBothPlacements === true ? PLACEMENTS : [];
 }
 
-function runExtended(): Promise<Outcome> {
-	assert.ok(build(), 'the build failed');
-	return runShort(extendedGroups());
-}
-
-/** Runs the row's files in their full form, one at a time. */
-async function runFull(row: ProveRow): Promise<Outcome> {
-	assert.ok(row.environment['QUORATE_DIST'] === undefined || build(), 'the build failed');
-	const files = row.files.flatMap((file) => globSync(file)).sort();
-	const options = { concurrency: 1, groupSecondsMax: FILE_SECONDS_MAX, environment: () => ({ FULL: '1', ...row.environment }) };
-	const runWith = (placement: string | null) => runFiles({ ...options, groups: files.map((file) => ({ files: [file], placement })) });
-	const placements = placementsOf(row);
-	if (placements.length === 0) {
-		return runWith(null);
+async function proveFull(names: readonly string[]): Promise<number> {
+	requireKnown(names);
+	const runs = names.flatMap((given) =>
+		rowsNamed(given).map((name) => {
+			const row = PROVE_ROWS[name];
+			const part = row.parts?.[given];
+			return part === undefined ? { name, row } : { name: given, row: { ...row, files: part } };
+		}),
+	);
+	installClients(runs.flatMap(({ row }) => row.programs ?? []));
+	const results = [];
+	for (const { name, row } of runs) {
+		results.push(await prove({ name, row, size: fullSize(row) }));
 	}
-	const outcomes: Outcome[] = [];
-	for (const placement of placements) {
-		console.log(`--placement ${placement}`);
-		const outcome = await runWith(placement);
-		outcomes.push({ ...outcome, figures: outcome.figures.map((figure) => `${placement}: ${figure}`) });
+	return results.every(({ result }) => result === 'passed') ? 0 : 1;
+}
+
+async function proveRelease(args: string[]): Promise<number> {
+	const { values, positionals } = parseArgs({ args, options: { minutes: { type: 'string' }, check: { type: 'boolean' } }, allowPositionals: true });
+	requireKnown(positionals);
+	const minutesMax = Number(values.minutes ?? Number.POSITIVE_INFINITY);
+	if (!(minutesMax > 0)) {
+		throw new UsageError(`--minutes must be a positive number, got ${JSON.stringify(values.minutes)}`);
 	}
-	return combineOutcomes(outcomes);
+	const repeats = positionals.length > 0;
+	const rows = repeats ? Object.fromEntries(positionals.flatMap(rowsNamed).map((name) => [name, PROVE_ROWS[name]])) : PROVE_ROWS;
+	const qualification = { path: REPORT, version: JSON.parse(readFileSync('package.json', 'utf8')).version, rows };
+	if (values.check !== true) {
+		requireUnsetVariables();
+		requireCommit();
+		installClients(Object.values(rows).flatMap(({ programs }) => programs ?? []));
+		const proveCommit: typeof prove = (run) => {
+			requireCommit();
+			return prove(run);
+		};
+		await qualify(qualification, { repeats, minutesMax }, { prove: proveCommit, nowMinutes: () => performance.now() / 60_000, log: console.log });
+	}
+	const { text, exitCode } = summarize(qualification);
+	console.log(text);
+	return exitCode;
 }
 
-interface RowRun {
-	readonly name: string;
-	readonly row: ProveRow;
-	readonly started: Date;
-	readonly commit: string;
-	readonly outcome: Outcome;
-	readonly hasPassed: boolean;
+/** The tests inherit the environment, so a stray variable would make the sizes in the report untrue. */
+function requireUnsetVariables(): void {
+	const sizing = Object.values(PROVE_ROWS).flatMap(({ environment, release }) => Object.keys({ ...environment, ...release.environment }));
+	const name = [...SELECTING_VARIABLES, ...sizing].find((each) => process.env[each] !== undefined);
+	if (name !== undefined) {
+		throw new UsageError(`${name}=${process.env[name]} would change the tests of a release: unset it`);
+	}
 }
 
-function writeResult({ name, row, started, commit, outcome, hasPassed }: RowRun): void {
-	const result = {
-		row: name,
-		shows: row.shows,
-		result: hasPassed ? 'passed' : 'failed',
-		passed: outcome.passed,
-		failed: outcome.failed,
-		figures: outcome.figures,
-		environment: row.environment,
-		placements: placementsOf(row),
-		commit,
-		date: started.toISOString(),
-		seconds: Math.round((Date.now() - started.getTime()) / 1000),
-		machine: {
-			system: `${type()} ${release()}`,
-			processor: cpus()[0]?.model ?? 'unknown',
-			cores: availableParallelism(),
-			memoryMebibytes: Math.round(totalmem() / 2 ** 20),
-			node: process.version,
-		},
-	};
-	mkdirSync('test/results', { recursive: true });
-	writeFileSync(`test/results/${name}.json`, `${JSON.stringify(result, null, '\t')}\n`);
+function requireCommit(): void {
+	if (!/^[\da-f]+$/.test(currentCommit())) {
+		throw new UsageError('the report records the commit of each test, so release needs a git checkout without uncommitted changes');
+	}
 }
 
-/** Returns the current commit, with "+" appended if the working tree has changes other than result files. */
-function currentCommit(): string {
-	const git = (...args: string[]): string => spawnSync('git', args, { encoding: 'utf8' }).stdout.trim();
-	const isChanged = git('status', '--porcelain', '--', '.', ':!test/results', ':!bench/results') !== '';
-	return `${git('rev-parse', 'HEAD')}${isChanged ? '+' : ''}`;
+async function main(args: readonly string[]): Promise<number> {
+	if (args.length === 0) {
+		listRows();
+		return EXIT_USAGE;
+	}
+	try {
+		return await (args[0] === 'release' ? proveRelease(args.slice(1)) : proveFull(args));
+	} catch (error) {
+		if (!(error instanceof UsageError || String(error.code).startsWith('ERR_PARSE_ARGS'))) {
+			throw error;
+		}
+		console.error(`npm run prove: ${error.message}`);
+		return EXIT_USAGE;
+	}
 }
 
-await main(process.argv.slice(2));
+process.exitCode = await main(process.argv.slice(2));

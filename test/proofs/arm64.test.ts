@@ -1,7 +1,7 @@
-/** Runs the arm64 archive and the npm tarball under QEMU's user-mode emulation. Build them first with `npm run package`. */
+/** Builds the arm64 archive and the npm tarball of the last commit, and runs them under QEMU's user-mode emulation. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { QUORATE_VERSION } from '../../src/base/version.ts';
 import { eventually } from '../support/eventually.ts';
@@ -9,7 +9,8 @@ import { startMember } from '../support/member.ts';
 import { PutWorkload } from '../support/put-workload.ts';
 import { makeProject, shell } from '../support/user-shell.ts';
 
-const PACKAGE = fileURLToPath(new URL(`../../packages/quorate-${QUORATE_VERSION}`, import.meta.url));
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const PACKAGE = join(ROOT, 'packages', `quorate-${QUORATE_VERSION}`);
 /** The cross compiler's packages provide the C libraries. */
 const QEMU = ['qemu-aarch64', '-U', 'LD_PRELOAD', '-L', '/usr/aarch64-linux-gnu'];
 /**
@@ -36,6 +37,8 @@ const INSTALLATIONS = {
 		placement: 'single',
 	},
 };
+
+before(() => shell('npm run package -- --arch arm64 --only archive,npm', { cwd: ROOT }));
 
 for (const [title, { install, node, launcher, placement }] of Object.entries(INSTALLATIONS)) {
 	test(`arm64: the ${title} serves the README's commands, and loses no acknowledged write in a kill`, async () => {

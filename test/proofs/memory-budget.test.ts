@@ -197,6 +197,7 @@ for (const { placement, mebibytes } of CONTAINERS) {
 			// The values would compress to almost nothing.
 			const store = { 'value-compression': 'off', 'quota-backend-bytes': String(2 ** 33), 'backup-target': makeTempDirectory('backups') };
 			member = await startMember({ wrap: (command, args) => group.wrap(command, args), flags: { placement, ...store } });
+			console.log(`progress: ${placement}: writing ${KEYS} keys`);
 			await fillManyKeys(member.clientUrl, { keys: KEYS, versions: 1, valueBytes: VALUE_BYTES });
 		});
 		after(async () => {
@@ -205,8 +206,10 @@ for (const { placement, mebibytes } of CONTAINERS) {
 			// The processes of a backup or an integrity scan end shortly after the member.
 			await eventually(() => group?.remove(), { what: 'the cgroup to be removed' });
 		});
-		for (const [name, load] of Object.entries(LOADS).filter(([each]) => SELECTED.test(each))) {
+		const loads = Object.entries(LOADS).filter(([name]) => SELECTED.test(name));
+		for (const [i, [name, load]] of loads.entries()) {
 			test(`the member survives ${name}`, async () => {
+				console.log(`progress: ${placement}: load ${i + 1} of ${loads.length}: ${name}`);
 				if (group.killed > killed) {
 					killed = group.killed;
 					await member.kill();

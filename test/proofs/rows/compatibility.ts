@@ -1,0 +1,105 @@
+/** The long tests of the group `compatibility`. */
+import { GO } from '../../setup.ts';
+import type { ProveGroup } from './row.ts';
+
+export const COMPATIBILITY: ProveGroup = {
+	proves: 'clients get the same responses as from etcd, and earlier releases work with this one',
+	rows: {
+		clients: {
+			shows: "etcdctl (v2 and v3), curl, etcd3, python3-etcd and python3-etcd3 get the same responses as from Debian's etcd, in four configurations",
+			// Other rows run the excluded files.
+			files: ['test/clients/!(ctl-examples|hash-histories|restore-pages|snapshot-etcd|snapshot-roundtrip|v3-auth-random|v3-ranges).test.ts'],
+			environment: {},
+			release: { minutes: 6, environment: { QUORATE_FLAGS: ' ' } },
+		},
+		ctl: {
+			shows: 'quorate ctl and etcdctl 3.7.4 give the same output and exit codes, against both quorate and etcd',
+			files: ['test/clients/ctl-examples.test.ts'],
+			environment: { ETCDCTL: 'real' },
+			release: { minutes: 0.5 },
+		},
+		'v3-random': {
+			shows: '20,000 seeded random v3 requests get the same responses as from etcd: nested transactions, leases, compactions, hashes',
+			files: ['test/clients/v3-random.test.ts'],
+			environment: { REQUESTS: '20000', QUORATE_FLAGS: ' ' },
+			release: { minutes: 0.4 },
+		},
+		'v3-ranges': {
+			shows:
+				'10,000 seeded random ranges over many keys, with limits, sort orders, revisions and interleaved writes, get the same responses as from etcd',
+			files: ['test/clients/v3-ranges.test.ts'],
+			environment: { REQUESTS: '21000' },
+			release: { minutes: 0.4, environment: { REQUESTS: '5000' } },
+		},
+		'gateway-random': {
+			shows:
+				'10,000 seeded random requests to the JSON gateway, in varying JSON encodings, get the same responses as from etcd; also streams, WebSockets and server-sent events',
+			files: ['test/clients/v3-gateway.test.ts'],
+			environment: { REQUESTS: '10000', QUORATE_FLAGS: ' ' },
+			release: { minutes: 0.4, environment: { REQUESTS: '3000' } },
+		},
+		'v2-random': {
+			shows:
+				'30,000 seeded random v2 requests get the same responses as from etcd: TTLs, expiry, refreshes, watches with history, invalid parameters',
+			files: ['test/clients/v2-random.test.ts', 'test/unit/server/v2/against-etcd.test.ts'],
+			environment: { REQUESTS: '30000', QUORATE_FLAGS: ' ' },
+			release: { minutes: 0.5, environment: { REQUESTS: '3000' } },
+		},
+		'hash-histories': {
+			shows:
+				'1,000 random histories of puts, deletes, transactions and compactions: HashKV matches etcd 3.7.4 at every revision, before and after compaction',
+			files: ['test/clients/hash-histories.test.ts'],
+			environment: { HISTORIES: '1000' },
+			programs: [GO],
+			release: { minutes: 0.4, environment: { HISTORIES: '50' } },
+		},
+		'client-streams': {
+			shows:
+				"etcd's Go client stresses one connection with pings, small windows, thousands of cancellations and 60 kB of metadata: the connection is never dropped",
+			files: ['test/proofs/streams/client-streams.test.ts'],
+			environment: {},
+			programs: [GO],
+			release: { minutes: 0.5 },
+		},
+		'kubernetes-api': {
+			shows:
+				'the Kubernetes API server creates, lists and watches 5,000 objects while each of three members is killed: no object is lost, and no event is duplicated',
+			files: ['test/proofs/kubernetes.test.ts'],
+			environment: { OBJECTS: '5000' },
+			release: { minutes: 0.6 },
+		},
+		'kubernetes-storage': {
+			shows: 'the storage tests of k8s.io/apiserver: every case that passes on etcd 3.7.4 passes on quorate, in both placements',
+			files: ['test/proofs/kubernetes-storage/storage.test.ts'],
+			environment: {},
+			programs: [GO],
+			release: { minutes: 6, placement: 'own' },
+		},
+		'mixed-versions': {
+			shows:
+				'release 0.1.0 and this build in one cluster under load, rolled forward and back, each leading and sending snapshots, in both placements: no write is lost, no member exits, and hashes match',
+			files: ['test/compat/rolling.test.ts'],
+			environment: { ROUNDS: '3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			release: { minutes: 0.7, environment: { ROUNDS: '1', PLACEMENTS: 'own' } },
+		},
+		'mixed-c930bd53': {
+			shows: 'the same as mixed-versions, with commit c930bd53',
+			files: ['test/compat/rolling.test.ts'],
+			environment: { RELEASE: 'c930bd53', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			release: { minutes: 0.7, environment: { PLACEMENTS: 'own' } },
+		},
+		'mixed-2b6cf482': {
+			shows: 'the same as mixed-versions, with commit 2b6cf482; an acknowledged change of users, roles or tenants is enforced by both releases',
+			files: ['test/compat/rolling.test.ts', 'test/cluster/access-changes.test.ts'],
+			environment: { RELEASE: '2b6cf482', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			release: { minutes: 1.5 },
+		},
+		downgrade: {
+			shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
+			files: ['test/compat/upgrades-page.test.ts'],
+			environment: { ETCDCTL: 'real' },
+			programs: [GO],
+			release: { minutes: 0.5 },
+		},
+	},
+};

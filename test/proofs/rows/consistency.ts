@@ -1,0 +1,113 @@
+/** The long tests of the group `consistency`. */
+import { GO } from '../../setup.ts';
+import { type ProveGroup, withParts } from './row.ts';
+
+export const CONSISTENCY: ProveGroup = {
+	proves: 'clusters stay linearizable under kills, pauses and partitions',
+	rows: {
+		robustness: {
+			shows:
+				"etcd's robustness traffic runs on three members under kills, pauses, partitions, snapshots and defragmentation: etcd's checkers accept the history, and detect a planted error each",
+			files: ['test/proofs/robustness/robustness.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 3, environment: { ROBUSTNESS_ROUNDS: '1' } },
+		},
+		'robustness-five': {
+			shows: 'the same as robustness, with five members',
+			files: ['test/proofs/robustness/robustness.test.ts'],
+			environment: { MEMBERS: '5' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+		},
+		'robustness-distant': {
+			shows: 'the same as robustness, with an RTT of 20 ms between the members',
+			files: ['test/proofs/robustness/robustness.test.ts'],
+			environment: { TEST_RTT: '20' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 1.5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+		},
+		'robustness-mixed': {
+			shows: 'the same as robustness, with members of commit 2b6cf482 in the cluster',
+			files: ['test/proofs/robustness/robustness.test.ts'],
+			environment: { RELEASE: '2b6cf482' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 1.5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+		},
+		'watch-guarantees': {
+			shows:
+				'three members under kills, pauses, compaction and snapshots: validators confirm the eight watch guarantees on the recorded history, and requests are linearizable',
+			files: ['test/robustness/validators/*.test.ts', 'test/cluster/watch-guarantees.test.ts'],
+			environment: { ROUNDS: '6' },
+			inBothPlacements: true,
+			release: { minutes: 1, environment: { ROUNDS: '1' } },
+		},
+		'leader-kill': {
+			shows: 'three members, 64 writers; the leader is killed repeatedly, then all members at once: no acknowledged write is lost, and hashes match',
+			files: ['test/cluster/leader-kill.test.ts'],
+			environment: { ROUNDS: '20', PUTS: '500', PUTS_PER_SECOND: '0' },
+			inBothPlacements: true,
+			release: { minutes: 1, environment: { ROUNDS: '3' } },
+		},
+		'quick-kill': {
+			shows: 'members are repeatedly killed within 100 ms of becoming ready: hashes match',
+			files: ['test/proofs/quick-kill.test.ts'],
+			environment: { ROUNDS: '50', PUTS_PER_SECOND: '0' },
+			inBothPlacements: true,
+			release: { minutes: 0.7, environment: { ROUNDS: '8' } },
+		},
+		'isolated-leader': {
+			shows:
+				'the leader is paused for 5 s, and partitioned from the others 20 times, in both directions or in one: no stale linearizable read, no lost write, and hashes match',
+			...withParts({
+				'leader-pause': ['test/cluster/leader-pause.test.ts'],
+				partitions: ['test/cluster/partitions.test.ts'],
+			}),
+			environment: { PAUSE_MS: '5000', ROUNDS: '10', PUTS_PER_SECOND: '0' },
+			inBothPlacements: true,
+			release: { minutes: 1, environment: { ROUNDS: '2' } },
+		},
+		failover: {
+			shows:
+				'the leader is killed and paused ten times each, also with TLS and auth, and leaders of earlier releases are killed: no write, read or lease renewal through a follower fails, and no write is applied twice',
+			files: ['test/cluster/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/abandoned-writes.test.ts'],
+			environment: { ROUNDS: '10' },
+			inBothPlacements: true,
+			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '2' } },
+		},
+		'follower-snapshot': {
+			shows:
+				'a follower that misses 50,000 writes catches up by snapshot while writes continue, as do its watchers and the expiry times of its v2 keys',
+			files: ['test/cluster/follower-snapshot.test.ts', 'test/cluster/watch.test.ts', 'test/cluster/v2-expiry.test.ts'],
+			environment: { WRITES: '50000' },
+			inBothPlacements: true,
+			release: { minutes: 0.7 },
+		},
+		'lease-expiry': {
+			shows:
+				'100,000 leases expire within one second on one member, and 20,000 on three members across a leader change: all expire, none early, and writes continue',
+			files: ['test/cluster/lease-expiry.test.ts'],
+			environment: { LEASES_ALONE: '100000', LEASES_SHARED: '20000', SECONDS: '120' },
+			inBothPlacements: true,
+			release: { minutes: 1, placement: 'own', environment: { LEASES_ALONE: '20000', LEASES_SHARED: '4000', SECONDS: '24' } },
+		},
+		'client-watch': {
+			shows: 'quorate/client, in Node and in Chromium, watches 10,000 writes while members are killed: every event arrives once, in order',
+			files: ['test/cluster/client-watch.test.ts'],
+			environment: { EVENTS: '10000', MEMBERS: '3', CHROMIUM: '1' },
+			release: { minutes: 0.5, environment: { EVENTS: '3000' } },
+		},
+		'v2-modules': {
+			shows:
+				'the lock and leader modules with clients that are killed, paused and disconnected: one holder at a time, and the index always increases',
+			files: ['test/cluster/v2-modules.test.ts'],
+			environment: { SECONDS: '120', WORKERS: '12' },
+			inBothPlacements: true,
+			release: { minutes: 0.5, placement: 'own', environment: { SECONDS: '20' } },
+		},
+	},
+};

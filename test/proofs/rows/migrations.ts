@@ -1,0 +1,84 @@
+/** The long tests of the group `migrations`. */
+import { GO } from '../../setup.ts';
+import { type ProveGroup, withParts } from './row.ts';
+
+const ETCD_VERSIONS = '3.4.34,3.5.37,3.6.18,3.7.4';
+
+export const MIGRATIONS: ProveGroup = {
+	proves: 'data and clients move from etcd and back',
+	rows: {
+		'etcd-data': {
+			shows:
+				'quorate takes over the data of etcd 3.4 to 3.7 after a kill under load, and each etcd restores a snapshot of quorate: no acknowledged write is lost, and hashes match; etcd fails to start on a quorate data directory',
+			...withParts({
+				'take-over': ['test/cluster/take-over.test.ts'],
+				'etcd-restores': ['test/proofs/etcd-restores.test.ts', 'test/cluster/beside-etcd.test.ts'],
+			}),
+			environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
+			programs: [GO],
+			release: { minutes: 1.5, environment: { ETCD_VERSIONS: 'Debian,3.7.4', PUTS: '1000' } },
+		},
+		'snapshot-roundtrip': {
+			shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",
+			files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/import.test.ts'],
+			environment: { KEYS: '1000000' },
+			release: { minutes: 0.5, environment: { KEYS: '200000' } },
+		},
+		migration: {
+			shows:
+				'etcd 3.4 to 3.7 are migrated with TLS and auth, step by step and under load on both sides: one linearizable history, and no failed request',
+			files: ['test/cluster/migration.test.ts', 'test/cluster/migration-load.test.ts'],
+			environment: { ETCD_VERSIONS, REQUESTS: '2000', MEGABYTES: '18' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.6.18' } },
+		},
+		'migration-cutover': {
+			shows: 'a cutover needs consent if etcd cannot be checked or loses its authorization; no lease ends early when etcd is then stopped or cut off',
+			files: ['test/cluster/migration-cutover.test.ts'],
+			environment: { ETCD_VERSIONS: '3.4.34,3.5.21,3.5.37,3.7.4' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 1.5, placement: 'own', environment: { ETCD_VERSIONS: '3.5.21' } },
+		},
+		'migration-faults': {
+			shows:
+				'kills and partitions in each phase of a migration never leave two writable stores; differences, compactions and restores of etcd are handled',
+			files: [
+				'test/proofs/migration-faults.test.ts',
+				'test/proofs/migration-catch-up.test.ts',
+				'test/cluster/migration-recovery.test.ts',
+				'test/cluster/migration-operations.test.ts',
+			],
+			environment: { ETCD_VERSIONS },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 8, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4' } },
+		},
+		'migration-sources': {
+			shows:
+				'etcd clusters with a past (restores, upgrades, replaced members, the flags of k3s) are migrated through a mass deletion and a mass lease expiry',
+			files: ['test/proofs/migration-sources.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 3, placement: 'own', environment: { SOURCES: '3.7.4, upgraded' } },
+		},
+		'migration-kubernetes': {
+			shows:
+				'the Kubernetes API server and controller manager move from etcd 3.4 to 3.7 by the how-to page, without a relist at the cutover, and back',
+			files: ['test/proofs/migration-kubernetes.test.ts'],
+			environment: { ETCD_VERSIONS },
+			programs: [GO],
+			release: { minutes: 2, environment: { ETCD_VERSIONS: '3.5.37' } },
+		},
+		'migration-speed': {
+			shows: 'measures the pause of writes at a cutover with 10 MB and 1 GB, and the lag and the write latency of an etcd that is followed',
+			files: ['test/proofs/migration-speed.test.ts', 'test/proofs/migration-following.test.ts'],
+			environment: { ETCD_VERSIONS },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '1', SECONDS_PER_RUN: '10' } },
+		},
+	},
+};

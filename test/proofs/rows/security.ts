@@ -1,0 +1,62 @@
+/** The long tests of the group `security`. */
+import type { ProveGroup } from './row.ts';
+
+export const SECURITY: ProveGroup = {
+	proves: 'callers get only what they are entitled to, and cannot take a member down',
+	rows: {
+		'access-matrix': {
+			shows: 'no method or route, on any listener and in any state of a member, reveals data to a caller without the right',
+			files: ['test/cluster/access-matrix.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			release: { minutes: 1.5, placement: 'own' },
+		},
+		'v3-auth-random': {
+			shows:
+				'20,000 seeded random changes to users and roles, and requests by ten users, are authorized as in etcd, on three members that are killed and catch up by snapshot; all members end up identical',
+			files: ['test/clients/v3-auth-random.test.ts'],
+			environment: { REQUESTS: '20000', KILL_EVERY: '400' },
+			inBothPlacements: true,
+			release: { minutes: 0.7, placement: 'own', environment: { REQUESTS: '3000' } },
+		},
+		'v2-auth-random': {
+			shows: '2,000 seeded random changes to v2 users and roles, and requests by those users, get the same responses as from etcd',
+			files: ['test/clients/v2-auth-random.test.ts'],
+			environment: { REQUESTS: '2000' },
+			release: { minutes: 0.5, environment: { REQUESTS: '200' } },
+		},
+		'auth-logins': {
+			shows:
+				'200 failed logins per second for 30 s, from one address and from forty: all are rejected, and memory stays bounded; reports the p99 of writes',
+			files: ['test/cluster/auth-logins.test.ts'],
+			environment: { SECONDS: '30' },
+			release: { minutes: 0.5, environment: { SECONDS: '10' } },
+		},
+		tls: {
+			shows:
+				'every listener rejects invalid connections and reports why; the CA of three members is rotated three times under load without a failed request; plaintext members migrate to TLS; members renew their certificates',
+			files: [
+				'test/cluster/tls.test.ts',
+				'test/cluster/ca-rotation.test.ts',
+				'test/cluster/plain-to-tls.test.ts',
+				'test/cluster/certificate-renewal.test.ts',
+			],
+			environment: { ROUNDS: '3', PUTS: '1000' },
+			release: { minutes: 1, environment: { ROUNDS: '1' } },
+		},
+		tenants: {
+			shows:
+				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',
+			files: ['test/cluster/tenants.test.ts'],
+			environment: { FLOODS: '5', PUTS: '200' },
+			release: { minutes: 1.5, environment: { FLOODS: '2', PUTS: '40' } },
+		},
+		attacks: {
+			shows:
+				'each network attack runs for 60 s next to well-behaved clients: none of their requests fails, memory stays bounded, and the member serves large requests afterward',
+			files: ['test/cluster/attacks.test.ts', 'test/cluster/hostile-clients.test.ts'],
+			environment: { ATTACK_SECONDS: '60' },
+			release: { minutes: 3, environment: { ATTACK_SECONDS: '3' } },
+		},
+	},
+};

@@ -1,0 +1,23 @@
+/** The long tests of the group `suites`. */
+import type { ProveGroup } from './row.ts';
+
+export const SUITES: ProveGroup = {
+	proves: 'the short tests pass, also in a fresh clone',
+	rows: {
+		extended: {
+			shows: 'the test files and placements that do not fit into npm test, in their short form. CI runs this row',
+			// The files come from tiers.ts.
+			files: [],
+			environment: {},
+			usesDefaultSeed: true,
+			release: { minutes: 14 },
+		},
+		'fresh-clone': {
+			shows: 'in a fresh clone with only npm installed, both README commands work; reports time to ready and idle memory',
+			files: ['test/fresh-clone/fresh-clone.test.ts'],
+			environment: {},
+			usesDefaultSeed: true,
+			release: { minutes: 7 },
+		},
+	},
+};
