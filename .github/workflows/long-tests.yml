@@ -2,7 +2,7 @@ name: Long tests
 
 on:
   schedule:
-    - cron: '17 2 * * 6'
+    - cron: "17 2 * * 6"
   workflow_dispatch:
 
 permissions:

@@ -49,7 +49,7 @@ export const SECURITY: ProveGroup = {
 				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',
 			files: ['test/cluster/tenants.test.ts'],
 			environment: { FLOODS: '5', PUTS: '200' },
-			release: { minutes: 1.5, environment: { FLOODS: '2', PUTS: '40' } },
+			release: { minutes: 1.5, environment: { PUTS: '40' } },
 		},
 		attacks: {
 			shows:

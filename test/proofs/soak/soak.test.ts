@@ -45,6 +45,7 @@ const TOLERANCES = {
 
 const ended = new AbortController();
 const samples: Record<string, number>[] = [];
+const notableLines = new Set<string>();
 let members: readonly SoakMember[] = [];
 let watchers: readonly Watcher[] = [];
 let recorder: Recorder;
@@ -97,13 +98,24 @@ async function runLoad(mix: Mix): Promise<void> {
 		every(LIST_MS, () => mix.listNamespace()),
 		compactRegularly(survivor),
 		every(FAULT_MS, (round) => injectFault(members, { round, intervalMs: FAULT_MS }), FAULT_MS / 4),
+		every(PROGRESS_MS, keepNotableLines),
 		every(SAMPLE_MS, () => sample(survivor)),
 		every(PROGRESS_MS, (round) => console.log(`progress: minute ${round + 1}: ${JSON.stringify(samples.at(-1))}`), PROGRESS_MS),
 	]);
 }
 
+/** Only the latest lines of a member's log are kept, which may not cover the whole run. */
+function keepNotableLines(): void {
+	for (const line of members.flatMap(({ member }) => member.lines)) {
+		if (/backup completed|received a snapshot/.test(line)) {
+			notableLines.add(line);
+		}
+	}
+}
+
 function countLogLines(message: string): number {
-	return members.flatMap(({ member }) => member.lines).filter((line) => line.includes(`"msg":"${message}"`)).length;
+	keepNotableLines();
+	return [...notableLines].filter((line) => line.includes(`"msg":"${message}"`)).length;
 }
 
 describe(`soak: ${MEGABYTES} MB for ${SECONDS} s`, () => {
