@@ -6,7 +6,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { orNull, reasonOf } from '../../base/reason.ts';
+import { reasonOf } from '../../base/reason.ts';
 import { findPinnedNode } from '../../runtime/process/pinned-node.ts';
 import { addonFolder, addonRemedy } from '../../storage/lmdb/addon/status.ts';
 import { run } from '../tools.ts';
@@ -23,7 +23,12 @@ function verify(file: string): void {
 }
 
 function isLoadable(file: string): boolean {
-	return orNull(() => verify(file)) !== null;
+	try {
+		verify(file);
+		return true;
+	} catch {
+		return false;
+	}
 }
 
 /** Some distributions package Node's headers separately, but the pinned Node always includes them. */

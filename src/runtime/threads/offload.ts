@@ -8,7 +8,7 @@ import type { OffloadJob, OffloadResult } from '../../protocol/offload-jobs.ts';
 import { openThreadPool, type ThreadPool, workerUrl } from './thread-pool.ts';
 
 const EXPORTS = { name: 'snapshot exports', jobsMax: 16 };
-/** About four seconds of work at the default bcrypt cost. Requests beyond that would time out anyway. */
+/** Each API worker submits one job at a time, so this must be at least the maximum number of workers. */
 const PASSWORDS = { name: 'password hashes', jobsMax: 64 };
 
 export class OffloadPool {

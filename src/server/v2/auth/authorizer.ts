@@ -122,6 +122,7 @@ export class V2Authorizer {
 			storedHash: stored?.hash ?? '',
 			password: basic.password,
 			remoteAddress: addressOf(request.socket),
+			isAbandoned: () => response.destroyed,
 		};
 		this.#ports.passwords.verify(attempt, (code) => {
 			if (response.destroyed) {
