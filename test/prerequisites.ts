@@ -1,6 +1,6 @@
 /**
- * The optional programs and privileges that tests need. A test file declares its own in a line such as `// Needs: etcd, etcdctl`, and the runner
- * skips the file if one of them is missing.
+ * The optional programs, privileges and operating system that tests need. A test file declares its own in a line such as `// Needs: etcd, linux`,
+ * and the runner skips the file if one of them is missing.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -32,7 +32,8 @@ const PREREQUISITES: Readonly<Record<string, Prerequisite>> = {
 			{ isPresent: () => succeeds(row.program, ...row.arguments), help: `apt-get install ${row.package}` },
 		]),
 	),
-	weed: { isPresent: () => findBucketServer() !== null, help: 'install SeaweedFS, or micromamba so that npm test can download it' },
+	weed: { isPresent: () => findBucketServer() !== null, help: 'install SeaweedFS, or micromamba so that npm run test:setup can download it' },
+	linux: { isPresent: () => process.platform === 'linux', help: 'run the tests on Linux' },
 	// In a container, even root may be unable to mount. This mount ends with its private namespace.
 	root: { isPresent: () => succeeds('unshare', '--mount', 'mount', '-t', 'tmpfs', 'probe', tmpdir()), help: 'run the tests as root, on Linux' },
 	namespaces: {
@@ -41,7 +42,7 @@ const PREREQUISITES: Readonly<Record<string, Prerequisite>> = {
 	},
 };
 
-function needsOf(file: string): readonly string[] {
+export function needsOf(file: string): readonly string[] {
 	return /^\/\/ Needs: (.*)$/m.exec(readFileSync(file, 'utf8'))?.[1]?.split(', ') ?? [];
 }
 

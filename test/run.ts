@@ -1,5 +1,5 @@
 /**
- * `npm test`: runs the setup, the build, `npm run check` and the standard tier (tiers.ts). The last line of output is "N passed, N failed".
+ * `npm test`: runs the build, `npm run check` and the standard tier (tiers.ts). The last line of output is "N passed, N failed".
  * `npm run test:unit` passes --unit, and runs only the unit tier. Other arguments select the files whose path contains one of them, also from the
  * extended tests: `npm test -- unit/config`.
  */
@@ -10,8 +10,8 @@ import { groupFiles } from './file-groups.ts';
 import { findMissing, type Missing, pathOfDeclared } from './prerequisites.ts';
 import { combineOutcomes, type Outcome } from './run-files.ts';
 import { runShort } from './run-short.ts';
-import { installClients } from './setup.ts';
 import { build } from './support/built.ts';
+import { describeSeed } from './support/seed.ts';
 import { isExtended, isUnit, placementOf, SUITE_FILES } from './tiers.ts';
 
 /** In CI, a missing prerequisite is a failure. */
@@ -21,8 +21,8 @@ async function main(): Promise<void> {
 	const { values, positionals: words } = parseArgs({ options: { unit: { type: 'boolean', default: false } }, allowPositionals: true });
 	const isComplete = !values.unit && words.length === 0;
 	const outcomes: Outcome[] = [];
+	console.log(`seed: ${describeSeed()}`);
 	if (isComplete) {
-		installClients();
 		outcomes.push(outcomeOf(build()));
 	}
 	const isSelected = (file: string): boolean => (words.length === 0 ? !isExtended(file) : words.some((word) => file.includes(word)));
@@ -42,6 +42,9 @@ async function main(): Promise<void> {
 function report({ passed, failed, processorSeconds }: Outcome, missing: readonly Missing[]): void {
 	for (const { name, help, files } of missing) {
 		console.log(`${MAY_SKIP ? 'skipped' : 'FAILED'} without ${name} (${help}):\n${files.map((file) => `  ${file}`).join('\n')}`);
+	}
+	if (missing.length > 0) {
+		console.log('npm run test:setup installs the optional programs: see "Prerequisites" in test/README.md');
 	}
 	const failures = failed + (MAY_SKIP ? 0 : missing.length);
 	console.log(`processor: ${Math.round(processorSeconds)} s, without the checks`);

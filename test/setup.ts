@@ -21,6 +21,7 @@ export const PROGRAMS: Readonly<Record<string, NeededProgram>> = {
 	'age-keygen': { program: 'age-keygen', arguments: ['--version'], package: 'age' },
 	curl: { program: 'curl', arguments: ['--version'], package: 'curl' },
 	gcc: { program: 'gcc', arguments: ['--version'], package: 'gcc' },
+	git: { program: 'git', arguments: ['--version'], package: 'git' },
 	openssl: { program: 'openssl', arguments: ['version'], package: 'openssl' },
 	python3: { program: 'python3', arguments: ['--version'], package: 'python3' },
 	chromium: { program: '/usr/bin/chromium', arguments: ['--version'], package: 'chromium' },
@@ -54,7 +55,9 @@ const SERVICES: readonly { readonly package: string; readonly service: string }[
 
 /** `more` lists the additional programs that a row of `npm run prove` needs. */
 export function installClients(more: readonly NeededProgram[] = []): void {
-	installBucketServer();
+	if (findBucketServer() === null) {
+		installFromConda(SEAWEEDFS);
+	}
 	const programs = [...Object.values(PROGRAMS), ...more];
 	const missing = missingPackages(programs);
 	if (missing.length === 0) {
@@ -76,31 +79,26 @@ export function installClients(more: readonly NeededProgram[] = []): void {
 	}
 }
 
-/** Returns the program's path. If the program is missing and cannot be installed, running that path fails. */
-export function installBucketServer(): string {
-	return findBucketServer() ?? installFromConda(SEAWEEDFS);
-}
-
 export function findBucketServer(): string | null {
 	return ['weed', join(folderOf(SEAWEEDFS), 'bin', 'weed')].find((program) => isInstalled(program, ['version'])) ?? null;
 }
 
-/** Returns the program's path, like installBucketServer. */
+/** Returns the program's path. If the program is missing and cannot be installed, running that path fails. */
 export function installKubernetes(): string {
 	return installFromConda(KUBERNETES);
 }
 
-/** Returns the program's path, like installBucketServer. */
+/** Returns the program's path, like installKubernetes. */
 export function installKubectl(): string {
 	return installFromConda(KUBECTL);
 }
 
-/** Returns the program's path, like installBucketServer. */
+/** Returns the program's path, like installKubernetes. */
 export function installHelm(): string {
 	return installFromConda(HELM);
 }
 
-/** Returns the program's path, like installBucketServer. */
+/** Returns the program's path, like installKubernetes. */
 export function installCoreDns(): string {
 	return installFromConda(COREDNS);
 }

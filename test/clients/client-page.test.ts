@@ -2,7 +2,7 @@
  * Runs the code of docs/reference/client.md verbatim: each program, the three workers whose leader is killed, and the web page that shows a key live
  * (in Chromium).
  */
-// Needs: chromium, etcdctl
+// Needs: chromium, etcdctl, linux
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';

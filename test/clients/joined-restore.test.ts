@@ -3,6 +3,7 @@
  * target is a directory or a real S3 server, with or without encryption. The joined member is given the backup flags that `member add --join` lists
  * as not included.
  */
+// Needs: linux, weed
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

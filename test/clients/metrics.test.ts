@@ -2,7 +2,7 @@
  * Compares /metrics with Debian's etcd. Every etcd metric must exist with the same type, labels and buckets, unless it is listed as omitted with a
  * reason. After the same requests, the request counters must be equal. `npm run metrics:check` runs only this file.
  */
-// Needs: etcd
+// Needs: etcd, linux
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { withCluster } from '../support/cluster.ts';

@@ -1,5 +1,5 @@
 /** Plays random histories of a keyspace on a server, and collects the HashKV results for their revisions. */
-import fc from 'fast-check';
+import fc from '../support/fast-check.ts';
 import { RpcError } from '../support/grpc-client.ts';
 import type { Member } from '../support/member.ts';
 import { deleteRange, put, txn } from '../unit/state/mvcc/arbitraries.ts';

@@ -1,5 +1,5 @@
 /** Moves many keys to Debian's etcd and back by snapshot, and measures time and memory. KEYS sets the number of keys, each with a 256-byte value. */
-// Needs: etcd, etcdctl
+// Needs: etcd, etcdctl, linux
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

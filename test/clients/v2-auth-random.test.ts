@@ -9,13 +9,14 @@ import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { eventually } from '../support/eventually.ts';
 import type { Member } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 import { normalise } from './transcript.ts';
 import { v2Index, v2IndexRules } from './v2-index.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 14);
-const SEED = Number(process.env['SEED'] ?? 20_261_123);
+const SEED = testSeed(20_261_123);
 const USERS = ['u1', 'u2', 'u3', 'u4', 'u5'] as const;
 const ROLES = ['r1', 'r2', 'r3', 'guest', 'root'] as const;
 const PATTERNS = ['/*', '/a', '/a*', '/a/*', '/a/b', '/b/*', '/c', '*'] as const;

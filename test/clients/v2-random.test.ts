@@ -9,6 +9,7 @@ import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { type Difference, findDifference } from './random-v2/compare.ts';
 import { type Step, StepMaker } from './random-v2/steps.ts';
@@ -16,7 +17,7 @@ import { shrink } from './random-v3/shrink.ts';
 import { v2Index } from './v2-index.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 110);
-const SEED = Number(process.env['SEED'] ?? 20_260_823);
+const SEED = testSeed(20_260_823);
 const SHRINK_TRIALS_MAX = Number(process.env['SHRINK_TRIALS'] ?? 40);
 /** An expiry step takes a second or two, so they are less frequent in a long run. */
 const EXPIRY_EVERY = REQUESTS > 1_000 ? 400 : 75;

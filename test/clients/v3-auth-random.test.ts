@@ -8,13 +8,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { testSeed } from '../support/seed.ts';
 import { Comparison, type Difference } from './random-auth/comparison.ts';
 import { type Step, StepMaker } from './random-auth/steps.ts';
 import { withSubjects } from './random-auth/subjects.ts';
 import { shrink } from './random-v3/shrink.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 115);
-const SEED = Number(process.env['SEED'] ?? 20_261_124);
+const SEED = testSeed(20_261_124);
 const KILL_EVERY = Number(process.env['KILL_EVERY'] ?? 110);
 /** Number of steps that a killed member misses. It is several times the number of entries that the log retains. */
 const DOWN_STEPS = isFullForm ? 120 : 60;

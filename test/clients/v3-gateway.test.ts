@@ -10,13 +10,14 @@ import { WebSocket } from 'ws';
 import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { JsonSystem, toRandomJson } from './random-gateway/json-system.ts';
 import { type Request, RequestMaker } from './random-v3/requests.ts';
 import { shrink } from './random-v3/shrink.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 100);
-const SEED = Number(process.env['SEED'] ?? 20_261_124);
+const SEED = testSeed(20_261_124);
 const SHRINK_TRIALS_MAX = Number(process.env['SHRINK_TRIALS'] ?? 40);
 const MALFORMED_BODIES = [
 	'{',

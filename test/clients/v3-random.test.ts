@@ -8,13 +8,14 @@ import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { type Difference, findDifference } from './random-v3/compare.ts';
 import { type Request, RequestMaker } from './random-v3/requests.ts';
 import { shrink } from './random-v3/shrink.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 250);
-const SEED = Number(process.env['SEED'] ?? 20_261_123);
+const SEED = testSeed(20_261_123);
 const SHRINK_TRIALS_MAX = Number(process.env['SHRINK_TRIALS'] ?? 60);
 
 type Flags = Readonly<Record<string, string>>;

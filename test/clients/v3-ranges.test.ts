@@ -8,11 +8,12 @@ import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { flagsFromEnvironment } from '../support/flags-from-environment.ts';
 import { startEtcd, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { findDifference } from './random-v3/compare.ts';
 import { RangeRequestMaker } from './random-v3/range-requests.ts';
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 120);
-const SEED = Number(process.env['SEED'] ?? 20_261_223);
+const SEED = testSeed(20_261_223);
 
 test('clients: random ranges over many keys: every response matches etcd', async () => {
 	const maker = new RangeRequestMaker(new SeededRandom(SEED));

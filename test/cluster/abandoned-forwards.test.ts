@@ -1,5 +1,5 @@
 /** A follower cannot connect to the leader, but still receives its heartbeats. It must not deliver the writes that clients gave up on meanwhile. */
-// Needs: gcc
+// Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from '../support/eventually.ts';

@@ -1,4 +1,5 @@
 /** A member with several API workers behaves as one server. Each request uses a new connection, which the kernel may assign to any worker. */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';

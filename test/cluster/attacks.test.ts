@@ -4,6 +4,7 @@
  *
  * The clients' p99 latency is printed, but not asserted: a member does not promise low latency under an attack.
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -3,6 +3,7 @@
  * limit. All logins must be rejected, no write may fail, and memory must stay bounded. The slowdown of the writers is printed, and must be within
  * RATIO_MAX if that is set (npm run prove -- auth-logins).
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

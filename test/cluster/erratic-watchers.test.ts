@@ -13,9 +13,10 @@ import { freePorts } from '../support/free-ports.ts';
 import { KvClient } from '../support/kv-client.ts';
 import { startMember } from '../support/member.ts';
 import { startProxy } from '../support/proxies.ts';
+import { testSeed } from '../support/seed.ts';
 import { TestPki } from '../support/test-pki.ts';
 
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 /** 0 runs a single round. */
 const SOAK_SECONDS = Number(process.env['SOAK_SECONDS'] ?? 0);
 const STEP_MS = Number(process.env['STEP_MS'] ?? 5);

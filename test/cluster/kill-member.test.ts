@@ -18,9 +18,10 @@ import { isFullForm } from '../support/full-form.ts';
 import { startMember } from '../support/member.ts';
 import { MemoryEngine } from '../support/memory-engine.ts';
 import { PutWorkload } from '../support/put-workload.ts';
+import { testSeed } from '../support/seed.ts';
 
 const kills = Number(process.env['KILLS'] ?? 2);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const WRITERS = 16;
 const ALIVE_MS_MAX = isFullForm ? 1_500 : 600;
 /** Minimum number of acknowledged puts between two kills. */

@@ -1,5 +1,5 @@
 /** Leadership transfers among three members with different priorities. The tests share the cluster, and the last one removes a member. */
-// Needs: etcdctl, gcc
+// Needs: etcdctl, gcc, linux
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { type ClusterOptions, useCluster } from '../support/cluster.ts';

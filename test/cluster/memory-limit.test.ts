@@ -2,6 +2,7 @@
  * Runs a member under a memory limit of 512 MiB, or 1 GiB with one thread per actor. Filled with keys, it must serve a hundred clients that put, read
  * and list without being OOM-killed.
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

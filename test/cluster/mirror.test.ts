@@ -11,6 +11,7 @@ import { fullTest } from '../support/full-form.ts';
 import type { KvClient } from '../support/kv-client.ts';
 import { type Member, quorateCommand, startEtcd, startMember } from '../support/member.ts';
 import { quorateCtl } from '../support/quorate-ctl.ts';
+import { testSeed } from '../support/seed.ts';
 import { ServerProcess } from '../support/server-process.ts';
 
 const writes = Number(process.env['PUTS'] ?? 40);
@@ -63,7 +64,7 @@ async function assertAtomicHistory(client: KvClient, prefix: string): Promise<vo
 }
 
 test('mirror: from quorate to etcd, within etcd and back, every transaction arrives atomically and in order despite mirror kills', async () => {
-	const random = new SeededRandom(1);
+	const random = new SeededRandom(testSeed());
 	const mirrors = [mirrorOf(quorate, etcd, 'a/', 'b/'), mirrorOf(etcd, etcd, 'b/', 'x/'), mirrorOf(etcd, quorate, 'x/', 'c/')];
 	await Promise.all(mirrors.map((mirror) => mirror.start()));
 	for (let number = 1; number <= writes; number++) {

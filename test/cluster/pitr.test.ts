@@ -21,6 +21,7 @@ import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import { LeaseClient } from '../support/lease-client.ts';
 import { type Member, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { readStoreContent, type StoreTree } from '../support/store-content.ts';
 import { archiverOf, covered, findArchiver, restore } from './log-archive.ts';
 
@@ -28,7 +29,7 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 const WRITES = Number(process.env['WRITES'] ?? 40);
 /** Interval between backups in etcd's format. Every 24th one also starts a new base snapshot. */
 const INTERVAL = process.env['INTERVAL'] ?? '1h';
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 /** The trees that a restore must reproduce byte for byte. The others are covered by the hash, or describe the original cluster. */
 const TREES: readonly StoreTree[] = ['leases', 'v2', 'auth', 'v2_events', 'v2_deadlines'];
 

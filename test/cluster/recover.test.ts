@@ -14,11 +14,12 @@ import { delay } from '../support/eventually.ts';
 import { fullTest } from '../support/full-form.ts';
 import { makeMemberDirectory } from '../support/lost-cluster.ts';
 import { quorateCommand } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { ServerProcess } from '../support/server-process.ts';
 import { loseMajority, recoverFrom } from './recovery-case.ts';
 
 const cases = Number(process.env['CASES'] ?? 1);
-const firstSeed = Number(process.env['SEED'] ?? 1);
+const firstSeed = testSeed();
 /** Approximately how long a run continues after it has printed its report. */
 const LAST_STEPS_MS = 250;
 /** Cluster sizes and numbers of survivors. Two of four members are enough to have every committed write. */

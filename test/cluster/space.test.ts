@@ -15,9 +15,10 @@ import { fullTest } from '../support/full-form.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/log-start.ts';
 import { type Member, startMember } from '../support/member.ts';
 import { changeKeys, countPrefixes, readSpace } from '../support/random-folders.ts';
+import { testSeed } from '../support/seed.ts';
 
 const CHANGES = Number(process.env['CHANGES'] ?? 1_000);
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 /** Long enough for a million versions on a busy machine. */
 const TIMEOUT_MS = 1_800_000;
 /** A short log, so that a follower that was down needs a snapshot. */

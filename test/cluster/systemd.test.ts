@@ -2,7 +2,7 @@
  * Tests sd_notify under a unit with Type=notify and no NotifyAccess=, like etcd's own unit. systemd then accepts notifications only from the process
  * that it started.
  */
-// Needs: python3
+// Needs: linux, python3
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,11 +12,12 @@ import { trackChild } from '../support/cleanup.ts';
 import { type Cluster, withCluster } from '../support/cluster.ts';
 import { delay, eventually } from '../support/eventually.ts';
 import { Relay } from '../support/relay.ts';
+import { testSeed } from '../support/seed.ts';
 import type { WorkerLine } from './lock-worker.ts';
 
 const SECONDS = Number(process.env['SECONDS'] ?? 3);
 const WORKERS = Number(process.env['WORKERS'] ?? 4);
-const SEED = Number(process.env['SEED'] ?? 20_261_123);
+const SEED = testSeed(20_261_123);
 const PROGRAM = fileURLToPath(new URL('./lock-worker.ts', import.meta.url));
 const FAST = { 'heartbeat-interval': '50', 'election-timeout': '500', 'v2-write-routing': 'forward' };
 /** Longer than the workers' TTL. */

@@ -7,10 +7,11 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { type Member, startMember } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 
 const rounds = Number(process.env['ROUNDS'] ?? 2);
 const seconds = Number(process.env['SECONDS'] ?? 0);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const CALLERS = 16;
 /** Minimum number of writes per client and round, even on a slow machine. */
 const WRITES_MIN = 4;

@@ -19,10 +19,11 @@ import { type Cluster, withCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
 import type { Member } from '../support/member.ts';
+import { testSeed } from '../support/seed.ts';
 import { killAll } from '../support/server-process.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
-const SEED = Number(process.env['SEED'] ?? 20_261_123);
+const SEED = testSeed(20_261_123);
 /** A short log, so that a lagging follower soon needs a snapshot. The full run also uses the shortest allowed progress interval. */
 const FLAGS = {
 	'snapshot-count': isFullForm ? '100' : '50',

@@ -4,10 +4,11 @@ import path from 'node:path';
 import { after, it } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
+import { testSeed } from '../support/seed.ts';
 import { chooseFlip, filesOf, makePristine, type Outcome, tryFlip } from './byte-flips.ts';
 
 const flips = Number(process.env['FLIPS'] ?? 2);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const base = makeTempDirectory('byte-flips');
 after(() => removeTempDirectory(base));
 

@@ -5,11 +5,12 @@ import { after, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { type Ended, startScript } from '../support/child-process.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { testSeed } from '../support/seed.ts';
 import { CRASHES_PER_ROUND, temporaryDirectory } from '../support/store-fixture.ts';
 
 const script = fileURLToPath(new URL('./checkpoint-images.ts', import.meta.url));
 const rounds = Number(process.env['ROUNDS'] ?? 2);
-const seed = process.env['SEED'] ?? '1';
+const seed = String(testSeed());
 const images = rounds * CRASHES_PER_ROUND;
 
 // A child that is killed by a signal leaves its images behind. They are removed with this directory.

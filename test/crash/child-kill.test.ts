@@ -6,11 +6,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/base/random.ts';
 import { startScript } from '../support/child-process.ts';
+import { testSeed } from '../support/seed.ts';
 import { temporaryDirectory } from '../support/store-fixture.ts';
 
 const script = fileURLToPath(new URL('./child-kill.ts', import.meta.url));
 const kills = Number(process.env['KILLS'] ?? 3);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const EXTRA_MAX = 7;
 
 const base = temporaryDirectory();

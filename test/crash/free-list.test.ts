@@ -7,11 +7,12 @@ import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { run } from '../support/run.ts';
+import { testSeed } from '../support/seed.ts';
 import { FreeListLoad } from './free-list.ts';
 
 const commits = Number(process.env['COMMITS'] ?? 4_000);
 const walkEvery = Number(process.env['WALK_EVERY'] ?? 2_000);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const MEBIBYTE = 2 ** 20;
 
 it(`lmdb: free list: during ${commits} commits with long-lived readers, each page is in one tree or free, and never used twice`, () => {

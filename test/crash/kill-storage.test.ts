@@ -3,6 +3,7 @@
  * restart, the store must hold everything that was acknowledged, and must equal a replay of the entries.
  * Environment variables: KILLS (default 2), POINTS=all for all kill points instead of a selection, and SEED.
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
@@ -13,11 +14,12 @@ import { type Child, startScript } from '../support/child-process.ts';
 import { makeTempDirectory, removeTempDirectory, trackChild } from '../support/cleanup.ts';
 import { DiskFaults, type Fault } from '../support/disk-faults.ts';
 import { fullTest } from '../support/full-form.ts';
+import { testSeed } from '../support/seed.ts';
 import { Replay } from './storage-replay.ts';
 
 const script = await bundle('test/crash/kill-storage.ts');
 const kills = Number(process.env['KILLS'] ?? 2);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 const isFull = process.env['POINTS'] === 'all';
 /** After this many entries, the test starts over with a new directory and a new replay. */
 const ENTRIES_MAX = 20_000;

@@ -1,4 +1,5 @@
 /** A large LMDB transaction spills its dirty pages to the file. That must bound its memory, and change nothing else. Variables: ROUNDS and SEED. */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,9 +11,10 @@ import { type LmdbEngine, openLmdbEngine } from '../../src/storage/lmdb/engine.t
 import { readNewerMetaPage } from '../../src/storage/lmdb/meta-page.ts';
 import { walkPages } from '../../src/storage/lmdb/walk.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
+import { testSeed } from '../support/seed.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 4);
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 const MEBIBYTE = 2 ** 20;
 /** These records fill about twice the pages that a transaction keeps in memory. */
 const KEYS = 100_000;

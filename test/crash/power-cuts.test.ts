@@ -3,6 +3,7 @@
  * acknowledgments that clients receive. One member has slow WAL fsyncs, first as the leader and then as a follower. Crash images are then built from
  * the trace. Environment variables: PUTS in each of the two phases, STRIDE (1 builds an image after every disk operation), RESTARTS and SEED.
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,6 +23,7 @@ import { DiskFaults } from '../support/disk-faults.ts';
 import { delay } from '../support/eventually.ts';
 import { clusterSpec, formatInitialCluster, Member, type MemberOptions, makeAddresses, withFreshPorts } from '../support/member.ts';
 import { makeLeader } from '../support/releases.ts';
+import { testSeed } from '../support/seed.ts';
 import { killAll } from '../support/server-process.ts';
 import { DiskTrace, type Operation } from './disk-trace.ts';
 import { TracedDisk } from './traced-disk.ts';
@@ -29,7 +31,7 @@ import { TracedDisk } from './traced-disk.ts';
 const PUTS = Number(process.env['PUTS'] ?? 80);
 const STRIDE = Number(process.env['STRIDE'] ?? 5);
 const RESTARTS = Number(process.env['RESTARTS'] ?? 2);
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 const NAMES = ['m1', 'm2', 'm3'];
 const SLOW = 'm1';
 const FSYNC_DELAY_MS = 200;

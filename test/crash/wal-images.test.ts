@@ -4,12 +4,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isFullForm } from '../support/full-form.ts';
+import { testSeed } from '../support/seed.ts';
 import { importWithBug } from './planted.ts';
 import type * as Images from './wal-images.ts';
 import { findViolation, simulateCrashes } from './wal-images.ts';
 
 const runs = Number(process.env['LIVES'] ?? 100);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 /** Shared by several tests. */
 const outcome = simulateCrashes(seed, runs);
 

@@ -6,10 +6,11 @@ import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/base/random.ts';
 import { startScript } from '../support/child-process.ts';
 import { makeTempDirectory, removeTempDirectory, trackChild } from '../support/cleanup.ts';
+import { testSeed } from '../support/seed.ts';
 
 const script = fileURLToPath(new URL('./wal-kill.ts', import.meta.url));
 const kills = Number(process.env['KILLS'] ?? 4);
-const seed = Number(process.env['SEED'] ?? 1);
+const seed = testSeed();
 
 const base = makeTempDirectory('journal-kill');
 after(() => removeTempDirectory(base));

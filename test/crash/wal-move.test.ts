@@ -2,6 +2,7 @@
  * Power cuts during a move of the WAL. After each file operation of a move, the test records what the two disks could hold: each directory has either
  * its current entries or those of its last fsync, and a file has the content of its last fsync. A start on each such image must find the whole WAL.
  */
+// Needs: linux
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

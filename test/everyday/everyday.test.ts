@@ -1,10 +1,11 @@
 /** Well-behaved stock clients get no error and no reconnection. Their times are printed as ratios to etcd's. See README.md. */
 import { describe } from 'node:test';
+import { testSeed } from '../support/seed.ts';
 import { describeCases } from './cases.ts';
 import { LARGE_ENTRY_CASES, SHARED_STORE_CASES, WAITING_CASES } from './fixed-cases.ts';
 import { sampleCases } from './sampled-cases.ts';
 
-const SAMPLE = sampleCases({ seed: Number(process.env['SEED'] ?? 1), count: Number(process.env['SAMPLES'] ?? 12) });
+const SAMPLE = sampleCases({ seed: testSeed(), count: Number(process.env['SAMPLES'] ?? 12) });
 /** Each change of the setup costs a restart. */
 const BY_SETUP = [...Map.groupBy([...SHARED_STORE_CASES, ...SAMPLE], ({ setup }) => setup).values()].flat();
 

@@ -1,53 +1,38 @@
-/**
- * Checks that the simulator catches planted bugs. `npm test` always draws the same bug, and runs a seed that is known to catch it. SIM_DRAW=N
- * draws another one. The full run (SIM_SEARCH=1) searches for every bug, using unmodified random plans.
- */
+/** Checks that the simulator catches planted bugs. `npm test` searches for a fixed sample of them, and the full run (SIM_SEARCH=1) for all. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Bug } from './canaries/bug.ts';
-import { FOCUS } from './canaries/focus.ts';
+import { patchSource } from './canaries/patch.ts';
 import { PLANTED } from './canaries/planted.ts';
 import { CANARIES, catchCanary } from './canaries/run-canaries.ts';
-import { Dice } from './dice.ts';
 
 const ROOT = new URL('../../', import.meta.url);
-const SEARCH_MAX = 100;
-const DRAWN = 1;
-/** In the full run, the known seeds are ignored and the plans are not focused. */
 const IS_SEARCH = process.env['SIM_SEARCH'] === '1';
-const DRAW = Number(process.env['SIM_DRAW'] ?? 1);
+/**
+ * Any change to the product alters the run of every seed, so no test may rely on a particular seed to catch a bug. A large share of all seeds catch
+ * these two bugs. The first is injected by a port, and the second is patched into the source.
+ */
+const SAMPLE = ['applied-index-without-data', 'vote-before-fsync'];
 
-test('sim: canaries: the text that each one replaces occurs exactly once in its source file', () => {
-	const lost = PLANTED.filter(({ file, find }) => readFileSync(new URL(file, ROOT), 'utf8').split(find).length !== 2);
-	assert.deepEqual(
-		lost.map(({ name }) => name),
-		[],
-	);
-});
-
-test('sim: canaries: each is caught', { concurrency: 2 }, async (t) => {
-	await Promise.all(
-		chosen().map((canary) =>
-			t.test(`sim: canaries: ${canary.name}: ${canary.about}`, async () => {
-				// Any change to the product alters every run. If the known seed no longer catches the bug, a short search follows. --canaries prints the new
-				// seed.
-				const known = [canary.caughtBy ?? 1, ...Array.from({ length: SEARCH_MAX }, (_, i) => i + 1)];
-				const seeds = IS_SEARCH ? Array.from({ length: canary.seedsMax }, (_, i) => i + 1) : known;
-				const caught = await catchCanary(canary, seeds, IS_SEARCH || canary.focus === null ? null : FOCUS[canary.focus]);
-				assert.notEqual(caught, null, `all ${seeds.length} seeds pass despite the planted bug`);
-				if (IS_SEARCH) {
-					console.log(`figure: canary ${canary.name}: caught by seed ${caught?.seed} of at most ${canary.seedsMax}`);
-				}
-			}),
-		),
-	);
-});
-
-function chosen(): readonly Bug[] {
-	if (IS_SEARCH) {
-		return CANARIES;
+test('sim: canaries: the text that each one replaces occurs exactly once in its source file, however the file is indented', () => {
+	for (const planted of PLANTED) {
+		const text = readFileSync(new URL(planted.file, ROOT), 'utf8');
+		for (const source of [text, text.replaceAll('\n', '\n\t')]) {
+			assert.notEqual(patchSource(source, planted), source, planted.name);
+		}
 	}
-	console.log(`figure: ${DRAWN} of ${CANARIES.length} planted bugs, drawn by SIM_DRAW=${DRAW}`);
-	return new Dice(DRAW).shuffled(CANARIES.filter(({ caughtBy }) => caughtBy !== null)).slice(0, DRAWN);
+});
+
+test(`sim: canaries: ${IS_SEARCH ? 'every bug' : 'each bug of the sample'} is caught`, { concurrency: 2 }, async (t) => {
+	const names = IS_SEARCH ? CANARIES.map(({ name }) => name) : SAMPLE;
+	await Promise.all(names.map((name) => t.test(`sim: canaries: ${name}`, () => search(name))));
+});
+
+async function search(name: string): Promise<void> {
+	const canary = CANARIES.find((each) => each.name === name);
+	assert.ok(canary !== undefined, `there is no canary called ${name}`);
+	const seeds = Array.from({ length: canary.seedsMax }, (_, i) => i + 1);
+	const caught = await catchCanary(canary, seeds);
+	assert.ok(caught !== null, `all ${seeds.length} seeds pass although ${canary.about}`);
+	console.log(`figure: canary ${name}: caught by seed ${caught.seed} of at most ${canary.seedsMax}`);
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
 import { bundle } from '../support/bundle.ts';
 import type { PlantedBug } from './canaries/bug.ts';
+import { patchSource } from './canaries/patch.ts';
 
 let withoutBug: Promise<string> | null = null;
 
@@ -15,16 +16,10 @@ export function bundleChild(planted: PlantedBug | null): Promise<string> {
 	return withoutBug;
 }
 
-function plant({ name, file, find, replace }: PlantedBug): Plugin {
+function plant(planted: PlantedBug): Plugin {
+	const filter = new RegExp(`/${planted.file.replaceAll('.', '\\.')}$`);
 	return {
-		name: `plant ${name}`,
-		setup: ({ onLoad }) =>
-			onLoad({ filter: new RegExp(`/${file.replaceAll('.', '\\.')}$`) }, ({ path }) => {
-				const text = readFileSync(path, 'utf8');
-				if (text.split(find).length !== 2) {
-					throw new Error(`canary ${name}: the text to replace must occur exactly once in ${file}`);
-				}
-				return { contents: text.replace(find, () => replace), loader: 'ts' };
-			}),
+		name: `plant ${planted.name}`,
+		setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: patchSource(readFileSync(path, 'utf8'), planted), loader: 'ts' })),
 	};
 }

@@ -7,7 +7,7 @@
  *   --twice               with a range: runs each seed twice, and requires byte-identical results
  *   --canaries            requires every planted bug to be caught within its seed budget
  *   --canary NAME         the same for one planted bug
- *   --focused             with canaries: uses plans that are focused on each bug, as npm test does
+ *   --focused             with canaries: uses plans that are focused on each bug
  *   --regression NAME     reruns a past failure from its saved plan; --trace prints a trace
  *
  * Exit codes: 0 pass, 10 crash or failed assertion, 11 liveness failure, 12 safety violation. The last line names the seed and the commit.

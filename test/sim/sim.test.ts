@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fullTest, isFullForm } from '../support/full-form.ts';
+import { testSeed } from '../support/seed.ts';
 import { regression, regressionNames } from './regressions.ts';
 import { runRange } from './run-range.ts';
 import { runSeed, runTwice } from './run-seed.ts';
@@ -10,7 +11,7 @@ import { EXIT } from './verdict.ts';
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 1);
 const TWICE = Number(process.env['SIM_TWICE'] ?? 1);
 /** Two short runs that together cover nearly all features: every network fault, data loss, and all kinds of membership changes. */
-const SHORT_SEEDS = [30, 31];
+const SHORT_SEEDS = [testSeed(30), testSeed(30) + 1];
 
 test('sim: regressions: past failures now pass', async (t) => {
 	for (const name of regressionNames()) {
@@ -34,7 +35,7 @@ if (!isFullForm) {
 
 fullTest(`sim: seeds: ${SEEDS} pass`, async () => {
 	const lines: string[] = [];
-	const failure = await runRange({ from: 1, seeds: SEEDS, isTwice: false }, (line) => lines.push(line));
+	const failure = await runRange({ from: testSeed(), seeds: SEEDS, isTwice: false }, (line) => lines.push(line));
 	assert.equal(failure, null, lines.join('\n'));
 	for (const line of lines) {
 		console.log(`figure: ${line}`);
@@ -43,7 +44,7 @@ fullTest(`sim: seeds: ${SEEDS} pass`, async () => {
 
 fullTest(`sim: seeds: ${TWICE} seeds give byte-identical results when run twice`, async () => {
 	const lines: string[] = [];
-	assert.equal(await runRange({ from: 1_000, seeds: TWICE, isTwice: true }, (line) => lines.push(line)), null, lines.join('\n'));
+	assert.equal(await runRange({ from: testSeed(1_000), seeds: TWICE, isTwice: true }, (line) => lines.push(line)), null, lines.join('\n'));
 });
 
 test('sim: seeds: different seeds give different runs', () => {

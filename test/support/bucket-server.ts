@@ -1,9 +1,10 @@
 /** Runs SeaweedFS as a real S3 server. It listens on loopback only, has a single user, and has telemetry disabled. */
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import { S3mini } from 's3mini';
-import { installBucketServer } from '../setup.ts';
+import { findBucketServer } from '../setup.ts';
 import { makeTempDirectory } from './cleanup.ts';
 import { eventually } from './eventually.ts';
 import { freePorts } from './free-ports.ts';
@@ -24,6 +25,8 @@ export interface BucketServer {
 
 /** Starts the server and creates the buckets. The server runs until the test file ends. */
 export async function startBucketServer(buckets: readonly string[], directory = makeTempDirectory('buckets')): Promise<BucketServer> {
+	const command = findBucketServer();
+	assert.ok(command !== null, 'SeaweedFS is missing: install it, or install micromamba and run npm run test:setup');
 	const files = makeTempDirectory('bucket-server');
 	const users = join(files, 'users.json');
 	const credentialsFile = join(files, 'credentials');
@@ -40,7 +43,7 @@ export async function startBucketServer(buckets: readonly string[], directory = 
 	const endpoint = `http://${HOST}:${ports[names.indexOf('s3.port')]}`;
 	const server = new ServerProcess({
 		name: 'seaweedfs',
-		command: installBucketServer(),
+		command,
 		args: [
 			...['server', `-dir=${directory}`, `-ip=${HOST}`, `-ip.bind=${HOST}`, '-master.telemetry=false', '-master.volumeSizeLimitMB=64'],
 			...['-volume.max=100', '-filer', '-s3', `-s3.config=${users}`, '-s3.port.iceberg=0', '-s3.iam=false', `-s3.domainName=${BUCKET_DOMAIN}`],

@@ -1,9 +1,10 @@
 /** The conformance tests of the Engine interface, which run against each implementation. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import * as fc from 'fast-check';
 import { compareBytes } from '../../src/base/bytes.ts';
 import { ENGINE_KEY_BYTES_MAX, type Engine, type ReadView } from '../../src/base/engine.ts';
+import fc from './fast-check.ts';
+import { testSeed } from './seed.ts';
 
 /** Opens an empty engine with two trees. The opener must close and remove it when the test ends. */
 export type OpenEngine = () => Engine;
@@ -263,7 +264,7 @@ function modelTest(name: string, openEngine: OpenEngine, rollsBack: boolean): vo
 				assert.deepEqual(seen, inside);
 				assert.deepEqual(back, want.toReversed());
 			}),
-			{ numRuns: 60, seed: 3 },
+			{ numRuns: 60, seed: testSeed(3) },
 		);
 	});
 }

@@ -2,10 +2,13 @@
  * A workload of writers that each put unique keys in sequence, and switch members after an error. It records the acknowledged puts outside the system
  * under test. A put without a response has an unknown outcome, so its key may or may not exist afterward.
  */
+
+import { SeededRandom } from '../../src/base/random.ts';
 import type { ClientTls } from './client-tls.ts';
 import { delay, eventually } from './eventually.ts';
 import { RpcError } from './grpc-client.ts';
 import { KvClient } from './kv-client.ts';
+import { testSeed } from './seed.ts';
 import { waitingFor } from './waits.ts';
 import { type FailureTally, failureKind, NO_FAILURES } from './write-failures.ts';
 
@@ -47,6 +50,7 @@ export class PutWorkload {
 	readonly #next: number[];
 	/** A writer's mean pause after each put. */
 	readonly #pauseMs: number;
+	readonly #random = new SeededRandom(testSeed());
 	#count = 0;
 	#tally: FailureTally = NO_FAILURES;
 	#running: Promise<unknown> | null = null;
@@ -132,7 +136,7 @@ export class PutWorkload {
 				this.#acknowledged[writer]?.push(number);
 				this.#count++;
 				if (this.#pauseMs > 0) {
-					await delay(2 * Math.random() * this.#pauseMs);
+					await delay((this.#pauseMs * this.#random.below(200)) / 100);
 				}
 			} catch (error) {
 				this.#recordFailure(error);

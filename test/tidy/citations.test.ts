@@ -1,11 +1,11 @@
 /** Checks that comments cite only sources that a reader can open: existing files, and external issues with their repository and number. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { basename } from 'node:path';
 import { test } from 'node:test';
 import { ROOT, sourceFiles } from './source-tree.ts';
 
-const PATHS = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' }).split('\n');
+const PATHS = globSync(['*', '{bench,config,docs,src,test,workers}/**'], { cwd: ROOT }).filter((path) => !/\/(generated|results)\//.test(path));
 const NAMES = new Set(PATHS.map((path) => basename(path)));
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/ [^\n]*/g;
 const FILE_NAME = /(?<![\w.*<>{}-])[\w-]+(?:\.[\w-]+)*\.(?:md|ts|tsx|mjs)\b/g;

@@ -6,10 +6,12 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { SeededRandom } from '../../../src/base/random.ts';
 import { type Child, startProgram } from '../../support/child-process.ts';
 import { type FaultyMembers, startFaultyMembers } from '../../support/faulty-members.ts';
 import { Installations, type Release } from '../../support/releases.ts';
 import { run } from '../../support/run.ts';
+import { testSeed } from '../../support/seed.ts';
 import { FAULTS, snapshotsReceived, untilProgress } from './faults.ts';
 
 /** The fields are explained in check.go. */
@@ -19,6 +21,7 @@ interface Result {
 	readonly planted: Readonly<Record<string, string>>;
 }
 
+const random = new SeededRandom(testSeed());
 const ROUNDS = Number(process.env['ROBUSTNESS_ROUNDS'] ?? 2);
 const OLD = process.env['RELEASE'] as Release | undefined;
 const HERE = fileURLToPath(new URL('.', import.meta.url));
@@ -41,7 +44,7 @@ before(async () => {
 
 async function injectFaults(members: FaultyMembers, label: string): Promise<void> {
 	const shuffled = Object.entries(FAULTS)
-		.map(([name, inject]) => ({ name, inject, rank: Math.random() }))
+		.map(([name, inject]) => ({ name, inject, rank: random.below(2 ** 31) }))
 		.sort((a, b) => a.rank - b.rank);
 	await untilProgress(members.cluster);
 	for (const [i, { name, inject }] of shuffled.entries()) {

@@ -18,8 +18,6 @@ export interface Bug {
 	readonly about: string;
 	/** The bug must be caught by one of the seeds from 1 to this number. */
 	readonly seedsMax: number;
-	/** A seed that catches the bug, for `npm test`. If null, none is known, and only `npm run prove -- canaries` searches for one. */
-	readonly caughtBy: number | null;
-	/** The plan overrides that `npm test` uses for this bug, or null for none. */
+	/** The plan overrides that `--focused` uses for this bug, or null for none. */
 	readonly focus: FocusName | null;
 }

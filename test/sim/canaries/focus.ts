@@ -1,5 +1,5 @@
 /**
- * Plan overrides that make a planted bug likely to show up. `npm test` uses them because it has no time to search. The search itself (`--canaries`)
+ * Plan overrides that make a planted bug likely to show up. `--focused` uses them to find a failing run quickly. Without it, the search
  * uses unmodified plans, because its purpose is to show that ordinary runs catch the bugs.
  */
 import type { Focus } from '../draw-plan.ts';

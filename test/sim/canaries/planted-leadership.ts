@@ -9,7 +9,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'this.#status.roleChanged(message);',
 		replace: 'this.#status.roleChanged(message);\n\t\tthis.#proposals.applied(message.term);',
 		seedsMax: 100,
-		caughtBy: 16,
 		focus: null,
 	},
 	{
@@ -19,7 +18,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: '\t\t\tentry.term = ANY_TERM;\n',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 6,
 		focus: 'forwardedIntoSnapshots',
 	},
 	{
@@ -29,7 +27,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'origin, term, identity: sender',
 		replace: 'origin, term: 0, identity: sender',
 		seedsMax: 600,
-		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -39,7 +36,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'waiting !== null && waiting.index <= this.#synced',
 		replace: 'waiting !== null',
 		seedsMax: 100,
-		caughtBy: 13,
 		focus: null,
 	},
 	{
@@ -49,7 +45,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'log.matches(log.persisted, term) && ',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -59,7 +54,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'onLeaderLinkDown(replica, input.member);',
 		replace: 'onUnreachable(replica, input.member);',
 		seedsMax: 600,
-		caughtBy: 26,
 		focus: null,
 	},
 	{
@@ -69,7 +63,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'this.#failures++;',
 		replace: '',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'priorities',
 	},
 	{
@@ -79,7 +72,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'if (best.priority > leader.priority) {',
 		replace: 'if (best.priority !== leader.priority) {',
 		seedsMax: 600,
-		caughtBy: 2,
 		focus: 'priorities',
 	},
 	{
@@ -89,7 +81,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: '(hasLasted && milliseconds >= LATENCY_TENURE_MILLISECONDS_MIN)',
 		replace: 'followsLatency',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'sites',
 	},
 	{
@@ -99,7 +90,6 @@ export const PLANTED_LEADERSHIP: readonly PlantedBug[] = [
 		find: 'leadership.chosenAt ??= leadership.since;',
 		replace: '',
 		seedsMax: 600,
-		caughtBy: 2,
 		focus: 'manualMoves',
 	},
 ];

@@ -9,7 +9,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'bound = Math.max(bound, promised);',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'reads',
 	},
 	{
@@ -19,7 +18,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'round.index > commit && round.context > reported',
 		replace: 'reported < 0',
 		seedsMax: 600,
-		caughtBy: 15,
 		focus: 'reads',
 	},
 	{
@@ -29,7 +27,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'persisted: replica.log.persisted',
 		replace: 'persisted: replica.log.last',
 		seedsMax: 100,
-		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -39,7 +36,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'install === null && log.matches(index, term)',
 		replace: 'install === null',
 		seedsMax: 300,
-		caughtBy: 15,
 		focus: 'leaderChanges',
 	},
 	{
@@ -49,7 +45,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'const isChanging = replica.membershipUpTo > log.applied;',
 		replace: 'const isChanging = false;',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: 'changes',
 	},
 	{
@@ -59,7 +54,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'isQuorumOfTwo(replica.membership, [replica.self, witness.member])',
 		replace: '(isQuorumOfTwo(replica.membership, [replica.self, witness.member]) || replica.membership.voters.length <= 3)',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'replicas',
 	},
 ];

@@ -9,7 +9,6 @@ export const PLANTED_REPLICAS: readonly PlantedBug[] = [
 		find: 'serializable: operation.serializable, isGet',
 		replace: 'serializable: operation.serializable || context.worker.isReadReplica, isGet',
 		seedsMax: 200,
-		caughtBy: 1,
 		focus: 'replicas',
 	},
 	{
@@ -19,7 +18,6 @@ export const PLANTED_REPLICAS: readonly PlantedBug[] = [
 		find: 'this.#leases.request(id, renew, done);',
 		replace: 'this.#leases.request(id, renew && !this.isReadReplica, (code, left, ttl) => done(code, renew ? ttl : left, ttl));',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'replicas',
 	},
 ];

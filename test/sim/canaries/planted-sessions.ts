@@ -9,7 +9,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'if (watcher.next > liveRevision) {',
 		replace: 'if (watcher.next + 1 > liveRevision) {',
 		seedsMax: 300,
-		caughtBy: 22,
 		focus: null,
 	},
 	{
@@ -19,7 +18,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'const upTo = Math.min(request.upTo, recent.first - 1);',
 		replace: 'const upTo = request.upTo;',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'watches',
 	},
 	{
@@ -29,7 +27,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'message.startRevision > 0 ? message.startRevision : now + 1;',
 		replace: 'message.startRevision > 0 ? Math.max(1, message.startRevision - 1) : now + 1;',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: 'watches',
 	},
 	{
@@ -39,7 +36,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'new Chunker((flags & WATCH_FLAG.fragment) !== 0, bytesMax)',
 		replace: 'new Chunker(flags >= 0, bytesMax)',
 		seedsMax: 300,
-		caughtBy: 6,
 		focus: 'watches',
 	},
 	{
@@ -49,7 +45,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'const dead = header.tombstone && main < state.compactRevision;',
 		replace: 'const dead = header.tombstone && main <= state.compactRevision;',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'watches',
 	},
 	{
@@ -59,7 +54,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'this.#rounds.set(this.#ports.requestReadIndex(null), this.#queued);',
 		replace: 'this.#granted.push({ index: 0 as Index, messages: this.#queued });\n\t\t\tthis.appliedTo(0 as Index);',
 		seedsMax: 300,
-		caughtBy: 6,
 		focus: 'leases',
 	},
 	{
@@ -69,7 +63,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'leadership.schedule.add(record, this.#options.extensionTicks);',
 		replace: 'leadership.schedule.add({ ...record, remaining: 1 }, 0);',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'leases',
 	},
 	{
@@ -79,7 +72,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: "} else if (change.kind === 'revoked') {",
 		replace: "} else if (change.kind === 'revoked' && change.id < 0n) {",
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'leases',
 	},
 	{
@@ -89,7 +81,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'mutation.deleteAttached(keys, id);',
 		replace: '',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: 'leases',
 	},
 	{
@@ -99,7 +90,6 @@ export const PLANTED_SESSIONS: readonly PlantedBug[] = [
 		find: 'const exists = found !== undefined && decodeKeyValue(found).createRevision === revision;',
 		replace: 'const exists = found !== undefined || revision > 0;',
 		seedsMax: 600,
-		caughtBy: 146,
 		focus: 'leases',
 	},
 ];

@@ -9,7 +9,6 @@ export const PLANTED_TUNING: readonly PlantedBug[] = [
 		find: 'required = Math.max(required, forGaps, forVote, isFixed ? this.#default : 0);',
 		replace: 'required = Math.max(required, isFixed ? this.#default : 0);',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'tuning',
 	},
 	{
@@ -20,7 +19,6 @@ export const PLANTED_TUNING: readonly PlantedBug[] = [
 		replace:
 			'announce: () => {\n\t\t\t\tthis.#commits.applied(this.#reportedPoint, this.#keyspace, this.#commits.newResponses(), true);\n\t\t\t\tthis.#notifier.members();\n\t\t\t},',
 		seedsMax: 600,
-		caughtBy: 3,
 		focus: 'tuningSnapshots',
 	},
 ];

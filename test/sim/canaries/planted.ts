@@ -16,7 +16,6 @@ export const PORT_BUGS: readonly PortBug[] = [
 		about: 'a checkpoint has the applied index of a newer transaction than its data: etcd-io/etcd#13766, silent divergence after a crash',
 		port: 'checkpoint',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 ];
@@ -29,7 +28,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'slot === replica.self ? log.persisted :',
 		replace: 'slot === replica.self ? log.last :',
 		seedsMax: 100,
-		caughtBy: 2,
 		focus: null,
 	},
 	{
@@ -39,7 +37,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'reached > log.commit && log.termAt(reached) === replica.term',
 		replace: 'reached > log.commit',
 		seedsMax: 300,
-		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -49,7 +46,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: "replica.draft.sendDurable(from, replica.term, { kind: 'vote_reply', granted: true });",
 		replace: "replica.draft.send(from, replica.term, { kind: 'vote_reply', granted: true });",
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -59,7 +55,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: "draft.sendDurable(voter, replica.term, { kind: 'vote_request'",
 		replace: "draft.send(voter, replica.term, { kind: 'vote_request'",
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -69,7 +64,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: "this.sendDurable(to, term, { kind: 'append_accepted', match });",
 		replace: "this.send(to, term, { kind: 'append_accepted', match });",
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -79,7 +73,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'this.#isFsyncing = !isDurable;\n\t\tif (isDurable) {',
 		replace: 'this.#isFsyncing = !isDurable;\n\t\tif (isDurable || this.#isFsyncing) {',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -89,7 +82,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.last);',
 		replace: 'return lastTerm >= 0 || lastIndex >= 0;',
 		seedsMax: 300,
-		caughtBy: 5,
 		focus: null,
 	},
 	{
@@ -99,7 +91,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return replica.vote === candidate || (replica.vote === NO_MEMBER && replica.leader === NO_MEMBER);',
 		replace: 'return replica.vote === candidate || replica.leader === NO_MEMBER;',
 		seedsMax: 500,
-		caughtBy: 4,
 		focus: null,
 	},
 	{
@@ -109,7 +100,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'this.vote = hardState.vote;',
 		replace: 'this.vote = NO_MEMBER;',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -119,7 +109,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'while (at < entries.length && log.matches((entries[at] as Entry).index, (entries[at] as Entry).term)) {',
 		replace: 'while (false) {',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -129,7 +118,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (!log.matches(request.previousIndex, request.previousTerm)) {',
 		replace: 'if (request.previousIndex > log.last) {',
 		seedsMax: 500,
-		caughtBy: 30,
 		focus: 'leaderChanges',
 	},
 	{
@@ -139,7 +127,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const commit = Math.min(progress.match, replica.log.commit) as Index;',
 		replace: 'const commit = replica.log.commit;',
 		seedsMax: 600,
-		caughtBy: 30,
 		focus: 'leaderChanges',
 	},
 	{
@@ -149,7 +136,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'round.context <= confirmed;',
 		replace: 'round.context <= confirmed + 1;',
 		seedsMax: 600,
-		caughtBy: 6,
 		focus: 'reads',
 	},
 	{
@@ -159,7 +145,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'slot === replica.self ? newest : (state.progress.get(slot)?.readAcked ?? 0)',
 		replace: 'slot > 0 ? newest : 0',
 		seedsMax: 300,
-		caughtBy: 2,
 		focus: 'reads',
 	},
 	{
@@ -169,7 +154,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '!state.reads.hasWaiting || replica.log.commit < state.termStart',
 		replace: '!state.reads.hasWaiting',
 		seedsMax: 300,
-		caughtBy: 8,
 		focus: 'reads',
 	},
 	{
@@ -179,7 +163,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (index <= this.#store.visible) {',
 		replace: 'if (index >= 0) {',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -189,7 +172,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (index <= this.#store.visible) {',
 		replace: 'if (index <= this.#store.applied) {',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -199,7 +181,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (request.index > this.#applied) {',
 		replace: 'if (request.index < 0) {',
 		seedsMax: 100,
-		caughtBy: 2,
 		focus: null,
 	},
 	{
@@ -210,7 +191,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		replace:
 			'\t\tthis.#sent.forEach((sent) => { for (const id of sent.requestIds) { if (id !== null) { this.#draft.refuse(id, refused); } } });\n\t\tthis.#sent.clear();\n\t\tthis.#sentCount = 0;\n\t\tfor (const requestIds of [...this.#readsSent.values(), this.#readsWaiting]) {',
 		seedsMax: 100,
-		caughtBy: 18,
 		focus: null,
 	},
 	{
@@ -220,7 +200,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return this.#skipped.delete(sequence);',
 		replace: 'return true;',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -231,7 +210,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const isVoid = command.term !== 0 && command.term !== term;',
 		replace: 'const isVoid = this.slot === 1 && index % 40 === 39;',
 		seedsMax: 100,
-		caughtBy: 2,
 		focus: null,
 	},
 	{
@@ -241,7 +219,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (superseded > 0) {\n\t\tremoveHistory(view, record.previousMain, record.previousSub, state);\n\t}',
 		replace: 'removeHistory(view, record.main, record.sub, state);',
 		seedsMax: 200,
-		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -251,7 +228,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: "{ kind: 'checkpointed', index: point.index, term: point.term }",
 		replace: "{ kind: 'checkpointed', index: this.#synced, term: point.term }",
 		seedsMax: 200,
-		caughtBy: 1,
 		focus: null,
 	},
 	{
@@ -261,7 +237,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\tledger.mark({ index: input.index, term: input.term });\n}',
 		replace: '\treplica.install.isRestoring = true;\n\tdraft.restore = { index: input.index, term: input.term, path: input.path };\n}',
 		seedsMax: 600,
-		caughtBy: 6,
 		focus: 'snapshots',
 	},
 	{
@@ -271,7 +246,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\t\tthis.#inFlight.forEach((record) => {\n\t\t\trecord.safeUpTo = Math.min(record.safeUpTo, index - 1) as Index;\n\t\t});',
 		replace: '',
 		seedsMax: 600,
-		caughtBy: 60,
 		focus: null,
 	},
 	{
@@ -281,7 +255,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'replica.config.checkQuorum && !hasQuorumContact(replica, state)',
 		replace: 'replica.config.checkQuorum && state.now < 0',
 		seedsMax: 300,
-		caughtBy: 10,
 		focus: 'leaderChanges',
 	},
 	{
@@ -291,7 +264,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\t\tprogress.forceAppend = true;\n\t\tif (progress.state.mode',
 		replace: '\t\tif (progress.state.mode',
 		seedsMax: 300,
-		caughtBy: 5,
 		focus: null,
 	},
 	{
@@ -301,7 +273,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const incoming = majorityReached(membership.voters, reached);',
 		replace: 'const incoming = majorityReached([...membership.voters, ...membership.learners], reached);',
 		seedsMax: 300,
-		caughtBy: 6,
 		focus: 'changes',
 	},
 	{
@@ -311,7 +282,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return replica.membershipUpTo <= replica.log.applied && isJoint === (data.length === 0);',
 		replace: 'return isJoint === (data.length === 0);',
 		seedsMax: 600,
-		caughtBy: 7,
 		focus: 'changes',
 	},
 	{
@@ -321,7 +291,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (isRemoved(view, id)) {\n\t\treturn CODES.member_removed.code;\n\t}\n\tconst members',
 		replace: 'const members',
 		seedsMax: 300,
-		caughtBy: 39,
 		focus: 'changes',
 	},
 	{
@@ -331,7 +300,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: "id === memberId && name !== ''",
 		replace: "id === '' && name !== ''",
 		seedsMax: 200,
-		caughtBy: 7,
 		focus: null,
 	},
 	{
@@ -341,7 +309,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'const isCurrent = Math.min(this.log.commit, this.membershipUpTo) <= this.log.applied;',
 		replace: 'const isCurrent = true;',
 		seedsMax: 1000,
-		caughtBy: 97,
 		focus: 'changes',
 	},
 	{
@@ -351,7 +318,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'return membership.votersOutgoing.length === 0 ? incoming : Math.min(incoming, majorityReached(membership.votersOutgoing, reached));',
 		replace: 'return incoming;',
 		seedsMax: 600,
-		caughtBy: 40,
 		focus: 'changes',
 	},
 	{
@@ -361,7 +327,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: '\tadoptMembership(replica, input.membership);\n\tif (replica.leader',
 		replace: '\tif (replica.leader',
 		seedsMax: 600,
-		caughtBy: 261,
 		focus: 'snapshots',
 	},
 	{
@@ -371,7 +336,6 @@ export const PLANTED: readonly PlantedBug[] = [
 		find: 'if (next === null) {\n\t\t\t\treturn at;',
 		replace: 'if (next === null || next.at > 0) {\n\t\t\t\treturn at;',
 		seedsMax: 300,
-		caughtBy: 10,
 		focus: null,
 	},
 	...PLANTED_REPLICAS,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import fc from 'fast-check';
 import { crc32, crc32OfView, useNativeCrc32 } from '../../../src/base/crc32.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
+import fc from '../../support/fast-check.ts';
 
 test('base: crc32: matches zlib, continued from any seed', () => {
 	fc.assert(

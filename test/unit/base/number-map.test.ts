@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NumberMap } from '../../../src/base/number-map.ts';
 import { SeededRandom } from '../../../src/base/random.ts';
+import { testSeed } from '../../support/seed.ts';
 
 test('number map: behaves like a Map under random inserts and deletes', () => {
-	const random = new SeededRandom(1);
+	const random = new SeededRandom(testSeed());
 	for (const keysMax of [4, 60, 3_000, 2 ** 52]) {
 		const map = new NumberMap<number>();
 		const expected = new Map<number, number>();

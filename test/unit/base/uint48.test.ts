@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { getUint48, readUint32, readUint48, setUint48, UINT48_MAX, writeUint32, writeUint48 } from '../../../src/base/uint48.ts';
+import fc from '../../support/fast-check.ts';
 
 test('base: uint48: every 48-bit number round-trips', () => {
 	fc.assert(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { VarintReader, varint64Size, varintSize, writeVarint, writeVarint64 } from '../../../src/base/varint.ts';
+import fc from '../../support/fast-check.ts';
 
 test('base: varint: non-negative integers up to 2^53 round-trip, in the predicted size', () => {
 	fc.assert(

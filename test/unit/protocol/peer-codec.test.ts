@@ -1,11 +1,11 @@
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index, Slot, Term } from '../../../src/base/brand.ts';
 import { CHANNEL } from '../../../src/protocol/messages.ts';
 import { channelOf, decodeEnvelope, encodeEnvelope, isReplaceable } from '../../../src/protocol/peer-codec.ts';
 import type { AppendRequest, Envelope, PeerMessage } from '../../../src/raft/message.ts';
 import { ENTRY_KIND, type Entry } from '../../../src/raft/state.ts';
+import fc from '../../support/fast-check.ts';
 
 const uint48 = fc.oneof(fc.nat(1_000), fc.integer({ min: 0, max: 2 ** 48 - 1 }));
 const index = uint48 as fc.Arbitrary<Index>;

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
 import {
 	encodePeerFrame,
 	PEER_FRAME_BODY_BYTES_MAX,
@@ -9,6 +8,7 @@ import {
 	PeerFrameReader,
 	writeFrameHeader,
 } from '../../../src/protocol/peer-frame.ts';
+import fc from '../../support/fast-check.ts';
 
 const bodies = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 12 });
 const cuts = fc.array(fc.nat(), { maxLength: 20 });

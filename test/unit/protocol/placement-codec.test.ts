@@ -6,6 +6,7 @@ import { decodeEnvelope, encodeEnvelope } from '../../../src/protocol/peer-codec
 import { decodeReport, encodeReport, isPlacementReport } from '../../../src/protocol/placement-codec.ts';
 import { TRANSFER_REASONS } from '../../../src/raft/placement/report.ts';
 import { heartbeat } from '../../paper/lone-member.ts';
+import { testSeed } from '../../support/seed.ts';
 import { bySlot, report } from '../raft/placement/reports.ts';
 
 const TRANSFER = { term: 7 as Term, to: 3 as Slot, reason: 'latency' } as const;
@@ -66,7 +67,7 @@ test('placement codec: reports and Raft messages are not mistaken for each other
 });
 
 test('placement codec: random bytes never throw, and what they decode to survives a round trip', () => {
-	const random = new SeededRandom(1);
+	const random = new SeededRandom(testSeed());
 	let decoded = 0;
 	for (let round = 0; round < 1_000; round++) {
 		const bytes = Uint8Array.from({ length: random.below(1_000) }, (_, i) => (i === 0 ? 0x80 : random.below(256)));

@@ -8,6 +8,7 @@ import type { WatchStream } from '../../../src/protocol/interfaces/watches.ts';
 import { makeKeyspace } from '../../../src/proxy/translations.ts';
 import { ProxyWatches } from '../../../src/proxy/watch/watches.ts';
 import { eventually } from '../../support/eventually.ts';
+import { testSeeds } from '../../support/seed.ts';
 import { FakeCluster, type HistoryEvent, isIn } from './fake-cluster.ts';
 
 const RUNS = Number(process.env['RUNS'] ?? 6);
@@ -20,7 +21,6 @@ const RANGES = [
 	['b/', 'b0'],
 	['a', ''],
 ] as const;
-const FIRST_NUMBER = 1;
 
 class Client {
 	readonly received: { readonly revision: number; readonly key: string; readonly isDelete: boolean }[] = [];
@@ -63,9 +63,9 @@ class Client {
 	}
 }
 
-for (let run = FIRST_NUMBER; run <= RUNS; run++) {
-	test(`proxy: watches: seed ${run}: each watcher receives its events once and in order, despite broken streams`, async () => {
-		const random = new SeededRandom(run);
+for (const seed of testSeeds(RUNS)) {
+	test(`proxy: watches: seed ${seed}: each watcher receives its events once and in order, despite broken streams`, async () => {
+		const random = new SeededRandom(seed);
 		const cluster = new FakeCluster();
 		const watches = new ProxyWatches({
 			channel: cluster.channel,

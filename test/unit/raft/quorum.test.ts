@@ -1,9 +1,9 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Slot } from '../../../src/base/brand.ts';
 import { isOnlyVoter, quorumReached, voteResult } from '../../../src/raft/quorum.ts';
 import { membershipOf } from '../../paper/lone-member.ts';
+import fc from '../../support/fast-check.ts';
 
 const slots = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
 const joint = fc.record({

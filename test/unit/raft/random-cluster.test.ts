@@ -1,9 +1,10 @@
 import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { testSeed } from '../../support/seed.ts';
 import type { WorldOptions } from './cluster/options.ts';
 import { World } from './cluster/world.ts';
 
-const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? 1);
+const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? testSeed());
 const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 4);
 const STEPS = 2_500;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { RecentPeak } from '../../../src/raft/tuning/tuner.ts';
+import fc from '../../support/fast-check.ts';
 
 const REMEMBERED_TICKS = 500;
 const FORGOTTEN_TICKS = 1_000;

@@ -1,9 +1,9 @@
 import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Slot, Term } from '../../../src/base/brand.ts';
 import type { Envelope, PeerMessage } from '../../../src/raft/message.ts';
 import { accepted, append, command, heartbeat, LoneMember } from '../../paper/lone-member.ts';
+import fc from '../../support/fast-check.ts';
 
 const number = fc.oneof(
 	{ weight: 9, arbitrary: fc.integer({ min: 0, max: 8 }) },

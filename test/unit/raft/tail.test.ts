@@ -1,10 +1,10 @@
 import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index } from '../../../src/base/brand.ts';
 import type { Entry } from '../../../src/raft/state.ts';
 import { entryBytes, Tail } from '../../../src/raft/tail.ts';
 import { command } from '../../paper/lone-member.ts';
+import fc from '../../support/fast-check.ts';
 
 const change = fc.record({ kind: fc.constantFrom('append', 'append', 'append', 'truncate', 'evict'), amount: fc.nat(400) });
 

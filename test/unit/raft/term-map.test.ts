@@ -1,8 +1,8 @@
 import { deepEqual, equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index, Term } from '../../../src/base/brand.ts';
 import { TermMap } from '../../../src/raft/term-map.ts';
+import fc from '../../support/fast-check.ts';
 
 const ZERO = { index: 0 as Index, term: 0 as Term };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { COMMAND_KIND, type CommandKind } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
 import { digestTrees } from '../../../support/tree-digest.ts';
 import { deleteRange, put, range, txn } from '../../state/mvcc/arbitraries.ts';
 import { toWire } from '../../state/mvcc/kv-wire.ts';

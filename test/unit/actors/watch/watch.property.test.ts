@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { WatchOptions } from '../../../../src/actors/watch/watch-actor.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { Model } from '../../state/mvcc/model.ts';
 import { type DecodedResponse, formatEvent, put, remove, txn, WatchHarness } from './watch-harness.ts';
 
@@ -327,7 +328,7 @@ function describe({ stream, id, lo, end, start, ended }: Expected): string {
 test('watch: model: random watchers with random credit receive all of their events, in order and exactly once', () => {
 	fc.assert(
 		fc.property(fc.integer(), (seed) => new World(seed).run()),
-		{ numRuns: RUNS, seed: 20_261_123 },
+		{ numRuns: RUNS, seed: testSeed(20_261_123) },
 	);
 });
 
@@ -341,7 +342,7 @@ test('watch: model: the same holds if most revisions with several changes are st
 			world.run();
 			pages += world.harness.pages.length;
 		}),
-		{ numRuns: RUNS, seed: 20_261_231 },
+		{ numRuns: RUNS, seed: testSeed(20_261_231) },
 	);
 	assert.ok(pages >= 100, `only ${pages} pages were streamed`);
 });

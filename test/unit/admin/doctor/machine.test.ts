@@ -1,3 +1,4 @@
+// Needs: linux
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { machineFacts } from '../../../../src/admin/doctor/member/machine.ts';

@@ -1,4 +1,5 @@
 /** Tests common reasons why a member does not start: doctor names each one, and leaves the data directory unchanged. */
+// Needs: linux
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';

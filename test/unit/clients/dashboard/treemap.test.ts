@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { layOut } from '../../../../src/clients/dashboard/space/treemap.ts';
+import fc from '../../../support/fast-check.ts';
 
 const WHOLE = { left: 10, top: 20, width: 600, height: 300 };
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { FrameReader } from '../../../../src/net/http2/frame-reader.ts';
 import { FrameWriter } from '../../../../src/net/http2/frame-writer.ts';
 import { H2ConnectionError } from '../../../../src/net/http2/frames.ts';
 import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../../../src/net/http2/peer-settings.ts';
+import fc from '../../../support/fast-check.ts';
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 

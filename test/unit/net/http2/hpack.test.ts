@@ -1,11 +1,11 @@
 /** The test vectors are from RFC 7541, appendix C. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { H2ConnectionError } from '../../../../src/net/http2/frames.ts';
 import { HpackDecoder } from '../../../../src/net/http2/hpack-decoder.ts';
 import { decodeHuffman } from '../../../../src/net/http2/huffman.ts';
 import { CODES_BY_LENGTH, END_SYMBOL } from '../../../../src/net/http2/huffman-codes.ts';
+import fc from '../../../support/fast-check.ts';
 
 interface Vector {
 	readonly hex: string;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import Long from 'long';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn, TXN_DEPTH_MAX } from '../../../../src/protocol/etcdpb/kv-codec.ts';
+import fc from '../../../support/fast-check.ts';
 import { bytes, nestedTxn, range } from './kv-requests.ts';
 
 test('rpc: kv codec: every field of a put is decoded', () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import {
 	decodeLeaseCheckpoint,
@@ -19,6 +18,7 @@ import {
 } from '../../../../src/protocol/etcdpb/lease-codec.ts';
 import { longFromBigint } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { encodeHeaderField, makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
+import fc from '../../../support/fast-check.ts';
 
 const id = fc.oneof(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), fc.constantFrom(1n, -1n, 2n ** 63n - 1n, -(2n ** 63n), 2n ** 32n));
 const seconds = fc.nat({ max: 9_000_000_000 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { PageWriter } from '../../../../src/protocol/etcdpb/page-writer.ts';
 import { ProtoWriter } from '../../../../src/protocol/etcdpb/proto-writer.ts';
+import fc from '../../../support/fast-check.ts';
 
 const BLOCK_BYTES = 64 * 2 ** 10;
 const size = fc.oneof(

@@ -1,7 +1,6 @@
 /** A response that is read from the history later, page by page, must equal the response that is built while its request is executed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import {
 	encodeDeleteRangeResponse,
@@ -19,11 +18,13 @@ import { UNKNOWN_BYTES } from '../../../../src/state/mvcc/latest-record.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { type Operation, rangeOf } from '../../../../src/state/mvcc/operations.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
+import fc from '../../../support/fast-check.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { similarValue } from '../../../support/similar-values.ts';
 import { deleteRange, put, range, txn } from '../../state/mvcc/arbitraries.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 const RUNS = Number(process.env['RUNS'] ?? 500);
 const ALL = rangeOf(Uint8Array.of(0), Uint8Array.of(0));
 const ENCODERS = { range: encodeRangeResponse, put: encodePutResponse, delete_range: encodeDeleteRangeResponse, txn: encodeTxnResponse };

@@ -1,10 +1,10 @@
 /** The arithmetic of raft/tuning/tuner.ts, in ticks of 10 ms: which timeout a leader proposes for given measurements. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Slot } from '../../../../src/base/brand.ts';
 import { tunedTiming } from '../../../../src/raft/tuning/timing.ts';
 import { type TimingReport, Tuner } from '../../../../src/raft/tuning/tuner.ts';
+import fc from '../../../support/fast-check.ts';
 
 /** 150 to 5000 ms. */
 const BOUNDS = { electionTicksMin: 15, electionTicksMax: 500 };

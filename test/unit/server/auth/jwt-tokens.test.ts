@@ -4,7 +4,6 @@ import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import fc from 'fast-check';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import type { JwtSettings, SignMethod } from '../../../../src/config/settings/auth.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
@@ -13,6 +12,7 @@ import { openJwtSigner } from '../../../../src/server/transport/access/jwt-libra
 import { NO_AUTH } from '../../../../src/state/auth/auth-table.ts';
 import type { Identity } from '../../../../src/state/auth/identity.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
+import fc from '../../../support/fast-check.ts';
 
 const directory = makeTempDirectory('jwt');
 after(() => removeTempDirectory(directory));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
 import { type BytesEncoding, messageFromJson } from '../../../../src/server/gateway/from-json.ts';
 import { JsonMessages } from '../../../../src/server/gateway/json-messages.ts';
 import { shapeOf } from '../../../../src/server/gateway/message-shape.ts';
 import { PiecewiseJson } from '../../../../src/server/gateway/piecewise-json.ts';
 import { messageToJson } from '../../../../src/server/gateway/to-json.ts';
+import fc from '../../../support/fast-check.ts';
 
 const base64 = fc.uint8Array({ minLength: 1, maxLength: 40 }).map((bytes) => Buffer.from(bytes).toString('base64'));
 const int64 = fc

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { parseGrpcTimeout } from '../../../../src/server/grpc/grpc-timeout.ts';
 import { encodeGrpcMessage, isGrpcContentType } from '../../../../src/server/transport/http2/grpc-headers.ts';
 import { GrpcMessageReader } from '../../../../src/server/transport/http2/grpc-message-reader.ts';
+import fc from '../../../support/fast-check.ts';
 
 function framed(message: Uint8Array): Buffer {
 	const head = Buffer.alloc(5);

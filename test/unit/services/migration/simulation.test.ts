@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
+import { testSeeds } from '../../../support/seed.ts';
 import { FAULTS, type Fault, FENCED_AFTER_ABORT, type Outcome, type Plan, simulate } from './simulation.ts';
 
 const { SEEDS } = process.env;
@@ -44,7 +45,7 @@ test('one fault at a proposal or RPC leaves a single writable cluster, and the m
 
 test('random faults leave a single writable cluster, and the migration ends', async (context) => {
 	const counts: Record<string, number> = {};
-	for (let seed = 1; seed <= Number(SEEDS ?? 6); seed++) {
+	for (const seed of testSeeds(Number(SEEDS ?? 6))) {
 		const random = new SeededRandom(-seed);
 		const faults = FAULTS.filter((fault) => fault !== 'abort' || seed % 3 === 0);
 		const faultAt: Plan['faultAt'] = (_, name) =>

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { TREE } from '../../../../src/base/store-trees.ts';
 import { PERMISSION } from '../../../../src/state/auth/operations.ts';
+import fc from '../../../support/fast-check.ts';
 import { AuthStore, bytes } from './fixture.ts';
 
 const USERS = ['root', 'ann', 'ben', 'cy'] as const;

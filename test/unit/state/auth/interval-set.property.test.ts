@@ -1,10 +1,10 @@
 /** Tests every form of range against every form of grant, by enumerating the keys that each of them selects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { compareBytes } from '../../../../src/base/bytes.ts';
 import { IntervalSet, toInterval } from '../../../../src/state/auth/interval-set.ts';
 import { isEmptyRange, toKeyRange } from '../../../../src/state/mvcc/key-range.ts';
+import fc from '../../../support/fast-check.ts';
 
 const LETTERS = [0x00, 0x61, 0x62, 0xff];
 const LENGTH_MAX = 3;

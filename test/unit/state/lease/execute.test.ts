@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import {
 	executeCheckpoint,
@@ -12,6 +11,7 @@ import {
 } from '../../../../src/state/lease/execute.ts';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import type { PutOperation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
 import { textOf } from '../mvcc/model.ts';
 import { Subject } from '../mvcc/subject.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { LeaseSchedule } from '../../../../src/state/lease/lease-schedule.ts';
 import { minTtlSeconds } from '../../../../src/state/lease/ttl-bounds.ts';
+import fc from '../../../support/fast-check.ts';
 
 const TICK = 100;
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index, Slot } from '../../../../src/base/brand.ts';
 import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
@@ -10,6 +9,7 @@ import { addMember, promoteMember, removeMember, updateMember } from '../../../.
 import { addedMemberId, memberId } from '../../../../src/state/members/member-id.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { bootstrap, list, membershipOf, removedIds } from '../../../../src/state/members/table.ts';
+import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 
 const url = (id: string): string => `http://${id}:2380`;

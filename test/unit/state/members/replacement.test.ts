@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index } from '../../../../src/base/brand.ts';
 import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
@@ -8,6 +7,7 @@ import type { Membership } from '../../../../src/raft/state.ts';
 import { addMember, promoteMember, removeMember, updateMember } from '../../../../src/state/members/changes.ts';
 import { leaveJoint, replaceMember } from '../../../../src/state/members/replacement.ts';
 import { list, membershipOf, publish, removedIds } from '../../../../src/state/members/table.ts';
+import fc from '../../../support/fast-check.ts';
 import type { MemoryEngine } from '../../../support/memory-engine.ts';
 import { bootstrappedEngine, url } from '../../../support/three-members.ts';
 

@@ -1,6 +1,7 @@
 /** Generates random operations on a few similar keys: prefixes of each other, zero and 0xff bytes, and keys beyond the tests' length limit. */
-import fc from 'fast-check';
+
 import type { Compare, DeleteRangeOperation, Operation, PutOperation, RangeOperation, TxnOperation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
 
 /** The key length limit that the tests inject. Half of the generated keys are longer. */
 export const TEST_KEY_LIMIT = 3;

@@ -7,6 +7,7 @@ import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { BackgroundCheck } from '../../../../src/state/mvcc/background-check.ts';
 import { readHeader, readRevisionKey } from '../../../../src/state/mvcc/history.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { testSeeds } from '../../../support/seed.ts';
 import { Subject } from './subject.ts';
 
 const KEY_LIMIT = 6;
@@ -53,7 +54,7 @@ function check(subject: Subject, records: number, between: () => void = () => {}
 }
 
 test('mvcc: background check: reports no damage in a store that is concurrently written, compacted and swept', () => {
-	for (let seed = 1; seed <= 6; seed++) {
+	for (const seed of testSeeds(6)) {
 		const load = new Load(seed);
 		for (let round = 0; round < 4; round++) {
 			for (let i = 0; i < 40; i++) {

@@ -9,12 +9,13 @@ import { decompressPage, HISTORY_START } from '../../../../src/state/mvcc/compre
 import { ValueCompressor } from '../../../../src/state/mvcc/compression/value-compressor.ts';
 import { getHistory, toUncompressed } from '../../../../src/state/mvcc/history.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { similarValue } from '../../../support/similar-values.ts';
 import { Subject } from './subject.ts';
 
 useNodeZstd();
 
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 const EVERYTHING = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
 function compressing(): Subject {

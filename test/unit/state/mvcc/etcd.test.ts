@@ -5,15 +5,16 @@
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import fc from 'fast-check';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
 import { isFullForm } from '../../../support/full-form.ts';
 import { type Member, startEtcd } from '../../../support/member.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { deleteRange, put, range, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { normalize, RPC, responseOf, textOfCode, toJson, toWire } from './kv-wire.ts';
 import { Subject } from './subject.ts';
 
-const SEED = 20_260;
+const SEED = testSeed(20_260);
 const OPERATIONS = isFullForm ? 500 : 180;
 /** Number of operations between compactions. */
 const COMPACT_EVERY = 60;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { findCompactionHash } from '../../../../src/state/mvcc/compaction-hash.ts';
 import { HashKv } from '../../../../src/state/mvcc/hash-kv.ts';
+import fc from '../../../support/fast-check.ts';
 import { deleteRange, put, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { Model, type ModelEvent, type ModelKv } from './model.ts';
 import { Subject } from './subject.ts';

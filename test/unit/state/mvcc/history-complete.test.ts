@@ -4,6 +4,7 @@ import { SeededRandom } from '../../../../src/base/random.ts';
 import { TREE } from '../../../../src/base/store-trees.ts';
 import { isHistoryComplete } from '../../../../src/state/mvcc/compaction.ts';
 import { readRevisionKey } from '../../../../src/state/mvcc/history.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { bytesOf, put, remove } from '../../actors/watch/watch-harness.ts';
 import { Subject } from './subject.ts';
 
@@ -19,7 +20,7 @@ function revisions(subject: Subject): Set<number> {
 }
 
 test('mvcc: compaction: history reported as complete holds every revision, at each step of a sweep', () => {
-	const random = new SeededRandom(3);
+	const random = new SeededRandom(testSeed(3));
 	const subject = new Subject();
 	for (let round = 0; round < 60; round++) {
 		for (let i = random.below(6); i >= 0; i--) {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { ReadView } from '../../../../src/base/engine.ts';
 import { TREE } from '../../../../src/base/store-trees.ts';
 import { isStillReadable } from '../../../../src/state/mvcc/compaction.ts';
@@ -8,6 +7,7 @@ import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import type { Operation, RangeOperation } from '../../../../src/state/mvcc/operations.ts';
 import { beginRange } from '../../../../src/state/mvcc/range.ts';
 import { RangeReader } from '../../../../src/state/mvcc/range-reader.ts';
+import fc from '../../../support/fast-check.ts';
 import { ALL_KEYS } from './all-keys.ts';
 import { deleteRange, put, range, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { Subject } from './subject.ts';

@@ -3,11 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-
-import fc from 'fast-check';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { readRevisionKey } from '../../../../src/state/mvcc/history.ts';
 import { openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
+import fc from '../../../support/fast-check.ts';
 import { deleteRange, put, range, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { Model, type ModelEvent } from './model.ts';
 import { Subject } from './subject.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { compareBytes } from '../../../../src/base/bytes.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { type LeaseRecord, LeaseTree } from '../../../../src/state/mvcc/lease-tree.ts';
+import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { key, TEST_KEY_LIMIT } from './arbitraries.ts';
 

@@ -8,6 +8,7 @@ import { SeededRandom } from '../../../../src/base/random.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { Subject } from './subject.ts';
 
 const LEASE = 7n;
@@ -50,7 +51,7 @@ function randomTxn(random) {
 for (const defersCommits of [true, false]) {
 	test(`mvcc: on lmdb: random txns leave the same bytes as in memory (commits deferred: ${defersCommits})`, (t) => {
 		const [stored, inMemory] = [onLmdb(t, defersCommits), new Subject()].map((subject) => {
-			const random = new SeededRandom(1);
+			const random = new SeededRandom(testSeed());
 			subject.write((view) => LEASES.put(view, { id: LEASE, ttl: 10, remaining: 0 }));
 			for (let round = 0; round < 200; round++) {
 				assert.equal(subject.raw(randomTxn(random)).kind, 'txn');

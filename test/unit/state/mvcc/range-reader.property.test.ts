@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { isStillReadable } from '../../../../src/state/mvcc/compaction.ts';
 import type { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import type { KeyValueBytes, Operation, RangeOperation } from '../../../../src/state/mvcc/operations.ts';
 import { beginRange } from '../../../../src/state/mvcc/range.ts';
 import { RangeReader } from '../../../../src/state/mvcc/range-reader.ts';
 import { decodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
+import fc from '../../../support/fast-check.ts';
 import { deleteRange, put, range, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { Subject } from './subject.ts';
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Tree } from '../../../../src/base/engine.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { TREE } from '../../../../src/base/store-trees.ts';
@@ -9,6 +8,7 @@ import { putHistory, readBody } from '../../../../src/state/mvcc/history.ts';
 import { type LatestRecord, latestSize, readLatest, UNKNOWN_BYTES, writeLatest } from '../../../../src/state/mvcc/latest-record.ts';
 import type { RangeOperation } from '../../../../src/state/mvcc/operations.ts';
 import { decodeKeyValue, encodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
+import fc from '../../../support/fast-check.ts';
 import { Subject } from './subject.ts';
 
 const revision = fc.nat({ max: 2 ** 48 - 1 });

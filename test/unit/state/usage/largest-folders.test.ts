@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { listFolders, totalsOf } from '../../../../src/state/usage/folder-totals.ts';
 import { Folders } from '../../../../src/state/usage/folders.ts';
 import { largestFolders } from '../../../../src/state/usage/largest-folders.ts';
+import fc from '../../../support/fast-check.ts';
 
 function totalsWith(sizes: Readonly<Record<string, number>>) {
 	const folders = new Folders();

@@ -1,6 +1,5 @@
 /** Random puts and deletes of keys in folders, some of them long, on an in-memory keyspace, with a full scan as the reference count. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import { compareBytes, copyBytes } from '../../../../src/base/bytes.ts';
 import type { WriteView } from '../../../../src/base/engine.ts';
 import { executeDeleteRange, executePut } from '../../../../src/state/mvcc/execute.ts';
@@ -11,6 +10,7 @@ import type { DeleteRangeOperation, PutOperation } from '../../../../src/state/m
 import type { StoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { decodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
 import type { LiveCounts } from '../../../../src/state/usage/watched-prefixes.ts';
+import fc from '../../../support/fast-check.ts';
 import { TEST_KEY_LIMIT } from '../mvcc/arbitraries.ts';
 import { Subject } from '../mvcc/subject.ts';
 

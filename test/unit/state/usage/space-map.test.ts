@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { totalsOf } from '../../../../src/state/usage/folder-totals.ts';
 import { SpaceMap } from '../../../../src/state/usage/space-map.ts';
+import fc from '../../../support/fast-check.ts';
 import { ChangedStore, change, putOf } from './random-changes.ts';
 
 function countAll(store: ChangedStore, map: SpaceMap): void {

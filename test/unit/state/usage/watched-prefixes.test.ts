@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { WriteView } from '../../../../src/base/engine.ts';
 import type { StoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { readWatched, WatchedPrefixes } from '../../../../src/state/usage/watched-prefixes.ts';
+import fc from '../../../support/fast-check.ts';
 import { ChangedStore, change, putOf } from './random-changes.ts';
 
 const NO_OBSERVER = { changed: () => {} };

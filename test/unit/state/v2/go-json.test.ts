@@ -1,8 +1,8 @@
 /** Tests string escaping against output recorded from Debian's etcd 3.4.23. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { goJsonEscape, goJsonString } from '../../../../src/state/v2/go-json.ts';
+import fc from '../../../support/fast-check.ts';
 
 const text = new TextEncoder();
 

@@ -1,8 +1,8 @@
 /** Tests Go-style time formatting against JavaScript's Date, which pure code may not use. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { goTime, ttlSeconds } from '../../../../src/state/v2/go-time.ts';
+import fc from '../../../support/fast-check.ts';
 
 /** Converts JavaScript's ISO format to Go's RFC3339Nano. */
 function trimmed(milliseconds: number): string {

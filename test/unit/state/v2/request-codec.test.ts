@@ -1,8 +1,8 @@
 /** Tests the log encoding of v2 mutations, in the current format and in that of quorate 0.1.0. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { decodeV2Request, encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
+import fc from '../../../support/fast-check.ts';
 
 const text = new TextEncoder();
 const some = fc.uint8Array({ maxLength: 20 });

@@ -1,7 +1,6 @@
 /** Compares the v2 tree with the naive model, and covers what the model cannot: long names, deep paths, corrupt records and arbitrary bytes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { ReadView } from '../../../../src/base/engine.ts';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
@@ -11,6 +10,7 @@ import { encodeV2Sync, executeV2Sync } from '../../../../src/state/v2/expiry.ts'
 import { openLargeV2, openV2, V2Listing } from '../../../../src/state/v2/read.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../../../src/state/v2/response-codec.ts';
+import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { type NaiveRequest, NaiveTree } from './naive-tree.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { mvccpb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { encodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
 import { cutChunks } from '../../../../src/state/watch/chunks.ts';
 import { encodeEvent, type WatchEvent } from '../../../../src/state/watch/event-encoding.ts';
 import type { EventBytes } from '../../../../src/state/watch/event-memory.ts';
 import { WATCH_FLAG } from '../../../../src/state/watch/watcher.ts';
+import fc from '../../../support/fast-check.ts';
 
 const MAX = 100;
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { equalsText, hashKey, hashText, keyText } from '../../../../src/base/key-text.ts';
 import type { Interest } from '../../../../src/state/watch/interest.ts';
 import { RangeTree } from '../../../../src/state/watch/range-tree.ts';
 import { WatchIndex } from '../../../../src/state/watch/watch-index.ts';
 import { isEmpty, toWatchedKeys } from '../../../../src/state/watch/watched-keys.ts';
 import { Watcher, WatchStream } from '../../../../src/state/watch/watcher.ts';
+import fc from '../../../support/fast-check.ts';
 
 const byte = fc.constantFrom(0, 1, 0x61, 0x62, 0x80, 0x9f, 0xff);
 const key = fc.array(byte, { minLength: 1, maxLength: 4 }).map((bytes) => Uint8Array.from(bytes));

@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import fc from 'fast-check';
 import type { Engine } from '../../../../src/base/engine.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
@@ -26,6 +25,7 @@ import { runToCompletion } from '../../../../src/storage/etcd/steps.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
 import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../support/bbolt-memory.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
+import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 

@@ -8,6 +8,7 @@ import { SeededRandom } from '../../../../src/base/random.ts';
 import { type LmdbEngine, openLmdbEngine } from '../../../../src/storage/lmdb/engine.ts';
 import { LmdbFileView } from '../../../../src/storage/lmdb/file-view.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
+import { testSeed } from '../../../support/seed.ts';
 
 const TREES = ['one', 'two', 'none'];
 const base = makeTempDirectory('file-view');
@@ -55,7 +56,7 @@ function found(view: ReadView, method: 'scan' | 'scanBack', tree: number, [lo, h
 
 it('lmdb: file view: matches LMDB for forward scans, backward scans and lookups, with any bounds', () => {
 	const engine = openEngine();
-	const random = new SeededRandom(5);
+	const random = new SeededRandom(testSeed(5));
 	for (let commit = 0; commit < 20; commit++) {
 		write(engine, random);
 	}
@@ -83,7 +84,7 @@ it('lmdb: file view: matches LMDB for forward scans, backward scans and lookups,
 
 it('lmdb: file view: keeps showing its commit as long as an earlier read transaction is held', () => {
 	const engine = openEngine();
-	const random = new SeededRandom(6);
+	const random = new SeededRandom(testSeed(6));
 	write(engine, random);
 	const pin = engine.pin();
 	const view = viewOf(engine);

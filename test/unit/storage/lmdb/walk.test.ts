@@ -11,6 +11,7 @@ import { PageDamage } from '../../../../src/storage/lmdb/page.ts';
 import { PAGE_BYTES } from '../../../../src/storage/lmdb/views.ts';
 import { type WalkResult, walkPages } from '../../../../src/storage/lmdb/walk.ts';
 import { isFullForm } from '../../../support/full-form.ts';
+import { testSeeds } from '../../../support/seed.ts';
 
 const TREES = ['one', 'two', 'three'];
 const base = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-walk-'));
@@ -71,7 +72,7 @@ function digestOf(directory: string): string {
 	return hash.digest('hex');
 }
 
-for (const seed of [1, 2, 3]) {
+for (const seed of testSeeds(3)) {
 	it(`lmdb: walk: seed ${seed}: reads the same records as LMDB`, () => {
 		const directory = makeEnvironment(seed);
 		const { digest, isWhole } = walk(path.join(directory, 'data.mdb'));

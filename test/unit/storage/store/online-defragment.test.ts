@@ -4,10 +4,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
 import { EngineCopy } from '../../../../src/base/engine-copy.ts';
 import type { AppliedPoint } from '../../../../src/protocol/interfaces/store-environment.ts';
 import type { StoreDirectory } from '../../../../src/storage/store/directory.ts';
+import fc from '../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { digest, HISTORY, key, LATEST, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/store-fixture.ts';
 
@@ -160,5 +160,5 @@ it('engine copy: the target equals the source after any writes between the steps
 		}
 		assert.equal(digest(target), digest(source));
 	});
-	fc.assert(property, { seed: 1, numRuns: 100 });
+	fc.assert(property, { numRuns: 100 });
 });

@@ -1,9 +1,9 @@
 /** Compares the log with an array model, over random sequences of appends, truncations, compactions, resets and crashes between writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index, Term } from '../../../../src/base/brand.ts';
 import type { LogStore } from '../../../../src/storage/wal/log-store.ts';
+import fc from '../../../support/fast-check.ts';
 import { isFullForm } from '../../../support/full-form.ts';
 import { batch, point, texts } from '../../../support/log-fixtures.ts';
 import { type LogMedium, MEDIA } from '../../../support/log-media.ts';

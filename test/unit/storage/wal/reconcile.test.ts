@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Index, Slot, Term } from '../../../../src/base/brand.ts';
 import { type OpenedLog, type OpenedStore, reconcile } from '../../../../src/storage/wal/reconcile.ts';
+import fc from '../../../support/fast-check.ts';
 
 /** Entries 11 to 14 have term 2, and entries 15 to 20 have term 3. Entry 10 had term 1. */
 function log(parts: Partial<Record<'commit', number>> & { mark?: readonly [number, number] } = {}): OpenedLog {

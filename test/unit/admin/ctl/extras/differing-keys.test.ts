@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { differingKeys } from '../../../../../src/admin/ctl/extras/differing-keys.ts';
 import { longFromNumber } from '../../../../../src/protocol/etcdpb/long-id.ts';
+import fc from '../../../../support/fast-check.ts';
 
 type State = Readonly<Record<string, number>>;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type SizeRow, SizeTree } from '../../../../../src/admin/ctl/extras/size-tree.ts';
+import fc from '../../../../support/fast-check.ts';
 
 const OPTIONS = { separator: '/'.charCodeAt(0), depth: 2, rowsMax: 10 };
 

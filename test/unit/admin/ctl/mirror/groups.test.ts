@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Change, type Group, groupChanges, isReached, type Reached } from '../../../../../src/admin/ctl/mirror/groups.ts';
 import { SeededRandom } from '../../../../../src/base/random.ts';
+import { testSeeds } from '../../../../support/seed.ts';
 
 const LIMITS = { changes: 5, bytes: 1_000 };
 const START: Reached = { revision: 0, changes: null };
@@ -58,7 +59,7 @@ test('mirror: groups: an incomplete revision waits for its remaining changes', (
 });
 
 test('mirror: groups: random histories, randomly fragmented and interrupted, are written completely, once and in order', () => {
-	for (let seed = 1; seed <= 300; seed++) {
+	for (const seed of testSeeds(300)) {
 		const random = new SeededRandom(seed);
 		const history = Array.from({ length: 12 }, (_, i) => revisionOf(i + 1, 1 + random.below(9))).flat();
 		const written: Change[] = [];

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
 import type { RpcStream, RpcStreamEvents } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
 import { eventually } from '../../../../support/eventually.ts';
+import fc from '../../../../support/fast-check.ts';
+import { testSeed } from '../../../../support/seed.ts';
 import { WindowedConnection } from '../../../../support/windowed-stream.ts';
 import { openRawServer } from './raw-connection.ts';
 
-const SEED = Number(process.env['SEED'] ?? 1);
+const SEED = testSeed();
 const RUNS = Number(process.env['RUNS'] ?? 60);
 const STREAMS = 3;
 const WIDE_OPEN = 2 ** 28;

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { Client, credentials, status } from '@grpc/grpc-js';
-import fc from 'fast-check';
 import type { RpcCall, RpcMethod, RpcStream } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
 import { bufferedMessage } from '../../../../../src/protocol/paged-messages.ts';
 import { eventually } from '../../../../support/eventually.ts';
+import fc from '../../../../support/fast-check.ts';
 import { framed } from '../client-raw.ts';
 import {
 	ACK,

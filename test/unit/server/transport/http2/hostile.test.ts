@@ -1,9 +1,9 @@
 /** Clients that violate or abuse HTTP/2 (RFC 9113). Each loses its own connection or stream, without affecting other clients. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import fc from 'fast-check';
 import type { RpcMethod } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
 import { eventually } from '../../../../support/eventually.ts';
+import fc from '../../../../support/fast-check.ts';
 import {
 	ACK,
 	block,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../../../src/base/random.ts';
 import { eventually } from '../../../../support/eventually.ts';
+import { testSeed } from '../../../../support/seed.ts';
 import { framed } from '../client-raw.ts';
 import { block, END_HEADERS, END_STREAM, frame, openRawServer, RawCaller, TYPE } from './raw-connection.ts';
 
@@ -49,7 +50,7 @@ for (const milliseconds of [0, 3]) {
 			'/stream': { shape: 'stream', open: () => ({ message: keep, halfClosed() {}, drained() {}, canceled() {} }) },
 		});
 		t.after(() => server.close());
-		const random = new SeededRandom(1);
+		const random = new SeededRandom(testSeed());
 		const sent = [];
 		for (let round = 0; round < 3; round++) {
 			RawCaller.open(server.port).send(...mixedFrames(random, sent));

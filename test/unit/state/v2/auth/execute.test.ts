@@ -3,7 +3,6 @@
  */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import fc from 'fast-check';
 import { STORE_TREE_NAMES } from '../../../../../src/base/store-trees.ts';
 import { encodeV2AuthCommand, type V2AuthChange } from '../../../../../src/state/v2/auth/changes.ts';
 import { executeV2Auth } from '../../../../../src/state/v2/auth/execute.ts';
@@ -13,6 +12,7 @@ import { executeV2 } from '../../../../../src/state/v2/execute.ts';
 import { readState } from '../../../../../src/state/v2/nodes.ts';
 import { encodeV2Request, V2_OPERATION } from '../../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response } from '../../../../../src/state/v2/response-codec.ts';
+import fc from '../../../../support/fast-check.ts';
 import { MemoryEngine } from '../../../../support/memory-engine.ts';
 
 const CONTEXT = { index: 9, term: 2 };

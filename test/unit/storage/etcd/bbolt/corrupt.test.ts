@@ -1,10 +1,10 @@
 /** Tests invalid and corrupt bbolt files: each is rejected with an error that names the page, and every traversal terminates. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { FatalError } from '../../../../../src/base/exit-codes.ts';
 import { encodeMetaPage, PAGE_BYTES } from '../../../../../src/storage/etcd/bbolt/format.ts';
 import { openBbolt, readBbolt, writeBbolt } from '../../../../support/bbolt-memory.ts';
+import fc from '../../../../support/fast-check.ts';
 
 const RUNS = 400;
 const encoder = new TextEncoder();

@@ -1,9 +1,9 @@
 /** Tests etcd's user and role records: they round-trip, and arbitrary input never makes a decoder throw. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { authpb } from '../../../../../src/protocol/etcdpb/generated/messages.js';
 import { decodeEtcdRole, decodeEtcdUser, encodeEtcdRole, encodeEtcdUser } from '../../../../../src/storage/etcd/bbolt/etcd-auth-schema.ts';
+import fc from '../../../../support/fast-check.ts';
 
 const text = fc.string({ unit: 'grapheme', maxLength: 5 });
 const bytes = fc.uint8Array({ maxLength: 5 });

@@ -1,10 +1,10 @@
 /** Tests the bbolt writer and reader. test/clients/snapshot-etcd.test.ts checks the writer's output with etcd itself. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { compareBytes } from '../../../../../src/base/bytes.ts';
 import { ELEMENT_BYTES, fnv64a, PAGE_BYTES, PAGE_HEADER_BYTES } from '../../../../../src/storage/etcd/bbolt/format.ts';
 import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../../support/bbolt-memory.ts';
+import fc from '../../../../support/fast-check.ts';
 
 const encoder = new TextEncoder();
 const RUNS = 60;

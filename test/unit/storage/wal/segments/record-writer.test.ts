@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
 import type { Index, Term } from '../../../../../src/base/brand.ts';
 import { isIntact, RECORD_KIND, readHeader } from '../../../../../src/storage/wal/segments/record.ts';
 import { RecordWriter } from '../../../../../src/storage/wal/segments/record-writer.ts';
+import fc from '../../../../support/fast-check.ts';
 import { batch } from '../../../../support/log-fixtures.ts';
 
 const SALT = 0x12345678;

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
 import type { Index, Term } from '../../../../../src/base/brand.ts';
 import type { EntryKind } from '../../../../../src/raft/state.ts';
 import { encodeEntry } from '../../../../../src/storage/wal/layout.ts';
@@ -9,6 +8,7 @@ import type { LogBatch } from '../../../../../src/storage/wal/log-store.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND } from '../../../../../src/storage/wal/segments/record.ts';
 import { RecordWriter } from '../../../../../src/storage/wal/segments/record-writer.ts';
 import { decodeSteps, type WalStep } from '../../../../../src/storage/wal/segments/steps.ts';
+import fc from '../../../../support/fast-check.ts';
 import { batch, point } from '../../../../support/log-fixtures.ts';
 
 const number = fc.maxSafeNat().map((value) => value % 2 ** 47);
