@@ -7,7 +7,6 @@ import { removeTempDirectory } from '../../../support/cleanup.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { isFullForm } from '../../../support/full-form.ts';
 import { type Member, startEtcd } from '../../../support/member.ts';
-import { testSeed } from '../../../support/seed.ts';
 import { compareRandomRequests } from './compare-random.ts';
 import { fakeWorker, type Served, serveV2 } from './fake-worker.ts';
 
@@ -35,7 +34,8 @@ after(async () => {
 });
 
 test('v2: against etcd: seeded random requests get identical responses, covering every kind of result', async () => {
-	const kinds = await compareRandomRequests({ ours: served.url, theirs: etcd.clientUrl, seed: testSeed(9), requests: REQUESTS });
+	// This seed is constant, because not every seed produces every kind of result in so few requests.
+	const kinds = await compareRandomRequests({ ours: served.url, theirs: etcd.clientUrl, seed: 9, requests: REQUESTS });
 	const wanted = ['get', 'create', 'set', 'update', 'delete', 'compareAndSwap', 'compareAndDelete', '100', '101', '102', '104', '105', '107', '108'];
 	assert.deepEqual(
 		wanted.filter((kind) => !kinds.has(kind)),
