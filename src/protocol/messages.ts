@@ -11,6 +11,7 @@ import type { MemberProgress } from '../raft/member-progress.ts';
 import type { RaftRole } from '../raft/output.ts';
 import type { TransferReason } from '../raft/placement/report.ts';
 import type { EntryKind, Membership } from '../raft/state.ts';
+import type { Witness } from '../raft/witnesses.ts';
 import type { FolderTotal } from '../state/usage/folder-totals.ts';
 import type { DefragmentFailure } from './defragment-messages.ts';
 import type { LeaderPlacementView } from './placement-view.ts';
@@ -59,6 +60,11 @@ export interface Refused {
 export interface ReadGranted {
 	readonly kind: 'read_granted';
 	readonly requestId: RequestId;
+	readonly index: Index;
+}
+/** Followers may acknowledge the entries up to `index` before this leader knows that they are committed (raft/promises.ts). */
+export interface Promised {
+	readonly kind: 'promised';
 	readonly index: Index;
 }
 /** The connection to the leader was established again. Proposals that were forwarded before may have been lost. */
@@ -273,6 +279,15 @@ export interface ClusterMember {
 	readonly clientUrls: readonly string[];
 	readonly isLearner: boolean;
 }
+/** A snapshot file of at most `bytesMax` bytes is being written. SnapshotSpooled follows. */
+export interface SnapshotSpooling {
+	readonly kind: 'snapshot_spooling';
+	readonly to: Slot;
+	readonly index: Index;
+	readonly term: Term;
+	readonly path: string;
+	readonly bytesMax: number;
+}
 /** A complete snapshot file, to be streamed to a member and then deleted. */
 export interface SnapshotSpooled {
 	readonly kind: 'snapshot_spooled';
@@ -282,6 +297,15 @@ export interface SnapshotSpooled {
 	readonly path: string;
 	/** False if the file could not be written. The peer actor reports the failure to the raft actor. */
 	readonly ok: boolean;
+}
+
+// ---- peer -> store
+
+/** A snapshot has begun to arrive at `partialPath`. If Raft accepts the complete file, Restore follows with the same `path`. */
+export interface SnapshotArriving {
+	readonly kind: 'snapshot_arriving';
+	readonly partialPath: string;
+	readonly path: string;
 }
 
 // ---- raft -> peer
@@ -367,6 +391,8 @@ export interface Unsubscribe {
 export interface QueryResults {
 	/** From the raft actor. */
 	readonly status: RaftStatus;
+	/** From the raft actor, or null before it has started. `about` is the request ID for the read that confirms the term, if one is needed. */
+	readonly witness: Witness | null;
 	/** From the raft actor: the replication progress of all members, this one first. Empty unless this member is the leader. */
 	readonly progress: readonly MemberProgress[];
 	/**

@@ -22,7 +22,7 @@ export interface Routes {
 			| m.TransferLeader
 			| DiskChanged
 			| StoreOverdue
-			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement'>;
+			| m.Query<'api', 'status' | 'progress' | 'stages' | 'placement' | 'witness'>;
 		readonly watch: w.WatchCreate | w.WatchCancel | w.WatchProgress | w.WatchAcked | w.WatchRead | w.WatchClose;
 		readonly store:
 			| m.AwaitStore
@@ -41,10 +41,11 @@ export interface Routes {
 		readonly api:
 			| m.Refused
 			| m.ReadGranted
+			| m.Promised
 			| m.LeaderReconnected
 			| StorageStalled
 			| m.RoleChanged
-			| m.QueryResult<'status' | 'progress' | 'stages' | 'placement'>;
+			| m.QueryResult<'status' | 'progress' | 'stages' | 'placement' | 'witness'>;
 		readonly watch: m.RoleChanged;
 	};
 	readonly log: { readonly raft: m.LogOpened | m.Persisted | m.Fetched; readonly peer: m.Send };
@@ -70,6 +71,7 @@ export interface Routes {
 			| m.QueryResult<'space' | 'defragment'>;
 		readonly peer:
 			| m.MembersChanged
+			| m.SnapshotSpooling
 			| m.SnapshotSpooled
 			| LeaseResponseMessage
 			| m.Query<'store', 'hashes' | 'compaction_hashes'>
@@ -87,7 +89,7 @@ export interface Routes {
 			| m.SnapshotReceived
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
-		readonly store: LeaseRequestMessage | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
+		readonly store: LeaseRequestMessage | m.SnapshotArriving | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
 		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
 	};
 	readonly watch: {

@@ -14,7 +14,7 @@ import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { readBounded } from '../http1/client.ts';
 import type { HttpService } from '../listeners/origin-guard.ts';
-import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER } from './link.ts';
+import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
@@ -25,6 +25,7 @@ export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.bulk]: '/raft/stream/bulk',
 };
 export const SNAPSHOT_PATH = '/raft/snapshot';
+export const SNAPSHOT_PREFIX_PATH = '/raft/snapshot/prefix';
 export const SNAPSHOT_OFFSET_PATH = '/raft/snapshot/offset';
 const REQUEST_BYTES_MAX = 64 * 2 ** 10;
 
@@ -77,6 +78,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		`Upgrade: ${PEER_PROTOCOL}`,
 		`${REPORTS_HEADER}: 1`,
 		`${PROMISES_HEADER}: 1`,
+		`${WITNESSES_HEADER}: 1`,
 		...ownHeaderLines(ports),
 	];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);
@@ -106,6 +108,7 @@ export type PeerRoute = { readonly method: string | null; readonly path: string 
 export const PEER_ROUTES: readonly PeerRoute[] = [
 	...PEER_RPCS.map((rpc) => rpcRoute(rpc as PeerRpc<unknown, unknown>)),
 	{ method: 'POST', path: SNAPSHOT_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
+	{ method: 'POST', path: SNAPSHOT_PREFIX_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
 	{ method: 'GET', path: SNAPSHOT_OFFSET_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
 	{
 		method: 'POST',

@@ -5,7 +5,7 @@ import type { WorldOptions } from './cluster/options.ts';
 import { World } from './cluster/world.ts';
 
 const FIRST_SEED = Number(process.env['RAFT_SEED'] ?? testSeed());
-const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 4);
+const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 16);
 const STEPS = 2_500;
 
 function play(seed: number, options: WorldOptions): World {

@@ -119,10 +119,11 @@ export class TestCluster {
 		};
 		network.links.subscribe({
 			received: (from, bytes) => member.received.add({ from, bytes }),
-			linkUp: (other, takesPromises) => member.ups.add([other, takesPromises]),
+			linkUp: (other, { takesPromises, takesWitnesses }) => member.ups.add([other, takesPromises && takesWitnesses]),
 			linkDown: (slotDown) => member.downs.add(slotDown),
 			unreachable: (other) => member.unreachables.add(other),
 			rttMeasured: (other) => member.measured.add(other),
+			snapshotArriving: () => {},
 			snapshotReceived: (arrival) => member.snapshots.add(arrival),
 			onDiskRequest: (done: (disk: { roomBytes: number; isSlow: boolean }) => void) => done({ roomBytes: -1, isSlow: false }),
 			onApiQuery: (topic, _about, done) => done(topic === 'versions' ? '{"version":7,"stored":null}' : '{}'),
