@@ -9,7 +9,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'bound = Math.max(bound, promised);',
 		replace: '',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'reads',
 	},
 	{
@@ -19,7 +18,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'round.index > commit && round.context > reported',
 		replace: 'reported < 0',
 		seedsMax: 600,
-		caughtBy: 15,
 		focus: 'reads',
 	},
 	{
@@ -29,7 +27,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'persisted: replica.log.persisted',
 		replace: 'persisted: replica.log.last',
 		seedsMax: 100,
-		caughtBy: 6,
 		focus: null,
 	},
 	{
@@ -39,7 +36,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'install === null && log.matches(index, term)',
 		replace: 'install === null',
 		seedsMax: 300,
-		caughtBy: 15,
 		focus: 'leaderChanges',
 	},
 	{
@@ -49,7 +45,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'const isChanging = replica.membershipUpTo > log.applied;',
 		replace: 'const isChanging = false;',
 		seedsMax: 100,
-		caughtBy: 1,
 		focus: 'changes',
 	},
 	{
@@ -59,7 +54,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'isQuorum(replica.membership, [replica.self, witness.member])',
 		replace: '(isQuorum(replica.membership, [replica.self, witness.member]) || replica.membership.voters.length <= 3)',
 		seedsMax: 300,
-		caughtBy: 1,
 		focus: 'replicas',
 	},
 	{
@@ -69,7 +63,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'this.#sent.get(context);\n\t\tif (batch !== undefined && !batch',
 		replace: 'this.#sent.get(this.#context);\n\t\tif (batch !== undefined && !batch',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'witnesses',
 	},
 	{
@@ -80,7 +73,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		replace:
 			"case 'witness_request': replica.draft.send(from, envelope.term, { ...message, kind: 'witness_reply' }); return false; case 'forward_propose': case 'forward_refused':",
 		seedsMax: 600,
-		caughtBy: 13,
 		focus: 'witnesses',
 	},
 	{
@@ -90,7 +82,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: '!isQuorum(batch.membership, batch.witnesses)',
 		replace: '2 * batch.witnesses.length <= Math.max(batch.membership.voters.length, batch.membership.votersOutgoing.length * 2)',
 		seedsMax: 600,
-		caughtBy: 1,
 		focus: 'replicas',
 	},
 	{
@@ -100,7 +91,6 @@ export const PLANTED_PROMISES: readonly PlantedBug[] = [
 		find: 'message.membershipIndex === replica.membership.index',
 		replace: 'message.membershipIndex > 0',
 		seedsMax: 600,
-		caughtBy: 38,
 		focus: 'staleConfigurations',
 	},
 ];

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { BATCHING_LIMITS } from '../../../../src/actors/watch/batching.ts';
 import type { WatchOptions } from '../../../../src/actors/watch/watch-actor.ts';
 import { SeededRandom } from '../../../../src/base/random.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
+import fc from '../../../support/fast-check.ts';
+import { testSeed } from '../../../support/seed.ts';
 import { Model } from '../../state/mvcc/model.ts';
 import { type DecodedResponse, formatEvent, put, remove, txn, WatchHarness } from './watch-harness.ts';
 
@@ -346,7 +347,7 @@ function describe({ stream, id, lo, end, start, ended }: Expected): string {
 test('watch: model: random watchers with random credit receive all of their events, in order and exactly once', () => {
 	fc.assert(
 		fc.property(fc.integer(), (seed) => new World(seed).run()),
-		{ numRuns: RUNS, seed: 20_261_123 },
+		{ numRuns: RUNS, seed: testSeed(20_261_123) },
 	);
 });
 
@@ -360,7 +361,7 @@ test('watch: model: the same holds if most revisions with several changes are st
 			world.run();
 			pages += world.harness.pages.length;
 		}),
-		{ numRuns: RUNS, seed: 20_261_231 },
+		{ numRuns: RUNS, seed: testSeed(20_261_231) },
 	);
 	assert.ok(pages >= 100, `only ${pages} pages were streamed`);
 });
@@ -370,6 +371,6 @@ test('watch: model: the same holds if most small events are batched', () => {
 	const options = fc.constantFrom<Partial<WatchOptions>>({}, { fragmentBytes: 500 }, { revisionLimits: { recordsMax: 2, bytesMax: 10_000 } });
 	fc.assert(
 		fc.property(fc.integer(), options, (seed, drawn) => new World(seed, { ...drawn, batchingLimits }).run()),
-		{ numRuns: RUNS, seed: 20_261_231 },
+		{ numRuns: RUNS, seed: testSeed(20_261_231) },
 	);
 });

@@ -34,6 +34,7 @@ after(async () => {
 });
 
 test('v2: against etcd: seeded random requests get identical responses, covering every kind of result', async () => {
+	// This seed is constant, because not every seed produces every kind of result in so few requests.
 	const kinds = await compareRandomRequests({ ours: served.url, theirs: etcd.clientUrl, seed: 9, requests: REQUESTS });
 	const wanted = ['get', 'create', 'set', 'update', 'delete', 'compareAndSwap', 'compareAndDelete', '100', '101', '102', '104', '105', '107', '108'];
 	assert.deepEqual(
