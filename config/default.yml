@@ -569,7 +569,7 @@ lane-address-connections-max: 12288
 # 1 to 1000000 requests.
 lane-requests-max: 4096
 
-# Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. With the
-# default, 48 MiB are divided among the workers. Any other value applies to each worker, up to 48 MiB. If the sum over
-# all workers exceeds 48 MiB, a burst of writes at a follower can time out. From 1MiB to 4GiB.
+# Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All
+# workers together propose at most 48 MiB. A value above the default raises that total in proportion, up to 48 MiB per
+# worker, but a burst of writes at a follower can then time out. From 1MiB to 4GiB.
 lane-bytes-max: 67108864

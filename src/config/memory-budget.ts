@@ -44,9 +44,10 @@ export function poolSizes(
 	return { input: share(1 / 4), output: share(3 / 4) };
 }
 
-/** Returns the bytes that one API worker may have proposed. The default counts as unset, because copies of config/default.yml contain it. */
+/** Returns the bytes that one API worker may have proposed. Only a value above the default lifts the limit on all workers together. */
 export function proposedBytesMax({ laneBytesMax, apiLanes }: { readonly laneBytesMax: number; readonly apiLanes: number }): number {
-	return laneBytesMax === WORKER_BYTES_MAX ? Math.ceil(PROPOSED_BYTES_MAX / apiLanes) : Math.min(laneBytesMax, PROPOSED_BYTES_MAX);
+	const share = Math.ceil((PROPOSED_BYTES_MAX / apiLanes) * Math.max(1, laneBytesMax / WORKER_BYTES_MAX));
+	return Math.min(laneBytesMax, share, PROPOSED_BYTES_MAX);
 }
 
 export function divideMemory(memoryBytes: number, { apiLanes, watchLanes, maxRequestBytes }: Consumers): MemoryBudget {

@@ -1,7 +1,7 @@
 /**
  * Password guessing while other clients write: 200 failed logins per second, from one address and from enough addresses to evade the per-address
  * limit. All logins must be rejected, no write may fail, and memory must stay bounded. The slowdown of the writers is printed, and must be within
- * RATIO_MAX if that is set (npm run prove -- auth-logins).
+ * RATIO_MAX if that is set.
  */
 // Needs: linux
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 /**
  * Measures what open dashboards cost writers. Writes run at a constant rate and are timed from their scheduled start. Runs with no open page
- * alternate with runs with twenty. In the full run (`npm run prove -- dashboard-20`), the median p99 with pages must be within 5 % of that without.
+ * alternate with runs with twenty. The ratio of their median p99 is printed, and must be within RATIO_MAX if that is set.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

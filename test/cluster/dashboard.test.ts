@@ -30,7 +30,7 @@ import { quorateCtl } from '../support/quorate-ctl.ts';
 import { run } from '../support/run.ts';
 
 const WIRE_BYTES_MAX = 150_000;
-/** `npm run prove -- dashboard-red` sets 2 s. npm test asserts only that the row turns red, not how fast. */
+/** By default, the test asserts only that the row turns red, not how fast. */
 const RED_MS = Number(process.env['RED_MS'] ?? 30_000);
 const FILES = ['', 'app.js', 'app.css', 'icon.svg'] as const;
 

@@ -111,7 +111,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 			outbox,
 		);
 		const requestReadIndex = (): RequestId => this.#reads.requestReadIndex();
-		this.#promises = new PromiseBarrier(options.readRepeatTicks, { store: this.#store, requestReadIndex, wake });
+		this.#promises = new PromiseBarrier(options, { store: this.#store, requestReadIndex, wake });
 		this.#queries = new PendingQueries(() => this.#admission.nextId());
 		this.#statusQueries = new StatusQueries(this.#admission, this.#queries, outbox);
 		this.stages = new WriteStages(

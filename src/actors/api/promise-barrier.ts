@@ -7,6 +7,7 @@
  */
 import { type Index, type RequestId, toIndex } from '../../base/brand.ts';
 import type { AfterPromises } from '../../protocol/interfaces/api-worker.ts';
+import type { ApiActorOptions } from './options.ts';
 import type { WorkerStore } from './store.ts';
 
 export interface PromiseBarrierPorts {
@@ -29,11 +30,12 @@ interface Batch {
 	ticks: number;
 }
 
-/** Further requests do not wait. */
-const WAITING_MAX = 2 ** 14;
+/** The waiting requests may need admission all at once. Beyond this share of the worker's request limit, requests therefore do not wait. */
+const WAITING_SHARE = 1 / 4;
 
 export class PromiseBarrier {
 	readonly #timeoutTicks: number;
+	readonly #waitingMax: number;
 	readonly #ports: PromiseBarrierPorts;
 	#isLeader = false;
 	/** The highest promised index that requests wait for, or 0. */
@@ -42,8 +44,9 @@ export class PromiseBarrier {
 	#batches: Batch[] = [];
 	#waiting = 0;
 
-	constructor(timeoutTicks: number, ports: PromiseBarrierPorts) {
-		this.#timeoutTicks = timeoutTicks;
+	constructor({ readRepeatTicks, requestsMax }: ApiActorOptions, ports: PromiseBarrierPorts) {
+		this.#timeoutTicks = readRepeatTicks;
+		this.#waitingMax = Math.ceil(WAITING_SHARE * requestsMax);
 		this.#ports = ports;
 	}
 
@@ -113,7 +116,7 @@ export class PromiseBarrier {
 		this.#arrived = [];
 		const { store, requestReadIndex } = this.#ports;
 		const promised = this.#promised;
-		if (promised > store.applied && this.#waiting < WAITING_MAX) {
+		if (promised > store.applied && this.#waiting + requests.length <= this.#waitingMax) {
 			this.#waiting += requests.length;
 			this.#batches.push({ requests, readId: requestReadIndex(), promised, awaited: promised, revision: store.revision, ticks: 0 });
 			return;

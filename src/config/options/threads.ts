@@ -99,6 +99,6 @@ export const ADVANCED_OPTIONS = {
 		min: MEBIBYTE,
 		max: 4096 * MEBIBYTE,
 		default: WORKER_BYTES_MAX,
-		help: 'Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. With the default, 48 MiB are divided among the workers. Any other value applies to each worker, up to 48 MiB. If the sum over all workers exceeds 48 MiB, a burst of writes at a follower can time out.',
+		help: 'Maximum total size of the writes that an API worker has proposed and not yet completed. Further writes wait. All workers together propose at most 48 MiB. A value above the default raises that total in proportion, up to 48 MiB per worker, but a burst of writes at a follower can then time out.',
 	},
 } as const satisfies Record<string, OptionSpec>;

@@ -56,6 +56,7 @@ const WAIT_SECONDS_MAX = 600;
 const WAITING_BYTES_MAX = 8 * 2 ** 20;
 /** The estimated size of a waiting attempt, without its name and password. */
 const ATTEMPT_BYTES = 2_048;
+const NEVER = (): boolean => false;
 /** bcrypt ignores bytes beyond this length. As in newer etcd releases, a longer password is rejected rather than truncated. */
 const PASSWORD_BYTES_MAX = 72;
 /** A well-formed hash of an unknown password. Used when there is no stored hash, so that timing does not reveal whether the user exists. */
@@ -97,17 +98,17 @@ export class Credentials {
 		this.#decide({ attempt, source, cacheKey, deadline: now() + WAIT_SECONDS_MAX, done });
 	}
 
-	/** Calls `done` with the hash or an error code. */
-	hash(password: string, done: (result: string | number) => void): void {
-		void this.#runJob({ kind: 'hash_password', password, cost: this.#cost }, password.length).then((hash) => {
+	/** Calls `done` with the hash or an error code. A job whose client has given up by its turn is skipped, so that retries cannot fill the queue. */
+	hash(password: string, done: (result: string | number) => void, isAbandoned = NEVER): void {
+		void this.#runJob({ kind: 'hash_password', password, cost: this.#cost }, password.length, isAbandoned).then((hash) => {
 			done(hash ?? CODES.too_many_requests.code);
 		});
 	}
 
-	/** Returns null if the queue is full, or if the thread has failed. */
-	async #runJob(job: PasswordJob, bytes: number): Promise<string | null> {
-		const result = await this.#bcrypt.run(bytes, () => this.#ports.offload(job));
-		return result !== 'full' && result.ok ? result.text : null;
+	/** Returns null if the queue is full, the job was abandoned, or the thread has failed. */
+	async #runJob(job: PasswordJob, bytes: number, isAbandoned = NEVER): Promise<string | null> {
+		const result = await this.#bcrypt.run(bytes, () => (isAbandoned() ? Promise.resolve(null) : this.#ports.offload(job)));
+		return result !== 'full' && result?.ok === true ? result.text : null;
 	}
 
 	#decide(verification: Verification): void {

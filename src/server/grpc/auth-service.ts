@@ -113,13 +113,14 @@ function hash({ access }: AuthContext, password: string, call: RpcCall, done: (h
 		call.fail(GRPC.unknown, PASSWORD_TOO_LONG);
 		return;
 	}
-	access.credentials.hash(password, (result) => {
+	const hashed = (result: string | number): void => {
 		if (typeof result === 'number') {
 			failWithCode(call, result);
 		} else {
 			done(Buffer.from(result, 'latin1').toString('base64'));
 		}
-	});
+	};
+	access.credentials.hash(password, hashed, () => call.isOver);
 }
 
 /** Runs `work` after a linearizable read and responds with its result, which is a message or an error code. */

@@ -124,13 +124,14 @@ function putUser(exchange: AdmittedRequest, name: string, json: string | null): 
 	} else if (isTooLongToHash(password)) {
 		refuse(exchange, 'bcrypt: password length exceeds 72 bytes');
 	} else {
-		exchange.passwords.hash(password, (hash) => {
+		const hashed = (hash: string | number): void => {
 			if (typeof hash === 'string') {
 				propose(exchange, { kind: 'put_user', user, hash, roles, grant, revoke });
 			} else {
 				refuseMessage(exchange, { ok: false, busy: true });
 			}
-		});
+		};
+		exchange.passwords.hash(password, hashed, () => exchange.response.destroyed);
 	}
 }
 

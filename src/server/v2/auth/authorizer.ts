@@ -128,7 +128,8 @@ export class V2Authorizer {
 			if (response.destroyed) {
 				return;
 			}
-			if (code === CODES.ok.code) {
+			// The password may have changed while the attempt was waiting.
+			if (code === CODES.ok.code && this.#ports.worker.reader.read((view) => readUser(view, basic.name))?.hash === attempt.storedHash) {
 				authorize(basic.name);
 			} else {
 				done(code === CODES.too_many_requests.code ? BUSY : REFUSED);

@@ -241,3 +241,14 @@ test('credentials: full hashing queue: a client that kept retrying can log in tw
 	subject.now += 2;
 	assert.equal(await subject.verify('right'), OK);
 });
+
+test('auth: credentials: a queued password is not hashed after its client has given up', async () => {
+	const { credentials, jobs } = new Subject();
+	await Promise.all(
+		['first', 'abandoned', 'last'].map((password) => new Promise((done) => credentials.hash(password, done, () => password === 'abandoned'))),
+	);
+	assert.deepEqual(
+		jobs.map(({ password }) => password),
+		['first', 'last'],
+	);
+});

@@ -237,3 +237,13 @@ test('v2: audit: a client that disconnects while waiting for a lock is logged as
 	const refusal = 'the client disconnected before the response';
 	assert.deepEqual(line, { ...ALLOWED, user: '', what: 'POST /mod/v2/lock/job', refusal });
 });
+
+test('v2: audit: a request is denied if the password changes while its login waits', async () => {
+	enable();
+	passwords.verify = (_attempt, done) => {
+		const change = { kind: 'put_user', user: 'ann', hash: 'hash:new', roles: null, grant: null, revoke: null };
+		worker.reader.write((view) => executeV2Auth(view, encodeV2AuthCommand({ by: 'root', change }), { index: 10, term: 2 }));
+		done(CODES.ok.code);
+	};
+	assert.equal((await entryOf('GET', '/v2/keys/a', { headers: BASIC('ann', SECRETS.password) })).allowed, false);
+});
