@@ -266,10 +266,12 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		const build = this.#preload ?? this.#beginBuild({ partialPath: file, path: file });
 		this.#preload = null;
 		runJob(executor, async () => {
-			const isComplete = await build.complete(expected, this.#saves);
+			const isComplete = build !== null && (await build.complete(expected, this.#saves));
 			await runOnExecutor(executor, () => {
 				this.#isInstalling = false;
-				this.#finishInstall(build, isComplete);
+				if (build !== null) {
+					this.#finishInstall(build, isComplete);
+				}
 				// The store can be closed during an install. In that case `done` is skipped, because it would access the closed store.
 				if (!this.#isClosed) {
 					done(isComplete);
@@ -332,9 +334,9 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 		return { ...this.#options, directory: this.#currentFile.pathOf(generation), executor, now, logger };
 	}
 
-	#beginBuild(file: ArrivingSnapshot): SnapshotBuild {
+	#beginBuild(file: ArrivingSnapshot): SnapshotBuild | null {
 		const number = ++this.#newest;
-		return new SnapshotBuild(file, number, this.#generationOptions(number), this.#currentFile);
+		return SnapshotBuild.begin(file, number, this.#generationOptions(number), this.#currentFile);
 	}
 
 	#discardPreload(): void {

@@ -8,8 +8,10 @@ import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { FatalError } from '../../base/exit-codes.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, ArrivingSnapshot } from '../../protocol/interfaces/store-environment.ts';
 import { asDiskFault, isMissing } from '../fs/durable-files.ts';
+import { headroomBytesAt } from '../fs/full-disk.ts';
 import { PeriodicFsync } from '../fs/periodic-fsync.ts';
 import { logProgress, type ReportProgress } from '../fs/snapshot-progress.ts';
 import type { StoreCurrent } from './current.ts';
@@ -31,8 +33,18 @@ export class SnapshotBuild {
 	#state: 'arriving' | 'accepted' | 'discarded' = 'arriving';
 	#report: ReportProgress = () => {};
 
-	/** Starts loading the file. */
-	constructor(file: ArrivingSnapshot, number: number, options: GenerationOptions, currentFile: StoreCurrent) {
+	/** Starts loading the file. Returns null if the disk is full. */
+	static begin(file: ArrivingSnapshot, number: number, options: GenerationOptions, currentFile: StoreCurrent): SnapshotBuild | null {
+		try {
+			return new SnapshotBuild(file, number, options, currentFile);
+		} catch (error) {
+			logFullDiskOrThrow(error, file.path, options.logger);
+			currentFile.remove(number);
+			return null;
+		}
+	}
+
+	private constructor(file: ArrivingSnapshot, number: number, options: GenerationOptions, currentFile: StoreCurrent) {
 		this.number = number;
 		this.#file = file;
 		this.#options = options;
@@ -86,6 +98,7 @@ export class SnapshotBuild {
 			await fsyncs.wrote(bytes - loadedBytes);
 			loadedBytes = bytes;
 			this.#report(bytes, totalBytes);
+			this.#maybeAbandon();
 		};
 		const hooks = { loaded, isCanceled, waitForMore: () => this.#waitForMore() };
 		const load = (from: string): Promise<AppliedPoint | null> => loadSnapshot(from, this.store.engine, trees, executor, hooks);
@@ -95,29 +108,36 @@ export class SnapshotBuild {
 				.catch((error: unknown) => (isMissing(error) ? load(path) : Promise.reject(error)))
 				.finally(() => fsyncs.settle());
 		} catch (error) {
-			if (isMissing(error)) {
-				return null;
+			if (!isMissing(error)) {
+				logFullDiskOrThrow(error, path, logger);
 			}
-			const fault = asDiskFault(error, `loading the snapshot ${path}`);
-			if (!(fault instanceof FatalError) || fault.reason !== 'disk_full') {
-				throw fault;
-			}
-			logger.log('error', 'not enough disk space to install the snapshot', { path, error: fault.message });
 			return null;
 		}
 	}
 
 	/** The waiting is bounded, because the file is deleted if its transfer expires or if Raft does not need it. */
 	async #waitForMore(): Promise<boolean> {
-		// In this order, a concurrent rename cannot hide the file.
-		if (this.#state === 'arriving' && !existsSync(this.#file.partialPath) && !existsSync(this.#file.path)) {
-			this.discard();
-		}
+		this.#maybeAbandon();
 		if (this.#state !== 'arriving') {
 			return false;
 		}
 		await sleep(POLL_MILLISECONDS);
 		return true;
+	}
+
+	/** Until Raft has accepted the snapshot, the build must not take disk space that the transfer, the WAL or the current store needs. */
+	#maybeAbandon(): void {
+		if (this.#state !== 'arriving') {
+			return;
+		}
+		const { partialPath, path } = this.#file;
+		// In this order, a concurrent rename cannot hide the file.
+		if (!existsSync(partialPath) && !existsSync(path)) {
+			this.discard();
+		} else if ((headroomBytesAt(this.#options.directory) ?? 1) <= 0) {
+			this.#options.logger.log('warn', 'disk space is low; the snapshot will be loaded after its transfer', { path });
+			this.discard();
+		}
 	}
 
 	#checkpoint(point: AppliedPoint): Promise<AppliedPoint> {
@@ -127,4 +147,12 @@ export class SnapshotBuild {
 			}).catch(reject);
 		});
 	}
+}
+
+function logFullDiskOrThrow(error: unknown, path: string, logger: Logger): void {
+	const fault = asDiskFault(error, `loading the snapshot ${path}`);
+	if (!(fault instanceof FatalError) || fault.reason !== 'disk_full') {
+		throw fault;
+	}
+	logger.log('error', 'not enough disk space to install the snapshot', { path, error: fault.message });
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { SeededRandom } from '../../../../src/base/random.ts';
@@ -27,9 +28,9 @@ afterEach(() => {
 	fs.rmSync(base, { recursive: true, force: true });
 });
 
-function open(name: string): StoreDirectory {
+function open(name: string, settings = {}): StoreDirectory {
 	fs.mkdirSync(path.join(base, name), { recursive: true });
-	const store = openStore(path.join(base, name));
+	const store = openStore(path.join(base, name), settings);
 	opened.push(store);
 	return store;
 }
@@ -333,7 +334,7 @@ async function preloading() {
 	fill(from);
 	const whole = await spooled(from);
 	const bytes = fs.readFileSync(whole);
-	const to = open('to');
+	const to = open('to', { defersCommits: true });
 	fill(to, 10);
 	to.checkpointNow(pointAt(3, 1));
 	const file = { partialPath: path.join(base, 'a.part'), path: path.join(base, 'a.snapshot') };
@@ -415,4 +416,53 @@ it('snapshot: preload: closing the store deletes the generation at once', async 
 	opened.splice(opened.indexOf(to), 1);
 	to.close();
 	assert.equal(fs.existsSync(next), false);
+});
+
+it('snapshot: preload: a damaged chunk ends it, and is never installed', async () => {
+	const { to, file, rest, arrive, untilDiscarded, kept } = await preloading();
+	rest.writeUInt8(rest.readUInt8(0) ^ 1, 0);
+	arrive();
+	await untilDiscarded();
+	assert.deepEqual([await install(to, file.path), digest(to.engine)], [false, kept]);
+});
+
+it('snapshot: preload: a second snapshot replaces it, and the first can still be installed', async () => {
+	const { to, file, whole, next, arrive, wanted } = await preloading();
+	arrive();
+	to.preload({ partialPath: whole, path: whole });
+	assert.deepEqual([await install(to, file.path), digest(to.engine)], [true, wanted]);
+	assert.deepEqual(fs.readdirSync(path.dirname(next)).sort(), ['1', '4', 'CURRENT']);
+});
+
+it('snapshot: preload: the rest of a deleted file is not loaded', async (t) => {
+	const { to, whole, next } = await preloading();
+	const writes = t.mock.method(Object.getPrototypeOf(to.engine), 'write');
+	to.preload({ partialPath: whole, path: whole });
+	fs.rmSync(whole);
+	await eventually(() => !fs.existsSync(path.join(next, '../3')), { what: 'the generation to be deleted' });
+	assert.equal(writes.mock.callCount(), 1);
+});
+
+it('snapshot: preload: it frees its space before the disk is full, and only the install uses the safety margin', async (t) => {
+	const { to, file, arrive, untilDiscarded, wanted } = await preloading();
+	const statfs = t.mock.method(fs, 'statfsSync', () => ({ bsize: 2 ** 20, blocks: 10_000, bavail: 100 }));
+	syncBuiltinESMExports();
+	t.after(() => {
+		statfs.mock.restore();
+		syncBuiltinESMExports();
+	});
+	await untilDiscarded();
+	arrive();
+	assert.deepEqual([await install(to, file.path), digest(to.engine)], [true, wanted]);
+});
+
+it('snapshot: preload: a disk quota that prevents a new generation is not fatal', async (t) => {
+	const { to, whole, kept, wanted } = await preloading();
+	const mkdir = t.mock.method(fs, 'mkdirSync', () => {
+		throw Object.assign(new Error('quota exceeded'), { code: 'EDQUOT' });
+	});
+	to.preload({ partialPath: whole, path: whole });
+	assert.deepEqual([await install(to, whole), digest(to.engine)], [false, kept]);
+	mkdir.mock.restore();
+	assert.deepEqual([await install(to, whole), digest(to.engine)], [true, wanted]);
 });
