@@ -1,7 +1,7 @@
 /** `npm run prove -- release`: runs the long tests at their release size, and keeps the report. See docs/internals/releases.md. */
 import type { ProveRow } from './proofs/rows/row.ts';
 import { readReport, recordEntry } from './prove-report.ts';
-import { type prove, releaseSize } from './prove-run.ts';
+import { type prove, type RowRun, releaseSize } from './prove-run.ts';
 
 export interface Qualification {
 	/** The path of the report. */
@@ -18,7 +18,7 @@ interface Selection {
 }
 
 interface Ports {
-	readonly prove: typeof prove;
+	readonly prove: (run: RowRun) => ReturnType<typeof prove>;
 	nowMinutes(): number;
 	log(line: string): void;
 }

@@ -1,7 +1,6 @@
 /** Runs one long test, and writes its result, figures, seed, commit, date and machine to test/results/ROW.json. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, release, totalmem, type } from 'node:os';
 import type { Environment, ProveRow } from './proofs/rows/row.ts';
@@ -20,7 +19,7 @@ export interface Size {
 	readonly fileMinutesMax: number;
 }
 
-interface RowRun {
+export interface RowRun {
 	readonly name: string;
 	readonly row: ProveRow;
 	readonly size: Size;
@@ -51,11 +50,11 @@ function placementsOf({ inBothPlacements }: ProveRow, only: string | undefined):
 	return inBothPlacements === true ? PLACEMENTS : [];
 }
 
-export async function prove({ name, row, size, earlierSeed }: RowRun) {
+export async function prove({ name, row, size, earlierSeed }: RowRun, drawSeed: () => string) {
 	const started = new Date();
 	const elapsedSeconds = (): number => Math.round((Date.now() - started.getTime()) / 1_000);
 	const commit = currentCommit();
-	const seed = process.env['TEST_SEED'] ?? (row.usesDefaultSeed ? null : (earlierSeed ?? String(randomInt(1, 2 ** 31))));
+	const seed = process.env['TEST_SEED'] ?? (row.usesDefaultSeed ? null : (earlierSeed ?? drawSeed()));
 	const withSeed = seed === null ? '' : ` (TEST_SEED=${seed})`;
 	console.log(`${name}: started${withSeed}`);
 	const heartbeat = setInterval(() => console.log(`       ${name}: running for ${Math.round(elapsedSeconds() / 60)} min`), HEARTBEAT_MS);

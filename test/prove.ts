@@ -1,10 +1,11 @@
 /** The command line of `npm run prove`, which runs the long tests. */
+import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { qualify, summarize } from './prove-release.ts';
 import { REPORT } from './prove-report.ts';
 import { PROVE_GROUPS, PROVE_ROWS, rowsNamed } from './prove-rows.ts';
-import { currentCommit, fullSize, prove } from './prove-run.ts';
+import { currentCommit, fullSize, prove, type RowRun } from './prove-run.ts';
 import { installClients } from './setup.ts';
 
 const USAGE = `usage: npm run prove -- NAME...          runs tests or groups (or all) at their full size
@@ -18,6 +19,10 @@ const EXIT_USAGE = 2;
 const SELECTING_VARIABLES = ['TEST_PLACEMENT', 'QUORATE_TEST_SERVER', 'CASES', 'CLIENTS', 'LOADS', 'SAMPLES', 'SCALE', 'SOURCE_VERSION', 'WATCHERS'];
 
 class UsageError extends Error {}
+
+function drawSeed(): string {
+	return String(randomInt(1, 2 ** 31));
+}
 
 function listRows(): void {
 	console.log(USAGE);
@@ -49,7 +54,7 @@ async function proveFull(names: readonly string[]): Promise<number> {
 	installClients(runs.flatMap(({ row }) => row.programs ?? []));
 	const results = [];
 	for (const { name, row } of runs) {
-		results.push(await prove({ name, row, size: fullSize(row) }));
+		results.push(await prove({ name, row, size: fullSize(row) }, drawSeed));
 	}
 	return results.every(({ result }) => result === 'passed') ? 0 : 1;
 }
@@ -68,9 +73,9 @@ async function proveRelease(args: string[]): Promise<number> {
 		requireUnsetVariables();
 		requireCommit();
 		installClients(Object.values(rows).flatMap(({ programs }) => programs ?? []));
-		const proveCommit: typeof prove = (run) => {
+		const proveCommit = (run: RowRun) => {
 			requireCommit();
-			return prove(run);
+			return prove(run, drawSeed);
 		};
 		await qualify(qualification, { repeats, minutesMax }, { prove: proveCommit, nowMinutes: () => performance.now() / 60_000, log: console.log });
 	}

@@ -31,6 +31,20 @@ test('jwt streams: an expired token creates no further watch', async (t) => {
 	assert.match((await stream.next()).cancel_reason, /invalid auth token/);
 });
 
+test('jwt streams: an expired token renews no lease', async (t) => {
+	const member = await startMember({ flags: flagsOf('5s') });
+	const client = new AuthClient(member.clientUrl);
+	t.after(() => Promise.all([client.close(), member.kill()]));
+	const token = await client.enable('password');
+	const stream = client.keepAlive(token);
+	const renewal = pb.LeaseKeepAliveRequest.encode({ ID: 7 }).finish();
+	stream.sendBytes(renewal);
+	await stream.next();
+	await eventually(async () => (await client.get('k', token)).status !== 0, { what: 'the token to expire' });
+	stream.sendBytes(renewal);
+	await assert.rejects(stream.next(), /invalid auth token/);
+});
+
 test('jwt streams: a watch that is opened on a lagging member after a password change gets no event', async (t) => {
 	const { cluster, members, relay } = await startRelayedCluster(flagsOf('1h'));
 	const [current, , lagging] = members.map(({ clientUrl }) => new AuthClient(clientUrl));

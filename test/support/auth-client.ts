@@ -84,6 +84,11 @@ export class AuthClient {
 		return new WatchStreamClient(this.#client, { token });
 	}
 
+	/** The responses are decoded as watch responses, so only their header is meaningful. */
+	keepAlive(token: string): WatchStreamClient {
+		return new WatchStreamClient(this.#client, { token }, '/etcdserverpb.Lease/LeaseKeepAlive');
+	}
+
 	close(): void {
 		this.#client.close();
 	}
