@@ -84,7 +84,7 @@ export class PeerTraffic {
 		const rttHelp = 'Round-trip time to each peer, measured on both the heartbeat and the bulk data connection.';
 		return [
 			histogram('etcd_network_peer_round_trip_time_seconds', rttHelp, each('roundTrips')),
-			histogram('etcd_network_snapshot_send_total_duration_seconds', 'Time to send a snapshot to a member.', each('snapshotSeconds')),
+			histogram('etcd_network_snapshot_send_total_duration_seconds', 'Time to write a snapshot and send it to a member.', each('snapshotSeconds')),
 		];
 	}
 }

@@ -34,7 +34,7 @@ export class CheckpointMetrics {
 			histogram('etcd_debugging_snap_save_total_duration_seconds', checkpoint, this.#checkpoints),
 			histogram('etcd_debugging_snap_save_marshalling_duration_seconds', 'Time for which a checkpoint blocks the store thread.', this.#begun),
 			histogram('etcd_snap_db_fsync_duration_seconds', 'Time to fsync the store after installing a snapshot.', this.#fsyncs),
-			histogram('etcd_snap_db_save_total_duration_seconds', 'Time to install a snapshot from the leader.', this.#installs),
+			histogram('etcd_snap_db_save_total_duration_seconds', 'Time to receive and install a snapshot from the leader.', this.#installs),
 		];
 	}
 }
