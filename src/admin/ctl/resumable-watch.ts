@@ -41,6 +41,10 @@ export class ResumableWatch {
 		for (let isLost = false; !this.#ended; ) {
 			try {
 				this.#stream = await this.#session.stream(WATCH.watch);
+				if (this.#ended) {
+					this.#stream.cancel();
+					return;
+				}
 				this.#stream.send({ create_request: this.#nextRequest() });
 				for await (const response of this.#stream.responses) {
 					const { canceled, compact_revision: compacted } = response.message;

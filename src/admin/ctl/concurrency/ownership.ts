@@ -50,14 +50,16 @@ export async function acquire(session: Session, { name, value, ttlSeconds }: Acq
 		const own = put.header?.revision ?? longFromNumber(0);
 		const either = anySignal([stop, lost.signal]);
 		const revision = await waitForPredecessors(session, name, own, either);
+		// Check that our own key still exists. If the older keys vanished because the cluster was restored from a backup, ours is gone too.
+		const mayBeDeleted = !either.aborted && revision?.greaterThan(own) === true;
+		const isDeleted = mayBeDeleted && ((await session.call(KV.range, { key })).message.kvs ?? []).length === 0;
 		if (lost.signal.aborted) {
 			throw new Failure(EXIT.error, 'the lease expired while waiting for the lock or election');
 		}
 		if (stop.aborted) {
 			throw new Failure(EXIT.error, 'context canceled');
 		}
-		// Check that our own key still exists. If the older keys vanished because the cluster was restored from a backup, ours is gone too.
-		if (revision?.greaterThan(own) && ((await session.call(KV.range, { key })).message.kvs ?? []).length === 0) {
+		if (isDeleted) {
 			throw new Failure(EXIT.error, 'the key was deleted while waiting for the lock or election');
 		}
 		return { key, revision: revision ?? own, lost: lost.signal, release };
@@ -105,6 +107,9 @@ export async function waitForEvent(
 	{ key, end, from }: { readonly key: Uint8Array; readonly end?: Uint8Array; readonly from: Long },
 	{ signal, until }: { readonly signal: AbortSignal; readonly until: (event: mvccpb.Event.$Properties) => boolean },
 ): Promise<void> {
+	if (signal.aborted) {
+		return;
+	}
 	const watch = new ResumableWatch(session, { key, range_end: end ?? new Uint8Array(), start_revision: from, followsRead: true });
 	const stop = (): void => watch.end();
 	signal.addEventListener('abort', stop, { once: true });

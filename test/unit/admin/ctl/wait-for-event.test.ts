@@ -1,0 +1,22 @@
+/** A signal ends the wait of `lock` and `elect`, whenever it arrives. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import Long from 'long';
+import { waitForEvent } from '../../../../src/admin/ctl/concurrency/ownership.ts';
+
+const wait = (stream, signal) => waitForEvent({ stream }, { key: Buffer.from('k'), from: Long.ONE }, { signal, until: () => true });
+
+test('ctl: waiting for an event: a signal during the preceding read ends the wait', async () => {
+	await wait(() => assert.fail('a stream was opened'), AbortSignal.abort());
+});
+
+test('ctl: waiting for an event: a signal while the stream opens cancels that stream', async () => {
+	const controller = new AbortController();
+	const calls = [];
+	const stream = () => {
+		controller.abort();
+		return Promise.resolve({ send: () => calls.push('send'), cancel: () => calls.push('cancel'), responses: [] });
+	};
+	await wait(stream, controller.signal);
+	assert.equal(calls[0], 'cancel');
+});
