@@ -18,6 +18,8 @@ type StoreWork = { readonly apply: readonly Entry[] } | { readonly restore: NonN
 export interface Environment {
 	readonly oracle: Oracle;
 	readonly founders: readonly Slot[];
+	/** Once true, no more faults are injected. */
+	readonly isHealed: boolean;
 	/** Sends a message over the simulated network. */
 	post(envelope: Envelope): void;
 	/** Starts sending a snapshot of the leader's store to a follower. */
@@ -174,7 +176,7 @@ export class Member {
 		const { index, term, path } = work.restore;
 		// The log's mark must be durable before the store switches over.
 		assert(this.disk.mark?.index === index && this.disk.mark.term === term, () => `restore of ${index} before its mark is durable`);
-		if (this.#random.below(5) === 0) {
+		if (this.#random.below(5) === 0 && !this.#world.isHealed) {
 			this.step({ kind: 'restore_failed', index, term });
 			return true;
 		}

@@ -34,6 +34,7 @@ export class World implements Environment {
 	#cut: ReadonlySet<Slot> = new Set();
 	deliveries = 0;
 	installs = 0;
+	isHealed = false;
 
 	/** `spares` is the number of members with empty disks that can be added. Without any, the membership never changes. */
 	constructor(seed: number, { size, spares = 0, config = {} }: WorldOptions) {
@@ -85,6 +86,7 @@ export class World implements Environment {
 
 	/** Heals all faults, then requires a leader, convergence, and a write that reaches every member. */
 	heal(): void {
+		this.isHealed = true;
 		this.#cut = new Set();
 		for (const member of this.#members) {
 			if (!member.isUp) {
