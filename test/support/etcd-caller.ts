@@ -133,7 +133,10 @@ function withStrings(value) {
 	if (Long.isLong(value)) {
 		return String(value);
 	}
-	return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : mapFields(value, withStrings);
+	if (value instanceof Uint8Array) {
+		return Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1');
+	}
+	return mapFields(value, withStrings);
 }
 
 function mapFields(value, convert) {
@@ -144,6 +147,11 @@ function mapFields(value, convert) {
 		return value.map((each) => convert(each));
 	}
 	// A decoded message inherits the fields that have their default value.
-	const names = [...Object.keys(Object.getPrototypeOf(value)), ...Object.keys(value)].filter((name) => typeof value[name] !== 'function');
-	return Object.fromEntries(names.map((name) => [name, convert(value[name], name)]));
+	const converted = {};
+	for (const name of [...Object.keys(Object.getPrototypeOf(value)), ...Object.keys(value)]) {
+		if (!Object.hasOwn(converted, name) && typeof value[name] !== 'function') {
+			converted[name] = convert(value[name], name);
+		}
+	}
+	return converted;
 }

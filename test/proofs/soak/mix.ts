@@ -108,7 +108,11 @@ export class Mix {
 	}
 
 	#take(list: StoredObject[]): StoredObject {
-		return list.splice(this.#random.below(list.length), 1)[0];
+		const at = this.#random.below(list.length);
+		const object = list[at];
+		list[at] = list[list.length - 1];
+		list.pop();
+		return object;
 	}
 
 	async #fillKind(kind: Kind, count: number): Promise<StoredObject[]> {

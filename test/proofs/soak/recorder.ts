@@ -63,7 +63,7 @@ export class Recorder {
 			});
 			const revision = this.#revisionOf(response);
 			if (response.succeeded) {
-				this.history.acknowledged.push({ ...write, floor, revision });
+				this.history.acknowledged.push({ key, expected, checksum: write.checksum, floor, revision });
 				return revision;
 			}
 			const { kvs } = response.responses[0].response_range;

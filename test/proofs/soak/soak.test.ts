@@ -11,7 +11,7 @@ import { SeededRandom } from '../../../src/base/random.ts';
 import { eventually } from '../../support/eventually.ts';
 import { destroyMembers, enableAuth, REGISTRY, type SoakMember, startMembers } from './cluster.ts';
 import { CATCH_UP_MS, injectFault } from './faults.ts';
-import { checkHistory } from './history.ts';
+import { checkHistory, digestOf } from './history.ts';
 import { assertLevelsOff, levelsOf } from './leveling.ts';
 import { CLIENTS, Mix } from './mix.ts';
 import { Recorder } from './recorder.ts';
@@ -23,8 +23,10 @@ const RATE = Number(process.env['SOAK_RATE'] ?? 300);
 const SEED = Number(process.env['TEST_SEED'] ?? 1);
 
 const DURATION_MS = SECONDS * 1_000;
-/** Each third of the run has the same number of compactions and backups. */
-const COMPACTION_MS = DURATION_MS / 12;
+/** The history is limited by revisions instead of time. Otherwise its size would follow the machine's speed, and could hide or feign a leak. */
+const COMPACTION_REVISIONS = Math.ceil((RATE * SECONDS) / 60);
+const COMPACTION_CHECK_MS = 1_000;
+/** Each third of the run has the same number of backups. */
 const BACKUP_SECONDS = Math.ceil(SECONDS / 6);
 const FAULT_MS = Math.max(10_000, DURATION_MS / 20);
 const SAMPLE_MS = Math.max(500, DURATION_MS / 720);
@@ -79,7 +81,10 @@ async function sample({ member, root }: SoakMember): Promise<void> {
 /** As in kube-apiserver, each compaction keeps the history of the latest interval. It also keeps what a watcher or a list still needs. */
 function compactRegularly({ root }: SoakMember): Promise<void> {
 	let previous = recorder.revision;
-	return every(COMPACTION_MS, async () => {
+	return every(COMPACTION_CHECK_MS, async () => {
+		if (recorder.revision < previous + COMPACTION_REVISIONS) {
+			return;
+		}
 		const revision = Math.min(previous, recorder.oldestNeededRevision, ...watchers.map((watcher) => watcher.revision));
 		previous = recorder.revision;
 		const compact = () => root.call('KV/Compact', { revision }).catch((error) => assert.match(error.message, /has been compacted/));
@@ -125,8 +130,8 @@ describe(`soak: ${MEGABYTES} MB for ${SECONDS} s`, () => {
 		recorder = new Recorder(members.map(({ user }) => user));
 		const mix = new Mix(recorder, new SeededRandom(SEED));
 		await mix.fill(MEGABYTES);
-		watchers = members.map(({ user }) => {
-			const watcher = new Watcher(recorder.revision);
+		watchers = members.map(({ user }, i) => {
+			const watcher = new Watcher(recorder.revision, { keepsChanges: i === 0 });
 			void watcher.follow(user, ended.signal);
 			return watcher;
 		});
@@ -153,11 +158,10 @@ describe(`soak: ${MEGABYTES} MB for ${SECONDS} s`, () => {
 			await eventually(() => watcher.revision >= last, { what, withinMs: CATCH_UP_MS });
 		}
 		// Leases are still expiring, so the watchers may be at different later revisions.
-		const [expected, ...others] = watchers.map(({ changes }) => changes.filter(({ revision }) => revision <= last));
-		for (const changes of others) {
-			for (let i = 0; i < Math.max(changes.length, expected.length); i++) {
-				assert.deepEqual(changes[i], expected[i]);
-			}
+		const expected = watchers[0].changes.filter(({ revision }) => revision <= last);
+		for (const [i, { digests }] of watchers.entries()) {
+			const differing = expected.find((change, at) => digests[at] !== digestOf(change));
+			assert.equal(differing, undefined, `the watcher of ${members[i].member.name} received another event than ${JSON.stringify(differing)}`);
 		}
 	});
 
