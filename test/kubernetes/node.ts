@@ -22,7 +22,7 @@ export interface NodeOptions {
 }
 
 const NAMESPACES = ['--net', '--mount', '--pid', '--uts', '--ipc', '--cgroup'];
-const SHELL_MS = 600_000;
+const SHELL_SECONDS = 600;
 /** The cgroups of this process. A node's cgroups are their children, so their limits still apply. */
 const HIERARCHIES = [...readFileSync('/proc/self/cgroup', 'utf8').matchAll(/^\d+:([^:\n]+):(.*)$/gm)].map(([, controllers = '', path = '']) => ({
 	controllers,
@@ -118,7 +118,9 @@ export class Node {
 
 	/** Runs a script in root's home directory, where `config` is the checkout's folder. It must succeed. Returns its standard output. */
 	async shell(script: string): Promise<string> {
-		const { code, stdout, stderr } = await run('sh', this.#entering(script), { withinMs: SHELL_MS });
+		// The timeout of `run` kills only nsenter, and the script would keep the pipes open.
+		const timeout = ['timeout', '--signal=KILL', String(SHELL_SECONDS)];
+		const { code, stdout, stderr } = await run('sh', this.#entering(script, timeout), { withinMs: 2_000 * SHELL_SECONDS });
 		assert.equal(code, 0, `${this.name}: ${script}\n${stdout.slice(-6_000)}${stderr.slice(-6_000)}`);
 		return stdout;
 	}
@@ -128,10 +130,10 @@ export class Node {
 		return spawn('sh', this.#entering(`${command} & read -r || kill $!; wait`), { stdio: ['pipe', 'pipe', 'inherit'] });
 	}
 
-	#entering(script: string): string[] {
+	#entering(script: string, wrapper: readonly string[] = []): string[] {
 		const variables = [`HOME=${this.pathOf('home')}`, `PATH=${this.#options.programs.path}`, 'KUBECONFIG=/etc/kubernetes/admin.conf'];
 		const bash = ['bash', '-ec', `cd; [ -e config ] || ln -sfn ${join(ROOT, 'config')} config\n${script}`];
-		return this.#inCgroups(['nsenter', '--target', this.#pid, ...NAMESPACES, 'env', '-i', ...variables, ...bash]);
+		return this.#inCgroups(['nsenter', '--target', this.#pid, ...NAMESPACES, 'env', '-i', ...variables, ...wrapper, ...bash]);
 	}
 
 	/** Returns the arguments for `sh`. */
