@@ -93,6 +93,8 @@ test("fresh clone: commands: the README's shell blocks work verbatim with the gl
 });
 
 test('fresh clone: test: npm test passes', () => {
+	// The previous test has saved the manual's example programs in the clone, where the linter would check them.
+	assert.equal(runIn('git', ['clean', '--force', '-d']).code, 0);
 	const { code, output, seconds } = runIn('npm', ['test']);
 	assert.equal(code, 0, output);
 	assert.match(output, /^\d+ passed, 0 failed$/m);

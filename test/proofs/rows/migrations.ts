@@ -78,7 +78,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '1', SECONDS_PER_RUN: '10' } },
+			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '2', SECONDS_PER_RUN: '10' } },
 		},
 	},
 };
