@@ -35,10 +35,23 @@ export function identifyRequest(access: Access, { headers, socket }: IncomingMes
 		done(CODES.user_empty.code);
 		return;
 	}
-	const { user, revision } = access.readAuth(({ table }) => ({ user: table.user(basic.name), revision: table.revision }));
-	const storedHash = user === null || user.noPassword ? '' : decoder.decode(user.passwordHash);
+	const { storedHash, revision } = readPassword(access, basic.name);
 	access.credentials.verify({ ...basic, storedHash, remoteAddress: addressOf(socket), isAbandoned: () => socket.destroyed }, (code) => {
-		done(code === CODES.ok.code ? { user: basic.name, revision } : code);
+		if (code !== CODES.ok.code) {
+			done(code);
+			return;
+		}
+		// The password may have changed while the attempt was waiting.
+		const isCurrent = readPassword(access, basic.name).storedHash === storedHash;
+		done(isCurrent ? { user: basic.name, revision } : CODES.auth_failed.code);
+	});
+}
+
+/** The hash is empty if the user does not exist or has no password. */
+function readPassword(access: Access, name: string): { readonly storedHash: string; readonly revision: number } {
+	return access.readAuth(({ table }) => {
+		const user = table.user(name);
+		return { storedHash: user === null || user.noPassword ? '' : decoder.decode(user.passwordHash), revision: table.revision };
 	});
 }
 
