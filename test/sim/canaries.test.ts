@@ -33,6 +33,9 @@ async function search(name: string): Promise<void> {
 	assert.ok(canary !== undefined, `there is no canary called ${name}`);
 	const seeds = Array.from({ length: canary.seedsMax }, (_, i) => i + 1);
 	const caught = await catchCanary(canary, seeds);
+	if (IS_SEARCH) {
+		console.log(`progress: canary ${CANARIES.indexOf(canary) + 1} of ${CANARIES.length}, ${name}: ${caught === null ? 'not caught' : 'caught'}`);
+	}
 	assert.ok(caught !== null, `all ${seeds.length} seeds pass although ${canary.about}`);
 	console.log(`figure: canary ${name}: caught by seed ${caught.seed} of at most ${canary.seedsMax}`);
 }
