@@ -72,6 +72,8 @@ export class BackupSchedule {
 	#restoredBegan = NEVER;
 	#lastDated: Dated | null = null;
 	#problem: BackupProblem | null = null;
+	/** The members that have failed since the last successful backup, with the most recent failure last. */
+	#failed: readonly string[] = [];
 	#ordered: PendingBackup | null = null;
 	/** The ID of the member that has been sent an order but has not acknowledged it, or empty. That member may already be making the backup. */
 	#ordering = '';
@@ -152,6 +154,7 @@ export class BackupSchedule {
 		this.#restoredBegan = NEVER;
 		this.#lastDated = null;
 		this.#problem = null;
+		this.#failed = [];
 		this.#ordered = null;
 		this.#pausedUntil = NEVER;
 		this.#isRequested = false;
@@ -260,7 +263,7 @@ export class BackupSchedule {
 		}
 		const reports = await this.#reports();
 		const able = members().filter(({ id }) => reports.has(id));
-		const member = chooseMaker(able, { selfId, failed: this.#problem?.member ?? '' });
+		const member = chooseMaker(able, { selfId, failed: this.#failed });
 		const { restoreTestMs } = this.#settings;
 		const began = monotonic();
 		const restores = restoreTestMs > 0 && began >= this.#restoredBegan + restoreTestMs;
@@ -302,6 +305,7 @@ export class BackupSchedule {
 	#succeed({ member, began }: PendingBackup, made: MadeBackup): void {
 		this.#ordered = null;
 		this.#problem = null;
+		this.#failed = [];
 		this.#newest = { ...pick(made), at: Math.round(this.#ports.now() - (this.#ports.monotonic() - began)) };
 		this.#newestBegan = began;
 		this.#restoredBegan = made.isRestored ? began : this.#restoredBegan;
@@ -314,6 +318,7 @@ export class BackupSchedule {
 		const at = this.#ports.now();
 		this.#ordered = null;
 		this.#problem = { at, member, kind, reason };
+		this.#failed = [...this.#failed.filter((id) => id !== member), member];
 		this.#pausedUntil = this.#ports.monotonic() + Math.min(PAUSE.most, Math.max(PAUSE.least, PAUSE.share * this.#settings.intervalMs));
 		this.#ports.logger.log('warn', 'backup failed', { kind, reason, 'made-by': member });
 	}
@@ -331,13 +336,19 @@ export class BackupSchedule {
 	}
 }
 
-/** Penalties for having failed the last backup, being the leader, or being a learner. The member with the lowest total makes the backup. */
+/** Penalties for having failed, being the leader, or being a learner. The member with the lowest total makes the backup. */
 const COST = { failed: 4, leads: 2, learner: 1 } as const;
 
-/** Chooses the member that makes the next backup. `members` lists all candidates, including the leader. */
-export function chooseMaker(members: readonly ScheduledMember[], { selfId, failed }: { readonly selfId: string; readonly failed: string }): string {
+/**
+ * Chooses the member that makes the next backup. `members` lists all candidates, including the leader. A later position in `failed` costs more, so
+ * every member gets a turn while backups keep failing.
+ */
+export function chooseMaker(
+	members: readonly ScheduledMember[],
+	{ selfId, failed }: { readonly selfId: string; readonly failed: readonly string[] },
+): string {
 	const cost = ({ id, learner }: ScheduledMember): number =>
-		(id === failed ? COST.failed : 0) + (id === selfId ? COST.leads : 0) + (learner ? COST.learner : 0);
+		(failed.indexOf(id) + 1) * COST.failed + (id === selfId ? COST.leads : 0) + (learner ? COST.learner : 0);
 	return members.toSorted((a, b) => cost(a) - cost(b) || (a.id < b.id ? -1 : 1))[0]?.id ?? selfId;
 }
 

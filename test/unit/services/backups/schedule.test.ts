@@ -117,6 +117,15 @@ test('backups: schedule: after a failure another member retries, and the problem
 	assert.equal(fixture.schedule.state?.problem, null);
 });
 
+test('backups: schedule: while backups keep failing, every member gets a turn, including the leader', async () => {
+	const fixture = new Fixture();
+	for (const id of ['b', 'c', 'a', 'b', 'c', 'a']) {
+		await fixture.pass(8);
+		assert.equal(fixture.schedule.state?.making, id);
+		fixture.end(id, FULL);
+	}
+});
+
 test('backups: schedule: if a member stops responding during a backup, another member takes over', async () => {
 	const fixture = new Fixture();
 	await fixture.pass(2);
@@ -146,7 +155,7 @@ test('backups: schedule: a backup overdue by two intervals is logged, once per i
 	fixture.found = FULL;
 	for (let i = 0; i < 130; i++) {
 		await fixture.pass(1);
-		for (const id of ['b', 'c']) {
+		for (const id of ['a', 'b', 'c']) {
 			if (fixture.reports.get(id)?.isMaking === true) {
 				fixture.end(id, FULL);
 			}
@@ -184,9 +193,9 @@ test('backups: schedule: with two members, the leader takes over from a follower
 		{ id: 'a', learner: false },
 		{ id: 'b', learner: false },
 	];
-	assert.equal(chooseMaker(members, { selfId: 'a', failed: '' }), 'b');
-	assert.equal(chooseMaker(members, { selfId: 'a', failed: 'b' }), 'a');
-	assert.equal(chooseMaker([], { selfId: 'a', failed: '' }), 'a');
+	assert.equal(chooseMaker(members, { selfId: 'a', failed: [] }), 'b');
+	assert.equal(chooseMaker(members, { selfId: 'a', failed: ['b'] }), 'a');
+	assert.equal(chooseMaker([], { selfId: 'a', failed: [] }), 'a');
 });
 
 test('backups: schedule: a restore is recorded with the markers of all members, before any backup is ordered', async () => {
