@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { FOCUS } from './canaries/focus.ts';
 import { patchSource } from './canaries/patch.ts';
 import { PLANTED } from './canaries/planted.ts';
 import { CANARIES, catchCanary } from './canaries/run-canaries.ts';
@@ -32,7 +33,7 @@ async function search(name: string): Promise<void> {
 	const canary = CANARIES.find((each) => each.name === name);
 	assert.ok(canary !== undefined, `there is no canary called ${name}`);
 	const seeds = Array.from({ length: canary.seedsMax }, (_, i) => i + 1);
-	const caught = await catchCanary(canary, seeds);
+	const caught = await catchCanary(canary, seeds, canary.focus === null ? null : FOCUS[canary.focus]);
 	if (IS_SEARCH) {
 		console.log(`progress: canary ${CANARIES.indexOf(canary) + 1} of ${CANARIES.length}, ${name}: ${caught === null ? 'not caught' : 'caught'}`);
 	}

@@ -12,6 +12,8 @@ export interface Range {
 	readonly seeds: number;
 	/** If true, each seed runs twice and must give byte-identical results. */
 	readonly isTwice: boolean;
+	/** Overrides for the generated plans. */
+	readonly focus?: Focus;
 }
 
 /** The message that assigns work to a child process. */
@@ -24,7 +26,7 @@ export interface SeedBatch {
 
 const BATCH_SEEDS = 10;
 /** V8 flags. All objects of a seed become garbage when it ends, and every core already runs a process. */
-const GC_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--retain-maps-for-n-gc=1000', '--single-threaded-gc'];
+export const GC_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--retain-maps-for-n-gc=1000', '--single-threaded-gc'];
 const PROGRESS_SEEDS = 500;
 const FAILURES_MAX = 20;
 
@@ -39,7 +41,7 @@ export async function runRange(range: Range, print: (line: string) => void): Pro
 	const take = (): SeedBatch | null => {
 		const seeds = Array.from({ length: Math.max(0, Math.min(BATCH_SEEDS, end - next)) }, (_, i) => next + i);
 		next += seeds.length;
-		return seeds.length === 0 || failures.length >= FAILURES_MAX ? null : { seeds, isTwice: range.isTwice, focus: null };
+		return seeds.length === 0 || failures.length >= FAILURES_MAX ? null : { seeds, isTwice: range.isTwice, focus: range.focus ?? null };
 	};
 	const onResult = (result: SeedResult): void => {
 		totals.add(result);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fullTest, isFullForm } from '../support/full-form.ts';
 import { testSeed } from '../support/seed.ts';
+import { FOCUS } from './canaries/focus.ts';
 import { regression, regressionNames } from './regressions.ts';
 import { runRange } from './run-range.ts';
 import { runSeed, runTwice } from './run-seed.ts';
@@ -10,6 +11,7 @@ import { EXIT } from './verdict.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 1);
 const TWICE = Number(process.env['SIM_TWICE'] ?? 1);
+const FOCUSED = Number(process.env['SIM_FOCUSED'] ?? 1);
 /** Two short runs that together cover nearly all features: every network fault, data loss, and all kinds of membership changes. */
 const SHORT_SEEDS = [testSeed(30), testSeed(30) + 1];
 
@@ -41,6 +43,14 @@ fullTest(`sim: seeds: ${SEEDS} pass`, async () => {
 		console.log(`figure: ${line}`);
 	}
 });
+
+for (const [name, focus] of Object.entries(FOCUS)) {
+	fullTest(`sim: seeds: ${FOCUSED} pass with the focus ${name}`, async () => {
+		const lines: string[] = [];
+		const failure = await runRange({ from: testSeed(), seeds: FOCUSED, isTwice: false, focus }, (line) => lines.push(line));
+		assert.equal(failure, null, lines.join('\n'));
+	});
+}
 
 fullTest(`sim: seeds: ${TWICE} seeds give byte-identical results when run twice`, async () => {
 	const lines: string[] = [];

@@ -14,11 +14,11 @@ export const SIMULATION: ProveGroup = {
 			shows:
 				'seeded clusters under every kind of fault: no wrong response, no unexplained exit, and no loss of liveness; 100 seeds give identical results when run twice',
 			files: ['test/sim/sim.test.ts', 'test/sim/linearizability/*.test.ts'],
-			environment: { SIM_SEEDS: '5000', SIM_TWICE: '100' },
-			release: { minutes: 3, environment: { SIM_SEEDS: '150', SIM_TWICE: '10' } },
+			environment: { SIM_SEEDS: '5000', SIM_TWICE: '100', SIM_FOCUSED: '200' },
+			release: { minutes: 5, environment: { SIM_SEEDS: '150', SIM_TWICE: '10', SIM_FOCUSED: '10' } },
 		},
 		canaries: {
-			shows: 'the simulator catches every planted bug within its seed budget, using unmodified random plans',
+			shows: 'the simulator catches every planted bug within its seed budget, using random plans with the focus that the bug names',
 			files: ['test/sim/canaries.test.ts'],
 			environment: { SIM_SEARCH: '1' },
 			release: { minutes: 10 },

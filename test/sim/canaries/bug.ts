@@ -18,6 +18,6 @@ export interface Bug {
 	readonly about: string;
 	/** The bug must be caught by one of the seeds from 1 to this number. */
 	readonly seedsMax: number;
-	/** The plan overrides that `--focused` uses for this bug, or null for none. */
+	/** The plan overrides that make this bug likely to show up, or null for none. */
 	readonly focus: FocusName | null;
 }

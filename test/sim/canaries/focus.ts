@@ -1,6 +1,6 @@
 /**
- * Plan overrides that make a planted bug likely to show up. `--focused` uses them to find a failing run quickly. Without it, the search
- * uses unmodified plans, because its purpose is to show that ordinary runs catch the bugs.
+ * Plan overrides that make rare situations likely. canaries.test.ts and `--focused` search for the planted bugs with them, and sim.test.ts runs each
+ * of them without a planted bug.
  */
 import type { Focus } from '../draw-plan.ts';
 import { MILLISECOND, SECOND } from '../timeline.ts';

@@ -3,8 +3,10 @@
  */
 import { fork } from 'node:child_process';
 import { availableParallelism } from 'node:os';
+import { trackChild } from '../../support/cleanup.ts';
 import { bundleChild } from '../child-bundle.ts';
 import type { Focus } from '../draw-plan.ts';
+import { GC_FLAGS } from '../run-range.ts';
 import type { SeedResult } from '../run-seed.ts';
 import { EXIT } from '../verdict.ts';
 import type { Bug } from './bug.ts';
@@ -17,7 +19,8 @@ export const CANARIES: readonly Bug[] = [...PORT_BUGS, ...PLANTED];
 export async function catchCanary({ name }: Bug, seeds: readonly number[], focus: Focus | null = null): Promise<SeedResult | null> {
 	const program = await bundleChild(PLANTED.find((planted) => planted.name === name) ?? null);
 	return new Promise((resolve, reject) => {
-		const child = fork(program, { execArgv: ['--enable-source-maps'], env: { ...process.env, SIM_CANARY: name } });
+		const child = fork(program, { execArgv: ['--enable-source-maps', ...GC_FLAGS], env: { ...process.env, SIM_CANARY: name } });
+		trackChild(child);
 		let left = seeds.length;
 		let caught: SeedResult | null = null;
 		child.on('message', (result: SeedResult) => {
