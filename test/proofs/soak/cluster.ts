@@ -1,5 +1,4 @@
 /** The cluster of the soak test: three members with --placement own, mutual TLS, auth, backups and the log archive. */
-import { makeTempDirectory } from '../../support/cleanup.ts';
 import { EtcdCaller } from '../../support/etcd-caller.ts';
 import type { Member } from '../../support/member.ts';
 import { endMembers, startSecureMembers } from '../../support/secure-members.ts';
@@ -17,7 +16,7 @@ export const REGISTRY = { key: '/registry/', range_end: '/registry0' };
 const USER = { name: 'apiserver', password: 'password of apiserver' };
 const READ_WRITE = 2;
 
-export async function startMembers(backupSeconds: number): Promise<readonly SoakMember[]> {
+export async function startMembers(backupTarget: string, backupSeconds: number): Promise<readonly SoakMember[]> {
 	const pki = await TestPki.make();
 	const rootTls = pki.clientTls(await pki.issue('root'));
 	const userTls = pki.clientTls(await pki.issue('client'));
@@ -26,7 +25,7 @@ export async function startMembers(backupSeconds: number): Promise<readonly Soak
 		'api-lanes': '2',
 		'election-timeout': '1000',
 		'quota-backend-bytes': '-1',
-		'backup-target': makeTempDirectory('backups'),
+		'backup-target': backupTarget,
 		'backup-interval': `${backupSeconds}s`,
 		'backup-keep': '2',
 		'backup-log-interval': '10s',

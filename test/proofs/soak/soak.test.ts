@@ -4,11 +4,14 @@
  * The intervals scale with the duration. A run of a few minutes ends during the warm-up, so its resources may still be growing.
  */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/base/random.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
 import { eventually } from '../../support/eventually.ts';
+import { quorateCommand } from '../../support/member.ts';
+import { run } from '../../support/run.ts';
 import { destroyMembers, enableAuth, REGISTRY, type SoakMember, startMembers } from './cluster.ts';
 import { CATCH_UP_MS, injectFault } from './faults.ts';
 import { checkHistory, digestOf } from './history.ts';
@@ -48,6 +51,9 @@ const TOLERANCES = {
 const ended = new AbortController();
 const samples: Record<string, number>[] = [];
 const notableLines = new Set<string>();
+const backupTarget = makeTempDirectory('backups');
+/** Includes the backups that have since expired. */
+const storedBackups = new Set<string>();
 let members: readonly SoakMember[] = [];
 let watchers: readonly Watcher[] = [];
 let recorder: Recorder;
@@ -104,9 +110,16 @@ async function runLoad(mix: Mix): Promise<void> {
 		compactRegularly(survivor),
 		every(FAULT_MS, (round) => injectFault(members, { round, intervalMs: FAULT_MS }), FAULT_MS / 4),
 		every(PROGRESS_MS, keepNotableLines),
+		every(SAMPLE_MS, noteStoredBackups),
 		every(SAMPLE_MS, () => sample(survivor)),
 		every(PROGRESS_MS, (round) => console.log(`progress: minute ${round + 1}: ${JSON.stringify(samples.at(-1))}`), PROGRESS_MS),
 	]);
+}
+
+function noteStoredBackups(): void {
+	for (const name of globSync('snapshots/*/*.db', { cwd: backupTarget })) {
+		storedBackups.add(name);
+	}
 }
 
 /** Only the latest lines of a member's log are kept, which may not cover the whole run. */
@@ -125,7 +138,7 @@ function countLogLines(message: string): number {
 
 describe(`soak: ${MEGABYTES} MB for ${SECONDS} s`, () => {
 	before(async () => {
-		members = await startMembers(BACKUP_SECONDS);
+		members = await startMembers(backupTarget, BACKUP_SECONDS);
 		await enableAuth(members[0]);
 		recorder = new Recorder(members.map(({ user }) => user));
 		const mix = new Mix(recorder, new SeededRandom(SEED));
@@ -190,9 +203,17 @@ describe(`soak: ${MEGABYTES} MB for ${SECONDS} s`, () => {
 	});
 
 	test('soak: backups continue despite the faults', () => {
-		const backups = countLogLines('backup completed');
-		console.log(`figure: ${backups} backups, ${countLogLines('received a snapshot')} snapshot transfers`);
+		// On a busy machine, a backup takes longer than the interval between faults, so its member is often stopped while it verifies the upload.
+		const backups = storedBackups.size;
+		console.log(`figure: ${backups} backups stored, ${countLogLines('backup completed')} verified by their members`);
+		console.log(`figure: ${countLogLines('received a snapshot')} snapshot transfers`);
 		assert.ok(backups >= SECONDS / BACKUP_SECONDS / 2, `only ${backups} backups were made, with an interval of ${BACKUP_SECONDS} s`);
+	});
+
+	test('soak: the latest backup can be restored', async () => {
+		const { command, args } = quorateCommand(['backup', 'verify', 'latest', '--restore', '--backup-target', backupTarget], 'launcher');
+		const { code, stdout, stderr } = await run(command, args, { withinMs: CATCH_UP_MS });
+		assert.equal(code, 0, stdout + stderr);
 	});
 
 	for (const [name, tolerance] of Object.entries(TOLERANCES)) {
