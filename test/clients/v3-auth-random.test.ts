@@ -18,7 +18,7 @@ const REQUESTS = Number(process.env['REQUESTS'] ?? 115);
 const SEED = testSeed(20_261_124);
 const KILL_EVERY = Number(process.env['KILL_EVERY'] ?? 110);
 /** Number of steps that a killed member misses. It is several times the number of entries that the log retains. */
-const DOWN_STEPS = isFullForm ? 120 : 60;
+const DOWN_STEPS = isFullForm ? 300 : 60;
 const MANY_KILLS = 4;
 const SHRINK_TRIALS_MAX = Number(process.env['SHRINK_TRIALS'] ?? 40);
 

@@ -21,7 +21,8 @@ type RequestStep = Extract<Step, { readonly kind: 'request' }>;
 const INVALID_TOKENS = { quorate: 'nobody.1', etcd: 'nobody.1' };
 const NONE = { quorate: null, etcd: null };
 const INVALID_TOKEN = 'status 16: etcdserver: invalid auth token';
-/** Validation errors, which are returned before any authorization check. */
+const UNAUTHORIZED = /^status (?:3|7|16): etcdserver: (?:user name is empty|permission denied|invalid auth token)$/;
+/** Validation errors, which etcd returns before any authorization check. */
 const VALIDATION_ERROR =
 	/^status 3: etcdserver: (?:key is not provided|duplicate key given|value is provided|lease is provided|mvcc: required|too many)/;
 const REFUSED = /^status (?:3|7|16): etcdserver: (.*)$/;
@@ -110,7 +111,7 @@ export class Comparison {
 			sendWithRetry(quorate, request, tokens.quorate, this.#revision, password),
 			refusal === null ? etcd.send(request, token, this.#revision, password) : null,
 		]);
-		// A malformed request fails validation first, regardless of the user.
+		// On etcd, a malformed request fails validation first, regardless of the user.
 		const theirs = sent ?? (VALIDATION_ERROR.test(ours.text) ? await etcd.send(request, token, this.#revision) : null);
 		const expected = theirs?.text ?? (refusal as string);
 		if (!isEqual(request, ours.text, expected)) {
@@ -205,7 +206,7 @@ function isEqual(request: AnyRequest, ours: string, theirs: string): boolean {
 		return ours.startsWith('{');
 	}
 	// `auth-form`
-	if (ours === INVALID_TOKEN && VALIDATION_ERROR.test(theirs)) {
+	if (UNAUTHORIZED.test(ours) && VALIDATION_ERROR.test(theirs)) {
 		return true;
 	}
 	// `auth-maintenance-words`
