@@ -55,6 +55,8 @@ export class Comparison {
 	/** Checks at the end that all members have the same hash, which covers users, roles and tokens, and report the same users and roles as etcd. */
 	async findFinalDifference(): Promise<string | null> {
 		await this.#subjects.rejoin();
+		// A restarted member has lost its tokens.
+		this.#tokens.clear();
 		const unequal = await this.#unequalMembers();
 		const requests: AnyRequest[] = [{ kind: 'user_list' }, { kind: 'role_list' }, ...USERS.map((name) => ({ kind: 'user_get' as const, name }))];
 		for (const [at, request] of requests.entries()) {
