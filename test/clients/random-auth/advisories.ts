@@ -16,7 +16,7 @@ interface RequiredAccess {
 }
 
 const NO_END = new Uint8Array(0);
-const REFUSAL = /^status (?:3: etcdserver: user name is empty|16: etcdserver: invalid auth token|7: etcdserver: permission denied)$/;
+export const REFUSAL = /^status (?:3: etcdserver: user name is empty|16: etcdserver: invalid auth token|7: etcdserver: permission denied)$/;
 const INVALID = 'status 3: etcdserver: invalid auth management';
 const LEASE_LIST = { kind: 'lease_list' } as const;
 

@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { eventually } from '../../support/eventually.ts';
-import { expectedError } from './advisories.ts';
+import { expectedError, REFUSAL } from './advisories.ts';
 import type { Caller, CallResult } from './caller.ts';
 import { ANONYMOUS, type AnyRequest, BAD_TOKEN_USER, ROOT, type Step, USERS } from './steps.ts';
 import type { Subjects } from './subjects.ts';
@@ -21,7 +21,6 @@ type RequestStep = Extract<Step, { readonly kind: 'request' }>;
 const INVALID_TOKENS = { quorate: 'nobody.1', etcd: 'nobody.1' };
 const NONE = { quorate: null, etcd: null };
 const INVALID_TOKEN = 'status 16: etcdserver: invalid auth token';
-const UNAUTHORIZED = /^status (?:3|7|16): etcdserver: (?:user name is empty|permission denied|invalid auth token)$/;
 /** Validation errors, which etcd returns before any authorization check. */
 const VALIDATION_ERROR =
 	/^status 3: etcdserver: (?:key is not provided|duplicate key given|value is provided|lease is provided|mvcc: required|too many)/;
@@ -208,7 +207,7 @@ function isEqual(request: AnyRequest, ours: string, theirs: string): boolean {
 		return ours.startsWith('{');
 	}
 	// `auth-form`
-	if (UNAUTHORIZED.test(ours) && VALIDATION_ERROR.test(theirs)) {
+	if (REFUSAL.test(ours) && VALIDATION_ERROR.test(theirs)) {
 		return true;
 	}
 	// `auth-maintenance-words`
