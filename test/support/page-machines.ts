@@ -72,7 +72,7 @@ export class Page {
 
 /** Replaces the paths in `commands` with those of the machine. */
 export function on(machine: number, commands: string): string {
-	return commands.replaceAll('/var/lib/quorate', () => `"$ROOT"/m${machine}/quorate`).replaceAll('/tmp/quorate', () => '"$ROOT"/tmp/quorate');
+	return commands.replaceAll('/var/lib/quorate', () => `"$ROOT"/m${machine}/quorate`).replaceAll('/tmp/quorate-of-', () => '"$ROOT"/tmp/quorate-of-');
 }
 
 /** Adapts a command that is printed for m1 to another machine's name, addresses and paths. */
