@@ -18,6 +18,7 @@ const FREE_BYTES = 200_000_000;
 /** Twice the server's request timeout, so an error that takes this long is the client's own deadline. */
 const DEADLINE_MS = 14_000;
 const PUTS = 100;
+const LEASE_ID = 1n;
 /** Longer than the backoff between two leadership transfers, and than the leader needs to clear an alarm. */
 const OBSERVED_MS = 7_000;
 const TWO_THREADS = 'raft+peer+watch+api,log+store';
@@ -59,20 +60,39 @@ async function untilRecovered(cluster: Cluster, victim: Member): Promise<void> {
 	await cluster.assertEqualStores();
 }
 
-/** Sends one request of each kind concurrently, right after the disk is frozen. */
-async function requestAll(victim: Member, label: string): Promise<void> {
-	const leases = new LeaseClient(victim.clientUrl);
-	const began = performance.now();
-	const v2 = http(victim, '/v2/keys/k?value=v', { method: 'PUT' });
-	const errors = await Promise.all([victim.client.put('k', 'v', DEADLINE_MS), leases.grant(0n, 60, DEADLINE_MS)].map(errorOf));
-	const { status } = await v2;
-	console.log(`figure: ${label}: its put, lease grant and v2 write had failed after ${((performance.now() - began) / 1_000).toFixed(1)} s`);
-	leases.close();
-	assert.deepEqual([errors.map((error) => UNAVAILABLE.some((text) => error.includes(text))), status], [[true, true], 500], errors.join('; '));
+/**
+ * Sends one write of each kind concurrently, right after the disk is frozen. The member responds without waiting for its own fsync, so a write can
+ * succeed until its store blocks. Such a write must be readable on `other` while the disk is still frozen.
+ */
+async function requestAll(victim: Member, other: Member, label: string): Promise<void> {
+	const [leases, otherLeases] = [new LeaseClient(victim.clientUrl), new LeaseClient(other.clientUrl)];
+	try {
+		const began = performance.now();
+		const [putError, grantError, v2] = await Promise.all([
+			errorOf(victim.client.put('k', 'v', DEADLINE_MS)),
+			errorOf(leases.grant(LEASE_ID, 60, DEADLINE_MS)),
+			http(victim, '/v2/keys/k?value=v', { method: 'PUT' }),
+		]);
+		console.log(`figure: ${label}: its put, lease grant and v2 write had responses after ${((performance.now() - began) / 1_000).toFixed(1)} s`);
+		const value = await other.client.get('k', { deadlineMs: DEADLINE_MS });
+		const hasLease = (await otherLeases.leases(DEADLINE_MS)).includes(LEASE_ID);
+		const hasV2Key = (await http(other, '/v2/keys/k?quorum=true')).status === 200;
+		assert.ok(putError === '' ? value === 'v' : isUnavailable(putError), `put: ${putError || 'acknowledged, but lost'}`);
+		assert.ok(grantError === '' ? hasLease : isUnavailable(grantError), `lease grant: ${grantError || 'acknowledged, but lost'}`);
+		assert.ok(v2.status === 201 ? hasV2Key : v2.status === 500, `v2 write: status ${v2.status}, stored: ${hasV2Key}`);
+	} finally {
+		leases.close();
+		otherLeases.close();
+	}
+}
+
+function isUnavailable(error: string): boolean {
+	return UNAVAILABLE.some((text) => error.includes(text));
 }
 
 async function assertRefusesAndReports(victim: Member): Promise<void> {
 	const { client } = victim;
+	await eventually(async () => (await http(victim, '/readyz')).status === 503, { what: 'a failing readiness check' });
 	for (const request of [() => client.put('k', 'v'), () => client.get('k'), () => client.get('k', { serializable: true })]) {
 		assert.match(await errorOf(request()), /storage of this member is stalled/);
 	}
@@ -129,7 +149,8 @@ for (const placement of ['own', TWO_THREADS, 'single']) {
 				try {
 					await workload.progress(PUTS);
 					await diskOf(victim).freeze();
-					const own = canRespond ? requestAll(victim, `${placement}, frozen ${role}`).then(() => assertRefusesAndReports(victim)) : null;
+					const label = `${placement}, frozen ${role}`;
+					const own = canRespond ? requestAll(victim, others[0], label).then(() => assertRefusesAndReports(victim)) : null;
 					await Promise.all([own, untilLedByAnother(others, victimId).then(() => putThroughEach(others))]);
 				} finally {
 					diskOf(victim).thaw();
