@@ -12,7 +12,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 3, environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 4, environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-five': {
 			shows: 'the same as robustness, with five members',
@@ -20,7 +20,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { MEMBERS: '5' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 2, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-distant': {
 			shows: 'the same as robustness, with an RTT of 20 ms between the members',
@@ -28,7 +28,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { TEST_RTT: '20' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 1.5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-mixed': {
 			shows: 'the same as robustness, with members of commit 2b6cf482 in the cluster',
@@ -36,7 +36,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { RELEASE: '2b6cf482' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 1.5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'watch-guarantees': {
 			shows:

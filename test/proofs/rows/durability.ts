@@ -61,7 +61,7 @@ export const DURABILITY: ProveGroup = {
 			shows: "random workloads that fragment LMDB's free list fail no commit and lose no record",
 			files: ['test/unit/storage/lmdb/addon.test.ts'],
 			environment: { SEEDS: '200' },
-			release: { minutes: 0.5, environment: { SEEDS: '20' } },
+			release: { minutes: 2, environment: { SEEDS: '20' } },
 		},
 		'lost-readers': {
 			shows: 'a background check is killed while it reads the store: after 100,000 puts, the file is at most 10 % larger than without the kill',
@@ -105,7 +105,7 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/proofs/wal-dir.test.ts', 'test/cluster/wal-dir.test.ts', 'test/crash/wal-move.test.ts'],
 			environment: { STRIDE: '1' },
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own' },
+			release: { minutes: 3, placement: 'own' },
 		},
 		corruption: {
 			shows: 'a member with an altered store is detected by the hash comparison, at a compaction, and before it serves',

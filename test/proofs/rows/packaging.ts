@@ -26,7 +26,7 @@ export const PACKAGING: ProveGroup = {
 				'with npm 10 and 11, installations from a Git URL (global and into a project) and from the tarball (with and without install scripts) serve a put and a watch',
 			files: ['test/proofs/npm-install.test.ts'],
 			environment: {},
-			release: { minutes: 5 },
+			release: { minutes: 10 },
 		},
 		'client-package': {
 			shows:

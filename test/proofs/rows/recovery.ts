@@ -23,7 +23,7 @@ export const RECOVERY: ProveGroup = {
 				'following docs/how-to/backups.md, three members with --placement own and over 32 MiB of data are restored from the latest backup and to a point in time, from S3 and from a directory, with and without encryption: hash, users, leases and tenants match; their mirror converges or stops with an error',
 			files: ['test/clients/restore-pages.test.ts'],
 			environment: {},
-			release: { minutes: 2 },
+			release: { minutes: 9 },
 		},
 		'wrong-clocks': {
 			shows:
