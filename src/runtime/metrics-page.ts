@@ -53,7 +53,7 @@ export class MetricsPage {
 		const threadMetrics = this.#read(threads);
 		this.#process ??= openRegistry();
 		const processText = await this.#process.metrics();
-		const own = [...this.#memberMetrics(), ...(await this.#system.read(processText))];
+		const own = [...this.#memberMetrics(), ...this.#system.read(processText)];
 		this.#pages += 1;
 		return `${formatMetricsPage([own, ...threadMetrics])}\n${processText}`;
 	}

@@ -158,6 +158,7 @@ function unescapeMount(text: string): string {
 	return text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
 }
 
-function readText(path: string): string {
+/** Returns an empty string if the file cannot be read. */
+export function readText(path: string): string {
 	return orNull(() => readFileSync(path, 'utf8')) ?? '';
 }

@@ -1,9 +1,13 @@
-/** Process metrics that prom-client lacks. They are read from /proc, and are omitted on systems without /proc. */
+/**
+ * Process metrics that prom-client lacks. They are read from /proc, and are omitted on systems without /proc. The reads are synchronous: these files
+ * are not on a disk, and an asynchronous read takes several handoffs to the thread pool, which cost more than the read itself.
+ */
 
-import { readdir, readFile } from 'node:fs/promises';
+import { readdirSync } from 'node:fs';
 import { counter, gauge, type Metric } from '../base/metric.ts';
+import { orNull } from '../base/reason.ts';
 import { withoutSecrets } from '../config/command-line.ts';
-import { throttledSeconds } from './process-limits.ts';
+import { readText, throttledSeconds } from './process-limits.ts';
 
 const LIMITS = '/proc/self/limits';
 const THREADS = '/proc/self/task';
@@ -13,23 +17,23 @@ const UNLIMITED = 2 ** 64;
 
 export class ProcessMetrics {
 	/** Read once, since the limits do not change. */
-	readonly #limits = textOf(LIMITS);
+	readonly #limits = readText(LIMITS);
 	/** The nanoseconds that each thread had waited at the last scrape. The total includes threads that have ended. */
 	#waits = new Map<string, number>();
 	#waitedNanoseconds = 0;
 
 	/** `processText` is the output of prom-client. */
-	async read(processText: string): Promise<readonly Metric[]> {
+	read(processText: string): readonly Metric[] {
 		return [
-			...limitMetrics(await this.#limits, /^process_open_fds (\d+)/m.exec(processText)?.[1]),
-			...networkMetrics(await textOf(NETWORK)),
-			...(await this.#cpuMetrics()),
+			...limitMetrics(this.#limits, /^process_open_fds (\d+)/m.exec(processText)?.[1]),
+			...networkMetrics(readText(NETWORK)),
+			...this.#cpuMetrics(),
 		];
 	}
 
-	async #cpuMetrics(): Promise<readonly Metric[]> {
-		const threads = await readdir(THREADS).catch(() => []);
-		const texts = await Promise.all(threads.map((thread) => textOf(`${THREADS}/${thread}/schedstat`)));
+	#cpuMetrics(): readonly Metric[] {
+		const threads = orNull(() => readdirSync(THREADS)) ?? [];
+		const texts = threads.map((thread) => readText(`${THREADS}/${thread}/schedstat`));
 		const before = this.#waits;
 		this.#waits = new Map();
 		for (const [i, thread] of threads.entries()) {
@@ -75,16 +79,12 @@ export function networkMetrics(netstat: string): readonly Metric[] {
 }
 
 /** For /debug/vars. The command line includes the Node flags that a worker's process.argv lacks. Without /proc, it is only the executable. */
-export async function describeProcess() {
-	const commandLine = withoutSecrets(((await textOf('/proc/self/cmdline')) || process.execPath).replace(/\0+$/, '').split('\0'));
-	return { commandLine, descriptorLimit: limitOf(await textOf(LIMITS), 'Max open files'), memory: process.memoryUsage() };
+export function describeProcess() {
+	const commandLine = withoutSecrets((readText('/proc/self/cmdline') || process.execPath).replace(/\0+$/, '').split('\0'));
+	return { commandLine, descriptorLimit: limitOf(readText(LIMITS), 'Max open files'), memory: process.memoryUsage() };
 }
 
 function limitOf(limits: string, name: string): number | null {
 	const soft = new RegExp(`^${name} +(\\d+|unlimited)`, 'm').exec(limits)?.[1];
 	return soft === undefined ? null : soft === 'unlimited' ? UNLIMITED : Number(soft);
-}
-
-function textOf(path: string): Promise<string> {
-	return readFile(path, 'utf8').catch(() => '');
 }

@@ -16,15 +16,15 @@ export interface ProcessFacts {
 export interface VarsPorts {
 	/** In hex. */
 	readonly memberId: string;
-	readonly describe: () => Promise<ProcessFacts>;
+	readonly describe: () => ProcessFacts;
 	readonly queryStatus: (done: (status: RaftStatus | null) => void) => void;
 	readonly isLeader: () => boolean;
 }
 
 export function varsRoute({ memberId, describe, queryStatus, isLeader }: VarsPorts): HttpRoute {
 	return methodRoute('GET', '/debug/vars', (_request, response) => {
-		const raftStatus = new Promise<RaftStatus | null>((resolve) => queryStatus(resolve));
-		void Promise.all([describe(), raftStatus]).then(([{ commandLine, descriptorLimit, memory }, status]) => {
+		const { commandLine, descriptorLimit, memory } = describe();
+		queryStatus((status) => {
 			const { rss, heapTotal, heapUsed } = memory;
 			const page = {
 				cmdline: commandLine,

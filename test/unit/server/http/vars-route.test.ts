@@ -7,7 +7,7 @@ let harness: FrontEndHarness;
 
 before(async () => {
 	const memory = { rss: 300, heapTotal: 200, heapUsed: 150 };
-	const describe = async () => ({ commandLine: ['node', '--name=a'], descriptorLimit: 1_024, memory });
+	const describe = () => ({ commandLine: ['node', '--name=a'], descriptorLimit: 1_024, memory });
 	harness = await FrontEndHarness.open([varsRoute({ memberId: 'ab', describe, queryStatus: (done) => done(null), isLeader: () => true })]);
 });
 after(() => harness.close());
