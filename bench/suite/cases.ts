@@ -40,8 +40,8 @@ const SECURED = { ...DEFAULTS, members: 3, hasTls: true };
 const WORKERS = { ...DEFAULTS, ownFlags: '--api-lanes 8' };
 const FULL = { name: 'full', title: 'full load', load: 'mix@full', warmup: 0.3, seconds: 5 };
 const THIRD: Step = { name: 'third', title: "a third of etcd's peak rate", load: 'mix@THIRD/s', warmup: 0.3, seconds: 10, before: 'compact' };
-const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 1.2 };
-const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 1.5 };
+const PUT_100 = { name: 'put-100', title: '100 writers', load: 'put@100', warmup: 0.2, seconds: 3 };
+const PUT_1 = { name: 'put-1', title: '1 writer', load: 'put@1', warmup: 0.2, seconds: 3 };
 const KUBE: Step = {
 	name: 'kube',
 	title: 'kube-apiserver startup, 500 pod updates per second',
@@ -86,8 +86,8 @@ export const CASES: readonly Case[] = [
 		connections: MANY_CONNECTIONS,
 		warmUp: { 'put@1000': 8, 'get@1000': 5 },
 		steps: [
-			{ name: 'put', title: '1,000 writers', load: 'put@1000', warmup: 0.2, seconds: 1 },
-			{ name: 'get', title: '1,000 readers', load: 'get@1000', warmup: 0.2, seconds: 1 },
+			{ name: 'put', title: '1,000 writers', load: 'put@1000', warmup: 0.2, seconds: 3 },
+			{ name: 'get', title: '1,000 readers', load: 'get@1000', warmup: 0.2, seconds: 3 },
 		],
 	},
 	{ ...WORKERS, name: 'workers-mix', title: 'The mix with eight API workers', systems: ['own'], warmUp: { 'mix@full': 8 }, steps: [FULL] },
@@ -98,10 +98,10 @@ export const CASES: readonly Case[] = [
 		systems: CURRENT,
 		warmUp: null,
 		steps: [
-			{ name: 'get', title: '100 readers, 1,000 cached keys', load: 'get@100', warmup: 1.5, seconds: 1 },
+			{ name: 'get', title: '100 readers, 1,000 cached keys', load: 'get@100', warmup: 1.5, seconds: 3 },
 			{ name: 'cold-get', title: '100 readers, cold keys that are read once', load: 'cold-get@100', warmup: 0.1, seconds: 1 },
-			{ name: 'large-put', title: '4 writers, 256 KiB values', load: 'large-put@4', warmup: 0.5, seconds: 2 },
-			{ name: 'large-get', title: '4 readers, 256 KiB values, 100 MiB data set', load: 'large-get@4', warmup: 0.2, seconds: 1 },
+			{ name: 'large-put', title: '4 writers, 256 KiB values', load: 'large-put@4', warmup: 0.5, seconds: 3 },
+			{ name: 'large-get', title: '4 readers, 256 KiB values, 100 MiB data set', load: 'large-get@4', warmup: 0.2, seconds: 3 },
 		],
 	},
 	{
