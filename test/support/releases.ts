@@ -12,20 +12,22 @@ import { eventually } from './eventually.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | 'current';
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | 'current';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
 const NODE = join(PACKAGES, '.bin', 'node');
 const BUILD_MS = 10 * 60_000;
+/** The last step compiles the LMDB addon only if this checkout's addon has other patches. */
+const BUILD_WITH_ADDON =
+	'node src/protocol/etcdpb/proto/generate.mjs && node src/packaging/bundle.mjs && cp -R "$0/dist/lmdb" dist && node dist/src/packaging/lmdb-addon/main.js';
 /** The steps of each release's `npm run build` that the server needs. */
 const BUILD_STEPS = {
 	'9ac9c4e': 'node src/rpc/proto/generate.mjs && tsc -p tsconfig.build.json --noCheck && node src/rpc/proto/copy-generated.mjs',
 	'97e76144': 'node src/rpc/proto/generate.mjs && node src/cli/bundle.mjs',
 	c930bd53: 'node src/protocol/etcdpb/proto/generate.mjs && node src/cli/bundle.mjs',
-	// The last step compiles the LMDB addon only if this checkout's addon has other patches.
-	'2b6cf482':
-		'node src/protocol/etcdpb/proto/generate.mjs && node src/packaging/bundle.mjs && cp -R "$0/dist/lmdb" dist && node dist/src/packaging/lmdb-addon/main.js',
+	'2b6cf482': BUILD_WITH_ADDON,
+	'01220145': BUILD_WITH_ADDON,
 } as const;
 
 /** Returns the command that runs a member of the release. The release is built once per checkout, in the temporary directory. */
