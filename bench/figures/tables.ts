@@ -9,8 +9,6 @@ import { errorCount, RESULTS, type Recorded, type Results } from '../suite/resul
 const PLACEMENTS = ['own', 'single'] as const;
 export const COMPARED = ['etcd', ...PLACEMENTS] as const;
 const COLUMNS = ['Metric', 'etcd', '`own`', '`single`', '`own` / etcd', '`single` / etcd'];
-const SUMMARY_ROWS_MAX = 10;
-/** The summary has the first ten of these that were measured. The last row takes the place of `start-idle` in results that lack it. */
 const SUMMARY = [
 	{ label: 'The Kubernetes mix at full load, three members', step: 'mix-three/full', figure: 'throughput' },
 	{ label: "The mix at a third of etcd's peak, three members", step: 'mix-three/third', figure: 'writeP50' },
@@ -22,7 +20,6 @@ const SUMMARY = [
 	{ label: 'SIGKILL of the leader', step: 'fail-over/kill', figure: 'longestGap' },
 	{ label: 'The mix in the 10 s after a restart of all three members', step: 'start/first', figure: 'writeP50' },
 	{ label: 'Puts in the 10 s after a restart, one member with idle CPU', step: 'start-idle/first', figure: 'writeP50' },
-	{ label: '4 writers of 256 KiB, one member', step: 'values/large-put', figure: 'throughput' },
 ] as const;
 const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'mix@full': 'the Kubernetes mix at full load',
@@ -45,7 +42,7 @@ export function summaryLines(results: Results): readonly string[] {
 }
 
 function summaryOf(results: Results): readonly (typeof SUMMARY)[number][] {
-	return SUMMARY.filter(({ step, figure }) => isMeasured(results, step, figure)).slice(0, SUMMARY_ROWS_MAX);
+	return SUMMARY.filter(({ step, figure }) => isMeasured(results, step, figure));
 }
 
 export function commitOf({ commit, isDirty }: Machine): string {
@@ -109,7 +106,7 @@ function stepRows(results: Results, each: Case, step: Step): readonly (readonly 
 		return [FIGURES[figure].join(', '), ...cells];
 	});
 	const samples = COMPARED.map((system) => samplesOf(results, { step: name, system }));
-	const busy = samples.map((runs) => busyCell(runs, results.machine));
+	const busy = samples.map(busyCell);
 	if (step.during === undefined && busy.some((cell) => cell !== '')) {
 		rows.push(['machine busy, %', ...busy, '', '']);
 	}
@@ -141,15 +138,9 @@ function figureCells(results: Results, step: string, figure: Figure): readonly s
 	return [...medians, ...PLACEMENTS.map((system) => withSpread(ratiosOf(results, of(system), of('etcd'))))];
 }
 
-/** If the machine's load was not recorded, the CPU time of the members and the load generator gives a lower bound. */
-function busyCell(runs: readonly Recorded[], { cores }: Machine): string {
+function busyCell(runs: readonly Recorded[]): string {
 	const recorded = runs.flatMap(({ busyPercent }) => busyPercent ?? []);
-	if (recorded.length > 0) {
-		return spread(recorded).median.toFixed(0);
-	}
-	const coresUsed = runs.map(({ figures: { cpu = 0, clientCpu = 0, throughput = 0 } }) => ((cpu + clientCpu) * throughput) / 1e6);
-	const percent = Math.floor((100 * spread(coresUsed).median) / cores);
-	return percent > 0 ? `at least ${percent}` : '';
+	return recorded.length === 0 ? '' : spread(recorded).median.toFixed(0);
 }
 
 /** Projects the throughput limit that the busiest thread sets when every thread has its own core. */

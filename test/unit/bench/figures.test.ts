@@ -11,7 +11,7 @@ const HEADLINE = '<!-- headline, written by npm run bench -- figures -->\nold\n<
 
 test('bench: figures: a row has the warm-up, the medians, and the ratio with its spread', () => {
 	const lone = PUTS.map((sample) => ({ ...sample, step: 'one/put-1' }));
-	equal(caseSections(suiteResults(lone)).at(-1), '| 1 writer (0.2 + 1.5 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
+	equal(caseSections(suiteResults(lone)).at(-1), '| 1 writer (0.2 + 3 s) | throughput, /s | 100 | 160 |  | **1.50** (1.00 to 1.60) |  |');
 });
 
 test('bench: figures: failed requests and unfinished lists are shown', () => {
@@ -53,12 +53,10 @@ test('bench: figures: the summary names the commit, and its figures are not repe
 	doesNotMatch(caseSections(suiteResults(PUTS)).join('\n'), /160/);
 });
 
-test("bench: figures: the machine's load is shown as recorded, or else as a lower bound", () => {
-	const figures = { throughput: 300, cpu: 1_500, clientCpu: 500 };
-	const recorded = runsOf('start-idle/first', 'etcd', 'cpu', [0], { figures, busyPercent: 41 });
-	const older = runsOf('start-idle/first', 'own', 'cpu', [0], { figures });
-	const machine = { ...suiteResults([]).machine, cores: 2 };
-	equal(caseSections(suiteResults([...recorded, ...older], { machine })).at(-1), '|  | machine busy, % | 41 | at least 30 |  |  |  |');
+test("bench: figures: the machine's load is shown where it was recorded", () => {
+	const recorded = runsOf('start-idle/first', 'etcd', 'cpu', [0], { busyPercent: 41 });
+	const unrecorded = runsOf('start-idle/first', 'own', 'cpu', [0]);
+	equal(caseSections(suiteResults([...recorded, ...unrecorded])).at(-1), '|  | machine busy, % | 41 |  |  |  |  |');
 });
 
 test('bench: figures: stolen time counts as busy, and the wait for a disk as idle', () => {
