@@ -12,7 +12,7 @@ import { eventually } from './eventually.ts';
 import { type Command, type Member, quorateCommand } from './member.ts';
 import { run } from './run.ts';
 
-export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | 'current';
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | 'current';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
@@ -28,6 +28,7 @@ const BUILD_STEPS = {
 	c930bd53: 'node src/protocol/etcdpb/proto/generate.mjs && node src/cli/bundle.mjs',
 	'2b6cf482': BUILD_WITH_ADDON,
 	'01220145': BUILD_WITH_ADDON,
+	'6b736ae3': BUILD_WITH_ADDON,
 } as const;
 
 /** Returns the command that runs a member of the release. The release is built once per checkout, in the temporary directory. */
