@@ -48,29 +48,28 @@ export class H2HttpResponse implements StreamResponse {
 	/** Takes ownership of the chunk. */
 	push(chunk: Uint8Array): void {
 		assert(this.#isBegun && !this.#isEnded, 'response data before the headers or after the end');
-		this.#chunks.push(chunk);
-		this.#bytes += chunk.length;
+		if (chunk.length > 0) {
+			this.#chunks.push(chunk);
+			this.#bytes += chunk.length;
+		}
 	}
 
 	end(): void {
 		this.#isEnded = true;
 	}
 
-	/** Writes the pending header blocks, and one DATA frame if flow control allows it. */
+	/** Writes the pending header blocks, and about 16 KiB of data if flow control allows it. */
 	write(link: ResponseLink): void {
 		const { writer, encoder } = link;
 		for (const block of this.#blocks) {
 			this.#writeHead(link, encoder.other(block));
 		}
 		this.#blocks = [];
-		const count = Math.max(0, Math.min(this.#bytes, this.window, link.window, FRAME_BYTES_MAX));
-		const isLast = this.#isEnded && count === this.#bytes;
-		if (count === 0 && !isLast) {
-			return;
+		this.#writeData(link);
+		if (this.#isEnded && this.#bytes === 0 && !this.#isFinished) {
+			writer.head(FRAME.data, FLAG.endStream, this.streamId, 0);
+			this.#isFinished = true;
 		}
-		writer.head(FRAME.data, isLast ? FLAG.endStream : 0, this.streamId, count);
-		this.#writeBytes(link, count);
-		this.#isFinished = isLast;
 	}
 
 	/** Discards the buffered output after the stream has closed. */
@@ -90,23 +89,26 @@ export class H2HttpResponse implements StreamResponse {
 		}
 	}
 
-	#writeBytes(link: ResponseLink, count: number): void {
-		let left = count;
+	/** A DATA frame never holds bytes of two chunks, so that the messages of a JSON stream arrive in separate frames, as they do from etcd. */
+	#writeData(link: ResponseLink): void {
+		let written = 0;
 		let sentChunks = 0;
-		while (left > 0) {
+		while (this.#bytes > 0 && written < FRAME_BYTES_MAX && this.window > 0 && link.window > 0) {
 			const chunk = this.#chunks[sentChunks] as Uint8Array;
-			const part = Math.min(left, chunk.length - this.#at);
-			link.writer.bytes(chunk, this.#at, this.#at + part);
-			left -= part;
-			this.#at += part;
+			const count = Math.min(chunk.length - this.#at, this.window, link.window, FRAME_BYTES_MAX);
+			this.#bytes -= count;
+			this.#isFinished = this.#isEnded && this.#bytes === 0;
+			link.writer.head(FRAME.data, this.#isFinished ? FLAG.endStream : 0, this.streamId, count);
+			link.writer.bytes(chunk, this.#at, this.#at + count);
+			this.window -= count;
+			link.window -= count;
+			written += count;
+			this.#at += count;
 			if (this.#at === chunk.length) {
 				this.#at = 0;
 				sentChunks += 1;
 			}
 		}
 		this.#chunks.splice(0, sentChunks);
-		this.#bytes -= count;
-		this.window -= count;
-		link.window -= count;
 	}
 }

@@ -1,5 +1,5 @@
 /**
- * Writes the output of one HTTP/2 connection. Control frames go first. Responses are then interleaved round-robin, one DATA frame at a time, as far
+ * Writes the output of one HTTP/2 connection. Control frames go first. Responses are then interleaved round-robin, about 16 KiB at a time, as far
  * as flow control and socket backpressure allow. Output from one event loop iteration is combined into a single socket write.
  */
 

@@ -137,7 +137,7 @@ export class H2Response {
 		this.#end = end ?? OK_END;
 	}
 
-	/** Writes the headers if they are unsent, one DATA frame if flow control allows it, and the trailers if no data is left. */
+	/** Writes the headers if they are unsent, about 16 KiB of data if flow control allows it, and the trailers if no data is left. */
 	write(link: ResponseLink): void {
 		assert(!this.#isFinished, 'write after the trailers');
 		const { writer, encoder } = link;
@@ -157,13 +157,7 @@ export class H2Response {
 			writer.head(FRAME.headers, FLAG.endHeaders, this.streamId, block.length);
 			writer.bytes(block);
 		}
-		const count = Math.min(this.#bytes, this.window, link.window, FRAME_BYTES_MAX);
-		if (count > 0) {
-			writer.head(FRAME.data, 0, this.streamId, count);
-			this.#writeBytes(writer, count);
-			this.window -= count;
-			link.window -= count;
-		}
+		this.#writeData(link);
 		if (this.#bytes === 0 && this.#end !== null) {
 			const { status, message, fields = [] } = this.#end;
 			const isOk = this.#end === OK_END;
@@ -236,7 +230,27 @@ export class H2Response {
 		return message;
 	}
 
-	/** Writes the next `count` bytes of prefixes and messages. */
+	/**
+	 * As in grpc-go, a DATA frame never holds bytes of two messages, and only flow control splits a message that fits into a frame. gRPC requires
+	 * neither, but the Erlang client eetcd decodes one message for each frame.
+	 */
+	#writeData(link: ResponseLink): void {
+		let written = 0;
+		while (this.#first !== null && written < FRAME_BYTES_MAX) {
+			const messageBytes = this.#wholeBytes === 0 ? PREFIX_BYTES + this.#first.length - this.#at : this.#bytes;
+			const count = Math.min(messageBytes, this.window, link.window, FRAME_BYTES_MAX);
+			if (count <= 0) {
+				return;
+			}
+			link.writer.head(FRAME.data, 0, this.streamId, count);
+			this.#writeBytes(link.writer, count);
+			this.window -= count;
+			link.window -= count;
+			written += count;
+		}
+	}
+
+	/** Writes the next `count` bytes of the first message, including its prefix. */
 	#writeBytes(writer: FrameWriter, count: number): void {
 		let left = count;
 		while (left > 0 && this.#first !== null) {
