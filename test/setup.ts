@@ -40,6 +40,7 @@ interface CondaPackage {
 }
 
 export const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
+export const HAPROXY: NeededProgram = { program: 'haproxy', arguments: ['-v'], package: 'haproxy' };
 
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };
 const KUBERNETES: CondaPackage = { name: 'kubernetes-server', version: '1.34.3', program: 'kube-apiserver', tests: 'the Kubernetes test' };
@@ -50,6 +51,7 @@ const HELM: CondaPackage = { name: 'kubernetes-helm', version: '4.2.0', program:
 /** System services that the packages start when they are installed. */
 const SERVICES: readonly { readonly package: string; readonly service: string }[] = [
 	{ package: 'etcd-server', service: 'etcd' },
+	{ package: 'haproxy', service: 'haproxy' },
 	{ package: 'prometheus', service: 'prometheus' },
 ];
 

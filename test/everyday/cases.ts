@@ -1,6 +1,7 @@
 /** Registers cases as tests, and prints the result of each as it ends. CASES is a regular expression that selects cases by their whole name. */
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
+import { describeBystander } from './bystander.ts';
 import { describeSetup, MEBIBYTE, Servers, type Setup, UNLIMITED } from './servers.ts';
 import { type Scenario, type Transfer, Trial } from './trial.ts';
 
@@ -14,6 +15,7 @@ export interface Case {
 }
 
 const SELECTED = new RegExp(`^(${process.env['CASES'] ?? '.*'})$`);
+const UNLIMITED_WITH_AUTH: Setup = { ...UNLIMITED, hasAuth: true };
 const SECONDS_MAX = 180;
 /** Higher ratios are marked, but do not fail the test. */
 const RATIO_MAX = 2;
@@ -54,18 +56,17 @@ class Pair {
 	}
 
 	#reference(each: Case): Promise<Trial> {
-		const trial = this.#references.get(each.scenario) ?? play(this.#etcd, { ...each, setup: UNLIMITED });
+		const setup = each.setup.hasAuth ? UNLIMITED_WITH_AUTH : UNLIMITED;
+		const trial = this.#references.get(each.scenario) ?? play(this.#etcd, { ...each, setup });
 		this.#references.set(each.scenario, trial);
 		return trial;
 	}
 }
 
 async function play(servers: Servers, { setup, scenario, secondsMax = SECONDS_MAX }: Case): Promise<Trial> {
-	const trial = await new Trial(servers).play(async (started) => {
-		await servers.use(setup);
-		started.peakBytes = 0;
-		await scenario(started);
-	}, secondsMax);
+	// The build must not count against the timeout of the case.
+	await servers.build();
+	const trial = await new Trial(servers).play(setup, scenario, secondsMax);
 	// A member that has crashed may crash again on the same data, which would fail all later cases.
 	if (servers.crashes().length > 0) {
 		await servers.destroy();
@@ -77,6 +78,8 @@ function describeTrial(trial: Trial, reference: Trial | null): string {
 	const parts = [
 		...(trial.problems.length === 0 ? ['0 errors, 0 reconnections'] : trial.problems),
 		...trial.transfers.flatMap((transfer) => describeTransfer(transfer, reference)),
+		`bystander: ${describeBystander(trial.bystanderResults)}`,
+		...(reference === null ? [] : [`bystander on etcd: ${describeBystander(reference.bystanderResults)}`]),
 		`peak ${Math.round(trial.peakBytes / MEBIBYTE)} MiB`,
 		...trial.notes,
 		...(reference?.problems ?? []).map((problem) => `ON ETCD: ${problem}`),

@@ -24,7 +24,7 @@ export interface Link {
 	readonly isSuspended?: boolean;
 }
 
-type GrpcOnlyOperation = 'fill' | 'delete' | 'revoke' | 'await-empty';
+type GrpcOnlyOperation = 'fill' | 'delete' | 'revoke' | 'await-empty' | 'bystander';
 
 export interface Load {
 	readonly operation: 'ping' | 'probe' | 'put' | 'list' | 'put-and-list' | 'txn' | 'txn-with-put' | 'watch' | GrpcOnlyOperation;
@@ -33,6 +33,10 @@ export interface Load {
 	readonly endpoints?: readonly string[];
 	/** The path of the CA certificate, for TLS. */
 	readonly ca?: string;
+	/** gRPC clients log in as root, unless this is empty. */
+	readonly rootPassword?: string;
+	/** Every call must fail with an error that contains this text. */
+	readonly expectedError?: string;
 	readonly link?: Link;
 	/** The clients, the concurrent calls of each, and the source addresses that they share. Each defaults to 1. */
 	readonly clients?: number;
@@ -60,6 +64,8 @@ export interface Result {
 	readonly seconds: number;
 	/** A checksum of the values, revisions and versions of each complete list. */
 	readonly digests: readonly number[];
+	/** For the bystander: the calls of each kind, including those that failed. */
+	readonly activities: Readonly<Record<string, { readonly calls: number; readonly secondsMax: number }>>;
 }
 
 const PROGRAM = buildDriver(join(import.meta.dirname, 'client'));
@@ -116,5 +122,5 @@ export function problemsOf({ completed, errors, reconnections }: Result): string
 	if (failed === 0 && reconnections === 0) {
 		return '';
 	}
-	return [`${failed} of ${failed + completed} calls failed`, `${reconnections} reconnections`, ...Object.keys(errors).slice(0, 2)].join(', ');
+	return [`${failed} of ${failed + completed} calls failed`, `${reconnections} reconnections`, ...Object.keys(errors).slice(0, 5)].join(', ');
 }

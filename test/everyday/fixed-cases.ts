@@ -5,7 +5,8 @@ import { delay } from '../support/eventually.ts';
 import { run } from '../support/run.ts';
 import type { Case } from './cases.ts';
 import type { Load } from './clients.ts';
-import { awaitEmptyPools, LARGE_PUT, lists, MB, megabytes, puts, scaled, smallKeys, suspend, watchedDeletion } from './scenarios.ts';
+import { awaitEmptyPools } from './pools.ts';
+import { LARGE_PUT, lists, MB, megabytes, puts, scaled, smallKeys, suspend, watchedDeletion } from './scenarios.ts';
 import { FOUR_GIB, HALF_GIB, NO_LIMIT, ONE_GIB, type Setup, TWO_GIB, UNLIMITED } from './servers.ts';
 import type { Scenario, Trial } from './trial.ts';
 
@@ -116,14 +117,14 @@ async function cancelLists(trial: Trial): Promise<void> {
 	await (await trial.connect({ ...hasty, rounds: 24 })).run();
 	await (await trial.connect({ ...hasty, protocol: 'json' })).run();
 	await trial.transfer({ operation: 'list', data });
-	await awaitEmptyPools(trial);
+	await awaitEmptyPools(trial.servers);
 }
 
 function listAfterResize({ mebibytes, size, clients }: Readonly<Record<'mebibytes' | 'size' | 'clients', number>>): Scenario {
 	return async (trial) => {
 		await trial.fill(megabytes(size));
 		// The garbage of earlier cases might not fit into a lower limit.
-		await trial.servers.restart();
+		await trial.restart();
 		trial.servers.resize(mebibytes);
 		await trial.transfer({ operation: 'list', data: megabytes(size), clients });
 	};
@@ -139,7 +140,7 @@ async function revokeAndRestart(trial: Trial): Promise<void> {
 	const data = smallKeys(1_000_000, 'leased');
 	await trial.fill(data, { leaseId: 1, leaseSeconds: 3_600 });
 	await trial.transfer({ operation: 'revoke', data, leaseId: 1 });
-	await trial.servers.restart();
+	await trial.restart();
 	await trial.check(await trial.connect({ operation: 'await-empty', data }));
 }
 

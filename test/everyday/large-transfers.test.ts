@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { type Case, describeCases } from './cases.ts';
 import type { Dataset, Load, Result } from './clients.ts';
-import { awaitEmptyPools, LARGE_PUT, LIGHT_CLIENT, megabytes, scaled, smallKeys, suspend, watchedDeletion, watchRemoval } from './scenarios.ts';
+import { awaitEmptyPools } from './pools.ts';
+import { LARGE_PUT, LIGHT_CLIENT, megabytes, scaled, smallKeys, suspend, watchedDeletion, watchRemoval } from './scenarios.ts';
 import { HALF_GIB, MEBIBYTE, type Setup, UNLIMITED } from './servers.ts';
 import type { Scenario, Trial } from './trial.ts';
 
@@ -47,7 +48,7 @@ async function comparePeaks(trial: Trial): Promise<void> {
 	await trial.fill(megabytes(1_000));
 	const peakMebibytes = async (size: number): Promise<number> => {
 		// A new process has no garbage whose memory the list could reuse.
-		await trial.servers.restart();
+		await trial.restart();
 		trial.peakBytes = trial.servers.first.group.anonymousBytes;
 		await trial.transfer({ operation: 'list', data: megabytes(size) }, `list of ${size} MB`);
 		return trial.peakBytes / MEBIBYTE;
@@ -66,7 +67,7 @@ async function putBesideSuspended(trial: Trial): Promise<void> {
 	await trial.measure(writers);
 	// A suspended client may keep its memory while no other client waits. The writers stay connected, and must hold none.
 	await Promise.all([downloads.close(), uploads.close()]);
-	await awaitEmptyPools(trial);
+	await awaitEmptyPools(trial.servers);
 }
 
 async function revokeLease(trial: Trial): Promise<void> {

@@ -1,12 +1,9 @@
 /** The datasets and steps that cases are built from. SCALE, such as 0.05, shrinks the datasets and the crowds of clients for debugging. */
 import assert from 'node:assert/strict';
-import { eventually } from '../support/eventually.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
 import type { Clients, Dataset, Load } from './clients.ts';
 import type { Scenario, Trial } from './trial.ts';
 
 export const MB = 1_000_000;
-export const POOLS = ['input', 'output'];
 const SCALE = Number(process.env['SCALE'] ?? 1);
 
 export function scaled(count: number): number {
@@ -64,20 +61,4 @@ export async function suspend(trial: Trial, load: Load): Promise<Clients> {
 	const { completed } = await trial.check(clients, `suspended ${load.operation}`);
 	assert.equal(completed, 0, 'transfers ended before their clients were suspended');
 	return clients;
-}
-
-export async function awaitEmptyPools(trial: Trial): Promise<void> {
-	const check = async (): Promise<string> => {
-		const metrics = await fetchMetrics(trial.servers.first.metricsUrl);
-		for (const pool of POOLS) {
-			assert.ok(figure(metrics, 'quorate_memory_pool_limit_bytes', { pool }) > 0, `the ${pool} pool has no limit`);
-			for (const name of ['quorate_memory_pool_used_bytes', 'quorate_memory_pool_waiters']) {
-				const value = figure(metrics, name, { pool });
-				assert.ok(value === 0, `${name} of the ${pool} pool stays at ${value}`);
-			}
-		}
-		return POOLS.map((pool) => `${figure(metrics, 'quorate_memory_pool_evictions_total', { pool })} ${pool} evictions`).join(', ');
-	};
-	// After the timeout, one more check reports the metric that is not zero.
-	trial.notes.push(await eventually(check, { what: 'empty pools', withinMs: 10_000, everyMs: 250 }).catch(check));
 }

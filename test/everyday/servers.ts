@@ -1,10 +1,11 @@
 /** A cluster of quorate or etcd that consecutive cases share. It keeps its data when it restarts with another setup. */
 import assert from 'node:assert/strict';
+import { AuthClient } from '../support/auth-client.ts';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
 import { buildEtcd } from '../support/etcd-from-go.ts';
 import { eventually } from '../support/eventually.ts';
 import { freePorts } from '../support/free-ports.ts';
-import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../support/member.ts';
+import { type Command, clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../support/member.ts';
 import { MemoryGroup } from '../support/memory-group.ts';
 import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/proxies.ts';
 import { type Release, releaseCommand } from '../support/releases.ts';
@@ -15,6 +16,7 @@ export interface Setup {
 	readonly mebibytes: readonly number[];
 	/** API workers, with `--placement own`. Members with less than 1 GiB use `single`, as they do by default. */
 	readonly workers: number;
+	readonly hasAuth?: boolean;
 }
 
 export interface Server {
@@ -33,7 +35,8 @@ export const ONE_GIB: Setup = { mebibytes: [1_024], workers: 2 };
 export const TWO_GIB: Setup = { mebibytes: [2_048], workers: 4 };
 export const FOUR_GIB: Setup = { mebibytes: [4_096], workers: 8 };
 
-const RELEASE = (process.env['RELEASE'] ?? 'current') as Release;
+export const RELEASE = (process.env['RELEASE'] ?? 'current') as Release;
+const ROOT_PASSWORD = 'everyday';
 const PKI = await TestPki.make();
 const CERTIFICATE = await PKI.issue('server');
 const TLS_FLAGS = { 'cert-file': CERTIFICATE.cert, 'key-file': CERTIFICATE.key };
@@ -46,7 +49,7 @@ export class Servers {
 	/** The number of keys that are loaded under each prefix. */
 	readonly loaded = new Map<string, number>();
 	readonly all: Server[] = [];
-	#stored: { readonly directory: string; readonly addresses: readonly MemberAddresses[] } | null = null;
+	#stored: { readonly directory: string; readonly addresses: readonly MemberAddresses[]; readonly hasAuth: boolean } | null = null;
 	#setup: Setup | null = null;
 
 	constructor(product: Servers['product']) {
@@ -57,22 +60,38 @@ export class Servers {
 		return this.all[0] ?? assert.fail('the servers are not running');
 	}
 
+	/** Empty while auth is disabled. */
+	get rootPassword(): string {
+		return this.#stored?.hasAuth ? ROOT_PASSWORD : '';
+	}
+
+	/** Returns the command that runs a member. The first call can take minutes. */
+	async build(): Promise<Command> {
+		return this.product === 'etcd' ? { command: await buildEtcd(), args: [] } : releaseCommand(RELEASE);
+	}
+
 	/** Starts or restarts the members, unless they already run with this setup. */
 	async use(setup: Setup): Promise<void> {
 		if (setup === this.#setup) {
 			return;
 		}
-		await (this.#stored?.addresses.length === setup.mebibytes.length ? this.stop() : this.destroy());
+		const { hasAuth = false } = setup;
+		const keepsData = this.#stored?.addresses.length === setup.mebibytes.length && this.#stored.hasAuth === hasAuth;
+		await (keepsData ? this.stop() : this.destroy());
 		if (this.#stored === null) {
 			const directory = makeTempDirectory('everyday');
 			const names = setup.mebibytes.map((_, i) => `m${i + 1}`);
-			this.#stored = { directory, addresses: await makeAddresses(names, directory) };
+			this.#stored = { directory, addresses: await makeAddresses(names, directory), hasAuth };
 		}
 		const { addresses } = this.#stored;
 		for (const own of addresses) {
 			this.all.push(await this.#makeServer(setup, own, addresses));
 		}
 		await Promise.all(this.all.map(({ member }) => member.start()));
+		if (hasAuth && !keepsData) {
+			const client = new AuthClient(this.first.member.clientUrl);
+			await client.enable(ROOT_PASSWORD).finally(() => client.close());
+		}
 		this.#setup = setup;
 	}
 
@@ -124,7 +143,7 @@ export class Servers {
 
 	async #makeServer(setup: Setup, own: MemberAddresses, addresses: readonly MemberAddresses[]): Promise<Server> {
 		const isEtcd = this.product === 'etcd';
-		const program = isEtcd ? { command: await buildEtcd(), args: [] } : await releaseCommand(RELEASE);
+		const program = await this.build();
 		const mebibytes = setup.mebibytes[addresses.indexOf(own)] ?? NO_LIMIT;
 		const [tlsPort, metricsPort] = await freePorts(2);
 		const tlsUrl = `https://127.0.0.1:${tlsPort}`;

@@ -1,7 +1,9 @@
 /** One run of a scenario against one product. It starts the clients, and collects their times and problems. */
 import assert from 'node:assert/strict';
+import { BYSTANDER, BYSTANDER_DATA } from './bystander.ts';
 import { Clients, type Dataset, type Load, problemsOf, type Result } from './clients.ts';
-import type { Servers } from './servers.ts';
+import { awaitEmptyPools } from './pools.ts';
+import type { Servers, Setup } from './servers.ts';
 
 export type Scenario = (trial: Trial) => Promise<unknown>;
 
@@ -20,16 +22,18 @@ export class Trial {
 	readonly transfers: Transfer[] = [];
 	readonly problems: string[] = [];
 	readonly notes: string[] = [];
+	readonly bystanderResults: Result[] = [];
 	/** The highest sample of any member's anonymous memory. A scenario may reset it. */
 	peakBytes = 0;
 	readonly #abort = new AbortController();
+	#bystander: { readonly clients: Clients; readonly ended: Promise<unknown> } | null = null;
 
 	constructor(servers: Servers) {
 		this.servers = servers;
 	}
 
 	/** Never rejects: an exception, a timeout or a crash of a member is recorded as a problem. */
-	async play(scenario: Scenario, secondsMax: number): Promise<this> {
+	async play(setup: Setup, scenario: Scenario, secondsMax: number): Promise<this> {
 		const timeout = setTimeout(() => this.#abort.abort(`the case timed out after ${secondsMax} s`), secondsMax * 1_000);
 		const poll = setInterval(() => {
 			this.peakBytes = Math.max(this.peakBytes, ...this.servers.all.map(({ group }) => group.anonymousBytes));
@@ -38,17 +42,39 @@ export class Trial {
 				this.#abort.abort('a member exited');
 			}
 		}, POLL_MS);
-		await scenario(this).catch((error: unknown) => this.problems.push(error instanceof Error ? error.message : String(error)));
+		try {
+			await this.servers.use(setup);
+			await this.#startBystander();
+			this.peakBytes = 0;
+			await scenario(this);
+		} catch (error) {
+			this.#recordError(error);
+		}
+		await this.#stopBystander();
 		clearTimeout(timeout);
 		clearInterval(poll);
 		this.#abort.abort('the case ended');
+		if (this.servers.product === 'quorate' && this.servers.crashes().length === 0) {
+			await awaitEmptyPools(this.servers).then(
+				(notes) => this.notes.push(...new Set(notes)),
+				(error: unknown) => this.#recordError(error),
+			);
+		}
 		this.problems.push(...this.servers.crashes());
 		return this;
 	}
 
+	/** Restarts the members. The bystander is disconnected meanwhile. */
+	async restart(): Promise<void> {
+		await this.#stopBystander();
+		await this.servers.restart();
+		await this.#startBystander();
+	}
+
 	/** By default, clients use the plaintext URLs of all members. They exit with the trial. */
 	connect(load: Load): Promise<Clients> {
-		return Clients.connect({ endpoints: this.servers.all.map(({ member }) => member.clientUrl), ...load }, this.#abort.signal);
+		const { all, rootPassword } = this.servers;
+		return Clients.connect({ endpoints: all.map(({ member }) => member.clientUrl), rootPassword, ...load }, this.#abort.signal);
 	}
 
 	/** Loads the keys that earlier cases have not loaded. */
@@ -94,5 +120,30 @@ export class Trial {
 		const clients = await this.connect({ ...load, isContinuous: true });
 		const [{ completed }] = await Promise.all([this.check(clients), work().finally(() => clients.stop())]);
 		this.notes.push(`${completed} × ${load.operation} meanwhile`);
+	}
+
+	async #startBystander(): Promise<void> {
+		await this.fill(BYSTANDER_DATA);
+		const clients = await this.connect(BYSTANDER);
+		const ended = this.check(clients).then(
+			(result) => this.bystanderResults.push(result),
+			(error: unknown) => this.#recordError(error),
+		);
+		this.#bystander = { clients, ended };
+	}
+
+	async #stopBystander(): Promise<void> {
+		if (this.#bystander === null) {
+			return;
+		}
+		const { clients, ended } = this.#bystander;
+		this.#bystander = null;
+		clients.stop();
+		await ended;
+		await clients.close();
+	}
+
+	#recordError(error: unknown): void {
+		this.problems.push(error instanceof Error ? error.message : String(error));
 	}
 }

@@ -32,16 +32,19 @@ type page struct {
 
 type caller struct {
 	*load
-	store  store
-	dialer *dialer
-	index  int
-	events nextEvents
+	store     store
+	dialer    *dialer
+	index     int
+	events    nextEvents
+	bystander *bystander
 }
 
 // prepare establishes the connection, so that the measured time does not include the handshakes.
 func (c *caller) prepare(ctx context.Context) (err error) {
 	switch c.Operation {
 	case "probe":
+	case "bystander":
+		c.bystander, err = newBystander(ctx, c)
 	case "watch":
 		c.events, err = c.store.watch()
 	default:

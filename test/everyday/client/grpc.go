@@ -31,9 +31,13 @@ type grpcStore struct {
 }
 
 func newGRPCStore(l *load, d *dialer) store {
-	client, err := clientv3.New(clientv3.Config{
+	config := clientv3.Config{
 		Endpoints: l.Endpoints, TLS: l.tlsConfig(), DialOptions: []grpc.DialOption{grpc.WithContextDialer(d.dial)}, Logger: zap.NewNop(),
-	})
+	}
+	if l.RootPassword != "" {
+		config.Username, config.Password = "root", l.RootPassword
+	}
+	client, err := clientv3.New(config)
 	check(err)
 	return &grpcStore{l, client}
 }

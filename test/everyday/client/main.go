@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 // The fields are explained in ../clients.ts.
 type load struct {
 	Operation, Protocol, CA                 string
+	RootPassword, ExpectedError             string
 	Endpoints                               []string
 	Data                                    dataset
 	Link                                    link
@@ -28,11 +30,12 @@ type load struct {
 }
 
 type result struct {
-	Completed     int            `json:"completed"`
-	Errors        map[string]int `json:"errors"`
-	Reconnections int            `json:"reconnections"`
-	Seconds       float64        `json:"seconds"`
-	Digests       []uint32       `json:"digests"`
+	Completed     int                 `json:"completed"`
+	Errors        map[string]int      `json:"errors"`
+	Reconnections int                 `json:"reconnections"`
+	Seconds       float64             `json:"seconds"`
+	Digests       []uint32            `json:"digests"`
+	Activities    map[string]activity `json:"activities"`
 }
 
 const (
@@ -55,7 +58,11 @@ func main() {
 	callers := l.connect()
 	printResult()
 	for range runs {
-		l.run(callers)
+		if l.Operation == "bystander" {
+			callers[0].bystander.run()
+		} else {
+			l.run(callers)
+		}
 		printResult()
 	}
 }
@@ -92,7 +99,7 @@ func (l *load) connect() []*caller {
 				}
 				c := &caller{load: l, store: s, dialer: d, index: client*l.Calls + call}
 				callers[c.index] = c
-				preparing.Go(func() { attempt(connectTimeout, c.prepare) })
+				preparing.Go(func() { l.attempt(connectTimeout, c.prepare) })
 			}
 			preparing.Wait()
 		})
@@ -110,7 +117,7 @@ func (l *load) run(callers []*caller) {
 		for _, c := range callers {
 			returned := make(chan struct{})
 			go func() {
-				attempt(seconds(l.DeadlineSeconds), c.call)
+				l.attempt(seconds(l.DeadlineSeconds), c.call)
 				close(returned)
 			}()
 			all.Go(func() {
@@ -130,10 +137,10 @@ func (l *load) run(callers []*caller) {
 	record(func(r *result) { r.Seconds = durations[len(durations)/2] })
 }
 
-func attempt(timeout time.Duration, call func(context.Context) error) {
+func (l *load) attempt(timeout time.Duration, call func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	err := call(ctx)
+	err := l.checkOutcome(call(ctx))
 	record(func(r *result) {
 		if err == nil {
 			r.Completed++
@@ -143,8 +150,21 @@ func attempt(timeout time.Duration, call func(context.Context) error) {
 	})
 }
 
+// checkOutcome returns nil if a call ended as the load expects.
+func (l *load) checkOutcome(err error) error {
+	switch {
+	case l.ExpectedError == "":
+		return err
+	case err == nil:
+		return fmt.Errorf("succeeded instead of failing with %q", l.ExpectedError)
+	case strings.Contains(err.Error(), l.ExpectedError):
+		return nil
+	}
+	return err
+}
+
 func newResult() result {
-	return result{Errors: map[string]int{}, Digests: []uint32{}}
+	return result{Errors: map[string]int{}, Digests: []uint32{}, Activities: map[string]activity{}}
 }
 
 func record(change func(*result)) {

@@ -1,5 +1,5 @@
 /** The long tests of the group `capacity`. */
-import { GO } from '../../setup.ts';
+import { GO, HAPROXY } from '../../setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const CAPACITY: ProveGroup = {
@@ -7,11 +7,11 @@ export const CAPACITY: ProveGroup = {
 	rows: {
 		everyday: {
 			shows:
-				'stock clients with large transfers, bursts, idle connections and slow links get no error and no reconnection; prints their times as ratios to etcd 3.7. Needs root',
+				'stock clients with large transfers, bursts, idle connections and slow links get no error and no reconnection, and neither does a bystander, even beside slow or suspended bulk clients; prints their times as ratios to etcd 3.7. Needs root',
 			files: ['test/everyday/everyday.test.ts'],
 			environment: { QUORATE_DIST: '1' },
-			programs: [GO],
-			release: { minutes: 6 },
+			programs: [GO, HAPROXY],
+			release: { minutes: 12 },
 		},
 		'large-transfers': {
 			shows:
