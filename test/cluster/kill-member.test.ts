@@ -2,11 +2,13 @@
  * Repeatedly kills one loaded member with SIGKILL at random times (KILLS, default 2; SEED). No acknowledged write may be lost, and the store must
  * equal a replay of the whole log into an empty store.
  */
+
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { BatchResponses } from '../../src/actors/store/batch-responses.ts';
 import { StoreEntries } from '../../src/actors/store/entries.ts';
+import { StoreMeter } from '../../src/actors/store/metrics.ts';
 import type { Index } from '../../src/base/brand.ts';
 import { SeededRandom } from '../../src/base/random.ts';
 import { STORE_TREE_NAMES } from '../../src/base/store-trees.ts';
@@ -15,6 +17,7 @@ import { HashKv } from '../../src/state/mvcc/hash-kv.ts';
 import { openWal } from '../../src/storage/wal/files/open-wal.ts';
 import { delay } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { STOPPED_CLOCK } from '../support/idle-ports.ts';
 import { startMember } from '../support/member.ts';
 import { MemoryEngine } from '../support/memory-engine.ts';
 import { PutWorkload } from '../support/put-workload.ts';
@@ -39,7 +42,7 @@ function replay(dataDir: string): { readonly hash: number; readonly revision: nu
 	const { before, last } = log.contents();
 	assert.equal(before.index, 0, 'the log must not be compacted');
 	const engine = new MemoryEngine(STORE_TREE_NAMES);
-	const entries = new StoreEntries({ id: '1', boot: 1 }, SILENT);
+	const entries = new StoreEntries({ id: '1', boot: 1 }, SILENT, new StoreMeter(STOPPED_CLOCK));
 	for (let next = 1; next <= last; ) {
 		const columns = log.read(next as Index, (last + 1) as Index, READ_BYTES);
 		engine.write((view) => entries.execute(view, [columns], new BatchResponses(1)));

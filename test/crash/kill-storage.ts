@@ -6,6 +6,7 @@
  * Usage: kill-storage.ts DIRECTORY SEED ENTRIES-SEED. kill-storage.test.ts kills it repeatedly. As a control, CONTROL=early_ack makes it acknowledge
  * entries before the WAL has fsynced them.
  */
+
 import { mkdirSync, writeSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import path from 'node:path';
@@ -31,6 +32,7 @@ import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import { reconcile } from '../../src/storage/wal/reconcile.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
 import { CountedSlice } from '../support/counted-slice.ts';
+import { STOPPED_CLOCK } from '../support/idle-ports.ts';
 import { NO_MAINTENANCE } from '../support/no-maintenance.ts';
 import { describeStore, entriesOf, Replay, SELF_ID, TERM } from './storage-replay.ts';
 
@@ -86,7 +88,7 @@ class StorageDriver {
 		const outbox = { post: (to: string, message: AnyMessage) => to === 'raft' && void this.#inbox.push(message) };
 		this.#log = new LogActor(
 			{ sweepRecordsMax: 50, backgroundFsync: { entriesMin: 20, bytesMin: 2 ** 12 } },
-			{ outbox: outbox as never, store: this.#logStore, logger: SILENT },
+			{ outbox: outbox as never, store: this.#logStore, logger: SILENT, clock: STOPPED_CLOCK },
 		);
 		this.#store = new StoreActor(
 			{
@@ -98,7 +100,7 @@ class StorageDriver {
 				electionTicks: 10,
 				maintenance: NO_MAINTENANCE,
 			},
-			{ outbox: outbox as never, environment: this.#environment, executor, slice: new CountedSlice(100), logger: SILENT },
+			{ outbox: outbox as never, environment: this.#environment, executor, slice: new CountedSlice(100), logger: SILENT, clock: STOPPED_CLOCK },
 		);
 	}
 

@@ -6,6 +6,7 @@
 import Long from 'long';
 import { BatchResponses } from '../../src/actors/store/batch-responses.ts';
 import { StoreEntries } from '../../src/actors/store/entries.ts';
+import { StoreMeter } from '../../src/actors/store/metrics.ts';
 import { assert } from '../../src/base/assert.ts';
 import { type Index, type Slot, type Term, toRequestId } from '../../src/base/brand.ts';
 import type { ReadView } from '../../src/base/engine.ts';
@@ -19,6 +20,7 @@ import { ENTRY_KIND } from '../../src/raft/state.ts';
 import { ANONYMOUS } from '../../src/state/auth/identity.ts';
 import { encodeBootstrap } from '../../src/state/members/commands.ts';
 import { HashKv } from '../../src/state/mvcc/hash-kv.ts';
+import { STOPPED_CLOCK } from '../support/idle-ports.ts';
 import { MemoryEngine } from '../support/memory-engine.ts';
 
 export const TERM = 1 as Term;
@@ -93,7 +95,7 @@ export function describeStore(view: ReadView): string {
 export class Replay {
 	readonly engine = new MemoryEngine(STORE_TREE_NAMES);
 	readonly #seed: number;
-	readonly #entries = new StoreEntries({ id: SELF_ID, boot: 2 }, SILENT);
+	readonly #entries = new StoreEntries({ id: SELF_ID, boot: 2 }, SILENT, new StoreMeter(STOPPED_CLOCK));
 	#applied = 0;
 
 	constructor(seed: number) {

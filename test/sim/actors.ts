@@ -125,6 +125,7 @@ function openStore(context: ActorContext, mailbox: Mailbox): StoreActor {
 		outbox: mailbox.outbox as Outbox<'store'>,
 		environment,
 		executor: mailbox,
+		clock: () => mailbox.thread.seconds,
 		slice: new CountedSlice(SWEEP_SLICE_RECORDS),
 		logger,
 	});
@@ -144,6 +145,7 @@ function openWatch({ memberContext, store }: ActorContext, mailbox: Mailbox): Wa
 		outbox,
 		readers: environment,
 		executor: mailbox,
+		clock: () => mailbox.thread.seconds,
 		notifyStore: (kind) => outbox.post('store', { kind, workerId: 0 }),
 	});
 }
@@ -224,6 +226,7 @@ function openApi({ memberContext, boot, store, logger, links }: ActorContext, ma
 		{
 			outbox: mailbox.outbox as Outbox<'api'>,
 			executor: mailbox,
+			clock: () => mailbox.thread.seconds,
 			readers: environment,
 			logger,
 			announceServing: NOOP,

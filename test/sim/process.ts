@@ -14,6 +14,7 @@ import type { RpcCall } from '../../src/protocol/interfaces/rpc-engine.ts';
 import { collectMessage } from '../../src/protocol/paged-messages.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import { failWithCode } from '../../src/server/grpc/service-context.ts';
+import { SimWorkerGroup } from './access.ts';
 import { type ActorContext, OPEN, OPEN_ORDER, WATCH_WORKERS } from './actors.ts';
 import { SimLinks } from './links.ts';
 import { Mailbox } from './mailbox.ts';
@@ -70,7 +71,8 @@ export class Process implements ProcessContext {
 		}
 		this.environment = must(this.#actorContext.store, 'an open store');
 		this.api = [...this.#mailboxes.values()].flatMap(({ opened }) => (opened instanceof ApiActor ? [opened] : []));
-		this.#services = this.api.map((worker, i) => openServices(memberContext, { worker, mailbox: this.mailboxAt(`api/${i}`), links: this.links }));
+		const shared = { links: this.links, workers: new SimWorkerGroup(), logger };
+		this.#services = this.api.map((worker, i) => openServices(memberContext, { worker, mailbox: this.mailboxAt(`api/${i}`), ...shared }));
 	}
 
 	/** Delivers a client's unary request to an API worker. */

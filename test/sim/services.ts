@@ -1,14 +1,19 @@
 /** Creates the gRPC services of one simulated API worker, as server/transport/front-end.ts and workers/api.worker.ts do for a real one. */
+
 import { createHash } from 'node:crypto';
 import type { ApiActor } from '../../src/actors/api/api-actor.ts';
 import { hexToId } from '../../src/base/bytes.ts';
 import { makeHeaderIds } from '../../src/protocol/etcdpb/response-header.ts';
+import type { Logger } from '../../src/protocol/interfaces/logger.ts';
 import type { PeerAddress } from '../../src/protocol/interfaces/peer-links.ts';
 import type { RpcServices } from '../../src/protocol/interfaces/rpc-engine.ts';
+import type { WorkerGroup } from '../../src/runtime/shared-limits/worker-group.ts';
 import { createServices } from '../../src/server/grpc/services.ts';
 import { MemberChanges } from '../../src/server/members/member-changes.ts';
 import { AuthTableCache } from '../../src/state/auth/auth-table.ts';
 import type { MemberRecord } from '../../src/state/members/record.ts';
+import { unlimitedPools } from '../support/idle-ports.ts';
+import { openSimAccess } from './access.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
 import type { SimLinks } from './links.ts';
 import type { Mailbox } from './mailbox.ts';
@@ -26,10 +31,15 @@ export interface WorkerServices {
 	readonly changes: MemberChanges;
 }
 
-export function openServices(
-	{ id, timeline, plan, dice }: MemberContext,
-	{ worker, mailbox, links }: { readonly worker: ApiActor; readonly mailbox: Mailbox; readonly links: SimLinks },
-): WorkerServices {
+interface WorkerPorts {
+	readonly worker: ApiActor;
+	readonly mailbox: Mailbox;
+	readonly links: SimLinks;
+	readonly workers: WorkerGroup;
+	readonly logger: Logger;
+}
+
+export function openServices({ id, timeline, plan, dice }: MemberContext, { worker, mailbox, links, workers, logger }: WorkerPorts): WorkerServices {
 	const later = (milliseconds: number, work: () => void): void => timeline.after(milliseconds * MILLISECOND, () => mailbox.run(work));
 	const changes = new MemberChanges(
 		{ strictReconfigCheck: plan.strictReconfigCheck, maxLearners: MAX_LEARNERS, initialClusterToken: CLUSTER_ID },
@@ -50,6 +60,10 @@ export function openServices(
 		minLeaseTtlSeconds: 2,
 		quotaBytes: -1,
 	};
+	const clock = (): number => mailbox.thread.seconds;
+	const tables = new AuthTableCache();
+	const access = openSimAccess(300, { worker, tables, workers, logger, later, dice, now: clock, unixSeconds: () => UNIX_SECONDS + clock() });
+	mailbox.run(access.begin);
 	return {
 		rpc: createServices(
 			{
@@ -58,9 +72,11 @@ export function openServices(
 				later,
 				randomId: () => BigInt(1 + dice.below(2 ** 31)),
 				options,
-				tables: new AuthTableCache(),
+				tables,
+				clock,
+				pools: unlimitedPools(),
 			},
-			{ changes, access: null, snapshots: { begin: () => () => {} } },
+			{ changes, access, workers, snapshots: { begin: () => () => {} } },
 		),
 		changes,
 	};

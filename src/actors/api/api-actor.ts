@@ -13,7 +13,6 @@ import { counter, gauge, type Metric } from '../../base/metric.ts';
 import { COMMAND_KIND, type CommandKind, entryKindOf } from '../../protocol/command.ts';
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { AfterPromises, ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
 import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
 import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
@@ -104,12 +103,7 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 				outbox.post('raft', { kind: 'resend', requestId, entryKind: entryKindOf(proposal.kind), data: this.#encode(proposal, term, requestId) }),
 			term: () => this.leaderView.term,
 		});
-		this.#reads = new PendingReads(
-			{ repeatTicks: options.readRepeatTicks, clock: ports.clock ?? STOPPED_CLOCK },
-			this.#admission,
-			this.#store,
-			outbox,
-		);
+		this.#reads = new PendingReads({ repeatTicks: options.readRepeatTicks, clock: ports.clock }, this.#admission, this.#store, outbox);
 		const requestReadIndex = (): RequestId => this.#reads.requestReadIndex();
 		this.#promises = new PromiseBarrier(options, { store: this.#store, requestReadIndex, wake });
 		this.#queries = new PendingQueries(() => this.#admission.nextId());

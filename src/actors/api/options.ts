@@ -36,8 +36,7 @@ export interface ApiActorPorts {
 	readonly executor: Executor;
 	readonly readers: ReaderProvider;
 	readonly logger: Logger;
-	/** Used only for metrics. Defaults to a stopped clock. */
-	readonly clock?: Clock;
+	readonly clock: Clock;
 	/** Disk space that the store may still use. If omitted, it is unknown. */
 	readonly freeBytes?: () => number | null;
 	/** Queries the lessor of a remote leader. */

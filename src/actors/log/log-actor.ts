@@ -8,7 +8,7 @@
  */
 import { assert, unreachable } from '../../base/assert.ts';
 import type { Index, Term } from '../../base/brand.ts';
-import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { Append, Fetch, PeerFrame } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -27,8 +27,7 @@ export interface LogActorPorts {
 	readonly outbox: Outbox<'log'>;
 	readonly store: LogStore;
 	readonly logger: Logger;
-	/** Defaults to a stopped clock. */
-	readonly clock?: Clock;
+	readonly clock: Clock;
 }
 
 /** A write with at least this many entries or payload bytes is slow enough to justify handing its fsync to another thread. */
@@ -65,7 +64,7 @@ export class LogActor implements Actor<'log'> {
 		this.#outbox = ports.outbox;
 		this.#store = ports.store;
 		this.#logger = ports.logger;
-		this.#clock = ports.clock ?? STOPPED_CLOCK;
+		this.#clock = ports.clock;
 	}
 
 	start(): void {

@@ -10,7 +10,7 @@ import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
 import { isAccessChange } from '../../protocol/command.ts';
 import type { DiskChanged, StoreOverdue } from '../../protocol/disk-messages.ts';
-import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { LinkUp, LogOpened, MembersChanged, QueryResults, ReadGranted, Received, Refused, StoreOpened } from '../../protocol/messages.ts';
 import { decodeEnvelope } from '../../protocol/peer-codec.ts';
@@ -50,8 +50,7 @@ export interface RaftActorPorts {
 	readonly outbox: Outbox<'raft'>;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Defaults to a stopped clock. */
-	readonly clock?: Clock;
+	readonly clock: Clock;
 	/** Runs a task after a short delay, and returns a cancel function. If omitted, followers are sent each new commit index immediately. */
 	readonly defer?: Defer;
 	/** If set, storage stalls are reported to the API workers. `probe` tests the disk; it is null if a hung disk would block this thread too. */
@@ -92,14 +91,14 @@ export class RaftActor implements Actor<'raft'> {
 		this.#random = ports.random;
 		this.#defer = ports.defer ?? null;
 		this.#logger = ports.logger;
-		this.#stages = new WriteStages(ports.clock ?? STOPPED_CLOCK);
+		this.#stages = new WriteStages(ports.clock);
 		const tickMilliseconds = MILLISECONDS_PER_SECOND * (options.tickSeconds ?? 1);
 		this.#tuning = new RaftTuning(options.config, tickMilliseconds, ports.logger);
 		const { self, boot } = options.config;
 		const settings = options.placement ?? DEFAULT_PLACEMENT;
-		this.#placement = new RaftPlacement({ self, boot, settings, tickMilliseconds }, { ...ports, clock: ports.clock ?? STOPPED_CLOCK });
+		this.#placement = new RaftPlacement({ self, boot, settings, tickMilliseconds }, ports);
 		this.#storage = ports.storage === undefined ? null : new StallDetector(tickMilliseconds, ports.storage.probe);
-		this.#meter = new RaftMeter(ports.clock ?? STOPPED_CLOCK, options.tickSeconds ?? 1);
+		this.#meter = new RaftMeter(ports.clock, options.tickSeconds ?? 1);
 	}
 
 	/** The core starts once both `log_opened` and `store_opened` have arrived. */

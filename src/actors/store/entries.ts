@@ -11,7 +11,6 @@ import { CODES } from '../../base/error-codes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { COMMAND_KIND, type Command, decodeCommand, unsupportedKind } from '../../protocol/command.ts';
 import { type HeaderIds, makeHeaderIds } from '../../protocol/etcdpb/response-header.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { EntryColumns } from '../../protocol/messages.ts';
 import { RESPONSE_FOLLOWS } from '../../protocol/messages.ts';
@@ -29,7 +28,7 @@ import { readStoreState, type StoreState, writeStoreState } from '../../state/mv
 import { listTenants } from '../../state/tenants/tenant-tree.ts';
 import type { BatchResponses } from './batch-responses.ts';
 import { type Changed, type ExecutionContext, executeCommand, refused } from './command-execution.ts';
-import { StoreMeter } from './metrics.ts';
+import type { StoreMeter } from './metrics.ts';
 
 /** Identifies this process. A command is local if its origin has this member's slot (Raft member number) and `boot` (random per-process ID). */
 export interface Self {
@@ -96,7 +95,7 @@ export class StoreEntries {
 	readonly #authTables = new AuthTableCache();
 
 	/** Without `compressor`, new values are never compressed. */
-	constructor(self: Self, logger: Logger, meter: StoreMeter = new StoreMeter(STOPPED_CLOCK), compressor?: ValueCompressor) {
+	constructor(self: Self, logger: Logger, meter: StoreMeter, compressor?: ValueCompressor) {
 		this.#compressor = compressor;
 		this.#self = self;
 		this.#logger = logger;

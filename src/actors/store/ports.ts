@@ -21,8 +21,7 @@ export interface StorePorts {
 	readonly background?: Executor;
 	readonly slice: WorkSlice;
 	readonly logger: Logger;
-	/** Defaults to a clock that never advances. */
-	readonly clock?: Clock;
+	readonly clock: Clock;
 }
 
 /** The ports of a job that runs in time slices. `executor` is the actor's `background` executor. */

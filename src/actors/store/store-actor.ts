@@ -12,7 +12,6 @@ import type { EngineReader } from '../../base/engine.ts';
 import { APPLY_INFLIGHT_BYTES_MAX } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import { COMMAND_KIND } from '../../protocol/command.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { AppliedPoint } from '../../protocol/interfaces/store-environment.ts';
 import type { Apply, EntryColumns } from '../../protocol/messages.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -92,7 +91,7 @@ export class StoreActor implements Actor<'store'> {
 		const compressor = options.compressesValues === true ? new ValueCompressor() : undefined;
 		this.#commits = new StoreCommits(options, { ...ports, originals: compressor?.originals });
 		this.#checkpoints = new StoreCheckpoints(ports);
-		this.#meter = new StoreMeter(ports.clock ?? STOPPED_CLOCK);
+		this.#meter = new StoreMeter(ports.clock);
 		this.#entries = new StoreEntries({ id: options.selfId, boot: options.boot }, ports.logger, this.#meter, compressor);
 		this.#commands = new LeaderCommands({
 			boot: options.boot,
@@ -358,7 +357,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#commits.applied(this.#reportedPoint, this.#keyspace, responses, batch.needsCommit);
 		responses.forStore((requestId, code, response) => this.#commands.settled(requestId, code, response));
 		const membership = batch.changes.includes('members') ? environment.engine.read(membershipOf) : null;
-		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership, at: this.#ports.clock?.() ?? 0 });
+		outbox.post('raft', { kind: 'applied', upTo: this.#applied.index, membership, at: this.#ports.clock() });
 		if (batch.changes.includes('times')) {
 			this.#notifier.tuned();
 		}

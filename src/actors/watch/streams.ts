@@ -14,7 +14,7 @@ import {
 	WATCHERS_MAX,
 	WATCHERS_PER_STREAM_MAX,
 } from '../../base/limits.ts';
-import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import { type Watcher, WatchStream } from '../../state/watch/watcher.ts';
 
 /** A stream's allowance is 1/SHARE of the unused part of the total limit. Streams that compete for it converge on equal allowances. */
@@ -32,7 +32,7 @@ export class WatchStreams {
 	readonly #clock: Clock;
 	readonly #unackedMax: number;
 
-	constructor(clock: Clock = STOPPED_CLOCK, unackedMax = WATCH_UNACKED_BYTES_MAX) {
+	constructor(clock: Clock, unackedMax = WATCH_UNACKED_BYTES_MAX) {
 		this.#unackedMax = unackedMax;
 		this.#clock = clock;
 	}

@@ -20,7 +20,7 @@ import {
 	encodeWatchRefused,
 	NO_WATCH_ID,
 } from '../../protocol/etcdpb/watch-responses.ts';
-import { type Clock, STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
+import type { Clock } from '../../protocol/interfaces/clock.ts';
 import { type Executor, schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -57,8 +57,7 @@ export interface WatchPorts {
 	readonly executor: Executor;
 	/** Runs its work after BATCH_INTERVAL_MILLISECONDS (batching.ts). If omitted, events are never held. */
 	readonly batchTimer?: Executor;
-	/** Defaults to a clock that never advances. */
-	readonly clock?: Clock;
+	readonly clock: Clock;
 	/** The source of events. Defaults to the store's history. */
 	readonly history?: (parts: FeedParts) => WatchHistory;
 }
@@ -89,7 +88,7 @@ export class WatchActor implements Actor<'watch'> {
 	constructor(options: WatchOptions, ports: WatchPorts) {
 		this.#options = options;
 		this.#ports = ports;
-		this.#clock = ports.clock ?? STOPPED_CLOCK;
+		this.#clock = ports.clock;
 		this.#streams = new WatchStreams(this.#clock, options.unackedBytesMax);
 		this.#meter = new WatchMeter(this.#clock);
 		const header = { ids: options.ids, revision: 0, term: 0 };

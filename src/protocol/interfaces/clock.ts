@@ -1,6 +1,4 @@
-/** A clock for metrics only. Actors measure timeouts by counting ticks instead. In the simulator, this clock does not advance. */
+/** The clock for metrics, pacing and limits. Actors measure their timeouts by counting ticks instead. */
 
 /** Monotonic time in seconds, from an arbitrary origin. */
 export type Clock = () => number;
-
-export const STOPPED_CLOCK: Clock = () => 0;

@@ -73,12 +73,6 @@ export function processPoolCounters(): Readonly<Record<PoolName, BigInt64Array>>
 	return counters;
 }
 
-/** Returns pools in which nothing ever waits. */
-export function unlimitedPools(): MemoryPools {
-	const bytesMax = Number.POSITIVE_INFINITY;
-	return { input: new SharedPool({ name: 'input', bytesMax }), output: new SharedPool({ name: 'output', bytesMax }) };
-}
-
 export class SharedPool implements MemoryPool {
 	readonly name: PoolName;
 	readonly #worker: number;

@@ -67,7 +67,7 @@ export class BidiStream extends GatedStream<BidiEvents> {
 	}
 
 	get #isAuthEnabled(): boolean {
-		return this.checks.access?.callers.isAuthEnabled ?? false;
+		return this.checks.access.callers.isAuthEnabled;
 	}
 
 	#resume(): void {

@@ -25,8 +25,7 @@ export interface GatePorts {
 	readonly worker: ApiWorker;
 	/** The worker for reading keys and leases. During a migration, it refuses to read an incomplete store. */
 	readonly keyWorker: ApiWorker;
-	/** Null disables authentication. */
-	readonly access: Access | null;
+	readonly access: Access;
 	readonly tenants: TenantGate;
 }
 
@@ -52,7 +51,7 @@ export class Gate {
 
 	unary(method: ServedUnary): GatedUnary {
 		const { path, access } = this.#checks;
-		const audit = access?.audit ?? null;
+		const { audit } = access;
 		const enter: GatedUnary = (request, call, identity) => {
 			if (this.#isLeaderless && this.#requiresLeader(call)) {
 				failWithCode(call, CODES.no_leader.code);

@@ -112,7 +112,7 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 
 	/** If the token has left the cache (jwt-tokens.ts) and would need an asynchronous check, the earlier result stands until it expires. */
 	identify(): Identity | number {
-		return this.checks.identify(this) ?? (this.checks.access?.callers.hasExpired(this) === true ? CODES.invalid_auth_token.code : this.identity);
+		return this.checks.identify(this) ?? (this.checks.access.callers.hasExpired(this) ? CODES.invalid_auth_token.code : this.identity);
 	}
 
 	// ---- Interface for the gate
@@ -132,7 +132,7 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 
 	protected admitProvisionally(request: Uint8Array): void {
 		const { access, permission } = this.checks;
-		if (access === null || permission === null) {
+		if (permission === null) {
 			return;
 		}
 		const { table } = access.callers;
@@ -152,7 +152,7 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 
 	#recheck(): void {
 		const { access } = this.checks;
-		if (this.#provisional !== null && access !== null && !this.#isStillPermitted(this.#provisional, access)) {
+		if (this.#provisional !== null && !this.#isStillPermitted(this.#provisional, access)) {
 			this.abort(CODES.auth_unknown);
 		}
 	}

@@ -35,8 +35,7 @@ export interface Incoming {
 
 export class RequestChecks {
 	readonly path: RpcPath;
-	/** Null disables authentication. */
-	readonly access: Access | null;
+	readonly access: Access;
 	readonly permission: Permission | null;
 	readonly #tenants: TenantGate;
 	readonly #chargedKeys: ChargedKeys | null;
@@ -44,7 +43,7 @@ export class RequestChecks {
 	/** True if the permission is checked again when the request is executed. */
 	readonly #isCheckedTwice: boolean;
 
-	constructor(path: RpcPath, access: Access | null, tenants: TenantGate) {
+	constructor(path: RpcPath, access: Access, tenants: TenantGate) {
 		this.path = path;
 		this.access = access;
 		this.permission = permissionOf(path);
@@ -64,7 +63,7 @@ export class RequestChecks {
 			const code = this.authorize(found, incoming.request);
 			if (typeof found !== 'number' && code === CODES.ok.code) {
 				this.#throttle(incoming, found, verdict);
-			} else if (typeof found !== 'number' && mayCatchUp && this.access !== null) {
+			} else if (typeof found !== 'number' && mayCatchUp) {
 				this.access.freshness.catchUp(incoming.request.length, () => this.admit(incoming, verdict, false));
 			} else {
 				verdict.refused(this.refuse(incoming, found, code));
@@ -75,14 +74,14 @@ export class RequestChecks {
 	/** Runs the first two checks. `done` receives the identity or an error code, usually at once. */
 	authenticate(incoming: Incoming, done: (found: Identity | number) => void): void {
 		const { access } = this;
-		if (access !== null && !access.freshness.isKnown && !this.#isProbe) {
+		if (!access.freshness.isKnown && !this.#isProbe) {
 			const resume = (): void => (access.freshness.isKnown ? this.authenticate(incoming, done) : done(CODES.auth_unknown.code));
 			access.freshness.catchUp(incoming.request.length, resume);
 			return;
 		}
 		const found = incoming.identity ?? this.identify(incoming.peer);
 		if (found === null) {
-			access?.callers.identifyAsync(incoming.peer, done);
+			access.callers.identifyAsync(incoming.peer, done);
 		} else {
 			done(found);
 		}
@@ -90,7 +89,7 @@ export class RequestChecks {
 
 	/** Returns the identity or an error code, or null if the token needs an asynchronous check. */
 	identify(peer: RpcPeer): Identity | number | null {
-		return this.access === null || this.permission === null ? ANONYMOUS : this.access.callers.identify(peer);
+		return this.permission === null ? ANONYMOUS : this.access.callers.identify(peer);
 	}
 
 	/** Returns 0 or an error code. */
@@ -100,7 +99,7 @@ export class RequestChecks {
 			return found;
 		}
 		// The cached flag saves gets and puts a read transaction. It can lag behind the store for an instant, which their second check covers.
-		if (access === null || permission === null || (this.#isCheckedTwice && !access.callers.isAuthEnabled)) {
+		if (permission === null || (this.#isCheckedTwice && !access.callers.isAuthEnabled)) {
 			return CODES.ok.code;
 		}
 		return access.readAuth(({ table, view }) => (table.enabled ? permission.check({ auth: table, identity: found, view }, request) : CODES.ok.code));
@@ -115,7 +114,7 @@ export class RequestChecks {
 
 	/** `text` is the error text, or empty on success. */
 	audit({ request, peer }: Incoming, found: Identity | number, text: string): void {
-		const audit = this.access?.audit ?? null;
+		const { audit } = this.access;
 		if (audit !== null) {
 			auditRequest(audit, { path: this.path, request, found, from: peer.remoteAddress }, text);
 		}

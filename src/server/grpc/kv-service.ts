@@ -9,11 +9,9 @@ import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { checkCompact, checkDelete, checkPut, checkRange, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
-import { unlimitedPools } from '../../runtime/shared-limits/memory-pool.ts';
 import { putCost, txnCost } from '../../state/alarms/check.ts';
 import type { Identity } from '../../state/auth/identity.ts';
 import { isReadOnly } from '../../state/mvcc/execute.ts';
@@ -52,13 +50,13 @@ interface KvContext extends LimitedContext, RangeContext {
 }
 
 export function kvMethods(ports: LimitedContext): Served<'etcdserverpb.KV'> {
-	const { later, clock = STOPPED_CLOCK } = ports;
+	const { later, clock } = ports;
 	const context: KvContext = {
 		...ports,
 		scheduler: new ResponseScheduler(ports),
 		keyScheduler: new ResponseScheduler(ports),
 		longReads: new LongReads(later),
-		sorts: new SortMemory((ports.pools ?? unlimitedPools()).output, later),
+		sorts: new SortMemory(ports.pools.output, later),
 		streamed: { count: 0, bytes: 0 },
 		reads: new FairLimiter(clock, later),
 		writes: new FairLimiter(clock, later),

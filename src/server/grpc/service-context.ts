@@ -39,10 +39,8 @@ export interface ServicePorts {
 	readonly randomId: () => bigint;
 	/** Schedules work after a delay, never synchronously. Used for paging and polling. */
 	readonly later: (milliseconds: number, work: () => void) => void;
-	/** Defaults to a clock that does not advance. */
-	readonly clock?: Clock;
-	/** If omitted, memory is not limited. */
-	readonly pools?: MemoryPools | undefined;
+	readonly clock: Clock;
+	readonly pools: MemoryPools;
 	/** If omitted, a migration from etcd is not possible. */
 	readonly migration?: MigrationControl | undefined;
 }

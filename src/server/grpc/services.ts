@@ -3,10 +3,9 @@
 import { assert } from '../../base/assert.ts';
 import { CallMeter } from '../../base/call-meter.ts';
 import { WATCH_REQUEST_MILLISECONDS } from '../../base/limits.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { RpcMethod, RpcServices } from '../../protocol/interfaces/rpc-engine.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
-import { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
+import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { Access } from '../auth/access.ts';
 import { Gate, type GatedUnary } from '../auth/gate.ts';
 import type { ServedMethod } from '../auth/served-methods.ts';
@@ -39,29 +38,26 @@ export interface MeteredServices extends RpcServices {
 
 const TXN = '/etcdserverpb.KV/Txn';
 
-type AuthPath = Extract<RpcPath, `/etcdserverpb.Auth/${string}`>;
-
 interface ServiceParts {
 	readonly changes: MemberChanges;
-	/** Null disables authentication and the Auth service. Used by the simulator and tests. */
-	readonly access: Access | null;
+	readonly access: Access;
 	readonly snapshots: SnapshotExports;
-	readonly workers?: WorkerGroup | undefined;
+	readonly workers: WorkerGroup;
 }
 
-export function createServices(context: ServiceContext, { changes, access, snapshots, workers = new WorkerGroup() }: ServiceParts): MeteredServices {
-	const tenants = new TenantGate({ ...context, workers, clock: context.clock ?? STOPPED_CLOCK });
+export function createServices(context: ServiceContext, { changes, access, snapshots, workers }: ServiceParts): MeteredServices {
+	const tenants = new TenantGate({ ...context, workers });
 	const overload = new OverloadGuard(context.later);
 	// Services that read or write keys must see the etcd cluster during a migration. The others, such as logins, must work without it.
 	const keyspace = { ...context, worker: context.migration?.worker ?? context.worker };
 	const limited = { ...keyspace, tenants, overload };
-	const served: Readonly<Record<Exclude<RpcPath, AuthPath>, ServedMethod>> = {
+	const served: Readonly<Record<RpcPath, ServedMethod>> = {
 		...kvMethods(limited),
 		...watchMethods(limited),
 		...leaseMethods(limited),
 		...clusterMethods(context, changes),
 		...maintenanceMethods(keyspace, snapshots),
-		...(access === null ? {} : authMethods(context, access)),
+		...authMethods(context, access),
 		...lockMethods(keyspace),
 		...electionMethods(keyspace),
 		...healthMethods(context),

@@ -219,7 +219,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 	/** Renews the pin if that is due. Returns false if the store no longer has the history of the response. */
 	#keepReadable(view: ReadView, response: PagedResponse): boolean {
 		const state = readStoreState(view);
-		const now = this.#context.clock?.() ?? 0;
+		const now = this.#context.clock();
 		if (response.oldestRevision >= state.compactRevision) {
 			this.#uncompactedAt = now;
 		}
@@ -234,7 +234,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 	#pin({ oldestRevision }: PagedResponse): void {
 		const unpinFormer = this.#unpin;
 		this.#unpin = this.#context.worker.pinRevision(oldestRevision);
-		this.#pinnedAt = this.#context.clock?.() ?? 0;
+		this.#pinnedAt = this.#context.clock();
 		unpinFormer?.();
 	}
 }

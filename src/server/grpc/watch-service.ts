@@ -5,7 +5,6 @@
 
 import { GRPC } from '../../base/error-codes.ts';
 import { encodeWatchRefused } from '../../protocol/etcdpb/watch-responses.ts';
-import { STOPPED_CLOCK } from '../../protocol/interfaces/clock.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/interfaces/watches.ts';
@@ -30,7 +29,7 @@ function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | num
 	if (typeof watch === 'number') {
 		return watch;
 	}
-	const watcher: Watcher = { context, stream, watch, charges, barrier: new WatchBarrier(context.worker, context.clock ?? STOPPED_CLOCK) };
+	const watcher: Watcher = { context, stream, watch, charges, barrier: new WatchBarrier(context.worker, context.clock) };
 	return {
 		request: (bytes, identity) => handleRequest(watcher, bytes, identity),
 		// As in etcd, a client that half-closes the stream keeps its watches.

@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto';
 import { hexToId } from '../../base/bytes.ts';
-import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import { gauge, type Metric } from '../../base/metric.ts';
 import type { MetricsScope } from '../../base/shown-metrics.ts';
 import type { AccessSettings } from '../../config/settings/access.ts';
@@ -17,9 +16,7 @@ import type { OverloadState } from '../../protocol/interfaces/dashboard-state.ts
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { SnapshotExports } from '../../protocol/interfaces/snapshot-exports.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
-import { unlimitedPools } from '../../runtime/shared-limits/memory-pool.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
-import { AuthTableCache } from '../../state/auth/auth-table.ts';
 import { list } from '../../state/members/table.ts';
 import { auditRejectedOrigin } from '../auth/audit.ts';
 import { gateRoutes } from '../auth/http-gate.ts';
@@ -77,12 +74,12 @@ export interface FrontEndOptions {
 }
 
 export interface FrontEndPorts extends Omit<ServicePorts, 'later' | 'randomId'> {
-	/** Authentication and authorization. Null disables all checks. */
-	readonly account: WorkerAccess | null;
+	/** Authentication and authorization. */
+	readonly account: WorkerAccess;
 	/** Counts requests per address. If absent, nothing is counted. */
 	readonly callers?: Callers;
-	/** All API workers of the member, which must share one `clock`. Defaults to a group of only this worker. */
-	readonly workers?: WorkerGroup;
+	/** All API workers of the member, which must share one `clock`. */
+	readonly workers: WorkerGroup;
 	readonly changes: MemberChanges;
 	readonly snapshots: SnapshotExports;
 	/** Renders the metrics of the whole member. If absent, /metrics is not served. */
@@ -111,8 +108,8 @@ export interface FrontEnd {
 }
 
 export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndPorts): Promise<FrontEnd> {
-	const { worker, changes, snapshots, account, pools = unlimitedPools() } = ports;
-	account?.begin();
+	const { worker, changes, snapshots, account, pools } = ports;
+	account.begin();
 	const context = makeContext(options, ports);
 	const services = createServices(context, { changes, access: account, snapshots, workers: ports.workers });
 	ports.watchCalls?.(services.metered);
@@ -120,7 +117,7 @@ export async function openApiFrontEnd(options: FrontEndOptions, ports: FrontEndP
 	const transport = { ...transportOf(options, ports), messageBytesMax, pools, isReady: readinessOf(worker, account) };
 	const checks = new HealthChecks(worker, ports.migration?.worker);
 	const monitoringRoutes = [...healthRoutes(checks), ...(ports.scrape === undefined ? [] : [metricsRoute(ports.scrape)])];
-	const guard = (routes: readonly HttpRoute[]) => (account === null ? routes : gateRoutes(account, routes));
+	const guard = (routes: readonly HttpRoute[]) => gateRoutes(account, routes);
 	const gateway = openGateway({ enabled: options.gateway ?? true, messageBytesMax }, { services, pools }, worker);
 	const joining = openJoining(context, {
 		options: options.optionsOfAll ?? {},
@@ -190,10 +187,13 @@ function listenersOf(options: FrontEndOptions, { client, monitoring, joining }: 
 	];
 }
 
-function transportOf(options: FrontEndOptions, { account, callers }: FrontEndPorts): Omit<ClientListenersOptions['transport'], 'messageBytesMax'> {
+function transportOf(
+	options: FrontEndOptions,
+	{ account, callers }: FrontEndPorts,
+): Omit<ClientListenersOptions['transport'], 'messageBytesMax' | 'pools'> {
 	return {
 		maxConcurrentStreams: options.maxConcurrentStreams,
-		refused: (from, what, text) => auditRejectedOrigin(account?.audit ?? null, { from, what }, text),
+		refused: (from, what, text) => auditRejectedOrigin(account.audit, { from, what }, text),
 		namesByCertificate: options.namesByCertificate === true,
 		unreadBytesMax: options.memory?.unread,
 		callers,
@@ -202,12 +202,12 @@ function transportOf(options: FrontEndOptions, { account, callers }: FrontEndPor
 }
 
 /** A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. */
-function readinessOf(worker: ApiWorker, account: WorkerAccess | null): () => boolean {
+function readinessOf(worker: ApiWorker, account: WorkerAccess): () => boolean {
 	let isLeaderless = false;
 	worker.onLeaderless(() => {
 		isLeaderless = true;
 	});
-	return () => isLeaderless || (worker.isServing && account?.freshness.isKnown !== false);
+	return () => isLeaderless || (worker.isServing && account.freshness.isKnown);
 }
 
 /** Sets up the join route. A joining member has no certificate yet, so while a join token is outstanding, this one route requires none. */
@@ -235,13 +235,13 @@ function makeContext(options: FrontEndOptions, { worker, storeSizes, account, cl
 	const ids = makeHeaderIds(hexToId(options.clusterId), hexToId(options.memberId));
 	return {
 		worker,
-		tables: account?.tables ?? new AuthTableCache(),
+		tables: account.tables,
 		storeSizes,
 		migration,
 		pools,
 		randomId: () => randomBytes(8).readBigUInt64BE() >> 1n || 1n,
 		later: fairQueue.later,
-		clock: clock ?? (() => performance.now() / MILLISECONDS_PER_SECOND),
+		clock,
 		options: { ids, maxRequestBytes, maxTxnOps, minLeaseTtlSeconds, quotaBytes },
 	};
 }
@@ -258,7 +258,7 @@ function expiryOf(endpoint: 'client' | 'peer', tls: TlsMaterial | null): readonl
 
 function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { logger, workers }: FrontEndPorts): ConnectionGate {
 	const affordable = affordableConnections(connectionsMax, 1);
-	if (affordable < connectionsMax && (workers?.isFirst ?? true)) {
+	if (affordable < connectionsMax && workers.isFirst) {
 		const fields = {
 			'lane-connections-max': connectionsMax,
 			connections: affordable,
@@ -269,7 +269,7 @@ function makeGate({ connectionsMax, addressConnectionsMax }: FrontEndOptions, { 
 	// Scale the per-address limit as well, so that one address still cannot use up all connections.
 	const share = affordable < connectionsMax ? Math.ceil((affordable * addressConnectionsMax) / connectionsMax) : addressConnectionsMax;
 	return new ConnectionGate(
-		{ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share, counts: workers?.counts('connections') },
+		{ endpoint: 'client', connectionsMax: affordable, addressConnectionsMax: share, counts: workers.counts('connections') },
 		logger,
 	);
 }

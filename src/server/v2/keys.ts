@@ -11,7 +11,6 @@ import { COMMAND_KIND } from '../../protocol/command.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
 import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
-import { unlimitedPools } from '../../runtime/shared-limits/memory-pool.ts';
 import { type KeyAccess, mayAccess } from '../../state/v2/auth/permissions.ts';
 import type { V2Failure } from '../../state/v2/event.ts';
 import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
@@ -38,8 +37,8 @@ export interface V2Options {
 	readonly reads?: ReadCounts;
 	/** Schedules large directory listings in time slices. If absent, they are served in one step. */
 	readonly listings?: LongReads;
-	/** The output pool, for large listings. Defaults to one without a limit. */
-	readonly pool?: MemoryPool | undefined;
+	/** The output pool, for large listings. */
+	readonly pool: MemoryPool;
 }
 
 /** A /v2/keys request being processed. */
@@ -156,7 +155,7 @@ function largeListing(exchange: Admitted, what: Omit<V2Read, 'now'>): LargeListi
 	const { worker, response, options } = exchange;
 	return new LargeListing({
 		response,
-		pool: options.pool ?? unlimitedPools().output,
+		pool: options.pool,
 		slice: fairQueue.add,
 		open: () => {
 			const view = worker.reader.pin();

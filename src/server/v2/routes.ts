@@ -67,7 +67,7 @@ export interface V2RoutesPorts {
 	/** Limits v2's share of the quota. Unlimited if absent. */
 	readonly quota?: V2ShareOptions & { readonly sizes: () => V2Sizes };
 	/** The output pool. */
-	readonly pool?: V2Options['pool'];
+	readonly pool: V2Options['pool'];
 }
 
 const KEYS = '/v2/keys';

@@ -5,7 +5,6 @@ import type { Socket } from 'node:net';
 import { hasBody } from '../../../net/listeners/origin-guard.ts';
 import { isWebSocketUpgrade, responseFor } from '../../../net/listeners/upgrades.ts';
 import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
-import { unlimitedPools } from '../../../runtime/shared-limits/memory-pool.ts';
 import type { UpgradeHandler } from '../../gateway/websocket-bridge.ts';
 import { type ChangeArrivingBytes, RequestInput } from '../../http/request-input.ts';
 import { SocketBacklog } from '../../memory/backlog.ts';
@@ -15,8 +14,7 @@ import { Http1Scheduler } from './request-scheduler.ts';
 export interface Http1Options {
 	readonly headersMilliseconds: number;
 	readonly requestMilliseconds: number;
-	/** Defaults to pools without a limit. */
-	readonly pools?: MemoryPools | undefined;
+	readonly pools: MemoryPools;
 	/** If absent, the number of requests that wait for the input pool is not limited. */
 	readonly changeArriving?: ChangeArrivingBytes;
 	/** Handles WebSocket upgrades. If absent, an upgrade request is treated as an ordinary request. */
@@ -43,7 +41,7 @@ export class ClientHttp1 {
 	#closing = false;
 
 	constructor(options: Http1Options, handle: HttpHandler) {
-		const { changeArriving = () => true, pools = unlimitedPools() } = options;
+		const { changeArriving = () => true, pools } = options;
 		const inputPorts = { pool: pools.input, changeArriving };
 		this.#pools = pools;
 		const scheduler = new Http1Scheduler(handle);

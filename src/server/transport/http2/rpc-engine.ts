@@ -14,7 +14,6 @@ import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
 import { LOOP_CLOCK } from '../../../runtime/scheduling/loop-clock.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
-import { unlimitedPools } from '../../../runtime/shared-limits/memory-pool.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import type { Callers } from '../callers.ts';
 import { CallLedger } from './call-ledger.ts';
@@ -39,8 +38,7 @@ export interface RpcEngineOptions {
 	readonly keepAlive?: KeepAlive | undefined;
 	/** Called for each call that the origin rules reject, with the client's address. */
 	readonly refused?: (from: string, path: string, text: string) => void;
-	/** Defaults to pools without a limit. */
-	readonly pools?: MemoryPools | undefined;
+	readonly pools: MemoryPools;
 	/** Limit on the input that has no reservation in the pool. By default, it follows from the size of the pool. */
 	readonly bufferedBytesMax?: number | undefined;
 	/** Limit on the input that waits for a time slice. Defaults to none. */
@@ -78,7 +76,7 @@ export class H2RpcEngine {
 	constructor(options: RpcEngineOptions, services: RpcServices) {
 		this.#options = options;
 		this.#services = services;
-		this.#pools = options.pools ?? unlimitedPools();
+		this.#pools = options.pools;
 		this.#ledger = new CallLedger({
 			bufferedBytesMax: options.bufferedBytesMax ?? Math.min(RPC_BUFFERED_BYTES_MAX, Math.max(RPC_BUFFERED_BYTES_MIN, this.#pools.input.bytesMax)),
 			timed: (deadline) => this.#scheduleDeadlineCheck(deadline),

@@ -2,10 +2,12 @@
 
 import { BatchResponses } from '../../../actors/store/batch-responses.ts';
 import { StoreEntries } from '../../../actors/store/entries.ts';
+import { StoreMeter } from '../../../actors/store/metrics.ts';
 import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../../protocol/interfaces/store-environment.ts';
 import type { EntryColumns } from '../../../protocol/messages.ts';
+import { processClock } from '../../../runtime/process-clock.ts';
 import { readStoreState, type StoreState } from '../../../state/mvcc/store-state.ts';
 import type { RecoveryPoint } from './catalog.ts';
 import type { Chunk } from './chunk.ts';
@@ -30,7 +32,7 @@ export class Replay {
 		this.#environment = environment;
 		this.#revisionMax = point.kind === 'revision' ? point.revision : Number.POSITIVE_INFINITY;
 		this.#timeMax = point.kind === 'time' ? point.time : Number.POSITIVE_INFINITY;
-		this.#entries = new StoreEntries(NO_PROPOSER, logger);
+		this.#entries = new StoreEntries(NO_PROPOSER, logger, new StoreMeter(processClock));
 		this.#state = environment.engine.read(readStoreState);
 		this.#reopen();
 	}

@@ -1,4 +1,5 @@
 /** An ApiActor with a recording outbox and in-memory engines. The test plays the roles of Raft, the store and the clock. */
+
 import { ApiActor } from '../../../../src/actors/api/api-actor.ts';
 import type { ApiActorOptions } from '../../../../src/actors/api/options.ts';
 import type { Index, RequestId, Slot, Term } from '../../../../src/base/brand.ts';
@@ -10,6 +11,7 @@ import type { Propose } from '../../../../src/protocol/messages.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 
 type Posted = Routes['api']['raft' | 'store'];
@@ -74,6 +76,7 @@ export class ApiHarness {
 			},
 			readers: { openGeneration: (generation) => this.#open(generation) },
 			logger: SILENT,
+			clock: STOPPED_CLOCK,
 			queryLeader: (leader, query, done) => this.queries.push({ leader, query, done }),
 			announceServing: () => {
 				this.serving += 1;

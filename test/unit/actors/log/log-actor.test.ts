@@ -9,6 +9,7 @@ import type { Append, PeerFrame } from '../../../../src/protocol/messages.ts';
 import { EngineLogStore } from '../../../../src/storage/wal/engine-log-store.ts';
 import { LOG_TREE_NAMES } from '../../../../src/storage/wal/layout.ts';
 import type { LogBatch } from '../../../../src/storage/wal/log-store.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { batch, columns, newLogEngine } from '../../../support/log-fixtures.ts';
 import { WalMedium } from '../../../support/log-media.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
@@ -51,7 +52,7 @@ function start(engine = newLogEngine()) {
 	};
 	const actor = new LogActor(
 		{ sweepRecordsMax: 4, backgroundFsync: null },
-		{ outbox: { post }, store: new RecordingStore(engine, notes), logger: SILENT },
+		{ outbox: { post }, store: new RecordingStore(engine, notes), logger: SILENT, clock: STOPPED_CLOCK },
 	);
 	actor.start();
 	const take = (): Posted[] => posted.splice(0);

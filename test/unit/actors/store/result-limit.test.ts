@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BatchResponses } from '../../../../src/actors/store/batch-responses.ts';
 import { StoreEntries } from '../../../../src/actors/store/entries.ts';
+import { StoreMeter } from '../../../../src/actors/store/metrics.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { RESPONSE_OUTLINED } from '../../../../src/protocol/outline-messages.ts';
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { BOOT, command, SELF, StoreHarness } from './store-harness.ts';
 
 const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
@@ -14,7 +16,7 @@ const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 /** Puts three values of 3 MB and deletes them with prev_kv, in one batch. Returns the codes of the responses, and the revision. */
 function deleteLargeValues(boot: number) {
 	const { engine } = StoreHarness.bootstrapped();
-	const entries = new StoreEntries({ id: SELF, boot }, { log: () => {}, isEnabled: () => false });
+	const entries = new StoreEntries({ id: SELF, boot }, { log: () => {}, isEnabled: () => false }, new StoreMeter(STOPPED_CLOCK));
 	engine.read((view) => entries.reopen(view));
 	const payloads = [
 		...KEYS.map((key) => command({ kind: COMMAND_KIND.put, body: pb.PutRequest.encode({ key, value: Buffer.alloc(3_000_000) }).finish() })),

@@ -12,6 +12,7 @@ import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.t
 import type { Inbox, Routes } from '../../../../src/protocol/routes.ts';
 import type { WatchCreate, WatchPage, WatchResponses } from '../../../../src/protocol/watch-messages.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { textOf } from '../../state/mvcc/model.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
@@ -118,7 +119,7 @@ export class WatchHarness {
 	constructor(
 		options: Partial<WatchOptions> = {},
 		before: (subject: Subject) => void = () => {},
-		{ engine, ...ports }: Pick<WatchPorts, 'notifyStore' | 'pins' | 'clock'> & { readonly engine?: Engine } = {},
+		{ engine, ...ports }: Partial<Pick<WatchPorts, 'notifyStore' | 'pins' | 'clock'>> & { readonly engine?: Engine } = {},
 	) {
 		this.subject = new Subject(undefined, engine);
 		this.#engines = new Map([[1, this.subject.engine]]);
@@ -130,6 +131,7 @@ export class WatchHarness {
 				readers: { openGeneration: (generation) => this.#openGeneration(generation) },
 				executor: { run: (work) => this.#tasks.push(work) },
 				batchTimer: { run: (work) => this.batchTimers.push(work) },
+				clock: STOPPED_CLOCK,
 				...ports,
 			},
 		);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
-import { unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { GATEWAY_METHODS } from '../../../../src/server/gateway/methods.ts';
 import { PiecewiseJson } from '../../../../src/server/gateway/piecewise-json.ts';
 import { ResponseWriter } from '../../../../src/server/gateway/response-writer.ts';
 import { messageToJson } from '../../../../src/server/gateway/to-json.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 
 const method = GATEWAY_METHODS.get('/v3/watch');
 const events = [1, 3_000_000, 0, 2_000_000].map((bytes) => ({ kv: { key: Buffer.from('k'), value: Buffer.alloc(bytes, 'v') } }));

@@ -1,10 +1,16 @@
 /** Runs the whole front end on an in-memory API worker and a free port, for tests with real clients (grpc-js or raw sockets). */
+
+import { setImmediate } from 'node:timers/promises';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { must } from '../../../../src/base/assert.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { MetricsPage } from '../../../../src/runtime/metrics-page.ts';
+import { processClock } from '../../../../src/runtime/process-clock.ts';
+import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
 import type { HttpRoute } from '../../../../src/server/http/router.ts';
+import { openWorkerAccess } from '../../../../src/server/transport/access/worker-access.ts';
 import { type FrontEnd, type FrontEndOptions, openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { CLUSTER_ID, MEMBER_IDS, MemoryWorker } from './memory-worker.ts';
 
@@ -63,13 +69,16 @@ export class FrontEndHarness {
 			worker,
 			storeSizes,
 			changes: changesOver(worker),
-			account: null,
+			...(await workerPorts(worker)),
 			snapshots: { begin: () => () => {} },
 			logger: SILENT,
 			scrape,
 			routes,
 			...ports,
 		});
+		// Access control starts with a linearizable read, which tests must neither count nor fail.
+		await setImmediate();
+		worker.linearizableReads = 0;
 		return new FrontEndHarness(worker, sizes, frontEnd);
 	}
 
@@ -109,6 +118,16 @@ export class FrontEndHarness {
 		this.client.close();
 		await this.frontEnd.close();
 	}
+}
+
+/** Returns the ports of a member's only API worker, with real access control and without memory limits. */
+export async function workerPorts(worker: MemoryWorker) {
+	const shared = { workers: new WorkerGroup(), clock: processClock };
+	const account = await openWorkerAccess(
+		{ token: { kind: 'simple', ttlSeconds: 300 }, bcryptCost: 4, auditLog: '', namesByCertificate: false, v2AnonymousAccess: false },
+		{ ...shared, worker, logger: SILENT, key: 'key', offload: () => Promise.reject(new Error('the harness has no bcrypt thread')) },
+	);
+	return { ...shared, account, pools: unlimitedPools() };
 }
 
 /** Returns the status and error text, for comparison in tests. */

@@ -6,13 +6,14 @@ import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
-import { REAL_TIME, SharedPool, STALL_SECONDS_MIN, unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { REAL_TIME, SharedPool, STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { frame } from '../../../support/grpc-client.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 const KEYS = 6_000;

@@ -7,7 +7,6 @@ import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/me
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import type { RpcStream } from '../../../../src/protocol/interfaces/rpc-engine.ts';
-import { unlimitedPools } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { callerOf } from '../../../../src/server/auth/served-methods.ts';
 import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
 import { rangeStreamMethod } from '../../../../src/server/grpc/range-stream.ts';
@@ -15,6 +14,7 @@ import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { STOPPED_CLOCK, unlimitedPools } from '../../../support/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l'), serializable: true };
@@ -33,7 +33,15 @@ class Fixture {
 		const options = { ids: makeHeaderIds(1n, 2n), maxRequestBytes: 2 ** 20, maxTxnOps: 128, minLeaseTtlSeconds: 2, quotaBytes: -1 };
 		const later = (_milliseconds: number, work: () => void): void => void this.#works.push(work);
 		const sizes = { fileBytes: 0, usedBytes: 0, freeBytes: null };
-		const context = { worker: this.worker, options, later, randomId: () => 1n, storeSizes: () => sizes, tables: new AuthTableCache() };
+		const context = {
+			worker: this.worker,
+			options,
+			later,
+			clock: STOPPED_CLOCK,
+			randomId: () => 1n,
+			storeSizes: () => sizes,
+			tables: new AuthTableCache(),
+		};
 		this.#method = rangeStreamMethod({ ...context, longReads: new LongReads(later), sorts: new SortMemory(unlimitedPools().output, later) });
 	}
 

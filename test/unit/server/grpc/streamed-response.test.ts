@@ -1,4 +1,5 @@
 /** A streamed response with a fake source, between the real output pool and the real queue of a transport. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
@@ -10,6 +11,7 @@ import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { StreamedResponse } from '../../../../src/server/grpc/streamed-response.ts';
 import { ResponseQueue } from '../../../../src/server/memory/response-queue.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const MEBIBYTE = 2 ** 20;
@@ -46,7 +48,14 @@ class Subject {
 
 	start(response, { isApplied = false, call = this.call } = {}): void {
 		const { worker, later, pool } = this;
-		const context = { worker, later, longReads: new LongReads(later), sorts: new SortMemory(pool, later), streamed: { count: 0, bytes: 0 } };
+		const context = {
+			worker,
+			later,
+			clock: STOPPED_CLOCK,
+			longReads: new LongReads(later),
+			sorts: new SortMemory(pool, later),
+			streamed: { count: 0, bytes: 0 },
+		};
 		new StreamedResponse(context, { isApplied, authorize: () => CODES.ok.code }, call).start(response);
 	}
 

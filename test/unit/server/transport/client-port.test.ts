@@ -7,7 +7,8 @@ import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { openClientListeners } from '../../../../src/server/transport/client-listener.ts';
 import { openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
-import { FrontEndHarness, MAX_MESSAGE_BYTES, refusal } from '../grpc/front-end-harness.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { FrontEndHarness, MAX_MESSAGE_BYTES, refusal, workerPorts } from '../grpc/front-end-harness.ts';
 import { MemoryWorker } from '../grpc/memory-worker.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { closed, framed, openSession, openSocket, request, talk } from './client-raw.ts';
@@ -256,7 +257,7 @@ function listen(urls: readonly string[]) {
 	const serves = { grpc: true, http: null, withoutCertificate: null };
 	const access = { hosts: [], ownHosts: [], origins: [] };
 	const listener = { kind: 'client', option: '--listen-client-urls', urls, serves, access, tls: null, reusePort: false } as const;
-	const transport = { messageBytesMax: 1_024, maxConcurrentStreams: 1 };
+	const transport = { pools: unlimitedPools(), messageBytesMax: 1_024, maxConcurrentStreams: 1 };
 	return openClientListeners({ listeners: [listener], transport }, { services: { find: () => 'unknown' }, gate: generousGate(), logger: SILENT });
 }
 
@@ -314,7 +315,7 @@ test('client port: shutdown does not wait for calls that never end', async () =>
 		worker,
 		storeSizes: () => ({ fileBytes: 0, usedBytes: 0, freeBytes: null }),
 		changes: changesOver(worker),
-		account: null,
+		...(await workerPorts(worker)),
 		snapshots: { begin: () => () => {} },
 		logger: SILENT,
 		routes: [],

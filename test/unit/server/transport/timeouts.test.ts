@@ -1,4 +1,5 @@
 /** Timeouts and cleanup for connections that are silent, slow or disconnect. The tests configure short timeouts but assert no durations. */
+
 import assert from 'node:assert/strict';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
@@ -7,6 +8,7 @@ import type { RpcMethod, RpcStreamEvents } from '../../../../src/protocol/interf
 import { ClientHttp1 } from '../../../../src/server/transport/http1/http1-server.ts';
 import { H2RpcEngine } from '../../../../src/server/transport/http2/rpc-engine.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { closed, framed, openSession, openSocket, request, talk } from './client-raw.ts';
 
 const HOUR = 3_600_000;
@@ -40,7 +42,7 @@ async function sniff(
 
 async function serveHttp2(methods: Readonly<Record<string, RpcMethod>>, options: { readMilliseconds?: number; handshakeMilliseconds?: number } = {}) {
 	const all = { messageBytesMax: 1_000_000, maxConcurrentStreams: 1_000, readMilliseconds: HOUR, handshakeMilliseconds: HOUR, ...options };
-	const engine = new H2RpcEngine(all, { find: (path) => methods[path] ?? 'unknown' });
+	const engine = new H2RpcEngine({ pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
 	const { port } = await sniff({}, (socket) => engine.accept(socket));
 	closers.push(() => engine.close());
 	return { engine, port };
@@ -101,14 +103,17 @@ test('timeouts: above the limit, the oldest undecided connection is closed and n
 });
 
 test('timeouts: incomplete HTTP/1.1 headers get a 408, although the server never listened', async () => {
-	const http1 = new ClientHttp1({ headersMilliseconds: 50, requestMilliseconds: HOUR }, (_request, response) => void response.end());
+	const http1 = new ClientHttp1(
+		{ pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: HOUR },
+		(_request, response) => void response.end(),
+	);
 	closers.push(() => http1.close());
 	const port = await listen((socket) => http1.accept(socket));
 	assert.match(await talk(port, 'GET / HTTP/1.1\r\nHost: a\r\n'), /^HTTP\/1\.1 408/);
 });
 
 test('timeouts: an incomplete HTTP/1.1 body closes the connection', async () => {
-	const http1 = new ClientHttp1({ headersMilliseconds: 50, requestMilliseconds: 100 }, (incoming) => void incoming.resume());
+	const http1 = new ClientHttp1({ pools: unlimitedPools(), headersMilliseconds: 50, requestMilliseconds: 100 }, (incoming) => void incoming.resume());
 	closers.push(() => http1.close());
 	const port = await listen((socket) => http1.accept(socket));
 	assert.match(await talk(port, 'PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc'), /^HTTP\/1\.1 408/);

@@ -1,4 +1,5 @@
 /** The audit entries of v2 requests, over real HTTP and for all routes, with a fake API worker. */
+
 import assert from 'node:assert/strict';
 import { request as send } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -13,6 +14,7 @@ import { encodeV2AuthCommand, type V2AuthChange } from '../../../../src/state/v2
 import { executeV2Auth } from '../../../../src/state/v2/auth/execute.ts';
 import { decodeV2Response } from '../../../../src/state/v2/response-codec.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { type FakePasswords, fakeAuthorizer } from './fake-authorizer.ts';
 import { type FakeWorker, fakeWorker, type Served, serve } from './fake-worker.ts';
@@ -41,6 +43,7 @@ async function serveAll(writeRouting: WriteRouting = 'redirect'): Promise<void> 
 	const ports = {
 		worker: Object.assign(worker, { ticksOfLeader: 0, fetchPeerStats: (done: (figures: null) => void) => done(null) }),
 		changes: changesOver(worker),
+		pool: unlimitedPools().output,
 		account: { credentials: passwords, audit: { record: (entry: AuditEntry) => void entries.push(entry) } },
 		later: (_milliseconds: number, work: () => void) => void setImmediate(work),
 	};

@@ -1,4 +1,5 @@
 /** GET /new over real HTTP with a fake API worker: token creation and its errors. */
+
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -13,6 +14,7 @@ import { v2Route } from '../../../../src/server/v2/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { list } from '../../../../src/state/members/table.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
 import { type FakeWorker, fakeWorker } from './fake-worker.ts';
@@ -31,7 +33,7 @@ async function serve(worker: FakeWorker = fakeWorker()): Promise<Service> {
 	const newToken = (): string => (++tokens).toString(16).padStart(32, '0');
 	const guarded = { worker, ...fakeAuthorizer(worker) };
 	const routes = [
-		v2Route({ ...guarded, changes: changesOver(worker) }, { maxRequestBytes: 10_000 }),
+		v2Route({ ...guarded, changes: changesOver(worker) }, { maxRequestBytes: 10_000, pool: unlimitedPools().output }),
 		discoveryServiceRoute({ ...guarded, newToken }),
 	];
 	const server = createServer(createHttpHandler(routes));

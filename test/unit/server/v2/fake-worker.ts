@@ -19,6 +19,7 @@ import { bootstrap, list } from '../../../../src/state/members/table.ts';
 import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
+import { unlimitedPools } from '../../../support/idle-ports.ts';
 import { MemoryEngine } from '../../../support/memory-engine.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
@@ -118,9 +119,10 @@ export interface Served {
 }
 
 /** Serves the front end on its own port until it is closed. */
-export function serveV2(worker: ApiWorker, options: V2Options): Promise<Served> {
+export function serveV2(worker: ApiWorker, options: Omit<V2Options, 'pool'>): Promise<Served> {
+	const pool = unlimitedPools().output;
 	const ports = { worker, changes: changesOver(worker), ...fakeAuthorizer(worker) };
-	return serve((request, response) => handleV2(request, response, ports, options));
+	return serve((request, response) => handleV2(request, response, ports, { ...options, pool }));
 }
 
 export async function serve(handle: RequestListener): Promise<Served> {

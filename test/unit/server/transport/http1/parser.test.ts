@@ -1,4 +1,5 @@
 /** A large burst of HTTP/1.1 input: once its connection is destroyed, the remainder is not parsed. */
+
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
@@ -7,6 +8,7 @@ import { afterEach, test } from 'node:test';
 import { HTTP1_PIPELINED_MAX } from '../../../../../src/base/limits.ts';
 import type { UpgradeHandler } from '../../../../../src/server/gateway/websocket-bridge.ts';
 import { ClientHttp1 } from '../../../../../src/server/transport/http1/http1-server.ts';
+import { unlimitedPools } from '../../../../support/idle-ports.ts';
 import { closed, openSocket } from '../client-raw.ts';
 
 const HOUR = 3_600_000;
@@ -20,7 +22,7 @@ afterEach(async () => {
 });
 
 async function serve(options: Partial<ConstructorParameters<typeof ClientHttp1>[0]>, handle: ConstructorParameters<typeof ClientHttp1>[1]) {
-	const http1 = new ClientHttp1({ headersMilliseconds: HOUR, requestMilliseconds: HOUR, ...options }, handle);
+	const http1 = new ClientHttp1({ headersMilliseconds: HOUR, requestMilliseconds: HOUR, pools: unlimitedPools(), ...options }, handle);
 	const server = createServer({ allowHalfOpen: true }, (socket) => http1.accept(socket));
 	server.listen(0, '127.0.0.1');
 	await once(server, 'listening');

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX } from '../../../../../src/base/limits.ts';
 import { FrameWriter } from '../../../../../src/net/http2/frame-writer.ts';
-import { unlimitedPools } from '../../../../../src/runtime/shared-limits/memory-pool.ts';
 import { H2Outbox } from '../../../../../src/server/transport/http2/outbox.ts';
 import { H2Response } from '../../../../../src/server/transport/http2/response.ts';
+import { unlimitedPools } from '../../../../support/idle-ports.ts';
 
 function makeOutbox() {
 	const writes: number[] = [];

@@ -1,8 +1,10 @@
 /** A test client that sends raw HTTP/2 frames, valid or not, and records every frame that it receives. It shares no code with the server. */
+
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { RpcMethod } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
 import { H2RpcEngine, type RpcEngineOptions } from '../../../../../src/server/transport/http2/rpc-engine.ts';
 import { ACK, block, END_HEADERS, END_STREAM, frame, PREFACE, TYPE, uint32 } from '../../../../support/h2-bytes.ts';
+import { unlimitedPools } from '../../../../support/idle-ports.ts';
 import { openSocket } from '../client-raw.ts';
 
 export { ACK, block, END_HEADERS, END_STREAM, field, frame, PADDED, PRIORITY, setting, TYPE, uint32 } from '../../../../support/h2-bytes.ts';
@@ -112,7 +114,7 @@ export interface RawServer {
 /** Starts an engine on its own port, without a protocol sniffer. */
 export async function openRawServer(methods: Readonly<Record<string, RpcMethod>>, options: Partial<RpcEngineOptions> = {}): Promise<RawServer> {
 	const all = { messageBytesMax: 4_000_000, maxConcurrentStreams: 100, readMilliseconds: HOUR, handshakeMilliseconds: HOUR, ...options };
-	const engine = new H2RpcEngine(all, { find: (path) => methods[path] ?? 'unknown' });
+	const engine = new H2RpcEngine({ pools: unlimitedPools(), ...all }, { find: (path) => methods[path] ?? 'unknown' });
 	const sockets = new Set<Socket>();
 	const server = createServer({ allowHalfOpen: true }, (socket) => {
 		sockets.add(socket);
