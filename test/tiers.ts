@@ -105,6 +105,7 @@ const EXTENDED = [
 	'cluster/process-limits',
 	'cluster/prometheus',
 	'cluster/proxy-restore',
+	'cluster/proxy-resumption',
 	'cluster/read-replica',
 	'cluster/recover',
 	'cluster/renaming',

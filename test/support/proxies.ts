@@ -1,6 +1,6 @@
 /** Runs proxies as real processes in front of a test's members: quorate's proxy and gateway, or etcd's proxy for comparison. */
 import { freePort } from './free-ports.ts';
-import { type Command, quorateCommand, withFreshPorts } from './member.ts';
+import { type Command, type MemberOptions, quorateCommand, withFreshPorts } from './member.ts';
 import { ServerProcess } from './server-process.ts';
 
 export interface ProxyOptions {
@@ -8,6 +8,7 @@ export interface ProxyOptions {
 	/** Additional flags, without the leading dashes. */
 	readonly flags?: Readonly<Record<string, string>>;
 	readonly scheme?: 'http' | 'https';
+	readonly wrap?: MemberOptions['wrap'];
 }
 
 export class ProxyProcess extends ServerProcess {
@@ -40,7 +41,7 @@ export function startEtcdProxy(options: ProxyOptions, command = 'etcd'): Promise
 }
 
 function start(
-	{ endpoints, flags = {}, scheme = 'http' }: ProxyOptions,
+	{ endpoints, flags = {}, scheme = 'http', wrap }: ProxyOptions,
 	name: string,
 	commandOf: (args: readonly string[]) => Command,
 	isReady: (line: string) => boolean,
@@ -50,7 +51,8 @@ function start(
 		const own = name === 'gateway' ? {} : { 'advertise-client-url': address };
 		const all = { endpoints: endpoints.join(','), 'listen-addr': address, ...own, ...flags };
 		const args = [name, 'start', ...Object.entries(all).map(([flag, value]) => `--${flag}=${value}`)];
-		const proxy = new ProxyProcess({ name, ...commandOf(args), env: {}, isReady });
+		const program = commandOf(args);
+		const proxy = new ProxyProcess({ name, ...(wrap?.(program.command, program.args) ?? program), env: {}, isReady });
 		proxy.address = address;
 		proxy.clientUrl = `${scheme}://${address}`;
 		await proxy.start();

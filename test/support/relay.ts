@@ -8,6 +8,7 @@ export class Relay {
 	readonly #server: Server;
 	/** Both ends of each connection, with the first bytes that its client sent. */
 	readonly #sockets = new Map<Socket, { head: string }>();
+	readonly #upstreams = new WeakSet<Socket>();
 	#cut: RegExp | null = null;
 	#isRejecting = false;
 	/** The delay of bytes that travel to the server. */
@@ -23,6 +24,7 @@ export class Relay {
 	private constructor(host: string, port: number) {
 		this.#server = createServer({ noDelay: true }, (client) => {
 			const upstream = connect({ host, port, noDelay: true });
+			this.#upstreams.add(upstream);
 			const connection = { head: '' };
 			this.#sockets.set(client, connection).set(upstream, connection);
 			client.once('data', (bytes: Buffer) => {
@@ -51,6 +53,15 @@ export class Relay {
 	reject(head: RegExp): void {
 		this.#isRejecting = true;
 		this.cut(head);
+	}
+
+	/** Stops only the bytes that travel to the clients of the open connections. */
+	holdResponses(): void {
+		for (const socket of this.#sockets.keys()) {
+			if (this.#upstreams.has(socket)) {
+				socket.pause();
+			}
+		}
 	}
 
 	/** Ends the partition. Bytes that were held back arrive now. */

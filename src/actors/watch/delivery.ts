@@ -168,11 +168,13 @@ export class WatchDelivery {
 	deliver(interest: Interest, rescheduler: Rescheduler): number {
 		const before = this.events;
 		const events = interest.takeEvents();
+		const lastRevision = events.at(-1)?.revision ?? 0;
 		const variants: (readonly OutgoingChunk[] | undefined)[] = [];
 		const { watchers } = interest;
 		// Iterate backward: rescheduling a watcher removes it from the list and moves the last watcher, which was already served, into its position.
 		for (let at = watchers.length - 1; at >= 0; at--) {
 			const watcher = watchers[at] as Watcher;
+			watcher.stream.sentRevision = Math.max(watcher.stream.sentRevision, lastRevision);
 			const variant = watcher.flags & VARIANT_MASK;
 			let outgoing = variants[variant];
 			if (outgoing === undefined) {

@@ -69,6 +69,8 @@ export interface WatchHistory {
 	remove(watcher: Watcher): void;
 	/** True if the watcher has been sent all of its events up to `visibleRevision`. */
 	isSynced(watcher: Watcher): boolean;
+	/** Returns the revision up to which the watcher has been sent all of its events and no later one, or null if that cannot be reported yet. */
+	positionOf(watcher: Watcher): number | null;
 	/** Sends the next slice to the live watchers. Called once per iteration. */
 	advance(): void;
 	/** Sends the next slice to some of the lagging watchers. Runs as its own task, separately from advance(). */
@@ -203,6 +205,10 @@ export class WatchFeed implements CatchUpFeed, WatchHistory {
 	/** A watcher that starts at a future revision is not synced until the store reaches that revision (etcd-io/etcd#20221). */
 	isSynced(watcher: Watcher): boolean {
 		return this.isUpToDate && watcher.interest?.index === this.#index && watcher.next <= this.#live + 1;
+	}
+
+	positionOf(watcher: Watcher): number | null {
+		return this.isSynced(watcher) ? this.#visible : null;
 	}
 
 	advance(): void {

@@ -39,6 +39,10 @@ export class WatchProgressTimer {
 		return this.#due.size === 0;
 	}
 
+	get hasRequests(): boolean {
+		return this.#requested.size > 0;
+	}
+
 	/** Makes all streams due at the next tick. */
 	makeAllDue(): void {
 		this.#now += this.#interval;

@@ -95,6 +95,10 @@ export class WatchStreams {
 	remove(watcher: Watcher): void {
 		assert(watcher.stream.watchers.delete(watcher.id), () => `watcher ${watcher.id} is not on its stream`);
 		this.#watchers--;
+		if (watcher.stream.watchers.size === 0) {
+			// A proxy's stream outlives a restore of the cluster, which cancels all watchers and lowers the revision.
+			watcher.stream.sentRevision = 0;
+		}
 	}
 
 	/** Removes a watcher whose next revision was compacted, or is too large. As in etcd, a later request to cancel the watcher still gets a response. */

@@ -166,25 +166,19 @@ export class WatchActor implements Actor<'watch'> {
 			this.#subscription?.maybeEnd();
 		}
 		this.#revisionTimes.record(this.#delivery.header.revision, this.#clock());
-		const shared = new SharedResponse((id) => encodeWatchProgress(this.#delivery.header, id));
-		this.#tickProgress((watcher) => (this.#feed.isSynced(watcher) ? shared : null));
+		this.#tickProgress();
 	}
 
-	/**
-	 * Sends progress notifications immediately, for callers that schedule them on their own timer. `revisionOf` returns the revision up to which a
-	 * watcher has been sent all of its events, or null to skip the watcher. Returns false if no watcher wants notifications.
-	 */
-	notifyProgress(revisionOf: (watcher: Watcher) => number | null): boolean {
-		const byRevision = new Map<number, SharedResponse>();
+	/** Sends progress notifications immediately, for callers that schedule them on their own timer. Returns false if no watcher wants them. */
+	notifyProgress(): boolean {
 		this.#progress.makeAllDue();
-		this.#tickProgress((watcher) => {
-			const revision = revisionOf(watcher);
-			if (revision === null) {
-				return null;
-			}
-			return getOrInsert(byRevision, revision, () => new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id)));
-		});
+		this.#tickProgress();
 		return !this.#progress.isIdle;
+	}
+
+	/** True while a client's progress request awaits its response. */
+	get hasProgressRequests(): boolean {
+		return this.#progress.hasRequests;
 	}
 
 	endIteration(): void {
@@ -307,7 +301,10 @@ export class WatchActor implements Actor<'watch'> {
 		}
 	}
 
-	/** Answers the stream's progress requests with one response. Returns false unless all of its watchers are synced (etcd-io/etcd#15220). */
+	/**
+	 * Answers the stream's progress requests with one response. Clients resume every watcher after its revision, so they would miss events if it were
+	 * too high (etcd-io/etcd#15220), and receive events twice if it were too low. Returns false while no revision suits all watchers of the stream.
+	 */
 	#respondProgress(stream: WatchStream): boolean {
 		if (stream.watchers.size === 0) {
 			return true;
@@ -315,28 +312,41 @@ export class WatchActor implements Actor<'watch'> {
 		if (stream.parked !== null || !this.#streams.hasCredit(stream)) {
 			return false;
 		}
+		let revision = Number.POSITIVE_INFINITY;
+		let revisionMin = stream.sentRevision;
 		for (const watcher of stream.watchers.values()) {
-			if (!this.#feed.isSynced(watcher)) {
+			const position = this.#feed.isSynced(watcher) ? this.#feed.positionOf(watcher) : null;
+			if (position === null) {
 				return false;
 			}
+			revision = Math.min(revision, position);
+			revisionMin = Math.max(revisionMin, watcher.next - 1);
 		}
-		this.#delivery.respond(stream, encodeWatchProgress(this.#delivery.header, NO_WATCH_ID));
+		if (revision < revisionMin) {
+			return false;
+		}
+		stream.sentRevision = revision;
+		this.#delivery.respond(stream, encodeWatchProgress({ ...this.#delivery.header, revision }, NO_WATCH_ID));
 		return true;
 	}
 
-	#tickProgress(responseOf: (watcher: Watcher) => SharedResponse | null): void {
-		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, responseOf)));
+	#tickProgress(): void {
+		const byRevision = new Map<number, SharedResponse>();
+		const responseAt = (revision: number): SharedResponse =>
+			getOrInsert(byRevision, revision, () => new SharedResponse((id) => encodeWatchProgress({ ...this.#delivery.header, revision }, id)));
+		this.#meter.reportProgress(() => this.#progress.tick((stream) => this.#reportProgress(stream, responseAt)));
 	}
 
 	/** Notifies the `progress_notify` watchers that had no events in the last interval. Returns false if the stream has no such watchers. */
-	#reportProgress(stream: WatchStream, responseOf: (watcher: Watcher) => SharedResponse | null): boolean {
+	#reportProgress(stream: WatchStream, responseAt: (revision: number) => SharedResponse): boolean {
 		let wantsProgress = false;
 		for (const watcher of stream.watchers.values()) {
 			if (watcher.has(WATCH_FLAG.progress)) {
 				wantsProgress = true;
-				const shared = watcher.has(WATCH_FLAG.quiet) && this.#streams.hasCredit(stream) ? responseOf(watcher) : null;
-				if (shared !== null) {
-					this.#delivery.send(shared, watcher);
+				const revision = watcher.has(WATCH_FLAG.quiet) && this.#streams.hasCredit(stream) ? this.#feed.positionOf(watcher) : null;
+				if (revision !== null) {
+					stream.sentRevision = Math.max(stream.sentRevision, revision);
+					this.#delivery.send(responseAt(revision), watcher);
 				}
 				watcher.flags |= WATCH_FLAG.quiet;
 			}

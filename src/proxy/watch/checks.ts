@@ -81,7 +81,7 @@ export class WatchChecks {
 		await nextIteration();
 		for (let check = this.#waiting.get(name); check !== undefined; check = this.#waiting.get(name)) {
 			this.#waiting.delete(name);
-			check.outcome = await this.#check(query);
+			check.outcome = await this.#checkWithRetries(query);
 			let resumed = 0;
 			for (const waiter of check.waiters) {
 				waiter.resume();
@@ -92,6 +92,15 @@ export class WatchChecks {
 			}
 		}
 		this.#inFlight.delete(name);
+	}
+
+	/** The channel moves to the next member after a timeout or a lost connection, so each member gets one attempt. */
+	async #checkWithRetries(query: CheckRequest): Promise<CheckOutcome> {
+		let outcome = await this.#check(query);
+		for (let attempts = 1; outcome.kind === 'unavailable' && attempts < this.#channel.endpoints.length; attempts++) {
+			outcome = await this.#check(query);
+		}
+		return outcome;
 	}
 
 	async #check({ token, key, rangeEnd }: CheckRequest): Promise<CheckOutcome> {

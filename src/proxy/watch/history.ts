@@ -8,6 +8,8 @@
 
 import type { FeedParts, WatchHistory } from '../../actors/watch/feed.ts';
 import { assert } from '../../base/assert.ts';
+import { CODES } from '../../base/error-codes.ts';
+import { isStaleLogin } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import type { HeaderIds } from '../../protocol/etcdpb/response-header.ts';
@@ -23,6 +25,8 @@ import type { KeyedEvent, UpstreamResponse } from './upstream-response.ts';
 
 export interface HistoryPorts {
 	readonly links: Links;
+	/** Returns the highest revision that the cluster is known to have reached. */
+	newest(): number;
 	/** Returns the watcher's auth token, or an empty string if it has none. */
 	tokenOf(watcher: Watcher): string;
 	/** Ends the watcher's stream because its token was rejected, so that the client reconnects. Returns false if it has no token. */
@@ -139,11 +143,11 @@ export class ProxyHistory implements WatchHistory {
 		return index instanceof Source && index.position >= this.visibleRevision;
 	}
 
-	/** Returns the revision up to which the watcher has all its events. Null if it has no source, or if that revision is above `newest`. */
-	positionOf(watcher: Watcher, newest: number): number | null {
+	/** Returns null if the watcher has no source, or starts at a future revision. */
+	positionOf(watcher: Watcher): number | null {
 		const index = watcher.interest?.index;
 		const position = index instanceof Source ? Math.max(index.position, watcher.next - 1) : null;
-		return position !== null && position <= newest ? position : null;
+		return position !== null && position <= this.#ports.newest() ? position : null;
 	}
 
 	catchUp(): void {
@@ -219,12 +223,16 @@ export class ProxyHistory implements WatchHistory {
 		this.#ports.links.restart();
 	}
 
-	/** Closes sources whose auth token was rejected. Watchers that use the rejected token are canceled. All other watchers move to new sources. */
+	/**
+	 * Closes sources that the cluster has rejected. If it rejected their token, the clients with that token must reconnect, so that they can log in
+	 * again. Otherwise their watchers are canceled. The watchers of other clients move to new sources.
+	 */
 	onPermissionLost(sources: readonly Source[], reason: string): void {
 		const { streams, delivery } = this.#parts;
+		const isTokenRejected = isStaleLogin(reason) || reason.includes(CODES.permission_denied.text);
 		for (const source of sources) {
 			for (const watcher of source.watchers()) {
-				if (this.#ports.tokenOf(watcher) === source.token && !this.#ports.refuse(watcher)) {
+				if (this.#ports.tokenOf(watcher) === source.token && !(isTokenRejected && this.#ports.refuse(watcher))) {
 					this.#detach(watcher);
 					streams.remove(watcher);
 					delivery.respond(watcher.stream, encodeWatchCanceled(delivery.header, watcher.id, reason));
@@ -259,6 +267,9 @@ export class ProxyHistory implements WatchHistory {
 		const alone = new WatchIndex();
 		alone.add(watcher);
 		this.#liveWatchers += 1;
+		// Some clients resume after the header's revision, so it must not be below the events.
+		const { delivery } = this.#parts;
+		delivery.header = { ...delivery.header, revision: Math.max(this.visibleRevision, source.position) };
 		this.#send(alone, source.since(watcher.next));
 		if (watcher.interest?.index !== alone) {
 			return false;

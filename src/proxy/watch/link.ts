@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { backoffMs } from '../../base/duration.ts';
 import type { Channel } from '../../clients/library/channel.ts';
 import type { Call } from '../../clients/library/connection.ts';
+import { isStaleLogin, RpcError } from '../../clients/library/rpc-error.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { REVISION_TOO_LARGE } from '../../protocol/etcdpb/watch-responses.ts';
 import { findRestore, RESTORED_REASON } from './continuity.ts';
@@ -196,6 +197,10 @@ export class WatchLink {
 			this.#call = null;
 			if (!signal.aborted) {
 				this.#events.broken(reason);
+				if (reason instanceof RpcError && isStaleLogin(reason.message)) {
+					// Members of 0.6.0 and earlier reject the whole stream. The proxy cannot renew the token, so every retry would fail too.
+					this.#events.refused([...this.sources.values()], reason.message);
+				}
 			}
 			await pause(backoffMs(retries, BACKOFF), undefined, { signal }).catch(() => {});
 		}

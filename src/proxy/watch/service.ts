@@ -87,7 +87,11 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 	}
 
 	ended(code: number): void {
-		endWithCode(this.#call, code);
+		if (code === CODES.invalid_auth_token.code) {
+			this.#interrupt('the cluster no longer accepts the token of this stream');
+		} else {
+			endWithCode(this.#call, code);
+		}
 	}
 
 	// ---- internals
@@ -147,10 +151,18 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 			return true;
 		}
 		if (outcome.kind === 'unavailable') {
-			return this.#end(outcome.code, outcome.text);
+			return this.#interrupt(outcome.text);
 		}
 		this.#call.send(encodeWatchRefused({ ids: NO_IDS, revision: 0, term: 0 }, formatRpcError(outcome.code, outcome.text)));
 		return true;
+	}
+
+	/**
+	 * Makes the client reconnect after one of the proxy's own calls has failed. That call's error is not passed on as it is, because etcd's Go client
+	 * closes all watches of the stream after most other statuses, and after the exact message "etcdserver: no leader".
+	 */
+	#interrupt(reason: string): false {
+		return this.#end(GRPC.unavailable, `quorate: the proxy could not authorize a watch: ${reason}`);
 	}
 
 	#end(code: number, text: string): false {

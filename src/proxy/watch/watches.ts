@@ -108,6 +108,7 @@ export class ProxyWatches implements Watches {
 				history: (parts) => {
 					this.#history = new ProxyHistory(parts, {
 						links: this.links,
+						newest: () => Math.max(this.#newest, this.#revision),
 						tokenOf: ({ stream }) => this.#authenticated.get(stream.number)?.token ?? '',
 						refuse: ({ stream }) => this.#refuse(stream.number),
 					});
@@ -235,8 +236,7 @@ export class ProxyWatches implements Watches {
 
 	#notifyProgress(): void {
 		this.#isProgressDue = false;
-		const newest = Math.max(this.#newest, this.#revision);
-		if (!this.#actor.notifyProgress((watcher) => this.history.positionOf(watcher, newest))) {
+		if (!this.#actor.notifyProgress()) {
 			this.#pacer.stop();
 		}
 	}
@@ -245,8 +245,11 @@ export class ProxyWatches implements Watches {
 		this.#ticks += 1;
 		if (this.#ticks % UPKEEP_TICKS === 0) {
 			this.history.upkeep();
-		} else {
+		} else if (this.links.isProgressPending) {
 			this.links.resendProgressRequests();
+		} else if (this.#actor.hasProgressRequests) {
+			// Events have overtaken the last upstream progress, so the idle sources must be advanced again.
+			this.links.requestProgress();
 		}
 		this.#actor.tick();
 		this.#schedule();

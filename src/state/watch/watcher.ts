@@ -59,6 +59,8 @@ export class WatchStream {
 	isClosed = false;
 	/** Bytes of responses that were sent but not yet acknowledged by the API worker. */
 	unacked = 0;
+	/** The highest revision of the notifications and buffered events offered to the stream. Progress for the whole stream must not be below it. */
+	sentRevision = 0;
 	/** The number of watchers whose events of a large revision are being measured or read page by page. */
 	streamingWatchers = 0;
 	/** The time in seconds when the backlog began or was last acknowledged. Null while `unacked` is below WATCH_ACK_BYTES. */

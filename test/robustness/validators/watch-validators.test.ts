@@ -45,6 +45,10 @@ const FAULTY: Readonly<Record<string, readonly [Validator, Evidence]>> = {
 	'a revision that is split by a reconnect': [atomic, { ...withNextSession(4, [response('events', 4, eventsAt(4).slice(1))]) }],
 	'progress that overtakes events': [bookmarkable, withResponses((responses) => [response('progress', 6), ...responses])],
 	'progress that goes back': [bookmarkable, withResponses((responses) => [...responses, response('progress', LAST - 1)])],
+	'progress below a delivered event': [
+		bookmarkable,
+		withResponses((responses) => [...responses.filter(({ kind }) => kind !== 'progress'), response('progress', LAST - 1)]),
+	],
 	'an event at the bookmark after a reconnect': [bookmarkable, withNextSession(LAST + 1, [response('events', LAST, eventsAt(LAST))])],
 	'a skipped first event': [resumable, withResponses((responses) => responses.filter(({ kind, revision }) => kind !== 'events' || revision > 2))],
 	'a first event before the start': [resumable, withNextSession(8, [response('events', 7, eventsAt(7))])],

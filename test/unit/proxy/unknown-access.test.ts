@@ -41,10 +41,26 @@ for (const token of [null, 'token']) {
 		cluster.write('secret', false);
 		const watches = openWatches(t, cluster);
 		assert.equal(await firstResult(watches, cluster.channel, token), 'events');
-		const unavailable = { unary: () => Promise.reject(new RpcError(GRPC.unavailable, 'not ready')) };
+		const unavailable = { endpoints: ['a'], unary: () => Promise.reject(new RpcError(GRPC.unavailable, 'not ready')) };
 		assert.equal(await firstResult(watches, unavailable as never, token), GRPC.unavailable);
 	});
 }
+
+test('proxy: watches: a check that times out on every member ends the stream with a status after which clients resume', async (t) => {
+	const silent = { endpoints: ['a', 'b'], unary: () => Promise.reject(new RpcError(GRPC.deadlineExceeded, 'no response')) };
+	assert.equal(await firstResult(openWatches(t, new FakeCluster()), silent as never, null), GRPC.unavailable);
+});
+
+test('proxy: watches: a client must reconnect if the cluster refuses a creation with its expired token', async (t) => {
+	const cluster = new FakeCluster();
+	cluster.refusal = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token';
+	assert.equal(await firstResult(openWatches(t, cluster), cluster.channel, 'token'), GRPC.unavailable);
+});
+
+test('proxy: watches: a client must reconnect if the cluster refuses a stream with its expired token', { timeout: 20_000 }, async (t) => {
+	const channel = { stream: () => Promise.reject(new RpcError(GRPC.unauthenticated, 'etcdserver: invalid auth token')) };
+	assert.equal(await firstResult(openWatches(t, { channel } as never), new FakeCluster().channel, 'token'), GRPC.unavailable);
+});
 
 test('proxy: read cache: an entry is dropped if the cluster refuses its watcher', async (t) => {
 	const cluster = new FakeCluster();

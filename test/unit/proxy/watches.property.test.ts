@@ -28,7 +28,11 @@ class Client {
 	readonly noPut: boolean;
 	readonly start: number;
 	readonly stream: WatchStream;
+	readonly problems: string[] = [];
 	isCanceled = false;
+	awaitsProgress = false;
+	/** The revision after which the client would resume. */
+	#reached: number;
 
 	constructor(watches: ProxyWatches, cluster: FakeCluster, random: SeededRandom) {
 		this.range = RANGES[random.below(RANGES.length)] ?? RANGES[0];
@@ -36,6 +40,7 @@ class Client {
 		const isHistorical = random.below(2) === 0;
 		const startRevision = isHistorical ? Math.max(1, cluster.compacted, cluster.revision - random.below(20)) : 0;
 		this.start = isHistorical ? startRevision : cluster.revision + 1;
+		this.#reached = this.start - 1;
 		const listener = { response: (bytes: Uint8Array) => this.onResponse(bytes), ended: () => {} };
 		const stream = watches.open(listener);
 		assert.ok(typeof stream !== 'number');
@@ -49,12 +54,27 @@ class Client {
 	}
 
 	onResponse(bytes: Uint8Array): boolean {
-		const { events, canceled } = pb.WatchResponse.decode(bytes);
+		const { header, events, created, canceled } = pb.WatchResponse.decode(bytes);
 		this.isCanceled ||= canceled;
+		if (created || canceled) {
+			return true;
+		}
+		const revisions = events.map(({ kv }) => Number(kv?.mod_revision));
+		const revision = Number(header?.revision);
+		if (revision < this.#reached || revisions.some((each) => each <= this.#reached || each > revision)) {
+			this.problems.push(`a response at revision ${revision} with the events [${revisions}] followed revision ${this.#reached}`);
+		}
+		this.#reached = revisions.at(-1) ?? revision;
+		this.awaitsProgress &&= events.length > 0;
 		for (const { type, kv } of events) {
 			this.received.push({ revision: Number(kv?.mod_revision), key: String(Buffer.from(kv?.key ?? [])), isDelete: type === 1 });
 		}
 		return true;
+	}
+
+	requestProgress(): void {
+		this.awaitsProgress = true;
+		this.stream.progress();
 	}
 
 	expected(cluster: FakeCluster): readonly HistoryEvent[] {
@@ -64,7 +84,7 @@ class Client {
 }
 
 for (const seed of testSeeds(RUNS)) {
-	test(`proxy: watches: seed ${seed}: each watcher receives its events once and in order, despite broken streams`, async () => {
+	test(`proxy: watches: seed ${seed}: each watcher receives its events once and in order, despite broken streams`, async (t) => {
 		const random = new SeededRandom(seed);
 		const cluster = new FakeCluster();
 		const watches = new ProxyWatches({
@@ -73,9 +93,13 @@ for (const seed of testSeeds(RUNS)) {
 			broken: () => {},
 			tickMilliseconds: 1,
 		});
+		t.after(() => watches.close());
 		const clients: Client[] = [];
 		for (let step = 0; step < STEPS; step++) {
 			const choice = random.below(20);
+			if (random.below(5) === 0 && clients.length > 0) {
+				clients[random.below(clients.length)]?.requestProgress();
+			}
 			if (choice < 13) {
 				cluster.write(KEYS[random.below(KEYS.length)] ?? 'a', random.below(4) === 0);
 			} else if (choice < 18) {
@@ -95,7 +119,9 @@ for (const seed of testSeeds(RUNS)) {
 			withinMs: 10_000,
 			everyMs: 10,
 		}).catch(() => {});
+		await eventually(() => clients.every((client) => client.isCanceled || !client.awaitsProgress), { what: 'all progress responses', everyMs: 10 });
 		for (const client of clients) {
+			assert.deepEqual(client.problems, []);
 			const expected = client.expected(cluster);
 			assert.deepEqual(
 				client.received,
@@ -104,7 +130,6 @@ for (const seed of testSeeds(RUNS)) {
 			);
 		}
 		assert.ok(cluster.watchers < clients.length, `${cluster.watchers} watchers at the cluster for ${clients.length} clients`);
-		watches.close();
 	});
 }
 

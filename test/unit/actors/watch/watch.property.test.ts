@@ -33,6 +33,12 @@ interface Expected {
 	ended: 'client' | 'failure' | number | null;
 }
 
+function recordProgress(watcher: Expected, revision: number): void {
+	const reached = Math.max(watcher.promised, watcher.responses.at(-1)?.events.at(-1)?.mod ?? 0);
+	assert.ok(revision >= reached, `progress went back from ${reached} to ${revision}: ${describe(watcher)}`);
+	watcher.promised = revision;
+}
+
 /** A store, a watch actor and a few clients, driven by one seed. Every watcher's events are checked against a model. */
 class World {
 	readonly harness: WatchHarness;
@@ -212,7 +218,9 @@ class World {
 		}
 		if (response.id === -1) {
 			for (const watcher of this.#watchers.values()) {
-				watcher.promised = watcher.stream === stream ? response.revision : watcher.promised;
+				if (watcher.stream === stream) {
+					recordProgress(watcher, response.revision);
+				}
 			}
 			return;
 		}
@@ -234,8 +242,7 @@ class World {
 			`an event at or below the notified progress revision ${watcher.promised}: ${describe(watcher)}`,
 		);
 		if (response.events.length === 0) {
-			assert.ok(response.revision >= watcher.promised);
-			watcher.promised = response.revision;
+			recordProgress(watcher, response.revision);
 			return;
 		}
 		watcher.responses.push(response);
