@@ -51,6 +51,8 @@ export interface WatchRead {
 	readonly kind: 'watch_read';
 	readonly workerId: number;
 	readonly stream: WatchStreamId;
+	/** True if the same response will be read again after its last page. */
+	readonly isPreview: boolean;
 }
 /** The stream is closed. The API worker drops any responses still in flight. */
 export interface WatchClose {

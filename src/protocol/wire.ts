@@ -91,7 +91,7 @@ export const WIRE = {
 	watch_close: { tag: 45, fields: ['workerId', 'stream'] },
 	watch_responses: { tag: 46, fields: ['streams', 'responses'] },
 	watch_streamed: { tag: 47, fields: ['stream', 'sizes'] },
-	watch_read: { tag: 48, fields: ['workerId', 'stream'] },
+	watch_read: { tag: 48, fields: ['workerId', 'stream', 'isPreview'] },
 	watch_page: { tag: 49, fields: ['stream', 'code', 'head', 'events'] },
 	lease_request: { tag: 50, fields: ['requestId', 'by', 'ids', 'renew', 'witness'] },
 	revision_pinned: { tag: 52, fields: ['workerId', 'oldest'] },

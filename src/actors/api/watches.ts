@@ -198,7 +198,12 @@ class OpenStream implements WatchStream {
 	/** Streamed responses are not acknowledged, because the watch worker sends each page only on request. */
 	deliverStreamed(bytes: number): void {
 		// A message holds no resources of its own. If its call ends early, closing the stream releases the watch worker's cursor.
-		const message: StreamedMessage = { bytes, read: (done) => this.#requestPage(done), close: () => {} };
+		const message: StreamedMessage = {
+			bytes,
+			read: (done) => this.#requestPage(false, done),
+			preview: (done) => this.#requestPage(true, done),
+			close: () => {},
+		};
 		if (this.#listener.streamed === undefined) {
 			this.#whole ??= new WholeResponses((response) => this.#respond(response));
 			this.#whole.add(message);
@@ -221,14 +226,14 @@ class OpenStream implements WatchStream {
 		}
 	}
 
-	#requestPage(done: (page: MessagePage | number) => void): void {
+	#requestPage(isPreview: boolean, done: (page: MessagePage | number) => void): void {
 		if (!this.#isOpen) {
 			done(this.#endCode);
 			return;
 		}
 		assert(this.#onPage === null, 'a watch stream requested two pages at once');
 		this.#onPage = done;
-		this.#watches.ports.post({ kind: 'watch_read', workerId: this.#watches.workerId, stream: this.id });
+		this.#watches.ports.post({ kind: 'watch_read', workerId: this.#watches.workerId, stream: this.id, isPreview });
 	}
 
 	#finishRead(page: MessagePage | number): void {

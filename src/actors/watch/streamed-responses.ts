@@ -107,8 +107,8 @@ export class StreamedResponses {
 		}
 	}
 
-	requestPage(stream: WatchStream): void {
-		this.#tasks.push((history) => this.#sendPage(history, stream));
+	requestPage(stream: WatchStream, isPreview: boolean): void {
+		this.#tasks.push((history) => this.#sendPage(history, stream, isPreview));
 	}
 
 	/** Drops the responses of a closed stream. */
@@ -166,7 +166,7 @@ export class StreamedResponses {
 		watcher.flags &= ~WATCH_FLAG.quiet;
 	}
 
-	#sendPage(history: HistoryView, stream: WatchStream): boolean {
+	#sendPage(history: HistoryView, stream: WatchStream, isPreview: boolean): boolean {
 		const { delivery } = this.#ports;
 		const cursor = this.#cursors.get(stream)?.[0];
 		if (cursor === undefined) {
@@ -194,7 +194,10 @@ export class StreamedResponses {
 		delivery.post(stream, { kind: 'watch_page', stream: stream.number, code: CODES.ok.code, head, events: page.bytes });
 		cursor.group.sentPages++;
 		cursor.sentBytes += page.bytes.length;
-		if (cursor.sentBytes === response.bytes) {
+		if (cursor.sentBytes === response.bytes && isPreview) {
+			cursor.sub = response.lo;
+			cursor.sentBytes = 0;
+		} else if (cursor.sentBytes === response.bytes) {
 			this.#finishResponse(stream, cursor);
 		}
 		return true;

@@ -275,7 +275,7 @@ export class WatchActor implements Actor<'watch'> {
 	#requestPage(message: WatchRead): void {
 		const stream = this.#streams.find(message.workerId, message.stream);
 		if (stream !== null) {
-			this.#feed.streamed?.requestPage(stream);
+			this.#feed.streamed?.requestPage(stream, message.isPreview);
 		}
 	}
 

@@ -25,6 +25,8 @@ export interface StreamedMessage {
 	 * called at once or later. An error code means that the message cannot be completed, and ends the call.
 	 */
 	read(done: (page: MessagePage | number) => void): void;
+	/** Like `read`, for an additional pass over the same bytes. A transport that starts this pass must complete it before the first `read`. */
+	readonly preview?: StreamedMessage['read'];
 	/** Called exactly once: after the last page or an error, or when the call has ended early. A page that arrives afterward is dropped. */
 	close(): void;
 }

@@ -1,6 +1,9 @@
 /**
  * Writes the messages of one gateway call as JSON, in order. A large message is transcoded page by page as the client reads it, so its text is never
  * in memory as a whole. Later messages and the end of the call wait behind it.
+ *
+ * Clients such as etcd3gw parse each HTTP chunk or WebSocket frame of a stream as one message, because etcd sends them so. A chunk or frame starts with
+ * its size, so a large message is transcoded twice: first to measure its text, and then to send it.
  */
 import { CODES } from '../../base/error-codes.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
@@ -37,8 +40,12 @@ export class ResponseWriter {
 	readonly #options: WriterOptions;
 	readonly #ports: WriterPorts;
 	#queue: ResponseQueue | null = null;
-	/** Set while a message is partly written. */
+	/** Set while a message is partly transcoded. */
 	#json: PiecewiseJson | null = null;
+	/** True while the pages come from the first pass over a message. */
+	#isMeasuring = false;
+	/** The size of the text that was measured and has not been announced yet. */
+	#measuredBytes = 0;
 	#isWritable = true;
 	/** Bytes of the messages that were written since the sink last accepted more. */
 	#aheadBytes = 0;
@@ -72,6 +79,15 @@ export class ResponseWriter {
 			emptied: () => this.#ports.drained(),
 			failed: (code) => this.#fail(code),
 		});
+		const { bytes, preview, isBuffered = false } = message;
+		const isOnePage = isBuffered && bytes <= MESSAGE_PAGE_BYTES;
+		if (preview !== undefined && this.#ports.sink.announce !== undefined && !isOnePage) {
+			const read: StreamedMessage['read'] = (done) => {
+				this.#isMeasuring = true;
+				preview(done);
+			};
+			this.#queue.add({ bytes, isBuffered, read, close: () => {} });
+		}
 		this.#queue.add(message);
 	}
 
@@ -99,7 +115,24 @@ export class ResponseWriter {
 		this.#queue?.close();
 	}
 
-	#writePage(pieces: readonly Uint8Array[], { isFirst, isLast }: PagePosition): void {
+	#writePage(pieces: readonly Uint8Array[], position: PagePosition): void {
+		const { sink } = this.#ports;
+		const text = this.#transcode(pieces, position);
+		if (this.#isMeasuring) {
+			this.#measuredBytes += Buffer.byteLength(text);
+			this.#isMeasuring = !position.isLast;
+			return;
+		}
+		if (this.#measuredBytes > 0) {
+			sink.announce?.(this.#measuredBytes);
+			this.#measuredBytes = 0;
+		}
+		if (text !== '') {
+			this.#isWritable = sink.part(text, position.isLast);
+		}
+	}
+
+	#transcode(pieces: readonly Uint8Array[], { isFirst, isLast }: PagePosition): string {
 		const { method, encoding } = this.#options;
 		const { sink } = this.#ports;
 		const envelope = sink.envelope ?? (method.shape === 'unary' ? NO_ENVELOPE : RESULT_ENVELOPE);
@@ -112,15 +145,13 @@ export class ResponseWriter {
 		if (isLast) {
 			text += json.end() + envelope.after(json.outline);
 		}
-		if (text !== '') {
-			this.#isWritable = sink.part(text, isLast);
-		}
+		return text;
 	}
 
 	/** No error can follow a part of a message, so the connection is closed instead. */
 	#fail(code: number): void {
 		const { grpc: status, text: message } = failureOf(code);
-		if (this.#json !== null || code === CODES.stream_evicted.code) {
+		if ((this.#json !== null && !this.#isMeasuring) || code === CODES.stream_evicted.code) {
 			this.#ports.sink.destroy();
 		} else {
 			this.#ports.sink.end({ status, message });

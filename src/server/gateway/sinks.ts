@@ -1,6 +1,7 @@
 /** Sinks write a gateway call's responses to HTTP, as a single body or as one line per message. */
 import type { ServerResponse } from 'node:http';
 import { GRPC } from '../../base/error-codes.ts';
+import { ChunkWriter } from './chunk-writer.ts';
 import { type Failure, failureBody, failureHeaders, failureLine, httpStatusOf } from './failures.ts';
 
 export interface Sink {
@@ -8,6 +9,8 @@ export interface Sink {
 	message(json: string, bytes: Uint8Array): boolean;
 	/** Ends the response. The sink must not be used afterwards. */
 	end(failure: Failure): void;
+	/** Announces the total size of the next message's parts, so that they form one HTTP chunk or WebSocket frame. Omitted if the framing is irrelevant. */
+	announce?(bytes: number): void;
 	/** Writes a part of a large message. Returns false to signal backpressure. */
 	part(text: string, isLast: boolean): boolean;
 	/** Surrounds a message that is written in parts. If omitted, the messages of a stream are wrapped in `{"result":...}`. */
@@ -70,9 +73,15 @@ export class BodySink implements Sink {
 /** Writes one `{"result":...}` line per message, and a final `{"error":...}` line on failure. */
 export class LinesSink implements Sink {
 	readonly #response: ServerResponse;
+	readonly #chunks: ChunkWriter;
 
 	constructor(response: ServerResponse) {
 		this.#response = response;
+		this.#chunks = new ChunkWriter(response);
+	}
+
+	announce(bytes: number): void {
+		this.#chunks.announce(bytes + '\n'.length);
 	}
 
 	message(json: string): boolean {
@@ -83,7 +92,7 @@ export class LinesSink implements Sink {
 		if (!this.#response.headersSent) {
 			this.#response.writeHead(200, { ...JSON_TYPE, ...GRPC_HEADERS });
 		}
-		return this.#response.write(isLast ? `${text}\n` : text);
+		return this.#chunks.write(isLast ? `${text}\n` : text, isLast);
 	}
 
 	destroy(): void {

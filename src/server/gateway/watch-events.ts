@@ -10,6 +10,7 @@ import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import { decodeWatchTail } from '../../protocol/etcdpb/watch-tail.ts';
 import { readLastEventId, startHeartbeat } from '../http/event-stream.ts';
 import { parametersOf } from '../http/router.ts';
+import { ChunkWriter } from './chunk-writer.ts';
 import type { Exchange } from './exchange.ts';
 import { type Failure, failureBody, httpStatusOf } from './failures.ts';
 import { messageFromJson } from './from-json.ts';
@@ -70,6 +71,7 @@ export function openWatchEvents(exchange: Exchange, json: string, makeCall: (sin
 
 export class EventsSink implements Sink {
 	readonly #response: ServerResponse;
+	readonly #chunks: ChunkWriter;
 	readonly #before: bigint;
 	#isCanceled = false;
 	#isInMessage = false;
@@ -79,7 +81,12 @@ export class EventsSink implements Sink {
 	/** `before` is the start revision minus one. */
 	constructor(response: ServerResponse, before: bigint) {
 		this.#response = response;
+		this.#chunks = new ChunkWriter(response);
 		this.#before = before;
+	}
+
+	announce(bytes: number): void {
+		this.#chunks.announce(bytes);
 	}
 
 	message(json: string, bytes: Uint8Array): boolean {
@@ -98,7 +105,7 @@ export class EventsSink implements Sink {
 			this.#begin();
 		}
 		this.#isInMessage = !isLast;
-		const isWritable = this.#response.write(text);
+		const isWritable = this.#chunks.write(text, isLast);
 		if (isLast && this.#isCanceled) {
 			this.#response.end();
 		}

@@ -19,6 +19,7 @@ import { GATEWAY_METHODS, type GatewayMethod } from './methods.ts';
 import { GatewayPeer } from './peer.ts';
 import { type Sink, sendFailure } from './sinks.ts';
 import { throttleStream } from './stream-input.ts';
+import { WebSocketFrames } from './websocket-frames.ts';
 
 /** Either sends an HTTP response, or detaches the socket and takes it over. `head` holds the bytes received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, response: ServerResponse, head: Buffer) => void;
@@ -72,7 +73,7 @@ export function webSocketBridge({ services, pools }: GatewayPorts, options: Gate
 						output: webSocket,
 					},
 				);
-				connect(call, { webSocket, request, method, options });
+				connect(call, sink, { webSocket, request, method, options });
 				call.begin(handler);
 			});
 		}
@@ -95,7 +96,7 @@ interface Connection {
 	readonly options: GatewayOptions;
 }
 
-function connect(call: GatewayCall, { webSocket, request, method, options }: Connection): void {
+function connect(call: GatewayCall, sink: SocketSink, { webSocket, request, method, options }: Connection): void {
 	const messages = new JsonMessages(textBytesMax(options));
 	let isRequested = false;
 	webSocket.on('message', (data: Buffer) => {
@@ -110,11 +111,16 @@ function connect(call: GatewayCall, { webSocket, request, method, options }: Con
 			call.halfClosed();
 		}
 	});
-	// ws closes the connection itself after an error, such as a message larger than maxPayload.
-	webSocket.on('error', () => call.disconnected());
+	webSocket.on('error', () => {
+		call.disconnected();
+		// ws closes the connection itself after an error, such as a message larger than maxPayload. But its close frame cannot follow a partial frame.
+		if (sink.isInFrame) {
+			sink.destroy();
+		}
+	});
 	request.socket.on('drain', () => call.drained());
 	limitInput(call, { webSocket, request, method, options }, messages);
-	const timer = keepAlive(webSocket);
+	const timer = keepAlive(webSocket, sink);
 	webSocket.once('close', () => {
 		clearInterval(timer);
 		call.disconnected();
@@ -157,9 +163,9 @@ function limitInput(call: GatewayCall, { webSocket, request, method, options }: 
  * Pings the client, so that proxies keep an idle connection open, and so that TCP detects a dead client by a reset or a retransmission timeout. A pong
  * is not required, because synchronous clients send one only while the application reads.
  */
-function keepAlive(webSocket: WebSocket): NodeJS.Timeout {
+function keepAlive(webSocket: WebSocket, sink: SocketSink): NodeJS.Timeout {
 	const ping = (): void => {
-		if (webSocket.bufferedAmount === 0) {
+		if (webSocket.bufferedAmount === 0 && !sink.isInFrame) {
 			webSocket.ping();
 		}
 	};
@@ -171,6 +177,8 @@ class SocketSink implements Sink {
 	readonly #webSocket: WebSocket;
 	readonly #socket: Socket;
 	readonly #isUnary: boolean;
+	/** Null until the first large message. */
+	#frames: WebSocketFrames | null = null;
 
 	constructor(webSocket: WebSocket, socket: Socket, { shape }: GatewayMethod) {
 		this.#webSocket = webSocket;
@@ -178,13 +186,29 @@ class SocketSink implements Sink {
 		this.#isUnary = shape === 'unary';
 	}
 
+	get isInFrame(): boolean {
+		return this.#frames?.isInFrame === true;
+	}
+
+	announce(bytes: number): void {
+		// After the close frame, the parts go to ws, which drops them.
+		if (this.#webSocket.readyState === this.#webSocket.OPEN) {
+			this.#frames ??= new WebSocketFrames(this.#webSocket, this.#socket);
+			this.#frames.begin(bytes);
+		}
+	}
+
 	message(json: string): boolean {
 		return this.part(this.#isUnary ? json : `{"result":${json}}`, true);
 	}
 
-	/** Each part is a fragment of the message (RFC 6455, 5.4). */
+	/** Unless the size of the message was announced, each part is a fragment (RFC 6455, 5.4). */
 	part(text: string, isLast: boolean): boolean {
-		this.#webSocket.send(text, { fin: isLast });
+		if (this.#frames?.isInFrame === true) {
+			this.#frames.write(text, isLast);
+		} else {
+			this.#webSocket.send(text, { fin: isLast });
+		}
 		if (isLast && this.#isUnary) {
 			this.#webSocket.close(CLOSED_NORMALLY);
 		}

@@ -232,7 +232,7 @@ export class WatchHarness {
 			const { workerId, stream, isReading } = backlog;
 			if (!isReading && !this.stalled.has(stream)) {
 				backlog.isReading = true;
-				this.#tasks.push(() => this.send({ kind: 'watch_read', workerId, stream }));
+				this.#tasks.push(() => this.send({ kind: 'watch_read', workerId, stream, isPreview: false }));
 			}
 		}
 	}
