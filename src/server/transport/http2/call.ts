@@ -75,7 +75,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		this.#options = options;
 		this.#fields = fields;
 		this.#ports = ports;
-		this.response = new H2Response(options.streamId, options.sendWindow, usesGzip(fields));
+		this.response = new H2Response(options.streamId, options.sendWindow, usesGzip(fields), this.metadata('content-type'));
 	}
 
 	/** True once the client has sent END_STREAM. */

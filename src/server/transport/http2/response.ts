@@ -6,7 +6,7 @@ import { splitAdvice } from '../../../base/error-codes.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
 import { FLAG, FRAME, FRAME_BYTES_MAX, H2_ERROR } from '../../../net/http2/frames.ts';
 import { type LiteralField, literalFields } from '../../../net/http2/http-block.ts';
-import type { ResponseEncoder } from '../../../net/http2/response-encoder.ts';
+import { CONTENT_TYPE, type ContentType, PROTO_CONTENT_TYPE, type ResponseEncoder } from '../../../net/http2/response-encoder.ts';
 import { DETAILS_TRAILER, encodeStatusDetails } from '../../../protocol/etcdpb/status-details.ts';
 import { compressGzip } from './grpc-gzip.ts';
 import { encodeGrpcMessage } from './grpc-headers.ts';
@@ -52,6 +52,7 @@ export class H2Response {
 	isQueued = false;
 	/** The messages that are compressed. Null if the call does not use gzip. */
 	readonly #compressed: WeakSet<Uint8Array> | null;
+	readonly #contentType: ContentType;
 	#isHeadSent = false;
 	#isFinished = false;
 	#end: ResponseEnd | null = null;
@@ -69,10 +70,12 @@ export class H2Response {
 	#next = 0;
 	#bytes = 0;
 
-	constructor(streamId: number, window: number, isGzip = false) {
+	constructor(streamId: number, window: number, isGzip = false, requestContentType: string | null = null) {
 		this.streamId = streamId;
 		this.window = window;
 		this.#compressed = isGzip ? new WeakSet() : null;
+		// As in grpc-go, the response repeats the subtype of the request.
+		this.#contentType = requestContentType === PROTO_CONTENT_TYPE ? PROTO_CONTENT_TYPE : CONTENT_TYPE;
 	}
 
 	/** Unsent bytes, including message prefixes. */
@@ -150,10 +153,14 @@ export class H2Response {
 			this.#isHeadSent = true;
 			if (this.#bytes === 0 && this.#end !== null) {
 				const { httpStatus, status, message, fields = [] } = this.#end;
-				this.#writeEnd(writer, concatBytes([encoder.trailersOnly(httpStatus, status, encodeGrpcMessage(message)), literalFields(fields)]));
+				this.#writeEnd(
+					writer,
+					concatBytes([encoder.trailersOnly(httpStatus, status, encodeGrpcMessage(message), this.#contentType), literalFields(fields)]),
+				);
 				return;
 			}
-			const block = this.#compressed === null ? encoder.head() : concatBytes([encoder.head(), GZIP_FIELD]);
+			const head = encoder.head(this.#contentType);
+			const block = this.#compressed === null ? head : concatBytes([head, GZIP_FIELD]);
 			writer.head(FRAME.headers, FLAG.endHeaders, this.streamId, block.length);
 			writer.bytes(block);
 		}

@@ -130,17 +130,17 @@ test('h2: response: the decoder reads back what the encoder writes, from the fir
 			[
 				[':status: 200', 'content-type: application/grpc'],
 				[':status: 200', 'content-type: application/grpc'],
-				['grpc-status: 0'],
+				['grpc-status: 0', 'grpc-message: '],
 				['grpc-status: 5', 'grpc-message: a%20b'],
 				[':status: 415', 'content-type: application/grpc', 'grpc-status: 3', 'grpc-message: no'],
 			],
 		);
 	}
-	assert.equal(sizes[2], 3, 'headers and trailers take three bytes once the table is warm');
+	assert.equal(sizes[2], 4, 'headers and trailers take four bytes once the table is warm');
 });
 
 test('h2: response: a smaller client table is confirmed by one size update', () => {
-	for (const bytes of [0, 50, 200]) {
+	for (const bytes of [0, 50, 147, 148, 200]) {
 		const encoder = new ResponseEncoder();
 		const decoder = new HpackDecoder();
 		decoded(decoder, encoder.head());
@@ -151,7 +151,7 @@ test('h2: response: a smaller client table is confirmed by one size update', () 
 		assert(decoder.tableBytes <= bytes);
 		assert((first[0] as number) >> 5 === 1, 'the size update comes first');
 		assert.deepEqual(decoded(decoder, encoder.head()), [':status: 200', 'content-type: application/grpc']);
-		assert.deepEqual(decoded(decoder, encoder.okTrailers()), ['grpc-status: 0']);
+		assert.deepEqual(decoded(decoder, encoder.okTrailers()), ['grpc-status: 0', 'grpc-message: ']);
 	}
 });
 
