@@ -150,6 +150,7 @@ const EXTENDED = [
 
 /** One file for each feature whose messages cross threads. These files run with `own`, and the extended tests repeat them with `single`. */
 const THREADED = [
+	'clients/framing',
 	'clients/metrics',
 	'clients/v2-random',
 	'clients/v3-random',

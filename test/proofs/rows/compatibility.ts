@@ -53,6 +53,24 @@ export const COMPATIBILITY: ProveGroup = {
 			programs: [GO],
 			release: { minutes: 0.4, environment: { HISTORIES: '50' } },
 		},
+		framing: {
+			shows: "etcd3gw and eetcd, which depend on etcd's chunk and frame boundaries, receive every event of large, resumed and busy watches",
+			files: ['test/proofs/framing/real-clients.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			programs: [
+				{ program: 'python3', arguments: ['-m', 'pip', '--version'], package: 'python3-pip' },
+				{ program: 'erl', arguments: ['-noshell', '-eval', 'halt(case code:which(ssl) of non_existing -> 1; _ -> 0 end)'], package: 'erlang-ssl' },
+			],
+			release: { minutes: 0.6, placement: 'own' },
+		},
+		'newer-etcd': {
+			shows: 'responses that differ from those of etcd 3.4 equal those of etcd 3.7.4',
+			files: ['test/proofs/newer-etcd.test.ts'],
+			environment: {},
+			programs: [GO],
+			release: { minutes: 0.1 },
+		},
 		'client-streams': {
 			shows:
 				"etcd's Go client stresses one connection with pings, small windows, thousands of cancellations and 60 kB of metadata: the connection is never dropped",

@@ -1,0 +1,55 @@
+/**
+ * Runs the clients that depend on etcd's framing, against quorate and against etcd as a control. OpenStack's etcd3gw parses each HTTP chunk as one
+ * message. The Erlang client eetcd decodes one message for each DATA frame.
+ */
+import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, test } from 'node:test';
+import { usePair } from '../../clients/pair.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { type RunOptions, run } from '../../support/run.ts';
+
+const HERE = import.meta.dirname;
+const INSTALLED = makeTempDirectory('framing-clients');
+const INSTALL = { cwd: INSTALLED, withinMs: 600_000 };
+
+async function outputOf(command: string, args: readonly string[], options: RunOptions): Promise<string> {
+	const { code, stdout, stderr } = await run(command, args, options);
+	assert.equal(code, 0, `${command}: ${stdout}${stderr}`);
+	return stdout.trim();
+}
+
+function etcd3gw(args: readonly string[]): Promise<string> {
+	return outputOf('python3', [join(HERE, 'etcd3gw-watch.py'), ...args], { env: { PYTHONPATH: join(INSTALLED, 'python'), NO_PROXY: '127.0.0.1' } });
+}
+
+function eetcd(args: readonly string[]): Promise<string> {
+	const [plugins = ''] = globSync(join(INSTALLED, 'usr/lib/rabbitmq/lib/*/plugins'));
+	return outputOf('escript', [join(HERE, 'eetcd-watch.escript'), ...args], { cwd: INSTALLED, env: { ERL_LIBS: plugins } });
+}
+
+const CASES = [
+	{ client: etcd3gw, name: 'large-values', events: 2, title: 'values of 270 kB and 1 MB' },
+	{ client: etcd3gw, name: 'resumed', events: 300, title: 'a history of 300 puts of 1 kB' },
+	{ client: etcd3gw, name: 'large-revision', events: 30, title: 'a revision of 30 MB' },
+	{ client: eetcd, name: 'resumed', events: 50, title: 'the event of each of 50 resumed watches' },
+	{ client: eetcd, name: 'burst', events: 200, title: 'a burst of 200 puts' },
+];
+
+describe('framing: real clients', () => {
+	before(async () => {
+		await outputOf('python3', ['-m', 'pip', 'install', '--quiet', '--target', 'python', '-r', join(HERE, 'requirements.txt')], INSTALL);
+		// Debian has eetcd only as a part of RabbitMQ. The package is unpacked, because installing it would start its service.
+		await outputOf('sh', ['-c', 'apt-get download rabbitmq-server && dpkg-deb -x rabbitmq-server_*.deb .'], INSTALL);
+	});
+	const pair = usePair({ title: 'default', flags: {} });
+
+	for (const { client, name, events, title } of CASES) {
+		for (const system of ['etcd', 'quorate'] as const) {
+			test(`framing: ${system}: ${client.name} receives ${title}`, async () => {
+				assert.equal(await client([new URL(pair()[system].clientUrl).port, name]), String(events));
+			});
+		}
+	}
+});
