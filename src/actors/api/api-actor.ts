@@ -23,6 +23,7 @@ import type { TransferReason } from '../../raft/placement/report.ts';
 import { ANONYMOUS, type Identity, MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { list } from '../../state/members/table.ts';
 import type { KeyCounts } from '../../state/mvcc/key-counts.ts';
+import { readStoreState } from '../../state/mvcc/store-state.ts';
 import type { Actor } from '../actor.ts';
 import { PendingQueries } from '../pending-queries.ts';
 import { Admission } from './admission.ts';
@@ -241,8 +242,8 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 		this.#leases.request(id, renew, done);
 	}
 
-	pinRevision(revision: number): () => void {
-		return this.#pins.pin(revision);
+	pinRevision(revision: number, progressOf: () => number): () => void {
+		return this.#pins.pin(revision, progressOf, () => revision < this.reader.read(readStoreState).compactRevision);
 	}
 
 	queryStatus(done: (status: RaftStatus | null) => void): void {

@@ -17,8 +17,10 @@ const DEFAULT_TICK_MILLISECONDS = 100;
 
 interface Pin {
 	readonly revision: number;
-	readonly pinnedAt: number;
 	readonly progressOf: () => number;
+	readonly isCompacted: () => boolean;
+	/** The tick from which the age of the pin counts. */
+	pinnedAt: number;
 	progress: number;
 	expiresAt: number;
 }
@@ -37,10 +39,13 @@ export class RevisionPins {
 		this.#report = report;
 	}
 
-	/** Pins the revision until the returned function is called, or the pin expires. Its lifetime restarts when `progressOf` changes. */
-	pin(revision: number, progressOf: () => number = () => 0): () => void {
+	/**
+	 * Pins the revision until the returned function is called, or the pin expires. Its lifetime restarts when `progressOf` changes. A pin does not age
+	 * while `isCompacted` returns false, because it blocks no sweep then.
+	 */
+	pin(revision: number, progressOf: () => number = () => 0, isCompacted: () => boolean = () => true): () => void {
 		assert(revision > NO_PIN, () => `cannot pin revision ${revision}`);
-		const pin = { revision, pinnedAt: this.#now, progressOf, progress: 0, expiresAt: this.#now + this.#ticksFor(LIFETIME_MILLISECONDS) };
+		const pin = { revision, progressOf, isCompacted, pinnedAt: this.#now, progress: 0, expiresAt: this.#now + this.#ticksFor(LIFETIME_MILLISECONDS) };
 		this.#pins.add(pin);
 		if (this.#reported === NO_PIN || revision < this.#reported) {
 			this.#send(revision);
@@ -59,7 +64,10 @@ export class RevisionPins {
 		}
 		for (const pin of this.#pins) {
 			const progress = pin.progressOf();
-			if (progress !== pin.progress && this.#now - pin.pinnedAt < this.#ticksFor(EXTENDED_MILLISECONDS_MAX)) {
+			if (!pin.isCompacted()) {
+				pin.pinnedAt = this.#now;
+				pin.expiresAt = this.#now + this.#ticksFor(LIFETIME_MILLISECONDS);
+			} else if (progress !== pin.progress && this.#now - pin.pinnedAt < this.#ticksFor(EXTENDED_MILLISECONDS_MAX)) {
 				pin.progress = progress;
 				pin.expiresAt = this.#now + this.#ticksFor(LIFETIME_MILLISECONDS);
 			} else if (pin.expiresAt <= this.#now) {

@@ -10,7 +10,7 @@ import { checkDuplicates } from './txn-duplicates.ts';
 
 const OK = CODES.ok.code;
 
-export function checkPut(operation: PutOperation): number {
+export function validatePut(operation: PutOperation): number {
 	if (operation.key.length === 0) {
 		return CODES.empty_key.code;
 	}
@@ -20,21 +20,21 @@ export function checkPut(operation: PutOperation): number {
 	return operation.ignoreLease && operation.lease !== 0n ? CODES.lease_provided.code : OK;
 }
 
-export function checkDelete(operation: DeleteRangeOperation): number {
+export function validateDelete(operation: DeleteRangeOperation): number {
 	return operation.key.length === 0 ? CODES.empty_key.code : OK;
 }
 
-export function checkRange(operation: RangeOperation): number {
+export function validateRange(operation: RangeOperation): number {
 	return checkRangeShape(operation);
 }
 
 /** A compaction cannot be validated without the store. This function exists only so that every request type has a check. */
-export function checkCompact(_operation: CompactOperation): number {
+export function validateCompact(_operation: CompactOperation): number {
 	return OK;
 }
 
 /** `opsMax` is --max-txn-ops. */
-export function checkTxn(operation: TxnOperation, opsMax: number): number {
+export function validateTxn(operation: TxnOperation, opsMax: number): number {
 	return checkOps(operation, opsMax) || checkDuplicates(operation.success) || checkDuplicates(operation.failure);
 }
 
@@ -59,11 +59,11 @@ function checkOps(operation: TxnOperation, opsMax: number): number {
 function checkOp(operation: Operation, opsMax: number): number {
 	switch (operation.kind) {
 		case 'range':
-			return checkRange(operation);
+			return validateRange(operation);
 		case 'put':
-			return checkPut(operation);
+			return validatePut(operation);
 		case 'delete_range':
-			return checkDelete(operation);
+			return validateDelete(operation);
 		case 'txn':
 			return checkOps(operation, opsMax);
 		case 'unset':

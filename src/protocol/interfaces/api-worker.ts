@@ -71,10 +71,11 @@ export interface ApiWorker {
 	 */
 	requestLease(id: bigint, renew: boolean, done: (code: number, remaining: number, granted: number) => void): void;
 	/**
-	 * Pins a revision for a long read, so that compaction does not delete its data. The pin lasts until the returned function is called, or for at most
-	 * two minutes. It is sent to the store actor asynchronously, so data can still be deleted before the pin takes effect.
+	 * Pins a revision for a long read, so that compaction does not delete its data. The pin lasts until the returned function is called, or until it
+	 * expires after a compaction (actors/api/revision-pins.ts). A change of `progressOf` extends it.
+	 * The pin is sent to the store actor asynchronously, so data can still be deleted before the pin takes effect.
 	 */
-	pinRevision(revision: number): () => void;
+	pinRevision(revision: number, progressOf: () => number): () => void;
 	/**
 	 * Reads the store as of its latest LMDB commit. Keys, leases and the revision may lag behind acknowledged writes, unless the caller has first
 	 * called awaitLinearizable() or awaitApplied(). Other data, such as members and users, does not lag.

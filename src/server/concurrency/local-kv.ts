@@ -9,7 +9,7 @@ import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { decodeDeleteRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { encodeLeaseGrant } from '../../protocol/etcdpb/lease-codec.ts';
-import { checkDelete, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
+import { validateDelete, validateTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import { type ClientCall, forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { Watches } from '../../protocol/interfaces/watches.ts';
 import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
@@ -68,14 +68,14 @@ export class LocalKv {
 	txn(request: etcdserverpb.TxnRequest.$Properties, done: Done<ReturnType<typeof TxnResponse.decode>>): void {
 		const bytes = TxnRequest.encode(request).finish();
 		const operation = decodeTxn(bytes);
-		const refusal = operation === null ? CODES.request_too_large.code : checkTxn(operation, this.#context.options.maxTxnOps);
+		const refusal = operation === null ? CODES.request_too_large.code : validateTxn(operation, this.#context.options.maxTxnOps);
 		this.#propose(COMMAND_KIND.txn, bytes, refusal, (response) => TxnResponse.decode(response), done);
 	}
 
 	delete(key: Uint8Array, done: Done<ReturnType<typeof DeleteRangeResponse.decode>>): void {
 		const bytes = DeleteRangeRequest.encode({ key }).finish();
 		const operation = decodeDeleteRange(bytes);
-		const refusal = operation === null ? CODES.request_too_large.code : checkDelete(operation);
+		const refusal = operation === null ? CODES.request_too_large.code : validateDelete(operation);
 		this.#propose(COMMAND_KIND.delete_range, bytes, refusal, (response) => DeleteRangeResponse.decode(response), done);
 	}
 

@@ -3,12 +3,10 @@
  * encoded response, or an outline of a large one. Ranges (range-call.ts, range-stream.ts) and read-only transactions run on the API worker's thread.
  */
 
-import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { COMMAND_KIND, type CommandKind } from '../../protocol/command.ts';
 import { decodeCompact, decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
-import { checkCompact, checkDelete, checkPut, checkRange, checkTxn } from '../../protocol/etcdpb/validate-kv.ts';
-import type { FoundKey, ReadDone } from '../../protocol/interfaces/api-worker.ts';
+import { validateCompact, validateDelete, validatePut, validateRange, validateTxn } from '../../protocol/etcdpb/validate-kv.ts';
 import { forCall } from '../../protocol/interfaces/proposal-done.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
@@ -18,33 +16,27 @@ import { isReadOnly } from '../../state/mvcc/execute.ts';
 import type { DeleteRangeOperation, PutOperation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
 import { checkIsVoter } from '../auth/gate.ts';
 import type { Served } from '../auth/served-methods.ts';
-import { callerName, type FairCaller, FairLimiter, type FairRequest } from '../fairness/fair-limiter.ts';
-import { LongReads } from '../fairness/long-reads.ts';
+import { type FairCaller, FairLimiter } from '../fairness/fair-limiter.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
-import type { Request } from '../overload/overload-guard.ts';
-import { keysOfTxn } from '../tenants/charged-keys.ts';
 import { failForTenant } from '../tenants/refusals.ts';
 import { ADMITTED } from '../tenants/tenant-gate.ts';
+import { type AdmissionContext, admitRead, passesGuard, runFairly, type Sender } from './admission.ts';
+import type { RangeContext } from './paged-read.ts';
 import { QuotaGate } from './quota-gate.ts';
 import { isGet, sendFoundKey, serveRange, serveResponse } from './range-call.ts';
 import { rangeStreamMethod } from './range-stream.ts';
 import { readSource, writeSource } from './response-source.ts';
 import { failMalformed, failWithCode, type LimitedContext, responderFor } from './service-context.ts';
 import { SortMemory } from './sort-memory.ts';
-import type { RangeContext } from './streamed-response.ts';
-import { awaitSerializable, proposeWrite } from './visibility.ts';
+import { proposeWrite } from './visibility.ts';
 
 /** Added to a request's size before the limit is checked. etcd limits the size of the log entry, which includes a request ID and protobuf tags. */
 const ENTRY_OVERHEAD_BYTES = 18;
 
-const SMALL_KEYS_MAX = 100;
-
-interface KvContext extends LimitedContext, RangeContext {
+interface KvContext extends AdmissionContext, RangeContext {
 	readonly scheduler: ResponseScheduler;
 	/** A separate scheduler for single-key reads, so that they do not queue behind many large ranges. */
 	readonly keyScheduler: ResponseScheduler;
-	/** Fair queuing between callers with concurrent requests. */
-	readonly reads: FairLimiter;
 	readonly writes: FairLimiter;
 	readonly quota: QuotaGate;
 }
@@ -55,7 +47,7 @@ export function kvMethods(ports: LimitedContext): Served<'etcdserverpb.KV'> {
 		...ports,
 		scheduler: new ResponseScheduler(ports),
 		keyScheduler: new ResponseScheduler(ports),
-		longReads: new LongReads(later),
+		pageScheduler: new ResponseScheduler(ports),
 		sorts: new SortMemory(ports.pools.output, later),
 		streamed: { count: 0, bytes: 0 },
 		reads: new FairLimiter(clock, later),
@@ -86,26 +78,22 @@ function range(context: KvContext, request: Uint8Array, call: RpcCall, identity:
 }
 
 function checkedRange(context: KvContext, operation: RangeOperation, call: RpcCall, identity: Identity): void {
-	if (isAccepted(call, checkRange(operation)) && passesGuard(context, isLarge(operation) ? 'large_read' : 'read', call, identity)) {
+	if (isAccepted(call, validateRange(operation))) {
 		const scheduler = operation.rangeEnd.length === 0 ? context.keyScheduler : context.scheduler;
-		const params = { identity, key: operation.key, serializable: operation.serializable, isGet: isGet(operation), scheduler } as const;
-		whenReadable(context, params, call, (found) =>
-			found === null ? serveRange(context, operation, call, identity) : sendFoundKey(context, operation, found, call, identity),
-		);
+		admitRead(context, { identity, operation, lookupKey: isGet(operation) ? operation.key : null }, call, (found) => {
+			scheduler.run(call, () =>
+				found === null ? serveRange(context, operation, call, identity) : sendFoundKey(context, operation, found, call, identity),
+			);
+		});
 	}
-}
-
-/** True if the range may return many keys, judging by the request alone. */
-function isLarge({ rangeEnd, limit, countOnly }: RangeOperation): boolean {
-	return rangeEnd.length > 0 && !countOnly && (limit <= 0 || limit > SMALL_KEYS_MAX);
 }
 
 function put(context: KvContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
 	const operation = decodePut(request);
 	if (operation === null) {
 		failMalformed(call);
-	} else if (isAccepted(call, checkPut(operation)) && passesGuard(context, 'write', call, identity)) {
-		const proposal = { kind: COMMAND_KIND.put, cost: putCost(operation), identity, key: operation.key, operation };
+	} else if (isAccepted(call, validatePut(operation)) && passesGuard(context, 'write', call, identity)) {
+		const proposal = { kind: COMMAND_KIND.put, cost: putCost(operation), identity, operation };
 		propose(context, proposal, request, call);
 	}
 }
@@ -114,27 +102,25 @@ function deleteRange(context: KvContext, request: Uint8Array, call: RpcCall, ide
 	const operation = decodeDeleteRange(request);
 	if (operation === null) {
 		failMalformed(call);
-	} else if (isAccepted(call, checkDelete(operation))) {
-		const proposal = { kind: COMMAND_KIND.delete_range, cost: 0, identity, key: operation.key, operation };
+	} else if (isAccepted(call, validateDelete(operation))) {
+		const proposal = { kind: COMMAND_KIND.delete_range, cost: 0, identity, operation };
 		propose(context, proposal, request, call);
 	}
 }
 
-/** A transaction that contains only ranges is served as a read. A transaction without operations counts as serializable. */
+/** A transaction that contains only ranges is served as a read. */
 function txn(context: KvContext, request: Uint8Array, call: RpcCall, identity: Identity): void {
 	const operation = decodeTxn(request);
 	if (operation === null) {
 		failMalformed(call);
-	} else if (isAccepted(call, checkTxn(operation, context.options.maxTxnOps))) {
-		const key = context.tenants.isOn ? (keysOfTxn(operation)[0] ?? EMPTY_BYTES) : EMPTY_BYTES;
+	} else if (isAccepted(call, validateTxn(operation, context.options.maxTxnOps))) {
 		if (isReadOnly(operation)) {
-			const params = { identity, key, serializable: isSerializable(operation), isGet: false, scheduler: context.scheduler } as const;
-			if (passesGuard(context, 'read', call, identity)) {
-				whenReadable(context, params, call, () => serveResponse(context, readSource(context, operation, identity), call));
-			}
+			admitRead(context, { identity, operation, lookupKey: null }, call, () => {
+				context.scheduler.run(call, () => serveResponse(context, readSource(context, operation, identity), call));
+			});
 			return;
 		}
-		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, key, operation };
+		const proposal = { kind: COMMAND_KIND.txn, cost: txnCost(operation), identity, operation };
 		// A transaction that only deletes frees space, so it is never shed.
 		if (proposal.cost === 0 || passesGuard(context, 'write', call, identity)) {
 			propose(context, proposal, request, call);
@@ -147,25 +133,9 @@ function compact(context: KvContext, request: Uint8Array, call: RpcCall, identit
 	const operation = decodeCompact(request);
 	if (operation === null) {
 		failMalformed(call);
-	} else if (isAccepted(call, checkCompact(operation))) {
-		propose(context, { kind: COMMAND_KIND.compact, cost: 0, identity, key: EMPTY_BYTES }, request, call);
+	} else if (isAccepted(call, validateCompact(operation))) {
+		propose(context, { kind: COMMAND_KIND.compact, cost: 0, identity }, request, call);
 	}
-}
-
-/** What admission control needs to know about the sender of a request. */
-interface Sender {
-	readonly identity: Identity;
-	/** One of the request's keys, used to find its tenant. */
-	readonly key: Uint8Array;
-}
-
-/** Fails the call and returns false if --overload-guard is shedding this kind of request. */
-function passesGuard({ tenants, overload }: KvContext, kind: Request, call: RpcCall, identity: Identity): boolean {
-	if (overload.level > 0 && !tenants.isRoot(identity) && !overload.admits(kind)) {
-		overload.refuse(call);
-		return false;
-	}
-	return true;
 }
 
 interface Proposed extends Sender {
@@ -176,7 +146,8 @@ interface Proposed extends Sender {
 	readonly operation?: PutOperation | DeleteRangeOperation | TxnOperation;
 }
 
-function propose(context: KvContext, { kind, cost, identity, key, operation }: Proposed, request: Uint8Array, call: RpcCall): void {
+function propose(context: KvContext, proposed: Proposed, request: Uint8Array, call: RpcCall): void {
+	const { kind, cost, identity, operation } = proposed;
 	if (request.length + ENTRY_OVERHEAD_BYTES > context.options.maxRequestBytes) {
 		failWithCode(call, CODES.request_too_large.code);
 		return;
@@ -206,47 +177,7 @@ function propose(context: KvContext, { kind, cost, identity, key, operation }: P
 		};
 		proposeWrite(context, kind, request, forCall(call, done), identity);
 	};
-	runFairly(context, context.writes, { identity, key }, { call, bytes: request.length, begin });
-}
-
-/** All clients of a tenant share one fair queue, and any other caller has its own. Without tenants, all share one, which disables fair queuing. */
-function runFairly({ tenants }: KvContext, limiter: FairLimiter, { identity, key }: Sender, request: FairRequest & { readonly call: RpcCall }): void {
-	const name = tenants.isOn ? (tenants.nameOf(identity, key) ?? callerName(request.call, identity)) : '';
-	if (!limiter.run(name, request)) {
-		failWithCode(request.call, CODES.too_many_requests.code);
-	}
-}
-
-interface ReadParams extends Sender {
-	readonly serializable: boolean;
-	/** True for a simple single-key read, which the store actor may serve. */
-	readonly isGet: boolean;
-	readonly scheduler: ResponseScheduler;
-}
-
-function whenReadable(context: KvContext, params: ReadParams, call: RpcCall, read: (found: FoundKey | null) => number): void {
-	const { worker, reads } = context;
-	const key = params.isGet ? params.key : null;
-	const ready: ReadDone = (code, found) => {
-		if (!call.isOver && isAccepted(call, code)) {
-			params.scheduler.run(call, () => read(found));
-		}
-	};
-	const begin = (caller: FairCaller): void => {
-		worker.awaitLinearizable((code, found) => {
-			ready(code, found);
-			reads.leave(caller);
-		}, key);
-	};
-	if (params.serializable) {
-		awaitSerializable(worker, ready, key);
-	} else {
-		runFairly(context, reads, params, { call, bytes: 0, begin });
-	}
-}
-
-function isSerializable(operation: TxnOperation): boolean {
-	return [...operation.success, ...operation.failure].every((each) => each.kind === 'range' && each.serializable);
+	runFairly(context, context.writes, proposed, { call, bytes: request.length, begin });
 }
 
 function isAccepted(call: RpcCall, code: number): boolean {

@@ -7,24 +7,14 @@ import type { ReadView } from '../../base/engine.ts';
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import { RANGE_RESTARTS_MAX, RESPONSE_BYTES_MAX, STREAMED_RESPONSES_MAX } from '../../base/limits.ts';
 import type { PagedResponse, PageLimits } from '../../protocol/etcdpb/paged-response.ts';
-import type { PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { MESSAGE_PAGE_BYTES, type MessagePage, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { isUnusable, readMigration } from '../../state/migration/record.ts';
-import { isStillReadable } from '../../state/mvcc/compaction.ts';
 import { PAGE_COST } from '../../state/mvcc/range-reader.ts';
-import { readStoreState } from '../../state/mvcc/store-state.ts';
-import type { LongRead, LongReads } from '../fairness/long-reads.ts';
+import { PagedRead, type RangeContext } from './paged-read.ts';
 import type { ResponseSource } from './response-source.ts';
-import { failWithCode, type ServiceContext } from './service-context.ts';
-import type { SortMemory, SortOwner } from './sort-memory.ts';
-
-export interface RangeContext extends ServiceContext {
-	readonly longReads: LongReads;
-	readonly sorts: SortMemory;
-	/** The worker's streamed responses, and the memory that they hold outside the pool. */
-	readonly streamed: { count: number; bytes: number };
-}
+import { failWithCode } from './service-context.ts';
+import type { SortMemory } from './sort-memory.ts';
 
 /** A step of measuring takes about 0.5 ms. It is short because other requests wait meanwhile. */
 const MEASURE_COST = 1_000;
@@ -33,36 +23,24 @@ const PAGE_LIMITS: PageLimits = { bytesMax: MESSAGE_PAGE_BYTES, costMax: PAGE_CO
 const UNPOOLED_BYTES_MAX = 2 * 2 ** 20;
 const WORKER_UNPOOLED_BYTES_MAX = 8 * 2 ** 20;
 const RANGES_PER_COUNT = 8;
-/** A pin expires unless progress renews it. Renewals end too, because the store grows for as long as the sweep of a compaction is blocked. */
-const RENEWAL_SECONDS = 5;
-const COMPACTED_SECONDS_MAX = 15 * 60;
 
-export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
-	readonly connection: object;
-	readonly remoteAddress: string;
+export class StreamedResponse extends PagedRead implements StreamedMessage {
 	bytes = 0;
-	readonly #context: RangeContext;
 	readonly #source: ResponseSource;
 	readonly #call: RpcCall;
-	readonly #account: PoolAccount;
 	/** Null while a sort waits for memory, and after an eviction or the end. */
 	#response: PagedResponse | null = null;
-	/** How often a migration had loaded the store when the response was opened. Each load replaces the history. */
-	#loads = 0;
 	#count = 0;
 	#unpooledBytes = 0;
 	#restarts = 0;
 	#unpin: (() => void) | null = null;
-	#pinnedAt = 0;
-	#uncompactedAt = 0;
+	/** Counts the steps of both passes. Progress extends the pin. */
+	#steps = 0;
 
 	constructor(context: RangeContext, source: ResponseSource, call: RpcCall) {
-		this.connection = call.connection;
-		this.remoteAddress = call.remoteAddress;
-		this.#context = context;
+		super(context, call);
 		this.#source = source;
 		this.#call = call;
-		this.#account = context.sorts.pool.open(this);
 	}
 
 	get isOver(): boolean {
@@ -75,14 +53,14 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	/** Takes over a response whose first step has just run. */
 	start(response: PagedResponse): void {
-		const { streamed } = this.#context;
+		const { streamed } = this.context;
 		if (streamed.count >= STREAMED_RESPONSES_MAX) {
-			this.#fail(CODES.too_many_requests.code);
+			this.abort(CODES.too_many_requests.code);
 			return;
 		}
 		this.#count = Math.ceil(response.rangeCount / RANGES_PER_COUNT);
 		streamed.count += this.#count;
-		this.#context.worker.reader.read((view) => this.#adopt(view, response));
+		this.context.worker.reader.read((view) => this.#adopt(view, response));
 		if (this.#afterStep(response)) {
 			this.resume();
 		}
@@ -90,21 +68,15 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	// ---- Measuring
 
-	resume(): void {
-		if (!this.#context.longReads.add(this)) {
-			this.#fail(CODES.too_many_requests.code);
-		}
-	}
-
 	page(): boolean {
 		if (this.isOver) {
 			// The client receives nothing, but an applied write must still reach the audit log.
-			this.#fail(CODES.read_interrupted.code);
+			this.abort(CODES.read_interrupted.code);
 			return false;
 		}
-		const code = this.#context.worker.reader.read((view) => this.#source.authorize(view) || this.#measure(view));
+		const code = this.context.worker.reader.read((view) => this.#source.authorize(view) || this.#measure(view));
 		if (code !== CODES.ok.code) {
-			this.#fail(code);
+			this.abort(code);
 			return false;
 		}
 		return this.#afterStep(must(this.#response, 'the response that was measured'));
@@ -112,7 +84,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	/** Nothing has been sent yet, so the response starts again if a compaction has overtaken its pin. Returns 0 or an error code. */
 	#measure(view: ReadView): number {
-		if (this.#response === null || !this.#keepReadable(view, this.#response)) {
+		if (this.#response === null || !this.#beginStep(view, this.#response)) {
 			this.#restarts += this.#response === null ? 0 : 1;
 			const mayOpen = this.#restarts <= RANGE_RESTARTS_MAX && !isUnusable(readMigration(view));
 			const response = mayOpen ? this.#source.open(view) : CODES.read_interrupted.code;
@@ -121,7 +93,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 			}
 			this.#adopt(view, response);
 		}
-		this.#response?.measure(view, MEASURE_COST, this.#context.worker.keyCounts);
+		this.#response?.measure(view, MEASURE_COST, this.context.worker.keyCounts);
 		return CODES.ok.code;
 	}
 
@@ -133,7 +105,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		} else if (memory === 'waiting') {
 			this.#response = null;
 		} else if (response.isMeasured) {
-			this.#account.release(this.#account.bytes - (response.heldBytes - this.#unpooledBytes));
+			this.sortAccount.release(this.sortAccount.bytes - (response.heldBytes - this.#unpooledBytes));
 			this.bytes = response.bytes;
 			this.#call.succeedStreamed(this);
 		} else {
@@ -143,18 +115,18 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 	}
 
 	#holdMemory(response: PagedResponse): ReturnType<SortMemory['grow']> {
-		const { streamed, sorts } = this.#context;
+		const { streamed, sorts } = this.context;
 		const free = Math.min(UNPOOLED_BYTES_MAX, WORKER_UNPOOLED_BYTES_MAX - streamed.bytes + this.#unpooledBytes);
 		if (response.heldBytes > free) {
 			response.dropLists();
 		}
 		const { heldBytes } = response;
 		this.#setUnpooled(heldBytes > free ? 0 : heldBytes);
-		return heldBytes > free ? sorts.grow(this, this.#account, heldBytes) : 'held';
+		return heldBytes > free ? sorts.grow(this, this.sortAccount, heldBytes) : 'held';
 	}
 
 	#setUnpooled(bytes: number): void {
-		this.#context.streamed.bytes += bytes - this.#unpooledBytes;
+		this.context.streamed.bytes += bytes - this.#unpooledBytes;
 		this.#unpooledBytes = bytes;
 	}
 
@@ -169,7 +141,7 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		}
 	}
 
-	#fail(code: number): void {
+	protected abort(code: number): void {
 		this.close();
 		failWithCode(this.#call, this.#source.isApplied ? CODES.response_lost.code : code);
 	}
@@ -178,18 +150,18 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	read(done: (page: MessagePage | number) => void): void {
 		const response = this.#response;
-		const page = response === null ? null : this.#context.worker.reader.read((view) => this.#readPage(view, response));
+		const page = response === null ? null : this.context.worker.reader.read((view) => this.#readPage(view, response));
 		if (page === null) {
 			done(this.interruptionCode);
 		} else if (page.pieces.length === 0) {
-			this.#context.later(0, () => this.read(done));
+			this.context.later(0, () => this.read(done));
 		} else {
 			done(page);
 		}
 	}
 
 	#readPage(view: ReadView, response: PagedResponse): MessagePage | null {
-		return this.#source.authorize(view) === CODES.ok.code && this.#keepReadable(view, response) ? response.read(view, PAGE_LIMITS) : null;
+		return this.#source.authorize(view) === CODES.ok.code && this.#beginStep(view, response) ? response.read(view, PAGE_LIMITS) : null;
 	}
 
 	/** A stalled response is evicted through the transport's account for its page, which closes the response too. */
@@ -201,9 +173,9 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 		this.#response = null;
 		this.#unpin?.();
 		this.#unpin = null;
-		this.#account.close();
+		this.sortAccount.close();
 		this.#setUnpooled(0);
-		this.#context.streamed.count -= this.#count;
+		this.context.streamed.count -= this.#count;
 		this.#count = 0;
 	}
 
@@ -211,30 +183,15 @@ export class StreamedResponse implements LongRead, SortOwner, StreamedMessage {
 
 	#adopt(view: ReadView, response: PagedResponse): void {
 		this.#response = response;
-		this.#loads = readMigration(view)?.loads ?? 0;
-		this.#pin(response);
-		this.#uncompactedAt = this.#pinnedAt;
-	}
-
-	/** Renews the pin if that is due. Returns false if the store no longer has the history of the response. */
-	#keepReadable(view: ReadView, response: PagedResponse): boolean {
-		const state = readStoreState(view);
-		const now = this.#context.clock();
-		if (response.oldestRevision >= state.compactRevision) {
-			this.#uncompactedAt = now;
-		}
-		if (now - this.#pinnedAt >= RENEWAL_SECONDS && now - this.#uncompactedAt < COMPACTED_SECONDS_MAX) {
-			this.#pin(response);
-		}
-		const migration = readMigration(view);
-		const isSameHistory = !isUnusable(migration) && (migration?.loads ?? 0) === this.#loads;
-		return isSameHistory && isStillReadable(state, response.oldestRevision);
-	}
-
-	#pin({ oldestRevision }: PagedResponse): void {
+		this.adoptHistory(view);
 		const unpinFormer = this.#unpin;
-		this.#unpin = this.#context.worker.pinRevision(oldestRevision);
-		this.#pinnedAt = this.#context.clock();
+		this.#unpin = this.context.worker.pinRevision(response.oldestRevision, () => this.#steps);
 		unpinFormer?.();
+	}
+
+	/** Counts a step. Returns false if the store no longer has the history of the response. */
+	#beginStep(view: ReadView, response: PagedResponse): boolean {
+		this.#steps += 1;
+		return this.checkHistory(view, response.oldestRevision) === CODES.ok.code;
 	}
 }

@@ -31,7 +31,7 @@ export interface PageSink {
 }
 
 /** The size of the values is unknown before the first page, so its reservation allows for one of the default maximum size. */
-const FIRST_PAGE_BYTES = 2 * 2 ** 20;
+export const FIRST_PAGE_BYTES = 2 * 2 ** 20;
 
 export class ResponseQueue {
 	readonly #sink: PageSink;

@@ -16,7 +16,7 @@ import type { V2Failure } from '../../state/v2/event.ts';
 import { openLargeV2, openV2, tooLarge, V2Listing, type V2Read } from '../../state/v2/read.ts';
 import { encodeV2Request } from '../../state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../state/v2/response-codec.ts';
-import type { LongReads } from '../fairness/long-reads.ts';
+import type { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { allowOnly } from '../http/router.ts';
 import type { V2Authorizer, WriteRouting } from './auth/authorizer.ts';
 import { readClusterId } from './cluster-view.ts';
@@ -36,7 +36,7 @@ export interface V2Options {
 	/** Counts reads for /v2/stats, if set. */
 	readonly reads?: ReadCounts;
 	/** Schedules large directory listings in time slices. If absent, they are served in one step. */
-	readonly listings?: LongReads;
+	readonly listings?: ResponseScheduler;
 	/** The output pool, for large listings. */
 	readonly pool: MemoryPool;
 }

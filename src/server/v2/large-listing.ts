@@ -1,6 +1,6 @@
 /**
  * Serves a v2 directory listing that is too large for one time slice. The listing is first encoded as JSON ("printed") piece by piece, from one read
- * transaction ("view"), and then written to the socket. Each API worker prints one listing at a time (server/fairness/long-reads.ts). A queued listing
+ * transaction ("view"), and then written to the socket. Each API worker prints one listing at a time, because it is in memory whole. A queued listing
  * holds no resources. It stays queued while the output pool is overdrawn.
  */
 
@@ -8,7 +8,7 @@ import type { ServerResponse } from 'node:http';
 import { releaseBytes } from '../../base/large-bytes.ts';
 import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
 import { LISTING_BYTES_MAX, type V2Listing } from '../../state/v2/read.ts';
-import type { LongRead } from '../fairness/long-reads.ts';
+import type { LongRead } from '../fairness/response-scheduler.ts';
 import { addressOf } from '../http/connection-caller.ts';
 import { Backlog, isOverdrawn } from '../memory/backlog.ts';
 
@@ -41,9 +41,6 @@ export const LISTING_PIECE_CHARACTERS = 32 * 2 ** 10;
 const WRITTEN_BYTES = 32 * 2 ** 10;
 /** The v2 store has no revisions to read from later, so a listing must be in memory whole. It may overdraw the pool up to this factor. */
 const POOL_FACTOR_MAX = 2;
-
-/** Only one listing is printed at a time, because its entire body is held in memory. */
-export const LARGE_LISTINGS_MAX = 1;
 
 export class LargeListing implements LongRead {
 	readonly connection: object;

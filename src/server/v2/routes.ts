@@ -9,7 +9,7 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { PeerStats } from '../../protocol/messages.ts';
 import { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { Audit } from '../auth/audit.ts';
-import { LongReads } from '../fairness/long-reads.ts';
+import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf, sendNotFound } from '../http/router.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
@@ -19,7 +19,6 @@ import { V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2
 import { readClusterId } from './cluster-view.ts';
 import { discoveryServiceRoute } from './discovery-service.ts';
 import { handleKeys, type V2Options } from './keys.ts';
-import { LARGE_LISTINGS_MAX } from './large-listing.ts';
 import { locate } from './location.ts';
 import { handleMachines, handleMembers, v2LeaderRoute } from './members.ts';
 import { modulesRoute } from './modules/modules-route.ts';
@@ -93,7 +92,10 @@ export function v2Routes(ports: V2RoutesPorts, options: V2RoutesOptions): readon
 		leaderMilliseconds: () => worker.ticksOfLeader * options.tickMilliseconds,
 	});
 	const discovery = discoveryServiceRoute({ worker, authorizer, newToken: () => randomBytes(TOKEN_BYTES).toString('hex') });
-	const keys = v2Route({ worker, changes, authorizer, passwords }, { ...options, reads, listings: new LongReads(later, LARGE_LISTINGS_MAX), pool });
+	const keys = v2Route(
+		{ worker, changes, authorizer, passwords },
+		{ ...options, reads, listings: new ResponseScheduler({ later }, 'sequential'), pool },
+	);
 	const redirects = new Redirects(worker, options.requestMilliseconds, workers.times('v2 redirects', 1));
 	const current = ({ path, handle }: HttpRoute): HttpRoute => ({ path, handle: (request, response) => redirects.handle(request, response, handle) });
 	const routes = [stats, v2LeaderRoute(worker), current(keys), discovery, current(modulesRoute(worker, authorizer, options.writeRouting))];

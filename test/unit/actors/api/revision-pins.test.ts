@@ -158,3 +158,19 @@ test('revision pins: progress extends a pin, but not beyond a quarter of an hour
 	}
 	assert.equal(Math.round(seconds / 60), 17);
 });
+
+test('revision pins: the age of a pin counts from the compaction of its revision', () => {
+	const compactedAt = 3_600;
+	const reported: number[] = [];
+	let seconds = 0;
+	const pins = new RevisionPins((oldest) => reported.push(oldest), 1_000);
+	pins.pin(
+		7,
+		() => seconds,
+		() => seconds >= compactedAt,
+	);
+	for (; reported.at(-1) === 7 && seconds < 2 * compactedAt; seconds++) {
+		pins.tick();
+	}
+	assert.equal(Math.round((seconds - compactedAt) / 60), 17);
+});

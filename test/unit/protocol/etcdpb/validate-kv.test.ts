@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES, type CodeName } from '../../../../src/base/error-codes.ts';
-import { checkDelete, checkPut, checkRange, checkTxn } from '../../../../src/protocol/etcdpb/validate-kv.ts';
+import { validateDelete, validatePut, validateRange, validateTxn } from '../../../../src/protocol/etcdpb/validate-kv.ts';
 import type { Operation, TxnOperation } from '../../../../src/state/mvcc/operations.ts';
 import { bytes, compare, del, put, range, txn } from './kv-requests.ts';
 
@@ -12,20 +12,20 @@ function nameOf(code: number): CodeName | undefined {
 }
 
 const SINGLE: readonly { readonly what: string; readonly code: number; readonly is: CodeName }[] = [
-	{ what: 'a put without a key', code: checkPut(put('')), is: 'empty_key' },
-	{ what: 'a put with ignore_value and a value', code: checkPut(put('k', { ignoreValue: true })), is: 'value_provided' },
-	{ what: 'a put with ignore_lease and a lease', code: checkPut(put('k', { ignoreLease: true, lease: 1n })), is: 'lease_provided' },
+	{ what: 'a put without a key', code: validatePut(put('')), is: 'empty_key' },
+	{ what: 'a put with ignore_value and a value', code: validatePut(put('k', { ignoreValue: true })), is: 'value_provided' },
+	{ what: 'a put with ignore_lease and a lease', code: validatePut(put('k', { ignoreLease: true, lease: 1n })), is: 'lease_provided' },
 	{
 		what: 'a put with ignore_value and ignore_lease',
-		code: checkPut(put('k', { ignoreValue: true, ignoreLease: true, value: bytes('') })),
+		code: validatePut(put('k', { ignoreValue: true, ignoreLease: true, value: bytes('') })),
 		is: 'ok',
 	},
-	{ what: 'a put', code: checkPut(put('k')), is: 'ok' },
-	{ what: 'a delete without a key', code: checkDelete(del('')), is: 'empty_key' },
-	{ what: 'a range without a key', code: checkRange(range('')), is: 'empty_key' },
-	{ what: 'a range with an unknown order', code: checkRange(range('k', { sortOrder: 3 })), is: 'invalid_sort_option' },
-	{ what: 'a range with an unknown target', code: checkRange(range('k', { sortTarget: -1 })), is: 'invalid_sort_option' },
-	{ what: 'a range', code: checkRange(range('k', { sortOrder: 2, sortTarget: 4 })), is: 'ok' },
+	{ what: 'a put', code: validatePut(put('k')), is: 'ok' },
+	{ what: 'a delete without a key', code: validateDelete(del('')), is: 'empty_key' },
+	{ what: 'a range without a key', code: validateRange(range('')), is: 'empty_key' },
+	{ what: 'a range with an unknown order', code: validateRange(range('k', { sortOrder: 3 })), is: 'invalid_sort_option' },
+	{ what: 'a range with an unknown target', code: validateRange(range('k', { sortTarget: -1 })), is: 'invalid_sort_option' },
+	{ what: 'a range', code: validateRange(range('k', { sortOrder: 2, sortTarget: 4 })), is: 'ok' },
 ];
 
 for (const { what, code, is } of SINGLE) {
@@ -79,7 +79,7 @@ const TXNS: readonly { readonly what: string; readonly txn: TxnOperation; readon
 
 for (const { what, txn: operation, is } of TXNS) {
 	test(`rpc: validate: txn: ${what} is ${is}`, () => {
-		assert.equal(nameOf(checkTxn(operation, OPS_MAX)), is);
+		assert.equal(nameOf(validateTxn(operation, OPS_MAX)), is);
 	});
 }
 
@@ -87,5 +87,5 @@ test('rpc: validate: txn: tens of thousands of nested puts and deletes are check
 	const leaf = (i: number): TxnOperation =>
 		txn(Array.from({ length: 100 }, (_, j) => (j % 2 === 0 ? put(`p${i}/${j}`) : del(`d${i}/${j}`, `d${i}/${j}~`))));
 	const large = txn(Array.from({ length: 400 }, (_, i) => leaf(i)));
-	assert.equal(checkTxn(large, 10_000), CODES.ok.code);
+	assert.equal(validateTxn(large, 10_000), CODES.ok.code);
 });

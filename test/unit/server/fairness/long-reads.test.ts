@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { READS_DEFERRED_MAX } from '../../../../src/base/limits.ts';
-import { type LongRead, LongReads } from '../../../../src/server/fairness/long-reads.ts';
+import { type LongRead, ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
 
 /** Records the pages that are read, by name. The test runs each time slice. */
 class Fixture {
 	readonly pages: string[] = [];
-	readonly reads: LongReads;
+	readonly reads: ResponseScheduler;
 	readonly #works: (() => void)[] = [];
 
-	constructor(all: number) {
-		this.reads = new LongReads((_milliseconds, work) => void this.#works.push(work), all);
+	constructor(pageOrder: 'interleaved' | 'sequential') {
+		this.reads = new ResponseScheduler({ later: (_milliseconds, work) => void this.#works.push(work) }, pageOrder);
 	}
 
 	/** `from` overrides the connection. By default each read has its own. */
@@ -40,7 +40,7 @@ class Fixture {
 }
 
 test('grpc: long reads: one page per time slice, round-robin', () => {
-	const fixture = new Fixture(10);
+	const fixture = new Fixture('interleaved');
 	fixture.add('a', 3);
 	fixture.add('b', 1);
 	fixture.add('c', 2);
@@ -49,16 +49,16 @@ test('grpc: long reads: one page per time slice, round-robin', () => {
 	assert.equal(fixture.run(), 'abcaca');
 });
 
-test('grpc: long reads: reads above the concurrency limit start after the others', () => {
-	const fixture = new Fixture(2);
+test('grpc: long reads: a sequential read starts after the previous one has ended', () => {
+	const fixture = new Fixture('sequential');
 	fixture.add('a', 2);
 	fixture.add('b', 2);
 	fixture.add('c', 2);
-	assert.equal(fixture.run(), 'ababcc');
+	assert.equal(fixture.run(), 'aabbcc');
 });
 
 test('grpc: long reads: a read that must wait is skipped, and starts when it may', () => {
-	const fixture = new Fixture(1);
+	const fixture = new Fixture('sequential');
 	const waiting = fixture.add('a', 1, true);
 	fixture.add('b', 2);
 	for (let slices = 0; slices < 4; slices++) {
@@ -70,7 +70,7 @@ test('grpc: long reads: a read that must wait is skipped, and starts when it may
 });
 
 test('grpc: long reads: the number of waiting reads is limited', () => {
-	const fixture = new Fixture(1);
+	const fixture = new Fixture('sequential');
 	for (let i = 0; i < READS_DEFERRED_MAX; i++) {
 		fixture.add('a', 1);
 	}
@@ -78,7 +78,7 @@ test('grpc: long reads: the number of waiting reads is limited', () => {
 });
 
 test('grpc: long reads: pages are shared round-robin by connection, however many reads one has', () => {
-	const fixture = new Fixture(10);
+	const fixture = new Fixture('interleaved');
 	const connection = {};
 	for (const name of ['a', 'b', 'c']) {
 		fixture.add(name, 2, false, { connection });
@@ -88,7 +88,7 @@ test('grpc: long reads: pages are shared round-robin by connection, however many
 });
 
 test('grpc: long reads: a waiting read starts before the next read of a connection that was just served', () => {
-	const fixture = new Fixture(1);
+	const fixture = new Fixture('sequential');
 	const connection = {};
 	for (const name of ['a', 'b', 'c']) {
 		fixture.add(name, 1, false, { connection });
@@ -98,7 +98,7 @@ test('grpc: long reads: a waiting read starts before the next read of a connecti
 });
 
 test('grpc: long reads: a canceled read releases its resources even if it must wait', () => {
-	const fixture = new Fixture(1);
+	const fixture = new Fixture('sequential');
 	const waiting = fixture.add('a', 2, true);
 	fixture.runSlice();
 	waiting.isOver = true;

@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../../../src/base/assert.ts';
+import { CODES } from '../../../../src/base/error-codes.ts';
 import type { CommandKind } from '../../../../src/protocol/command.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
 import type { RpcStream } from '../../../../src/protocol/interfaces/rpc-engine.ts';
+import { SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { callerOf } from '../../../../src/server/auth/served-methods.ts';
-import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
+import { FairLimiter } from '../../../../src/server/fairness/fair-limiter.ts';
+import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
 import { rangeStreamMethod } from '../../../../src/server/grpc/range-stream.ts';
 import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
+import { writeMigration } from '../../../../src/state/migration/record.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { STOPPED_CLOCK, unlimitedPools } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l'), serializable: true };
@@ -23,6 +27,7 @@ const SORT = { target: pb.RangeRequest.SortTarget, order: pb.RangeRequest.SortOr
 /** A RangeStream call in which the test controls the client's backpressure and runs the worker's time slices. */
 class Fixture {
 	readonly worker = new MemoryWorker();
+	readonly pool = new SharedPool({ name: 'output', bytesMax: 2 ** 26 });
 	readonly chunks: pb.RangeResponse[] = [];
 	isWritable = true;
 	ended: readonly [number, string] | null = null;
@@ -42,7 +47,14 @@ class Fixture {
 			storeSizes: () => sizes,
 			tables: new AuthTableCache(),
 		};
-		this.#method = rangeStreamMethod({ ...context, longReads: new LongReads(later), sorts: new SortMemory(unlimitedPools().output, later) });
+		this.#method = rangeStreamMethod({
+			...context,
+			tenants: { isOn: false },
+			overload: { level: 0 },
+			reads: new FairLimiter(STOPPED_CLOCK),
+			pageScheduler: new ResponseScheduler({ later }),
+			sorts: new SortMemory(this.pool, later),
+		});
 	}
 
 	async fill(keys: number): Promise<void> {
@@ -200,4 +212,27 @@ test('grpc: range stream: reads are linearizable unless serializable is set, and
 	refused.request({ ...ALL, serializable: false });
 	await eventually(() => refused.ended !== null, { what: 'a refusal' });
 	assert.equal(refused.chunks.length, 0);
+});
+
+test('grpc: range stream: no chunk is read while the output pool is full', async () => {
+	const fixture = await filled(2_500);
+	const other = fixture.pool.open({ connection: {}, remoteAddress: '', evict: assert.fail });
+	other.charge(fixture.pool.bytesMax);
+	fixture.request(ALL);
+	fixture.run();
+	assert.equal(fixture.chunks.length, 0);
+	other.close();
+	await eventually(() => fixture.run() > 0 && fixture.ended !== null, { what: 'the end of the stream' });
+	assert.deepEqual([fixture.ended, fixture.pool.usedBytes], [[0, ''], 0]);
+});
+
+test('grpc: range stream: the stream fails if a migration replaces the history between two chunks', async () => {
+	const fixture = await filled(2_500);
+	fixture.isWritable = false;
+	const events = fixture.request(ALL);
+	fixture.run();
+	fixture.worker.reader.write((view) => writeMigration(view, { phase: 'following', loads: 1 }));
+	events.drained();
+	fixture.run();
+	assert.deepEqual([fixture.chunks.length, fixture.ended], [1, [CODES.read_interrupted.grpc, CODES.read_interrupted.text]]);
 });

@@ -6,7 +6,7 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { REAL_TIME, SharedPool, STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { AuditedCall } from '../../../../src/server/auth/audit.ts';
-import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
+import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
 import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { StreamedResponse } from '../../../../src/server/grpc/streamed-response.ts';
 import { ResponseQueue } from '../../../../src/server/memory/response-queue.ts';
@@ -52,7 +52,7 @@ class Subject {
 			worker,
 			later,
 			clock: STOPPED_CLOCK,
-			longReads: new LongReads(later),
+			pageScheduler: new ResponseScheduler({ later }),
 			sorts: new SortMemory(pool, later),
 			streamed: { count: 0, bytes: 0 },
 		};
@@ -120,4 +120,13 @@ test('grpc: streamed response: an applied write is audited once if its client ca
 	subject.call.isOver = true;
 	subject.pass(2);
 	assert.deepEqual([entries, subject.worker.held], [[['ann', true, CODES.response_lost.text]], []]);
+});
+
+test('grpc: streamed response: each page counts as progress, which extends the pin', async (t) => {
+	const subject = new Subject();
+	const { mock } = t.mock.method(subject.worker, 'pinRevision');
+	subject.start(SORT);
+	await subject.assertSent();
+	const [, progressOf] = mock.calls[0].arguments;
+	assert.equal(progressOf(), PAGES);
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
-import { LongReads } from '../../../../src/server/fairness/long-reads.ts';
-import { LARGE_LISTINGS_MAX, LargeListing, LISTING_CHARACTERS_AT_ONCE, type OpenListing } from '../../../../src/server/v2/large-listing.ts';
+import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
+import { LargeListing, LISTING_CHARACTERS_AT_ONCE, type OpenListing } from '../../../../src/server/v2/large-listing.ts';
 import { V2Listing } from '../../../../src/state/v2/read.ts';
 
 const NODES = 3;
@@ -28,11 +28,16 @@ class Fixture {
 	readonly #works: (() => void)[] = [];
 	/** Set to simulate that the store was replaced. */
 	isLost = false;
-	readonly #longReads = new LongReads((milliseconds, work) => {
-		// A listing that must wait is polled after a delay, not in every time slice.
-		this.waits += Number(milliseconds > 0);
-		this.#works.push(work);
-	}, LARGE_LISTINGS_MAX);
+	readonly #longReads = new ResponseScheduler(
+		{
+			later: (milliseconds, work) => {
+				// A listing that must wait is polled after a delay, not in every time slice.
+				this.waits += Number(milliseconds > 0);
+				this.#works.push(work);
+			},
+		},
+		'sequential',
+	);
 	readonly pool = new SharedPool({ name: 'output', bytesMax: 2 ** 30 });
 	waits = 0;
 	largestWrite = 0;

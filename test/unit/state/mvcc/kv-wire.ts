@@ -9,7 +9,7 @@ import {
 	encodeTxnResponse,
 } from '../../../../src/protocol/etcdpb/kv-responses.ts';
 import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.ts';
-import { checkDelete, checkPut, checkRange, checkTxn } from '../../../../src/protocol/etcdpb/validate-kv.ts';
+import { validateDelete, validatePut, validateRange, validateTxn } from '../../../../src/protocol/etcdpb/validate-kv.ts';
 import { executeDeleteRange, executePut, executeTxn } from '../../../../src/state/mvcc/execute.ts';
 import type { Compare, Operation, RangeOperation, TxnOperation } from '../../../../src/state/mvcc/operations.ts';
 import { readRange } from '../../../../src/state/mvcc/range.ts';
@@ -88,7 +88,7 @@ export function responseOf(subject: Subject, operation: Operation): Wire | strin
 	const wire = toWire(operation) as never;
 	if (operation.kind === 'put') {
 		const put = decodePut(pb.PutRequest.encode(wire).finish());
-		const code = put === null ? 0 : checkPut(put);
+		const code = put === null ? 0 : validatePut(put);
 		const result = put === null || code !== 0 ? refusal(code) : subject.write((view, state) => executePut({ view, state, latest }, put));
 		return result.kind === 'refusal'
 			? textOfCode(result.code)
@@ -96,7 +96,7 @@ export function responseOf(subject: Subject, operation: Operation): Wire | strin
 	}
 	if (operation.kind === 'delete_range') {
 		const del = decodeDeleteRange(pb.DeleteRangeRequest.encode(wire).finish());
-		const code = del === null ? 0 : checkDelete(del);
+		const code = del === null ? 0 : validateDelete(del);
 		const result = del === null || code !== 0 ? refusal(code) : subject.write((view, state) => executeDeleteRange({ view, state, latest }, del));
 		if (result.kind === 'refusal') {
 			return textOfCode(result.code);
@@ -105,7 +105,7 @@ export function responseOf(subject: Subject, operation: Operation): Wire | strin
 	}
 	if (operation.kind === 'range') {
 		const range = decodeRange(pb.RangeRequest.encode(wire).finish());
-		const code = range === null ? 0 : checkRange(range);
+		const code = range === null ? 0 : validateRange(range);
 		const result = range === null || code !== 0 ? refusal(code) : subject.engine.read((view) => readRange(view, range, latest));
 		return result.kind === 'refusal'
 			? textOfCode(result.code)
@@ -117,7 +117,7 @@ export function responseOf(subject: Subject, operation: Operation): Wire | strin
 function txnResponse(subject: Subject, bytes: Uint8Array): Wire | string {
 	const { latest } = subject;
 	const txn: TxnOperation | null = decodeTxn(bytes);
-	const code = txn === null ? 0 : checkTxn(txn, MAX_TXN_OPS);
+	const code = txn === null ? 0 : validateTxn(txn, MAX_TXN_OPS);
 	const result = txn === null || code !== 0 ? refusal(code) : subject.write((view, state) => executeTxn({ view, state, latest }, txn));
 	if (result.kind === 'refusal') {
 		return textOfCode(result.code);
