@@ -31,7 +31,10 @@ export const BULK_BURST_CASES: readonly Case[] = [
 	{ name: 'bulk-haproxy', setup: ONE_GIB, scenario: putThroughHaproxy },
 ];
 
-export const BULK_HALF_GIB_CASES = slowAndSuspendedCases('512mib', HALF_GIB, UPLOAD_40);
+export const BULK_HALF_GIB_CASES: readonly Case[] = [
+	...slowAndSuspendedCases('512mib', HALF_GIB, UPLOAD_40),
+	{ name: 'bulk-slow-range-streams', setup: HALF_GIB, scenario: slow({ ...SLOW_DOWNLOAD, operation: 'range-stream' }), etcd: 'concurrently' },
+];
 export const BULK_ONE_GIB_CASES = slowAndSuspendedCases('1gib', ONE_GIB, UPLOAD_100);
 
 export const BULK_ANONYMOUS_CASES: readonly Case[] = [

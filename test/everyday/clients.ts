@@ -24,7 +24,7 @@ export interface Link {
 	readonly isSuspended?: boolean;
 }
 
-type GrpcOnlyOperation = 'fill' | 'delete' | 'revoke' | 'await-empty' | 'bystander';
+type GrpcOnlyOperation = 'fill' | 'range-stream' | 'delete' | 'revoke' | 'await-empty' | 'bystander';
 
 export interface Load {
 	readonly operation: 'ping' | 'probe' | 'put' | 'list' | 'put-and-list' | 'txn' | 'txn-with-put' | 'watch' | GrpcOnlyOperation;

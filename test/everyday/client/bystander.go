@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -28,6 +29,9 @@ type bystander struct {
 	client *clientv3.Client
 	lease  clientv3.LeaseID
 	events clientv3.WatchChan
+	// One stream serves all renewals. KeepAliveOnce would open a stream each time, for which the client logs in again.
+	renewals pb.Lease_LeaseKeepAliveClient
+	renewing sync.Mutex
 }
 
 // The calls of one kind, including those that failed.
@@ -47,7 +51,8 @@ func newBystander(ctx context.Context, c *caller) (*bystander, error) {
 		return nil, err
 	}
 	events := client.Watch(context.Background(), watchedKey, clientv3.WithRev(put.Header.Revision))
-	return &bystander{c, client, lease.ID, events}, nil
+	renewals, err := clientv3.RetryLeaseClient(client).LeaseKeepAlive(context.Background())
+	return &bystander{caller: c, client: client, lease: lease.ID, events: events, renewals: renewals}, err
 }
 
 // run gives each kind of call its own loop, so that a kind that is blocked does not hide the delays of the others.
@@ -57,7 +62,9 @@ func (b *bystander) run() {
 	all.Go(func() { b.repeat("prev_kv put", requestPause, b.putWithPrevKV) })
 	all.Go(func() { b.repeat("list", listPause, b.caller.list) })
 	all.Go(func() { b.repeat("watch", requestPause, b.putAndAwaitEvent) })
-	all.Go(func() { b.repeat("lease", requestPause, b.renewLease) })
+	all.Go(func() {
+		b.repeat("lease", requestPause, func(ctx context.Context) error { return await(ctx, b.renewLease) })
+	})
 	all.Wait()
 }
 
@@ -116,7 +123,16 @@ func (b *bystander) putAndAwaitEvent(ctx context.Context) error {
 	}
 }
 
-func (b *bystander) renewLease(ctx context.Context) error {
-	_, err := b.client.KeepAliveOnce(ctx, b.lease)
+// renewLease first waits for earlier renewals that timed out.
+func (b *bystander) renewLease() error {
+	b.renewing.Lock()
+	defer b.renewing.Unlock()
+	if err := b.renewals.Send(&pb.LeaseKeepAliveRequest{ID: int64(b.lease)}); err != nil {
+		return err
+	}
+	response, err := b.renewals.Recv()
+	if err == nil && response.TTL <= 0 {
+		return errors.New("the lease expired")
+	}
 	return err
 }

@@ -75,16 +75,11 @@ func (c *caller) call(ctx context.Context) error {
 		}
 		return c.Data.verify(p.Kvs)
 	case "watch":
-		received := make(chan error, 1)
-		go func() { received <- c.receiveEvents() }()
-		select {
-		case err := <-received:
-			return err
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		return await(ctx, c.receiveEvents)
 	case "fill":
 		return c.store.(*grpcStore).fill(ctx, c.index)
+	case "range-stream":
+		return c.store.(*grpcStore).rangeStream(ctx)
 	case "delete":
 		return c.store.(*grpcStore).delete(ctx)
 	case "revoke":
@@ -93,6 +88,18 @@ func (c *caller) call(ctx context.Context) error {
 		return c.store.(*grpcStore).awaitEmpty(ctx)
 	}
 	return fmt.Errorf("unknown operation %q", c.Operation)
+}
+
+// await applies a deadline to work on a stream that outlives the call.
+func await(ctx context.Context, work func() error) error {
+	ended := make(chan error, 1)
+	go func() { ended <- work() }()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // ping reads an empty range.

@@ -70,6 +70,18 @@ func (s *grpcStore) list(ctx context.Context, from string, limit, revision int64
 	return p, nil
 }
 
+func (s *grpcStore) rangeStream(ctx context.Context) error {
+	chunks, err := s.client.GetStream(ctx, s.Data.key(0), s.toEnd())
+	if err != nil {
+		return err
+	}
+	response, err := clientv3.GetStreamToGetResponse(chunks)
+	if err != nil {
+		return err
+	}
+	return s.Data.verify(entriesOf(response.Kvs))
+}
+
 func (s *grpcStore) listInTxn(ctx context.Context, alsoPuts bool) (page, error) {
 	operations := []clientv3.Op{clientv3.OpGet(s.Data.key(0), s.toEnd())}
 	if alsoPuts {
