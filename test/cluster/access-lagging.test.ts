@@ -49,6 +49,32 @@ function revoke(name: string): Promise<void> {
 	return current.change('UserRevokeRole', pb.AuthUserRevokeRoleRequest.encode({ name, role: name }).finish(), root);
 }
 
+/** Sends a get that the lagging member admits before it applies `change`, and executes afterward. Returns the error message. */
+async function getAcross(name: string, change: () => Promise<void>): Promise<string> {
+	const token = await addOwner(name);
+	world.relay.cut();
+	await change();
+	const get = lagging.get(`${name}/k`, token);
+	// This call follows the get on the same connection, and needs no other member.
+	await lagging.call('/grpc.health.v1.Health/Check', new Uint8Array(0));
+	world.relay.heal();
+	return (await get).message;
+}
+
+test('lagging member: a waiting read survives an unrelated change', async () => {
+	const addRole = () => current.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name: 'unrelated' }).finish(), root);
+	assert.equal(await getAcross('reader', addRole), '');
+});
+
+test('lagging member: a waiting read fails after a change of its password', async () => {
+	const request = pb.AuthUserChangePasswordRequest.encode({ name: 'changed', password: 'new' }).finish();
+	assert.match(await getAcross('changed', () => current.change('UserChangePassword', request, root)), /revision of auth store is old/);
+});
+
+test('lagging member: a waiting read fails after the revocation of its permission', async () => {
+	assert.match(await getAcross('denied', () => revoke('denied')), /permission denied/);
+});
+
 test('lagging member: a read after an acknowledged grant succeeds', async () => {
 	const token = await addOwner('granted');
 	world.relay.delayMilliseconds = 300;

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { GATEWAY_METHODS } from '../../src/server/gateway/methods.ts';
 import { AuthClient } from '../support/auth-client.ts';
 import { letterOf, RPC_ROWS } from '../support/auth-rows.ts';
@@ -50,15 +49,26 @@ after(async () => {
 	await member.kill();
 });
 
-/** Also works for streams, because a rejection precedes any other response. */
+/** A rejection ends every stream except Watch, which reports it in a response. */
 async function grpcOutcome(path: string): Promise<string> {
-	const { message, bytes } = await client.call(path, RPC_ROWS[path]?.request ?? new Uint8Array(0), token);
-	return letterOf(path === WATCH ? message + pb.WatchResponse.decode(bytes).cancel_reason : message);
+	const request = RPC_ROWS[path]?.request ?? new Uint8Array(0);
+	if (path !== WATCH) {
+		return letterOf((await client.call(path, request, token)).message);
+	}
+	const stream = client.watch(token);
+	stream.sendBytes(request);
+	const { cancel_reason } = await stream.next();
+	stream.cancel();
+	return letterOf(cancel_reason);
 }
 
 async function jsonOutcome(path: string): Promise<string> {
-	const init = { method: 'POST', body: '{}', headers: { authorization: token }, signal: AbortSignal.timeout(WAIT_MS) };
-	return letterOf(await (await fetch(member.clientUrl + path, init)).text());
+	const body = JSON.stringify(path.endsWith('/watch') ? { create_request: { key: btoa('k') } } : {});
+	const init = { method: 'POST', body, headers: { authorization: token }, signal: AbortSignal.timeout(WAIT_MS) };
+	const reader = (await fetch(member.clientUrl + path, init)).body.pipeThrough(new TextDecoderStream()).getReader();
+	const { value } = await reader.read();
+	await reader.cancel();
+	return letterOf(value);
 }
 
 const rpcsRequiringToken = Object.keys(RPC_ROWS).filter((rpc) => RPC_ROWS[rpc]?.expected[1] === INVALID);
@@ -75,7 +85,6 @@ test('auth expired: gRPC: every RPC that requires a token rejects an expired one
 test('auth expired: JSON: every path rejects an expired token if its RPC does', async () => {
 	const paths = [...GATEWAY_METHODS].filter(([, { rpc }]) => rpcsRequiringToken.includes(rpc)).map(([path]) => path);
 	const seen: (readonly [string, string])[] = [];
-	// Sequential, to reuse one connection.
 	for (const path of paths) {
 		seen.push([path, await jsonOutcome(path)]);
 	}

@@ -3,7 +3,7 @@
  * For backpressure, the API worker acknowledges the bytes that each connection has accepted. The watch worker limits the unacknowledged bytes per
  * stream, so a slow client does not delay other clients. Responses are not decoded, apart from their `created` flag.
  */
-import { assert } from '../../base/assert.ts';
+import { assert, must } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
 import { CODES } from '../../base/error-codes.ts';
 import { WATCH_ACK_BYTES, WORKER_WATCH_CREATES_MAX, WORKER_WATCH_STREAMS_MAX } from '../../base/limits.ts';
@@ -135,7 +135,12 @@ class OpenStream implements WatchStream {
 	#isOpen = true;
 	/** True once a create request for this stream has been sent to the watch worker. */
 	#isAnnounced = false;
+	/** The create requests that have no response yet, including those in `#refusals`. */
 	#creating = 0;
+	/** The number of create requests that have left `#creating`. */
+	#created = 0;
+	/** The refusals that wait for earlier create requests, by the value of `#created` at which each is due. */
+	#refusals: Map<number, Uint8Array> | null = null;
 	/** Bytes that the connection has accepted, and that are not yet acknowledged to the watch worker. */
 	#bytesToAck = 0;
 	#isAckQueued = false;
@@ -155,19 +160,49 @@ class OpenStream implements WatchStream {
 	}
 
 	create(request: WatchRequest, revision: number | null = null): void {
-		if (!this.#isOpen) {
+		if (!this.#beginCreation()) {
 			return;
 		}
-		if (!this.#watches.creating()) {
-			this.end(CODES.too_many_requests.code);
-			return;
-		}
-		this.#creating += 1;
 		this.#isAnnounced = true;
 		const { workerId, ports } = this.#watches;
 		const key = request.key.length === 0 ? FIRST_KEY : request.key;
 		const stamp = revision ?? ports.revision();
 		ports.post({ kind: 'watch_create', workerId, stream: this.id, stamp, hasWaited: revision !== null, ...request, key });
+	}
+
+	refuse(response: Uint8Array): void {
+		const position = this.#created + this.#creating;
+		if (this.#beginCreation()) {
+			this.#refusals ??= new Map();
+			this.#refusals.set(position, response);
+			this.#deliverRefusals();
+		}
+	}
+
+	/** Returns false if the stream has ended. */
+	#beginCreation(): boolean {
+		if (this.#isOpen && this.#watches.creating()) {
+			this.#creating += 1;
+			return true;
+		}
+		this.end(CODES.too_many_requests.code);
+		return false;
+	}
+
+	#endCreation(): void {
+		this.#creating -= 1;
+		this.#created += 1;
+		this.#watches.created(1);
+	}
+
+	/** The watch worker has not sent these responses, so their bytes are not acknowledged. */
+	#deliverRefusals(): void {
+		while (this.#isOpen && this.#refusals?.has(this.#created) === true) {
+			const response = must(this.#refusals.get(this.#created), 'the refusal that is due');
+			this.#refusals.delete(this.#created);
+			this.#endCreation();
+			this.#respondInOrder(response);
+		}
 	}
 
 	cancel(watchId: bigint): void {
@@ -184,10 +219,14 @@ class OpenStream implements WatchStream {
 
 	deliver(response: Uint8Array): void {
 		if (this.#creating > 0 && isCreatedResponse(response)) {
-			this.#creating -= 1;
-			this.#watches.created(1);
+			this.#endCreation();
 		}
 		this.#blockedBytes += response.length;
+		this.#respondInOrder(response);
+		this.#deliverRefusals();
+	}
+
+	#respondInOrder(response: Uint8Array): void {
 		if (this.#whole === null) {
 			this.#respond(response);
 		} else {

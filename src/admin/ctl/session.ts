@@ -77,9 +77,9 @@ export class Session {
 		return new Session({ ...this.#options, token: '', channel });
 	}
 
-	/** Returns a session for a single endpoint, with the same user and certificates. */
+	/** Returns a session for a single endpoint, with the same user and certificates. It also reaches a member that is not ready. */
 	at(endpoint: string): Session {
-		return new Session({ ...this.#options, channel: async () => ({ ...(await this.connection()), endpoints: [endpoint] }) });
+		return new Session({ ...this.#options, channel: async () => ({ ...(await this.connection()), endpoints: [endpoint], acceptsUnready: true }) });
 	}
 
 	/** Runs `work` with a session for a single endpoint, and then closes that session. */

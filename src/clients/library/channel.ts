@@ -17,6 +17,8 @@ export interface ChannelOptions {
 	readonly user?: { readonly name: string; readonly password: string };
 	/** The connect timeout for each endpoint. Default: 2 s. */
 	readonly connectMs?: number;
+	/** Also connects to a member that is not ready to serve, for example to request its status. */
+	readonly acceptsUnready?: boolean;
 }
 
 const CONNECT_MILLISECONDS = 2_000;
@@ -167,6 +169,9 @@ export class Channel {
 		if (this.#connection === null || !this.#connection.open) {
 			const { tls = {}, connectMs = CONNECT_MILLISECONDS } = this.#options;
 			this.#connection = new Connection(this.endpoints[this.#at] ?? '', tls, connectMs);
+			if (this.#options.acceptsUnready === true) {
+				this.#connection.solicitSettings();
+			}
 		}
 		return this.#connection;
 	}

@@ -48,6 +48,8 @@ const PING_TIMEOUT_MILLISECONDS = 2_000;
 const WINDOW_BYTES = 4 * 2 ** 20;
 /** Node's maxSessionMemory. Above it, Node drops responses and rejects calls. Buffered requests alone can exceed the default of 10 MB. */
 const SESSION_MEGABYTES_MAX = 1_000;
+const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
+const SOLICIT_AFTER_MILLISECONDS = 100;
 
 export class Connection {
 	readonly endpoint: string;
@@ -104,6 +106,19 @@ export class Connection {
 					: textOf(this.#failure);
 			throw new RpcError(GRPC.unavailable, `${this.endpoint}: ${why}`, 'unsent');
 		}
+	}
+
+	/**
+	 * Makes the connection ready even if the member is not. Such a member holds back its SETTINGS until it receives a request, so a health check is
+	 * sent if they are late. Its result does not matter.
+	 */
+	solicitSettings(): void {
+		const solicit = (): void => {
+			if (!this.#isReady && this.open) {
+				this.unary(HEALTH_CHECK, new Uint8Array(0), {}).catch(() => null);
+			}
+		};
+		this.#session.once('connect', () => setTimeout(solicit, SOLICIT_AFTER_MILLISECONDS).unref());
 	}
 
 	/** True while the connection accepts new calls. */

@@ -24,6 +24,8 @@ export interface WatchListener {
 export interface WatchStream {
 	/** If the request has waited, `revision` takes the place of the current revision, so that the watcher misses no event. */
 	create(request: WatchRequest, revision?: number | null): void;
+	/** Delivers the response to a create request that the caller has refused, after the responses to the earlier create requests. */
+	refuse(response: Uint8Array): void;
 	cancel(watchId: bigint): void;
 	/** Requests a progress notification for all watchers of the stream. */
 	progress(): void;

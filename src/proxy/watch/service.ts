@@ -153,7 +153,7 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 		if (outcome.kind === 'unavailable') {
 			return this.#interrupt(outcome.text);
 		}
-		this.#call.send(encodeWatchRefused({ ids: NO_IDS, revision: 0, term: 0 }, formatRpcError(outcome.code, outcome.text)));
+		watch.refuse(encodeWatchRefused({ ids: NO_IDS, revision: 0, term: 0 }, formatRpcError(outcome.code, outcome.text)));
 		return true;
 	}
 

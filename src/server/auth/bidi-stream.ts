@@ -29,15 +29,22 @@ export class BidiStream extends GatedStream<BidiEvents> {
 		this.#worker = worker;
 	}
 
-	/** As in etcd, an invalid token fails the whole stream, which makes the client log in again. */
+	/**
+	 * As in etcd, an invalid token is reported in response to each request, and does not end the stream by itself. jetcd logs in again when the
+	 * creation of a watch is refused, but closes the watcher for good if the stream ends with UNAUTHENTICATED.
+	 */
 	start(): void {
 		const incoming = { request: EMPTY_BYTES, peer: this };
 		this.checks.authenticate(incoming, (found) => {
-			if (typeof found === 'number') {
-				this.abort(this.checks.refuse(incoming, found, found));
+			if (typeof found !== 'number') {
+				this.identity = found;
+			} else if (found === CODES.invalid_auth_token.code) {
+				this.isTokenInvalid = true;
+			} else {
+				// The member could not check the token. Clients resume their watches only after this status.
+				this.abort({ grpc: GRPC.unavailable, text: this.checks.refuse(incoming, found, found).text });
 				return;
 			}
-			this.identity = found;
 			if (!this.#isAuthEnabled) {
 				this.#open();
 			}
@@ -114,18 +121,18 @@ export class BidiStream extends GatedStream<BidiEvents> {
 	#serve(request: Uint8Array): void {
 		const { checks } = this;
 		const found = this.identify();
-		const code = checks.authorize(found, request);
+		const authorized = checks.authorize(found, request);
 		if (checks.permission?.isControl?.(request) === true) {
-			const events = code === CODES.ok.code ? this.#open() : this.events;
+			const events = typeof authorized === 'number' ? this.events : this.#open();
 			events?.request(request, this.identity);
 			return;
 		}
 		const incoming = { request, peer: this };
-		if (typeof found === 'number' || code !== CODES.ok.code) {
-			this.#refuse(checks.refuse(incoming, found, code));
+		if (typeof authorized === 'number') {
+			this.#refuse(checks.refuse(incoming, found, authorized));
 			return;
 		}
-		this.identity = found;
+		this.identity = authorized;
 		const events = this.#open();
 		if (events === null) {
 			return;
@@ -134,10 +141,10 @@ export class BidiStream extends GatedStream<BidiEvents> {
 		if (checks.permission?.readsLease !== true) {
 			this.admitProvisionally(request);
 		}
-		const failure = events.request(request, found);
-		checks.audit(incoming, found, failure?.text ?? '');
+		const failure = events.request(request, authorized);
+		checks.audit(incoming, authorized, failure?.text ?? '');
 		if (failure !== null) {
-			this.#refuse(failure);
+			events.refuse(failure);
 		}
 	}
 
@@ -156,7 +163,9 @@ export class BidiStream extends GatedStream<BidiEvents> {
 
 	#refuse(failure: Failure): void {
 		const { encodeRefusal } = this.#method;
-		if (encodeRefusal === undefined) {
+		if (this.events !== null) {
+			this.events.refuse(failure);
+		} else if (encodeRefusal === undefined) {
 			this.abort(failure);
 		} else {
 			this.send(encodeRefusal(failure));

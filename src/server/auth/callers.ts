@@ -7,7 +7,7 @@ import { CODES } from '../../base/error-codes.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { type AuthTable, NO_AUTH } from '../../state/auth/auth-table.ts';
 import { checkKnown, checkRoot } from '../../state/auth/check-user.ts';
-import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import type { AuthView, Tokens } from './tokens.ts';
 
 export type AuthReader = <T>(work: (auth: AuthView) => T) => T;
@@ -112,7 +112,7 @@ export class Callers {
 		}
 		return this.#certificateName === null
 			? CODES.invalid_auth_token.code
-			: { user: this.#certificateName, revision: table.revision, isCertificate: true };
+			: { user: this.#certificateName, revision: ANY_REVISION, isCertificate: true };
 	}
 }
 

@@ -35,6 +35,8 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 	protected events: Events | null = null;
 	/** The result of the last successful authentication. */
 	protected identity: Identity = ANONYMOUS;
+	/** True if the token was rejected when the stream was opened. */
+	protected isTokenInvalid = false;
 	readonly #stream: RpcStream;
 	#isOver = false;
 	#provisional: Provisional | null = null;
@@ -110,9 +112,13 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		}
 	}
 
-	/** If the token has left the cache (jwt-tokens.ts) and would need an asynchronous check, the earlier result stands until it expires. */
+	/** If the token is not cached and would need an asynchronous check, the earlier result stands until the token expires. */
 	identify(): Identity | number {
-		return this.checks.identify(this) ?? (this.checks.access.callers.hasExpired(this) ? CODES.invalid_auth_token.code : this.identity);
+		const found = this.checks.identify(this);
+		if (found !== null) {
+			return found;
+		}
+		return this.isTokenInvalid || this.checks.access.callers.hasExpired(this) ? CODES.invalid_auth_token.code : this.identity;
 	}
 
 	// ---- Interface for the gate
@@ -169,7 +175,7 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		const found = this.identify();
 		// Any change outdates the revision in a JWT. Only the loss of the permission matters here.
 		const current = typeof found === 'number' ? found : { ...found, revision: table.revision };
-		return provisional.requests?.every((request) => this.checks.authorize(current, request) === CODES.ok.code) ?? false;
+		return provisional.requests?.every((request) => typeof this.checks.authorize(current, request) !== 'number') ?? false;
 	}
 
 	#credentialIn(table: AuthTable): number | undefined {

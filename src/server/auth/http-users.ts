@@ -1,7 +1,8 @@
 /** Authenticates an HTTP/1.1 request as a v3 user, by password (HTTP Basic), by token (with or without "Bearer"), or by client certificate. */
 import type { IncomingMessage } from 'node:http';
 import { CODES } from '../../base/error-codes.ts';
-import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
+import { loggedIn } from '../../state/auth/check-user.ts';
+import { ANONYMOUS, ANY_REVISION, type Identity } from '../../state/auth/identity.ts';
 import { parseBasic } from '../http/basic-credentials.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../http/connection-caller.ts';
 import { pathOf } from '../http/router.ts';
@@ -35,7 +36,7 @@ export function identifyRequest(access: Access, { headers, socket }: IncomingMes
 		done(CODES.user_empty.code);
 		return;
 	}
-	const { storedHash, revision } = readPassword(access, basic.name);
+	const { storedHash, identity } = readPassword(access, basic.name);
 	access.credentials.verify({ ...basic, storedHash, remoteAddress: addressOf(socket), isAbandoned: () => socket.destroyed }, (code) => {
 		if (code !== CODES.ok.code) {
 			done(code);
@@ -43,15 +44,15 @@ export function identifyRequest(access: Access, { headers, socket }: IncomingMes
 		}
 		// The password may have changed while the attempt was waiting.
 		const isCurrent = readPassword(access, basic.name).storedHash === storedHash;
-		done(isCurrent ? { user: basic.name, revision } : CODES.auth_failed.code);
+		done(isCurrent ? identity : CODES.auth_failed.code);
 	});
 }
 
 /** The hash is empty if the user does not exist or has no password. */
-function readPassword(access: Access, name: string): { readonly storedHash: string; readonly revision: number } {
+function readPassword(access: Access, name: string): { readonly storedHash: string; readonly identity: Identity } {
 	return access.readAuth(({ table }) => {
 		const user = table.user(name);
-		return { storedHash: user === null || user.noPassword ? '' : decoder.decode(user.passwordHash), revision: table.revision };
+		return { storedHash: user === null || user.noPassword ? '' : decoder.decode(user.passwordHash), identity: loggedIn(table, name) };
 	});
 }
 
@@ -97,7 +98,7 @@ export class HttpUsers {
 		if (name === null) {
 			identifyRequest(this.#access, request, finish);
 		} else {
-			finish({ user: name, revision: this.#access.readAuth(({ table }) => table.revision) });
+			finish({ user: name, revision: ANY_REVISION });
 		}
 	}
 
@@ -109,7 +110,7 @@ export class HttpUsers {
 			return null;
 		}
 		// A browser whose certificate names no user is asked for a password.
-		return this.#access.readAuth(({ table }) => (optsIn || table.user(name) !== null ? { user: name, revision: table.revision } : null));
+		return this.#access.readAuth(({ table }) => (optsIn || table.user(name) !== null ? { user: name, revision: ANY_REVISION } : null));
 	}
 
 	#nameInCertificate({ headers, socket }: IncomingMessage): string | null {

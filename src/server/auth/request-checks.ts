@@ -10,6 +10,7 @@
  */
 import { CODES, GRPC } from '../../base/error-codes.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
+import { revalidated } from '../../state/auth/check-user.ts';
 import { ANONYMOUS, type Identity } from '../../state/auth/identity.ts';
 import { type Failure, failureOf } from '../grpc/service-context.ts';
 import { RPCS, type RpcPath } from '../rpc-table.ts';
@@ -60,13 +61,13 @@ export class RequestChecks {
 	 */
 	admit(incoming: Incoming, verdict: Verdict, mayCatchUp = true): void {
 		this.authenticate(incoming, (found) => {
-			const code = this.authorize(found, incoming.request);
-			if (typeof found !== 'number' && code === CODES.ok.code) {
-				this.#throttle(incoming, found, verdict);
+			const authorized = this.authorize(found, incoming.request);
+			if (typeof authorized !== 'number') {
+				this.#throttle(incoming, authorized, verdict);
 			} else if (typeof found !== 'number' && mayCatchUp) {
 				this.access.freshness.catchUp(incoming.request.length, () => this.admit(incoming, verdict, false));
 			} else {
-				verdict.refused(this.refuse(incoming, found, code));
+				verdict.refused(this.refuse(incoming, found, authorized));
 			}
 		});
 	}
@@ -92,17 +93,21 @@ export class RequestChecks {
 		return this.permission === null ? ANONYMOUS : this.access.callers.identify(peer);
 	}
 
-	/** Returns 0 or an error code. */
-	authorize(found: Identity | number, request: Uint8Array): number {
+	/** Returns the identity as of the transaction that has checked the request, or an error code. */
+	authorize(found: Identity | number, request: Uint8Array): Identity | number {
 		const { access, permission } = this;
 		if (typeof found === 'number') {
 			return found;
 		}
 		// The cached flag saves gets and puts a read transaction. It can lag behind the store for an instant, which their second check covers.
 		if (permission === null || (this.#isCheckedTwice && !access.callers.isAuthEnabled)) {
-			return CODES.ok.code;
+			return found;
 		}
-		return access.readAuth(({ table, view }) => (table.enabled ? permission.check({ auth: table, identity: found, view }, request) : CODES.ok.code));
+		return access.readAuth(({ table, view }) => {
+			const identity = revalidated(table, found);
+			const code = table.enabled ? permission.check({ auth: table, identity, view }, request) : CODES.ok.code;
+			return code === CODES.ok.code ? identity : code;
+		});
 	}
 
 	/** Audits a refusal, and returns the error for the client. */

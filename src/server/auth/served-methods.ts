@@ -27,6 +27,8 @@ export interface ServedStream {
 export interface BidiEvents extends Omit<RpcStreamEvents, 'message'> {
 	/** Returns null, or the reason why the handler refuses the request. */
 	request(bytes: Uint8Array, identity: Identity): Failure | null;
+	/** Reports a refused request after the responses to the earlier ones, because clients match responses to requests by their order. */
+	refuse(failure: Failure): void;
 }
 
 /** A method with any number of requests. */
@@ -34,7 +36,7 @@ export interface ServedBidi {
 	readonly shape: 'bidi';
 	/** Returns an error code if the stream cannot be served. */
 	open(stream: RpcStream): BidiEvents | number;
-	/** Encodes the response to a refused request. Without this function, a refusal ends the stream. */
+	/** Encodes the response to a request that is refused before the handler is open. Without this function, the refusal ends the stream. */
 	readonly encodeRefusal?: (failure: Failure) => Uint8Array;
 }
 

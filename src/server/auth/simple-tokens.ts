@@ -13,6 +13,7 @@ import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { Times } from '../../runtime/shared-limits/replicas.ts';
 import type { WorkerGroup } from '../../runtime/shared-limits/worker-group.ts';
 import type { AuthTable } from '../../state/auth/auth-table.ts';
+import { loggedIn } from '../../state/auth/check-user.ts';
 import { type Identity, MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import type { User } from '../../state/auth/operations.ts';
 import { readToken, type TokenRecord } from '../../state/auth/token-tree.ts';
@@ -94,7 +95,7 @@ export class SimpleTokens implements Tokens {
 				this.#cache.delete(token);
 				return CODES.invalid_auth_token.code;
 			}
-			cached.identity = { user: found.user, revision: auth.table.revision };
+			cached.identity = loggedIn(auth.table, found.user);
 			cached.changes = auth.table.changes;
 		}
 		this.#renew(cached, now);
@@ -135,7 +136,7 @@ export class SimpleTokens implements Tokens {
 		if (found === null) {
 			return index > this.#ports.worker.applied ? null : CODES.invalid_auth_token.code;
 		}
-		const identity = { user: found.user, revision: auth.table.revision };
+		const identity = loggedIn(auth.table, found.user);
 		const cached = { identity, index, changes: auth.table.changes, deadline: now };
 		this.#renew(cached, now);
 		this.#cache.set(token, cached);

@@ -24,7 +24,8 @@ export class KeepAliveStream implements BidiEvents {
 	/** Renewals that have not been started yet. */
 	#waiting: Renewal[] = [];
 	#isClogged = false;
-	#isHalfClosed = false;
+	/** The status that ends the stream once the accepted renewals have their responses. Null while the stream accepts more. */
+	#ending: Failure | null = null;
 	#isOver = false;
 
 	constructor(context: ServiceContext, stream: RpcStream) {
@@ -33,11 +34,16 @@ export class KeepAliveStream implements BidiEvents {
 	}
 
 	request(bytes: Uint8Array): Failure | null {
+		if (this.#ending !== null) {
+			return this.#ending;
+		}
 		const parsed = decodeLeaseKeepAlive(bytes);
 		if (parsed === null) {
 			return { grpc: GRPC.internal, text: UNREADABLE_MESSAGE };
 		}
 		if (this.#waiting.length >= KEEP_ALIVES_MAX) {
+			// This client may not be reading, so the stream must not wait for its responses to be sent.
+			this.#fail(CODES.too_many_requests.code);
 			return CODES.too_many_requests;
 		}
 		this.#waiting.push({ id: parsed.id, response: null });
@@ -45,8 +51,13 @@ export class KeepAliveStream implements BidiEvents {
 		return null;
 	}
 
+	refuse(failure: Failure): void {
+		this.#ending ??= failure;
+		this.#send();
+	}
+
 	halfClosed(): void {
-		this.#isHalfClosed = true;
+		this.#ending ??= { grpc: GRPC.ok, text: '' };
 		this.#send();
 	}
 
@@ -99,15 +110,15 @@ export class KeepAliveStream implements BidiEvents {
 			return;
 		}
 		this.#startWaiting();
-		if (this.#isHalfClosed && this.#inFlight.length === 0) {
+		if (this.#ending !== null && this.#inFlight.length === 0) {
 			this.#isOver = true;
-			this.#stream.end(GRPC.ok, '');
+			this.#stream.end(this.#ending.grpc, this.#ending.text);
 		}
 	}
 
 	#fail(code: number): void {
 		if (!this.#isOver) {
-			this.#isOver = true;
+			this.canceled();
 			endWithCode(this.#stream, code);
 		}
 	}

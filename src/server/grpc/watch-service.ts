@@ -18,9 +18,12 @@ import { WatchBarrier } from './watch-barrier.ts';
 import { decodeWatchRequest } from './watch-requests.ts';
 
 export function watchMethods(context: LimitedContext): Served<'etcdserverpb.Watch'> {
-	const encodeRefusal = ({ grpc, text }: Failure): Uint8Array =>
-		encodeWatchRefused(headerAt(context, context.worker.revision), formatRpcError(grpc, text));
+	const encodeRefusal = (failure: Failure): Uint8Array => refusalOf(context, failure);
 	return { '/etcdserverpb.Watch/Watch': { shape: 'bidi', open: (stream) => openWatch(context, stream), encodeRefusal } };
+}
+
+function refusalOf(context: LimitedContext, { grpc, text }: Failure): Uint8Array {
+	return encodeWatchRefused(headerAt(context, context.worker.revision), formatRpcError(grpc, text));
 }
 
 function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | number {
@@ -32,6 +35,11 @@ function openWatch(context: LimitedContext, stream: RpcStream): BidiEvents | num
 	const watcher: Watcher = { context, stream, watch, charges, barrier: new WatchBarrier(context.worker, context.clock) };
 	return {
 		request: (bytes, identity) => handleRequest(watcher, bytes, identity),
+		refuse: (failure) => {
+			watcher.barrier.release();
+			charges.onCreate(null);
+			watch.refuse(refusalOf(context, failure));
+		},
 		// As in etcd, a client that half-closes the stream keeps its watches.
 		halfClosed: () => {},
 		drained: () => watch.drained(),

@@ -201,13 +201,16 @@ function transportOf(
 	};
 }
 
-/** A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. */
+/**
+ * A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. It is never ready
+ * while its gate refuses every request, because clients would send it a share of theirs.
+ */
 function readinessOf(worker: ApiWorker, account: WorkerAccess): () => boolean {
 	let isLeaderless = false;
 	worker.onLeaderless(() => {
 		isLeaderless = true;
 	});
-	return () => isLeaderless || (worker.isServing && account.freshness.isKnown);
+	return () => (isLeaderless || worker.isServing) && account.freshness.isKnown;
 }
 
 /** Sets up the join route. A joining member has no certificate yet, so while a join token is outstanding, this one route requires none. */

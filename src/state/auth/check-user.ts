@@ -41,6 +41,18 @@ export function checkMember(table: AuthTable, identity: Identity): number {
 	return !table.enabled || identity === MEMBER_IDENTITY ? CODES.ok.code : CODES.permission_denied.code;
 }
 
+/** Advances an identity to the revision of `table`, if its user still has the password with which it logged in. */
+export function revalidated(table: AuthTable, identity: Identity): Identity {
+	const { user, revision, credential } = identity;
+	const isStillValid = revision < table.revision && credential !== undefined && credential === table.user(user)?.credential;
+	return isStillValid ? { ...identity, revision: table.revision } : identity;
+}
+
+/** Returns the identity of a user whose password or simple token is valid according to `table`. */
+export function loggedIn(table: AuthTable, user: string): Identity {
+	return { user, revision: table.revision, credential: table.user(user)?.credential };
+}
+
 export type Access = 'read' | 'write';
 
 /** `rangeEnd` is the unmodified value from the request. */
@@ -51,8 +63,8 @@ export function checkKeys(table: AuthTable, identity: Identity, access: Access, 
 	if (identity.user === '' || identity.revision === 0) {
 		return CODES.user_empty.code;
 	}
-	// The auth store changed after the caller was authenticated or its token was issued. As in etcd, the caller must retry.
-	if (identity.revision < table.revision) {
+	// The caller's credentials may have been revoked since they were checked. As in etcd, the caller must retry.
+	if (revalidated(table, identity).revision < table.revision) {
 		return CODES.auth_old_revision.code;
 	}
 	const grants = table.grantsOf(identity.user);

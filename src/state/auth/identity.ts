@@ -2,17 +2,26 @@
  * The identity on whose behalf a request is made. An API worker derives it from the caller's token or certificate. It is replicated in the command's
  * envelope (header), so that every member can authorize the command (check.ts). It contains no permissions.
  */
+import { UINT48_MAX } from '../../base/uint48.ts';
 
 export interface Identity {
 	/** Empty for an unauthenticated caller. */
 	readonly user: string;
-	/** The auth revision when the token was issued (JWT) or when the request arrived. 0 for an unauthenticated caller. */
+	/** The latest auth revision at which the identity is known to be valid. For a JWT, that is when it was issued. 0 for an unauthenticated caller. */
 	readonly revision: number;
+	/**
+	 * The version of the user's password (User.credential), unless the caller presented a JWT or a certificate. The identity is also valid at later
+	 * revisions that have this version. It is not replicated, so only API workers apply that rule.
+	 */
+	readonly credential?: number | undefined;
 	/** True if `user` comes from a verified client certificate, in which case the user may not exist. This flag is not replicated. */
 	readonly isCertificate?: true;
 	/** The user's token for the etcd cluster, if the user logged in during a migration. It is not replicated. */
 	readonly sourceToken?: string;
 }
+
+/** The revision of a certificate's identity, which no change of users or roles outdates. It is the largest that a command's envelope can hold. */
+export const ANY_REVISION = UINT48_MAX;
 
 export const ANONYMOUS: Identity = { user: '', revision: 0 };
 

@@ -6,7 +6,7 @@ import { identifyRequest } from '../../../../src/server/auth/http-users.ts';
 const REQUEST = { headers: { authorization: `Basic ${btoa('root:old')}` }, socket: { remoteAddress: '127.0.0.1' } };
 
 function userWith(hash: string) {
-	return { noPassword: false, passwordHash: Buffer.from(hash) };
+	return { noPassword: false, credential: 3, passwordHash: Buffer.from(hash) };
 }
 
 /** The password is right when the request arrives. `later` is the user's record once it has been verified. */
@@ -21,7 +21,7 @@ function identifyWhileChanging(later) {
 }
 
 test('auth: HTTP users: a login that has waited succeeds if the password is unchanged', async () => {
-	assert.deepEqual(await identifyWhileChanging(userWith('old')), { user: 'root', revision: 7 });
+	assert.deepEqual(await identifyWhileChanging(userWith('old')), { user: 'root', revision: 7, credential: 3 });
 });
 
 test('auth: HTTP users: a login fails if the password changes while it waits', async () => {
