@@ -108,6 +108,7 @@ function expectedOf({ rule, keys }: RpcRow): Expected {
 	return keys === undefined ? 'ET---' : 'ETP--';
 }
 
+/** Keeps only the decision. test/proofs/access/refusals.test.ts compares the status and the exact form of each refusal with etcd's. */
 export function letterOf(message: string): string {
 	if (message.includes('user name is empty')) {
 		return 'E';

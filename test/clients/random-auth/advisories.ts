@@ -40,7 +40,7 @@ export async function expectedError(etcd: Caller, request: AnyRequest, token: st
 		case 'lease_list':
 			return checkPermissions(etcd, token, user, await onAnyLease(etcd));
 		case 'watch':
-			return request.rangeEnd === '\0' ? checkPermissions(etcd, token, user, [need('read', request)]) : null;
+			return checkPermissions(etcd, token, user, [need('read', { key: request.key || '\0', rangeEnd: request.rangeEnd })]);
 		case 'txn':
 			return checkPermissions(etcd, token, user, await needsOf(etcd, request));
 		default:

@@ -47,8 +47,8 @@ const AUTH_AND_MEMBER_RPCS: { readonly [K in UnaryKind]: Rpc } = {
 	status: rpc('Maintenance/Status', pb.StatusRequest, pb.StatusResponse),
 	alarm_list: rpc('Maintenance/Alarm', pb.AlarmRequest, pb.AlarmResponse),
 };
-/** The content of these responses is specific to each system, so only their success or failure is compared. */
-const COMPARED_BY_STATUS: ReadonlySet<string> = new Set(['member_list', 'status', 'alarm_list', 'authenticate']);
+/** Members, sizes and tokens also differ between any two etcd clusters, so only the status and the error message of these calls are compared. */
+const COMPARED_BY_STATUS: ReadonlySet<string> = new Set(['member_list', 'status', 'authenticate']);
 
 export class Caller {
 	readonly #client: Client;
@@ -139,7 +139,9 @@ function textOf(kind: UnaryKind, response: PlainObject): string {
 	if (COMPARED_BY_STATUS.has(kind)) {
 		return 'ok';
 	}
-	return JSON.stringify(response, (key, value) => (IGNORED_FIELDS.has(key) ? undefined : Long.isLong(value) ? value.toString() : value));
+	// etcd 3.4 omits the header of this response. Later versions send one, as quorate does.
+	const compared = kind === 'alarm_list' ? response['alarms'] : response;
+	return JSON.stringify(compared, (key, value) => (IGNORED_FIELDS.has(key) ? undefined : Long.isLong(value) ? value.toString() : value));
 }
 
 function messageOf(request: AuthRequest | MemberRequest | { readonly kind: 'authenticate'; readonly name: string }, password: string): PlainObject {
@@ -168,8 +170,8 @@ function createBytes({ key, rangeEnd }: StreamRequest & { readonly kind: 'watch'
 }
 
 function watchText(bytes: Buffer): string {
-	const { created, canceled, cancel_reason } = pb.WatchResponse.decode(bytes);
-	return canceled ? `canceled: ${cancel_reason}` : `created: ${created}`;
+	const { created, canceled, cancel_reason, watch_id } = pb.WatchResponse.decode(bytes);
+	return `${canceled ? 'canceled' : 'open'}, created ${created}, ID ${watch_id}: ${cancel_reason}`;
 }
 
 function keepAliveText(bytes: Buffer): string {

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { eventually } from '../../support/eventually.ts';
 import { expectedError, REFUSAL } from './advisories.ts';
 import type { Caller, CallResult } from './caller.ts';
+import { inLatestForm } from './latest-forms.ts';
 import { ANONYMOUS, type AnyRequest, BAD_TOKEN_USER, ROOT, type Step, USERS } from './steps.ts';
 import type { Subjects } from './subjects.ts';
 
@@ -20,13 +21,10 @@ type RequestStep = Extract<Step, { readonly kind: 'request' }>;
 
 const INVALID_TOKENS = { quorate: 'nobody.1', etcd: 'nobody.1' };
 const NONE = { quorate: null, etcd: null };
-const INVALID_TOKEN = 'status 16: etcdserver: invalid auth token';
+const INVALID_TOKEN = 'etcdserver: invalid auth token';
 /** Validation errors, which etcd returns before any authorization check. */
 const VALIDATION_ERROR =
 	/^status 3: etcdserver: (?:key is not provided|duplicate key given|value is provided|lease is provided|mvcc: required|too many)/;
-const REFUSED = /^status (?:3|7|16): etcdserver: (.*)$/;
-const MAINTENANCE_REFUSED = /^status 2: auth: (.*)$/;
-const WATCH_REFUSED = /^(?:canceled: .*(?:permission denied|user name is empty|invalid auth token).*|status (?:3|7|16): .*)$/;
 
 export class Comparison {
 	readonly #subjects: Subjects;
@@ -89,7 +87,7 @@ export class Comparison {
 	async #request(step: RequestStep): Promise<{ readonly quorate: string; readonly etcd: string } | null> {
 		const quorate = await this.#subjects.member(step.at);
 		const first = await this.#sendToBoth(quorate, step);
-		if (first !== INVALID_TOKEN || step.user === BAD_TOKEN_USER || !this.#tokens.delete(step.user)) {
+		if (typeof first !== 'string' || !first.endsWith(INVALID_TOKEN) || step.user === BAD_TOKEN_USER || !this.#tokens.delete(step.user)) {
 			return typeof first === 'string' ? null : first;
 		}
 		// The user's token is no longer valid. Retry with a new one.
@@ -104,7 +102,7 @@ export class Comparison {
 			return tokens.differ;
 		}
 		const { etcd } = this.#subjects;
-		// See `auth-off-token` in known-differences.md.
+		// Later versions of etcd ignore the token while auth is disabled, so 3.4 gets none (known-differences.md, `auth-off-token`).
 		const token = this.#enabled ? tokens.etcd : null;
 		const password = request.kind === 'authenticate' ? this.#passwordFor(request) : '';
 		const refusal = await expectedError(etcd, request, token, USERS.includes(user) ? user : ROOT);
@@ -114,8 +112,8 @@ export class Comparison {
 		]);
 		// On etcd, a malformed request fails validation first, regardless of the user.
 		const theirs = sent ?? (VALIDATION_ERROR.test(ours.text) ? await etcd.send(request, token, this.#revision) : null);
-		const expected = theirs?.text ?? (refusal as string);
-		if (!isEqual(request, ours.text, expected)) {
+		const expected = inLatestForm(request, theirs?.text ?? (refusal as string));
+		if (ours.text !== expected && !(this.#enabled && isRefusedBeforeValidation(ours.text, expected))) {
 			return { quorate: ours.text, etcd: expected };
 		}
 		this.#trackEffects(request, ours);
@@ -186,7 +184,10 @@ export class Comparison {
 	}
 }
 
-/** Retries a login that is throttled for too many wrong passwords. A throttled login has no effect (known-differences.md, `auth-limits`). */
+/**
+ * Retries a login that is throttled for too many wrong passwords (known-differences.md, `auth-limits`). Clients can see this deliberate difference.
+ * A throttled login has no effect, and the result of the retry is compared.
+ */
 async function sendWithRetry(quorate: Caller, request: AnyRequest, token: string | null, at: number, password: string): Promise<CallResult> {
 	return eventually(
 		async () => {
@@ -197,24 +198,10 @@ async function sendWithRetry(quorate: Caller, request: AnyRequest, token: string
 	);
 }
 
-function isEqual(request: AnyRequest, ours: string, theirs: string): boolean {
-	if (ours === theirs) {
-		return true;
-	}
-	// The names in the comments below are entries in known-differences.md.
-	// `auth-root-role`
-	if (request.kind === 'role_get' && request.role === ROOT && theirs.startsWith('{')) {
-		return ours.startsWith('{');
-	}
-	// `auth-form`
-	if (REFUSAL.test(ours) && VALIDATION_ERROR.test(theirs)) {
-		return true;
-	}
-	// `auth-maintenance-words`
-	const errorText = request.kind === 'hash_kv' ? MAINTENANCE_REFUSED.exec(theirs)?.[1] : undefined;
-	if (errorText !== undefined) {
-		return errorText === REFUSED.exec(ours)?.[1];
-	}
-	// `auth-watch-words`
-	return request.kind === 'watch' && WATCH_REFUSED.test(ours) && WATCH_REFUSED.test(theirs);
+/**
+ * An allowed difference (known-differences.md, `auth-form`). A client can see it, but only with a request that can never succeed. Neither
+ * system executes that request, and a client that logs in again and has the permission gets etcd's error.
+ */
+function isRefusedBeforeValidation(ours: string, theirs: string): boolean {
+	return REFUSAL.test(ours) && VALIDATION_ERROR.test(theirs);
 }

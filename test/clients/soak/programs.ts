@@ -30,6 +30,14 @@ export const PROGRAMS: Readonly<Record<string, () => Promise<Program>>> = {
 	},
 };
 
+/** The programs that session.ts controls. For Python and Node they use etcd client libraries, because gRPC alone neither logs in nor resumes. */
+export const SESSION_PROGRAMS: typeof PROGRAMS = {
+	...PROGRAMS,
+	python: async () => ({ command: '/usr/bin/python3', args: [`${HERE}python/session.py`] }),
+	node: async () => ({ command: process.execPath, args: [`${HERE}node/session.ts`, 'etcd3'] }),
+	'quorate-client': async () => ({ command: process.execPath, args: [`${HERE}node/session.ts`, 'quorate-client'] }),
+};
+
 async function buildGo(name: string, moduleFile: string): Promise<Program> {
 	await build('go', ['build', `-modfile=${moduleFile}`, '-o', `${BUILT}/${name}`, '.'], 'go');
 	return { command: `${BUILT}/${name}`, args: [] };

@@ -1,6 +1,6 @@
 /** The long tests of the group `endurance`. */
 import { GO } from '../../setup.ts';
-import type { ProveGroup } from './row.ts';
+import { type ProveGroup, withParts } from './row.ts';
 
 export const ENDURANCE: ProveGroup = {
 	proves: 'nothing stalls or leaks over time',
@@ -14,8 +14,8 @@ export const ENDURANCE: ProveGroup = {
 		},
 		'client-soak': {
 			shows:
-				"etcd's Go client, jetcd, gRPC for Python and Node, and Rust's etcd-client, for an hour each, with one writer, 100 writers, 1,000 watchers, 5,000 leases and 1 MB values: each client keeps one connection throughout, and no call fails",
-			files: ['test/clients/soak/client-soak.test.ts'],
+				"etcd's Go client, jetcd, gRPC for Python and Node, and Rust's etcd-client, for an hour each, with one writer, 100 writers, 1,000 watchers, 5,000 leases and 1 MB values: each client keeps one connection throughout, and no call fails; with passwords, each library keeps its watches and leases across restarts and token expiry wherever it does on etcd",
+			...withParts({ 'client-loads': ['test/clients/soak/client-soak.test.ts'], 'client-sessions': ['test/proofs/access/client-sessions.test.ts'] }),
 			environment: {},
 			programs: [
 				GO,
@@ -24,7 +24,7 @@ export const ENDURANCE: ProveGroup = {
 				{ program: 'cargo', arguments: ['--version'], package: 'cargo-web' },
 				{ program: 'protoc', arguments: ['--version'], package: 'protobuf-compiler' },
 			],
-			release: { minutes: 2, environment: { SECONDS: '60' } },
+			release: { minutes: 7, environment: { SECONDS: '60' } },
 		},
 		soak: {
 			shows:

@@ -1,4 +1,5 @@
 /** The long tests of the group `security`. */
+import { GO } from '../../setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const SECURITY: ProveGroup = {
@@ -10,6 +11,15 @@ export const SECURITY: ProveGroup = {
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own' },
+		},
+		'access-clients': {
+			shows:
+				"every method refuses callers in the same form as the latest etcd; etcd's Go client keeps its watches and sessions while roles are added, and sends no put to a member that cannot join",
+			files: ['test/proofs/access/refusals.test.ts', 'test/proofs/access/go-client.test.ts'],
+			environment: { QUORATE_DIST: '1', TEST_RTT: '20' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 2, placement: 'own' },
 		},
 		'v3-auth-random': {
 			shows:

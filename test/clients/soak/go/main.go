@@ -29,6 +29,10 @@ type Soak struct {
 }
 
 func main() {
+	if len(os.Args) > 2 && os.Args[1] == "session" {
+		runSession(os.Args[2], os.Args[3:])
+		return
+	}
 	if len(os.Args) != 6 {
 		fmt.Fprintln(os.Stderr, "usage: soak writers|watchers|leases|large HOST:PORT PREFIX SECONDS COUNT")
 		os.Exit(2)

@@ -1,4 +1,6 @@
 //! Runs one soak load with Rust's etcd-client (tonic) and its default settings: `soak LOAD HOST:PORT PREFIX SECONDS COUNT`. Prints one line of JSON.
+mod session;
+
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -178,6 +180,9 @@ impl Soak {
 #[tokio::main]
 async fn main() -> Result<(), Error> {
     let args: Vec<String> = std::env::args().collect();
+    if args.len() == 5 && args[1] == "session" {
+        return session::run(&args[2], &args[3], &args[4]).await;
+    }
     let [_, load, address, prefix, seconds, count] = args.as_slice() else {
         panic!("usage: soak writers|watchers|leases|large HOST:PORT PREFIX SECONDS COUNT");
     };

@@ -46,6 +46,10 @@ public final class Soak {
 	}
 
 	public static void main(String[] args) throws Exception {
+		if (args[0].equals("session")) {
+			Session.run(args[1], args[2], args[3]);
+			System.exit(0);
+		}
 		Soak soak = new Soak(args[1], args[2], Double.parseDouble(args[3]), Integer.parseInt(args[4]));
 		switch (args[0]) {
 			case "writers" -> soak.writers();
