@@ -19,7 +19,7 @@ const { CampaignRequest, CampaignResponse, LeaderRequest, LeaderResponse, Procla
 const { LeaseGrantRequest, LeaseGrantResponse, LeaseRevokeRequest, LeaseRevokeResponse } = pb;
 
 const DEADLINE_EXCEEDED = 4;
-/** If etcd's services notice the deadline before the client does, they return this text with code 2 (Unknown). */
+/** If etcd's services notice the deadline before the client does, they return this text with code 2 (known-differences.md, `deadline-race`). */
 const DEADLINE_TEXT = 'context deadline exceeded';
 const WITHIN_MS = 20_000;
 const identity = (bytes: Buffer): Buffer => bytes;

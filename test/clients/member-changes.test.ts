@@ -85,6 +85,7 @@ async function play(member: Member, commands: readonly (readonly string[])[], ap
 function normalizeOutput(output: string): string {
 	const lines = output.split('\n').filter((line) => !line.startsWith('{"level"'));
 	const text = RULES.reduce((current, rule) => rule(current), lines.join('\n'));
+	// Members are listed in the order of their IDs (known-differences.md, `ids`).
 	return text.split('\n').sort().join('\n');
 }
 

@@ -13,9 +13,9 @@ type Program = (client: Etcd3) => Promise<readonly unknown[]>;
 
 const RULES: readonly Rule[] = [
 	known('ids', /"(cluster_id|member_id|ID|leader)":"\d+"/g, '"$1":"ID"'),
-	known('raft-place', /"(raft_term|raftTerm|raftIndex)":"\d+"/g, '"$1":"N"'),
+	known('raft-place', /"(raft_term|raftTerm|raftIndex|raftAppliedIndex)":"\d+"/g, '"$1":"N"'),
 	known('version', /"version":"[\d.]+"/g, '"version":"VERSION"'),
-	known('db-size', /"dbSize":"\d+"/g, '"dbSize":"SIZE"'),
+	known('db-size', /"(dbSize|dbSizeInUse)":"\d+"/g, '"$1":"SIZE"'),
 ];
 
 async function resultsOf(member: Member, program: Program): Promise<string> {
@@ -123,7 +123,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 		await failure(client.get('f/k').revision(-1).exec()),
 		await failure(client.kv.compact({ revision: '100000' })),
 	],
-	'cluster and maintenance': async (client) => [await client.cluster.memberList({}), Object.keys(await client.maintenance.status()).sort()],
+	'cluster and maintenance': async (client) => [await client.cluster.memberList({}), await client.maintenance.status()],
 };
 
 for (const configuration of configurations()) {

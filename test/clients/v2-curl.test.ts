@@ -5,7 +5,7 @@ import { configurations } from './configurations.ts';
 import { known, type Rule } from './known-differences.ts';
 import { type Pair, usePair } from './pair.ts';
 import { compare, inOneCurl } from './transcript.ts';
-import { v2Index, v2IndexRules } from './v2-index.ts';
+import { v2Index } from './v2-index.ts';
 
 /** Each request is a list of curl arguments that ends with the path. `base` is the v2 index at the start of the scenario. */
 type Requests = (base: number) => readonly (readonly [...args: string[]])[];
@@ -17,12 +17,12 @@ const RULES: readonly Rule[] = [
 	known('ids', /^X-Etcd-Cluster-Id: [0-9a-f]+/gm, 'X-Etcd-Cluster-Id: ID'),
 	known('ids', /"id":"[0-9a-f]+"/g, '"id":"ID"'),
 	known('raft-place', /^(X-Raft-(?:Index|Term)): \d+/gm, '$1: N'),
-	known('malformed-length', /^(Connection: close\r\n)Content-Length: 15\r\n/gm, '$1'),
+	known('addresses', /^Content-Length: \d+(?=\r\n(?:.+\r\n)*\r\n.*CLIENT)/gm, 'Content-Length: N'),
 	known('framing', /^(?:Content-Length: \d{4,}|Transfer-Encoding: chunked)\r\n/gm, 'Content-Length: N\r\n'),
 	sortHeaders,
 ];
 
-/** The order of headers is not significant (RFC 9110, 5.3). */
+/** See `header-order` in known-differences.md. */
 function sortHeaders(text: string): string {
 	return text.replace(/^(HTTP\/1\.1 .*\r\n)((?:.+\r\n)*)/gm, (_whole, status: string, headers: string) => {
 		return status + headers.split('\r\n').sort().join('\r\n');
@@ -33,7 +33,7 @@ function compareCurl(pair: Pair, requests: Requests): Promise<void> {
 	return compare(pair, async (member) => {
 		const base = await v2Index(member);
 		const all = requests(base).map((args) => ['-s', '-i', '-L', '--path-as-is', ...args.slice(0, -1), member.clientUrl + args.at(-1)]);
-		return { commands: [inOneCurl(all)], rules: [...RULES, ...v2IndexRules(base)] };
+		return { commands: [inOneCurl(all)], rules: RULES };
 	});
 }
 

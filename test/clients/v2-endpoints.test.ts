@@ -12,7 +12,7 @@ interface ResponseSummary {
 	readonly status: number;
 	readonly type: string | null;
 	readonly allow: string | null;
-	/** For text, the body with the member's addresses masked. For JSON, only the field names and types. */
+	/** For text, the body with the member's addresses masked. For JSON, only the field names and types (known-differences.md, `statistics`). */
 	readonly body: unknown;
 }
 

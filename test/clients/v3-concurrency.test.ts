@@ -79,8 +79,9 @@ async function transcriptOn(member: Member, program: Program): Promise<string> {
 	const calls = new LockProgram(member);
 	try {
 		await program(calls);
-		// Observed leaders arrive at unpredictable times, so the lines are sorted.
-		return calls.seen.sort().join('\n');
+		// Observed leaders keep their order, but are moved behind the results of the calls (known-differences.md, `concurrent-order`).
+		const isObserved = (line: string): boolean => line.startsWith('observed');
+		return [...calls.seen.filter((line) => !isObserved(line)), ...calls.seen.filter(isObserved)].join('\n');
 	} finally {
 		calls.close();
 	}

@@ -7,7 +7,7 @@ import { eventually } from '../support/eventually.ts';
 import type { Member } from '../support/member.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
-import { bytes, prefixEnd, WatchProgram } from './watch-program.ts';
+import { bytes, formatResponse, prefixEnd, WatchProgram } from './watch-program.ts';
 
 type Program = (program: WatchProgram) => Promise<void>;
 
@@ -68,8 +68,8 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 			await p.record(stream);
 		}
 		await p.put('zzz', '1');
-		// Watcher 0 covers the keys from zz on, and watcher 2 covers all keys.
-		const both = [await stream.next(), await stream.next()].map(({ watch_id }) => watch_id.toNumber()).sort();
+		// Watcher 0 covers the keys from zz on, and watcher 2 covers all keys. See `concurrent-order` in known-differences.md.
+		const both = [await stream.next(), await stream.next()].map(formatResponse).sort();
 		p.seen.push(both.join());
 	},
 	'filters: no puts, no deletions, neither': async (p) => {

@@ -35,7 +35,7 @@ export class WatchProgram {
 		}
 	}
 
-	/** Records a watcher's creation, and its events up to revision `last` as one response. The systems batch historical events differently. */
+	/** Records a watcher's creation, and its events up to revision `last` as one response (known-differences.md, `watch-batches`). */
 	async recordHistory(stream: WatchStreamClient, last: number): Promise<void> {
 		await this.record(stream);
 		const response = await stream.next();

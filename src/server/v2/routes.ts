@@ -13,7 +13,7 @@ import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf, sendNotFound } from '../http/router.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
-import { auditedRoutes } from './audit-trail.ts';
+import { auditedRoutes, auditResponse } from './audit-trail.ts';
 import { handleAuth } from './auth/auth-route.ts';
 import { V2Authorizer, type V2AuthorizerOptions, type V2AuthorizerPorts, type V2Passwords } from './auth/authorizer.ts';
 import { readClusterId } from './cluster-view.ts';
@@ -24,7 +24,7 @@ import { handleMachines, handleMembers, v2LeaderRoute } from './members.ts';
 import { modulesRoute } from './modules/modules-route.ts';
 import { V2QuotaShare, type V2ShareOptions, type V2Sizes } from './quota-share.ts';
 import { Redirects } from './redirects.ts';
-import { refuseKeys, refuseMessage, send, TEXT_TYPE } from './reply.ts';
+import { refuseKeys, refuseMessage, TEXT_TYPE } from './reply.ts';
 import { ReadCounts, v2StatsRoute } from './stats.ts';
 
 export interface V2Ports {
@@ -134,7 +134,11 @@ export function handleV2(request: IncomingMessage, response: ServerResponse, por
 	const location = locate(request.url ?? '/');
 	if (location.kind === 'malformed') {
 		request.resume();
-		send(response, 400, { 'Content-Type': TEXT_TYPE, Connection: 'close' }, '400 Bad Request');
+		const body = '400 Bad Request';
+		auditResponse(response, 400, body);
+		// As in Go, the body has no length, and ends with the connection.
+		response.removeHeader('Transfer-Encoding');
+		response.writeHead(400, { 'Content-Type': TEXT_TYPE, Connection: 'close' }).end(body);
 	} else if (location.kind === 'redirect') {
 		redirect(request, response, location.to);
 	} else if (isBelow(location.path, KEYS)) {

@@ -9,7 +9,7 @@ export interface ExampleResult {
 	readonly line: string;
 	readonly code: number | null;
 	readonly stdout: string;
-	/** True if the command wrote to stderr. The text is not compared, because quorate's messages may be more detailed than etcdctl's. */
+	/** True if the command wrote to stderr. The text is not compared (known-differences.md, `ctl-errors`). */
 	readonly complains: boolean;
 }
 export type Transcript = Readonly<Record<string, readonly ExampleResult[]>>;

@@ -67,18 +67,18 @@ export class JsonSystem {
 		const body = JSON.parse(await response.text()) as {
 			readonly header?: { readonly revision?: string };
 			readonly code?: number;
-			readonly message?: string;
 		};
 		if (response.status !== 200) {
 			// The gateway of etcd 3.4 uses status 412 here (known-differences.md, `gateway-precondition`).
 			const status = response.status === 412 && body.code === 9 ? 400 : response.status;
-			return `status ${body.code}: ${body.message} (${status})`;
+			// The order of the fields differs between versions of etcd.
+			return `status ${status}: ${JSON.stringify(Object.entries(body).sort())}`;
 		}
 		this.revision = Math.max(this.revision, Number(body.header?.revision ?? 0));
 		return JSON.stringify(body, (key, value) => comparableValue(request, key, value));
 	}
 
-	/** Returns only the HTTP status and the gRPC code, because the error text for bad JSON depends on the runtime. */
+	/** Returns only the HTTP status and the gRPC code, because the error text for bad JSON differs (known-differences.md, `gateway-words`). */
 	async refusal(path: string, text: string): Promise<string> {
 		const response = await this.#post(path, text);
 		const body = JSON.parse(await response.text()) as { readonly code?: number };
@@ -105,14 +105,11 @@ export class JsonSystem {
 		return events;
 	}
 
-	/** Renews the leases. Returns each ID and whether its lease exists, in response order. */
+	/** Renews the leases. Returns the responses in order. */
 	async renewed(ids: readonly number[]): Promise<readonly string[]> {
 		const response = await this.#post('lease/keepalive', ids.map((id) => JSON.stringify({ ID: id })).join('\n'));
 		const lines = (await response.text()).trim().split('\n');
-		return lines.map((line) => {
-			const { ID, TTL } = JSON.parse(line).result as { readonly ID: string; readonly TTL?: string };
-			return `${ID} ${TTL === undefined ? 'gone' : 'there'}`;
-		});
+		return lines.map((line) => JSON.stringify(JSON.parse(line), (key, value) => (IGNORED_FIELDS.has(key) ? undefined : value)));
 	}
 
 	#post(path: string, body: string): Promise<Response> {

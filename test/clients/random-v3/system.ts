@@ -82,10 +82,11 @@ function comparableValue(request: Request, key: string, value: unknown): unknown
 	if (Long.isLong(value)) {
 		return request.kind === 'lease_time_to_live' && key === 'TTL' && value.isPositive() ? 'some' : value.toString();
 	}
+	// See `lease-order` in known-differences.md.
 	if (request.kind === 'lease_list' && key === 'leases' && Array.isArray(value)) {
 		return value.map((lease: { readonly ID: Long }) => String(lease.ID)).sort();
 	}
-	// etcd lists the keys of a lease in random order (known-differences.md, `lease-order`).
+	// etcd lists the keys of a lease in random order (known-differences.md, `lease-keys`).
 	return request.kind === 'lease_time_to_live' && key === 'keys' && Array.isArray(value) ? value.map((each) => JSON.stringify(each)).sort() : value;
 }
 
