@@ -44,6 +44,8 @@ export interface RpcStream extends RpcPeer {
 	send(message: Uint8Array): boolean;
 	/** Like `send`, for a message that is read page by page. Later messages and the end of the call wait behind it. If it fails, `canceled` follows. */
 	sendStreamed(message: StreamedMessage): boolean;
+	/** As in RpcCall. */
+	readonly isBackedUp: boolean;
 	/** The last `unsent` bytes passed to send() are still in use. Earlier bytes may be overwritten, but only if this property is present. */
 	readonly response?: { readonly unsent: number } | undefined;
 	/** Ends the call with status 0 or an error, after the messages already sent. */
@@ -61,7 +63,21 @@ export interface RpcStreamEvents {
 	canceled(): void;
 }
 
-export interface UnaryMethod {
+/** The result of authenticating a caller from its headers, before memory is reserved for a large request. */
+export type EarlyVerdict =
+	/** This includes every caller while auth is disabled. */
+	| { readonly kind: 'authenticated' }
+	/** The request must be read all the same, because the method is open to all, or responds to each message of a stream. */
+	| { readonly kind: 'unauthenticated' }
+	/** `refuse` audits the refusal, and returns the error for the client. */
+	| { readonly kind: 'refused'; refuse(): { readonly grpc: number; readonly text: string } };
+
+interface Authenticating {
+	/** Usually calls `done` at once. The gRPC proxy knows no users, so its methods lack this function. */
+	readonly authenticate?: (peer: RpcPeer, done: (verdict: EarlyVerdict) => void) => void;
+}
+
+export interface UnaryMethod extends Authenticating {
 	readonly shape: 'unary';
 	/** The transport records each call here. */
 	readonly meter?: CallMeter;
@@ -69,7 +85,7 @@ export interface UnaryMethod {
 	handle(request: Uint8Array, call: RpcCall): void;
 }
 
-export interface StreamMethod {
+export interface StreamMethod extends Authenticating {
 	readonly shape: 'stream';
 	readonly meter?: CallMeter;
 	/** The estimated processing time per incoming message, used to throttle a client that sends many. If absent, the time is negligible. */

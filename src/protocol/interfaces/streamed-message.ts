@@ -9,8 +9,8 @@ export interface MessagePage {
 
 /** The usual size of a page. A page may exceed it by one key-value or event. */
 export const MESSAGE_PAGE_BYTES = 256 * 2 ** 10;
-/** Sorts leave this fraction of the output pool free, and no page reserves more. A sort therefore cannot block its own pages. */
-export const PAGES_FRACTION = 1 / 8;
+/** Sorts leave this fraction of the output pool free besides its headroom, and no page reserves more. A sort therefore cannot block its own pages. */
+export const PAGES_FRACTION = 1 / 16;
 
 /** The elements of each repeated field must be consecutive, so that the JSON gateway can transcode the message as it passes. */
 export interface StreamedMessage {

@@ -17,6 +17,7 @@ import type { Access } from './access.ts';
 import { AuditedCall } from './audit.ts';
 import { BidiStream } from './bidi-stream.ts';
 import { openDeferred } from './deferred-stream.ts';
+import { authenticateEarly } from './early-verdict.ts';
 import { RequestChecks } from './request-checks.ts';
 import type { ServedBidi, ServedMethod, ServedStream, ServedUnary } from './served-methods.ts';
 import { SingleRequestStream } from './single-request-stream.ts';
@@ -46,7 +47,8 @@ export class Gate {
 	}
 
 	wrap(method: ServedMethod): RpcMethod {
-		return method.shape === 'unary' ? { shape: 'unary', handle: this.unary(method) } : this.#stream(method);
+		const gated: RpcMethod = method.shape === 'unary' ? { shape: 'unary', handle: this.unary(method) } : this.#stream(method);
+		return { ...gated, authenticate: (peer, done) => authenticateEarly(this.#checks, peer, done) };
 	}
 
 	unary(method: ServedUnary): GatedUnary {

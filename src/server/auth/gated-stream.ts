@@ -82,6 +82,10 @@ export abstract class GatedStream<Events extends Pick<RpcStreamEvents, 'drained'
 		return this.#stream.certificateName;
 	}
 
+	get isBackedUp(): boolean {
+		return this.#stream.isBackedUp;
+	}
+
 	get response(): RpcStream['response'] {
 		return this.#stream.response;
 	}

@@ -13,6 +13,7 @@ import { wantsEventStream } from '../http/event-stream.ts';
 import { bodySource, inputOf } from '../http/request-input.ts';
 import { cleanTarget, redirect } from '../http/request-target.ts';
 import { type HttpRoute, pathOf } from '../http/router.ts';
+import { authenticateLargeInput } from './early-auth.ts';
 import { type Exchange, encodingOf, feed, type GatewayOptions, type GatewayPorts, textBytesMax } from './exchange.ts';
 import { GatewayCall, tooLarge } from './gateway-call.ts';
 import { JsonMessages } from './json-messages.ts';
@@ -46,6 +47,7 @@ function gatewayRoutes({ services, pools }: GatewayPorts, options: GatewayOption
 				refuse(request, response, 501, GRPC.unimplemented, handler);
 			} else {
 				const exchange = { request, response, method, handler, encoding, pools, options };
+				authenticateLargeInput(request, handler, new GatewayPeer(request), (failure) => sinkOf(exchange).end(failure));
 				if (wantsEvents) {
 					openEvents(exchange, awaitRevision);
 				} else if (method.shape === 'bidi_stream') {
@@ -78,12 +80,15 @@ function withBody({ request, response, options }: Exchange, done: (json: string)
 /** Starts a call that takes a single request message. The HTTP body is that message. */
 function openSingleRequest(exchange: Exchange): void {
 	withBody(exchange, (json) => {
-		const sink = exchange.method.shape === 'unary' ? new BodySink(exchange.response) : new LinesSink(exchange.response);
-		const call = makeCall(exchange, sink);
+		const call = makeCall(exchange, sinkOf(exchange));
 		call.begin(exchange.handler);
 		call.message(json);
 		call.halfClosed();
 	});
+}
+
+function sinkOf({ method, response }: Exchange): Sink {
+	return method.shape === 'unary' ? new BodySink(response) : new LinesSink(response);
 }
 
 function openEvents(exchange: Exchange, awaitRevision: AwaitRevision): void {

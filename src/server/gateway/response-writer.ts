@@ -26,6 +26,7 @@ export interface WriterOptions {
 export interface WriterPorts {
 	readonly sink: Sink;
 	readonly pool: MemoryPool;
+	readonly connection: object;
 	readonly remoteAddress: string;
 	/** Called when more messages may follow, after backpressure. */
 	drained(): void;
@@ -73,6 +74,7 @@ export class ResponseWriter {
 
 	streamed(message: StreamedMessage): void {
 		this.#queue ??= new ResponseQueue(this.#ports.pool, {
+			connection: this.#ports.connection,
 			remoteAddress: this.#ports.remoteAddress,
 			isBusy: () => !this.#isWritable,
 			write: (pieces, position) => this.#writePage(pieces, position),

@@ -11,6 +11,7 @@ import { H2_SOCKET_BYTES_PAUSE, SMALL_MESSAGE_BYTES_MAX, WEBSOCKET_TOKEN_CHARACT
 import { collectIfDue } from '../../runtime/garbage.ts';
 import { inputOf } from '../http/request-input.ts';
 import { pathOf } from '../http/router.ts';
+import { authenticateLargeInput } from './early-auth.ts';
 import { encodingOf, feed, type GatewayOptions, type GatewayPorts, textBytesMax } from './exchange.ts';
 import { type Failure, failureBody, failureLine } from './failures.ts';
 import { GatewayCall } from './gateway-call.ts';
@@ -73,6 +74,7 @@ export function webSocketBridge({ services, pools }: GatewayPorts, options: Gate
 						output: webSocket,
 					},
 				);
+				authenticateLargeInput(request, handler, call);
 				connect(call, sink, { webSocket, request, method, options });
 				call.begin(handler);
 			});

@@ -33,7 +33,7 @@ export abstract class PagedRead<Context extends RangeContext = RangeContext> imp
 		this.connection = connection;
 		this.remoteAddress = remoteAddress;
 		this.context = context;
-		this.sortAccount = context.sorts.pool.open(this);
+		this.sortAccount = context.sorts.open(this);
 	}
 
 	abstract get isOver(): boolean;

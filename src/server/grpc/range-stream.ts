@@ -74,6 +74,11 @@ class RangeStreamCall extends PagedRead<StreamContext> implements SingleRequestE
 		return this.#isOver;
 	}
 
+	/** Unsent chunks hold no reservation, so only this keeps many streams within their connection's cap. A reservation must be returned first. */
+	get mustWait(): boolean {
+		return this.#chunkAccount.bytes === 0 && this.#stream.isBackedUp;
+	}
+
 	message(bytes: Uint8Array): void {
 		const operation = decodeRange(bytes);
 		if (operation === null) {
@@ -118,8 +123,11 @@ class RangeStreamCall extends PagedRead<StreamContext> implements SingleRequestE
 		if (this.#isOver || !this.#reserveChunk()) {
 			return false;
 		}
-		const chunk = this.context.worker.reader.read((view) => this.#readChunk(view));
 		this.#chunkAccount.release(this.#chunkAccount.bytes);
+		if (this.mustWait) {
+			return true;
+		}
+		const chunk = this.context.worker.reader.read((view) => this.#readChunk(view));
 		if (typeof chunk === 'number') {
 			this.abort(chunk);
 			return false;

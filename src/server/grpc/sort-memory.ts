@@ -5,7 +5,7 @@
  * A finished sort needs pages from the same pool to send its rows. Sorts leave a part of the pool free for those, and wait in a queue of their own,
  * because the pages would be stuck behind them in the pool's queue. The oldest sort joins the pool's queue only briefly, which evicts stalled streams.
  */
-import type { MemoryPool, PoolAccount, PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
+import { HEADROOM_FRACTION, type MemoryPool, type PoolAccount, type PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
 import { PAGES_FRACTION } from '../../protocol/interfaces/streamed-message.ts';
 import type { ServicePorts } from './service-context.ts';
 
@@ -41,6 +41,11 @@ export class SortMemory {
 		this.#later = later;
 	}
 
+	/** Each sort has a share of its own. In that of its connection, it would hold back the connection's pages. */
+	open(owner: SortOwner): PoolAccount {
+		return this.pool.open({ connection: {}, remoteAddress: owner.remoteAddress, evict: () => owner.evict() });
+	}
+
 	/** Grows the account to `bytes`. If the result is 'waiting', the account is empty, and the owner must drop its rows. */
 	grow(owner: SortOwner, account: PoolAccount, bytes: number): 'held' | 'waiting' | 'too_large' {
 		const bytesMax = Math.floor(SORT_FRACTION_MAX * this.pool.bytesMax);
@@ -62,7 +67,7 @@ export class SortMemory {
 	}
 
 	#hasFree(bytes: number): boolean {
-		return this.pool.usedBytes + bytes <= (1 - PAGES_FRACTION) * this.pool.bytesMax;
+		return this.pool.usedBytes + bytes <= (1 - HEADROOM_FRACTION - PAGES_FRACTION) * this.pool.bytesMax;
 	}
 
 	#poll(): void {
@@ -91,7 +96,7 @@ export class SortMemory {
 			this.#reservation?.close();
 			this.#reservation = null;
 		} else if (this.#reservation === null) {
-			this.#reservation = this.pool.open(oldest.owner);
+			this.#reservation = this.open(oldest.owner);
 			this.#reservation.reserve(oldest.bytes + Math.ceil(PAGES_FRACTION * this.pool.bytesMax), () => {});
 		}
 	}

@@ -13,7 +13,7 @@ const REFUSAL = JSON.stringify({ error: text, code: GRPC.resourceExhausted, mess
 /**
  * Calls `done` with the body, or with null as soon as the body exceeds `bytesMax`. `done` is not called if the client disconnects first. The
  * connection is not reset after an oversized body, because a client that is still writing would miss the response. If too many requests wait
- * for the input pool, the response is status 429, and `done` is not called.
+ * for the input pool, the response is status 429, and `done` is not called. Nor is it called if the caller of a large body is refused.
  */
 export function readBody(request: IncomingMessage, bytesMax: number, done: (body: Buffer | null) => void): void {
 	const input = inputOf(request);
@@ -29,8 +29,13 @@ export function readBody(request: IncomingMessage, bytesMax: number, done: (body
 		stop();
 		input?.release();
 	};
+	// The body is discarded before the response, which may close the connection.
+	const refused = (respond: () => void): void => {
+		stop();
+		request.on('data', (chunk: Buffer) => input?.received(chunk.length)).once('end', respond);
+	};
 	const reserve = (size: number): void => {
-		if (input?.reserve(size, bodySource(request)) === false) {
+		if (input?.reserve(size, bodySource(request), refused) === false) {
 			abandon();
 			sendJson(input.response, 429, REFUSAL);
 		}

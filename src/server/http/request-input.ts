@@ -1,11 +1,11 @@
 /**
- * The input of one HTTP/1.1 request or WebSocket. A large body or message is read only once it is reserved in the input pool. Until then the socket
- * is paused, so the rest stays with the client.
+ * The input of one HTTP/1.1 request or WebSocket. A large body or message is read only once its caller is authenticated, and it is reserved in the
+ * input pool. Until then the socket is paused, so the rest stays with the client.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { SMALL_REQUEST_BYTES_MAX } from '../../base/limits.ts';
 import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
-import { addressOf } from './connection-caller.ts';
+import { ownerOn, UNAUTHENTICATED_CALLERS } from '../memory/owners.ts';
 
 /** Adds `bytes`, which may be negative, to the API worker's input without a reservation. Returns false if it then exceeds its limit. */
 export type ChangeArrivingBytes = (bytes: number) => boolean;
@@ -19,6 +19,9 @@ export interface Pausable {
 	pause(): void;
 	resume(): void;
 }
+
+/** A function means that the caller is refused, and sends that response. */
+export type InputVerdict = 'authenticated' | 'unauthenticated' | (() => void);
 
 /** The socket emits this event with the size of each reservation, so that an HTTP/2 stream can open its window. */
 export const INPUT_RESERVED = 'inputReserved';
@@ -40,6 +43,9 @@ export function inputOf(request: IncomingMessage): RequestInput | null {
 export class RequestInput {
 	readonly response: ServerResponse;
 	readonly #ports: InputPorts;
+	#authenticate: (done: (verdict: InputVerdict) => void) => void = (done) => done('authenticated');
+	/** Identifies the current message from the start of its authentication until its release. */
+	#message: object | null = null;
 	#account: PoolAccount | null = null;
 	/** Set while the reservation waits. */
 	#paused: Pausable | null = null;
@@ -69,22 +75,35 @@ export class RequestInput {
 		return this.isWaiting || this.#isBetweenMessages ? 0 : now - this.#timedSince;
 	}
 
-	/** Reserves a message unless it is reserved already, and pauses `source` while it waits. Returns false if too many requests are waiting. */
-	reserve(bytes: number, source: Pausable): boolean {
+	/** For a route that has not authenticated its caller when it reads the input. `authenticate` runs only for a large body or message. */
+	authenticateWith(authenticate: (done: (verdict: InputVerdict) => void) => void): void {
+		this.#authenticate = authenticate;
+	}
+
+	/**
+	 * Reserves a message unless it is reserved already, and pauses `source` while it waits. Returns false if too many requests are waiting. Without
+	 * `refused`, the message of a refused caller is read as that of any unauthenticated one.
+	 */
+	reserve(bytes: number, source: Pausable, refused?: (respond: () => void) => void): boolean {
 		const { socket } = this.response.req;
-		if (this.#account !== null || socket.destroyed) {
+		if (this.#message !== null || socket.destroyed) {
 			return true;
 		}
-		const account = this.#ports.pool.open({ remoteAddress: addressOf(socket), evict: () => socket.destroy() });
-		this.#account = account;
+		const message = {};
+		this.#message = message;
 		socket.once('close', this.release);
-		const granted = (): void => {
-			account.awaitClient();
-			socket.emit(INPUT_RESERVED, bytes);
-			this.#endWait();
-		};
-		if (account.reserve(COPIES * bytes, granted)) {
-			granted();
+		this.#authenticate((verdict) => {
+			if (this.#message !== message) {
+				return;
+			}
+			if (typeof verdict === 'function' && refused !== undefined) {
+				this.release();
+				refused(verdict);
+			} else {
+				this.#openAccount(bytes, verdict === 'authenticated');
+			}
+		});
+		if (this.#message === null || (this.#account?.bytes ?? 0) > 0) {
 			return true;
 		}
 		this.#paused = source;
@@ -93,7 +112,9 @@ export class RequestInput {
 	}
 
 	received(bytes: number): void {
-		this.#account?.awaitClient();
+		if (!this.isWaiting) {
+			this.#account?.awaitClient();
+		}
 		this.#bytesSinceTimed += bytes;
 		if (this.#bytesSinceTimed >= SMALL_REQUEST_BYTES_MAX || this.#isBetweenMessages) {
 			this.#bytesSinceTimed = 0;
@@ -132,14 +153,30 @@ export class RequestInput {
 	}
 
 	readonly release = (): void => {
-		if (this.#account !== null) {
-			this.#account.close();
+		if (this.#message !== null) {
+			this.#message = null;
+			this.#account?.close();
 			this.#account = null;
 			clearInterval(this.#timer);
 			this.response.req.socket.off('close', this.release);
 			this.#endWait();
 		}
 	};
+
+	#openAccount(bytes: number, isAuthenticated: boolean): void {
+		const { socket } = this.response.req;
+		const owner = ownerOn(socket, () => socket.destroy());
+		const account = this.#ports.pool.open(isAuthenticated ? owner : { ...owner, connection: UNAUTHENTICATED_CALLERS });
+		this.#account = account;
+		const granted = (): void => {
+			account.awaitClient();
+			socket.emit(INPUT_RESERVED, bytes);
+			this.#endWait();
+		};
+		if (account.reserve(COPIES * bytes, granted)) {
+			granted();
+		}
+	}
 
 	#endWait(): void {
 		const source = this.#paused;

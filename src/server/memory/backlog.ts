@@ -1,37 +1,12 @@
 /** Counts output that is already in memory, and that a client has not taken yet, against the output pool. */
 import type { Socket } from 'node:net';
 import type { MemoryPool, PoolAccount, PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
-import { addressOf } from '../http/connection-caller.ts';
-
-/** The pools in which `isOverdrawn` has a waiting reservation. */
-const awaited = new WeakSet<MemoryPool>();
-
-/**
- * True if more than the whole pool is in use, so that work which produces output must wait. Such work cannot reserve memory, because the size of its
- * output is unknown. A reservation of one byte waits in its place, so that the eviction rule applies.
- */
-export function isOverdrawn(pool: MemoryPool): boolean {
-	if (pool.usedBytes <= pool.bytesMax) {
-		return false;
-	}
-	if (!awaited.has(pool)) {
-		awaited.add(pool);
-		const account = pool.open({ remoteAddress: '', evict: () => {} });
-		const granted = (): void => {
-			account.close();
-			awaited.delete(pool);
-		};
-		if (account.reserve(1, granted)) {
-			granted();
-		}
-	}
-	return true;
-}
+import { ownerOn } from './owners.ts';
 
 /** Counts output that cannot wait, such as the response to a write. If the pool is overdrawn already, it displaces stalled streams as a waiter would. */
 export function chargeOutput(pool: MemoryPool, account: PoolAccount, bytes: number): void {
 	if (bytes > 0) {
-		isOverdrawn(pool);
+		pool.reclaimIfOverdrawn();
 	}
 	account.charge(bytes);
 }
@@ -84,7 +59,10 @@ export class SocketBacklog {
 			return;
 		}
 		const takenBytes = socket.bytesWritten - socket.writableLength;
-		this.#backlog ??= new Backlog(this.#pool, { remoteAddress: addressOf(socket), evict: () => socket.destroy() });
+		this.#backlog ??= new Backlog(
+			this.#pool,
+			ownerOn(socket, () => socket.destroy()),
+		);
 		this.#backlog.set(socket.writableLength, takenBytes > this.#takenBytes);
 		this.#takenBytes = takenBytes;
 	}

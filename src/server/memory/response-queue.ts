@@ -19,6 +19,7 @@ export interface PagePosition {
 }
 
 export interface PageSink {
+	readonly connection: object;
 	readonly remoteAddress: string;
 	/** True while earlier output waits for the client. The transport must call `resume` when the client has made progress. */
 	isBusy(): boolean;
@@ -48,7 +49,8 @@ export class ResponseQueue {
 	constructor(pool: MemoryPool, sink: PageSink) {
 		this.#sink = sink;
 		this.#pool = pool;
-		this.#account = pool.open({ remoteAddress: sink.remoteAddress, evict: () => this.#fail(CODES.stream_evicted.code) });
+		const { connection, remoteAddress } = sink;
+		this.#account = pool.open({ connection, remoteAddress, evict: () => this.#fail(CODES.stream_evicted.code) });
 	}
 
 	get isEmpty(): boolean {

@@ -79,6 +79,11 @@ export function handleKeys(parts: Omit<Exchange, 'clusterId'>): void {
 		return;
 	}
 	const bytesMax = Math.max(FORM_BYTES_MAX, options.maxRequestBytes * ENCODED_BYTES_PER_BYTE + PARAMETER_BYTES_MAX);
+	parts.authorizer.screenLargeBody(
+		response,
+		() => accessOf(exchange, { recursive: false }),
+		(refusal) => refuseKeys(exchange, refusal),
+	);
 	readForm(request, parts.query, bytesMax, (form) => serve(exchange, form));
 }
 
@@ -99,7 +104,7 @@ function serve(exchange: Exchange, form: Form): void {
 	});
 }
 
-function accessOf({ request, path }: Exchange, { recursive }: Parameters): KeyAccess {
+function accessOf({ request, path }: Exchange, { recursive }: Pick<Parameters, 'recursive'>): KeyAccess {
 	return { path: Buffer.from(path, 'latin1'), recursive, write: request.method !== 'GET' && request.method !== 'HEAD' };
 }
 

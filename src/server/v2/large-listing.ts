@@ -10,7 +10,8 @@ import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-p
 import { LISTING_BYTES_MAX, type V2Listing } from '../../state/v2/read.ts';
 import type { LongRead } from '../fairness/response-scheduler.ts';
 import { addressOf } from '../http/connection-caller.ts';
-import { Backlog, isOverdrawn } from '../memory/backlog.ts';
+import { Backlog } from '../memory/backlog.ts';
+import { ownerOn } from '../memory/owners.ts';
 
 export interface ListingPorts {
 	readonly response: ServerResponse;
@@ -55,7 +56,7 @@ export class LargeListing implements LongRead {
 		this.#ports = ports;
 		this.connection = ports.response.req.socket;
 		this.remoteAddress = addressOf(ports.response.req.socket);
-		this.#account = ports.pool.open({ remoteAddress: this.remoteAddress, evict: () => {} });
+		this.#account = ports.pool.open(ownerOn(ports.response.req.socket, () => {}));
 	}
 
 	get isOver(): boolean {
@@ -63,7 +64,7 @@ export class LargeListing implements LongRead {
 	}
 
 	get mustWait(): boolean {
-		return isOverdrawn(this.#ports.pool);
+		return this.#ports.pool.reclaimIfOverdrawn();
 	}
 
 	page(): boolean {
@@ -112,7 +113,10 @@ export class LargeListing implements LongRead {
 	/** Writes the body as the client reads it. `left` holds the pieces in reverse order. */
 	#send(left: Uint8Array[], bytes: number): void {
 		const { response, pool } = this.#ports;
-		const backlog = new Backlog(pool, { remoteAddress: this.remoteAddress, evict: () => response.destroy() });
+		const backlog = new Backlog(
+			pool,
+			ownerOn(response.req.socket, () => response.destroy()),
+		);
 		let unsent = bytes;
 		const writeNext = (): void => {
 			backlog.set(unsent, true);

@@ -1,9 +1,11 @@
 /**
- * Assembles the request messages of one gRPC call, and accounts for their memory. A large message is reserved in the input pool when its length
- * arrives (uploads.ts). All other buffered bytes count toward the limit of the call ledger, which only thousands of waiting uploads reach.
+ * Assembles the request messages of one gRPC call, and accounts for their memory. When the length of a large message arrives, its caller is
+ * authenticated, and the message is reserved in the input pool (uploads.ts). All other buffered bytes count toward the limit of the call ledger.
  */
 import { CODES, GRPC } from '../../../base/error-codes.ts';
 import { SMALL_REQUEST_BYTES_MAX } from '../../../base/limits.ts';
+import type { EarlyVerdict } from '../../../protocol/interfaces/rpc-engine.ts';
+import { UNAUTHENTICATED_CALLERS } from '../../memory/owners.ts';
 import type { GrpcMessageReader } from './grpc-message-reader.ts';
 import type { BackloggedCall, StreamPorts } from './stream-ports.ts';
 import type { Upload } from './uploads.ts';
@@ -11,6 +13,7 @@ import type { Upload } from './uploads.ts';
 export interface InputListener {
 	/** If true, a message stays reserved until `close`. */
 	readonly isUnary: boolean;
+	authenticate(done: (verdict: EarlyVerdict) => void): void;
 	message(bytes: Uint8Array): void;
 	/** All complete messages have been delivered. */
 	caughtUp(): void;
@@ -26,8 +29,10 @@ export class CallInput implements BackloggedCall {
 	readonly #reader: GrpcMessageReader;
 	readonly #listener: InputListener;
 	readonly #ports: StreamPorts;
-	/** `backlogged`: complete messages wait for the next time slice. `waiting`: the next message waits for the pool. */
+	/** `backlogged`: complete messages wait for the next time slice. `waiting`: the next message waits for its authentication or the pool. */
 	#state: 'reading' | 'backlogged' | 'waiting' | 'closed' = 'reading';
+	/** Null until the first large message. */
+	#verdict: EarlyVerdict | null = null;
 	/** The reservation for the next message. */
 	#upload: Upload | null = null;
 	/** The reservation for the delivered request of a unary call. */
@@ -74,13 +79,9 @@ export class CallInput implements BackloggedCall {
 
 	/** Called when a unary request is passed to its method. */
 	dispatched(): void {
+		this.#executing?.account.awaitServer();
 		this.#keptBytes = 0;
 		this.#count();
-	}
-
-	/** Called at the end of the request stream. */
-	ended(): void {
-		this.#executing?.account.awaitServer();
 	}
 
 	close(): void {
@@ -117,14 +118,37 @@ export class CallInput implements BackloggedCall {
 		if (this.#upload !== null || bytes <= SMALL_REQUEST_BYTES_MAX) {
 			return true;
 		}
+		const verdict = this.#verdict ?? this.#authenticate();
+		if (verdict === null) {
+			this.#state = 'waiting';
+			return false;
+		}
+		if (verdict.kind === 'refused') {
+			const { grpc, text } = verdict.refuse();
+			this.#listener.abort(grpc, text);
+			return false;
+		}
+		return this.#reserve(bytes, verdict.kind === 'authenticated' ? this.#ports.socket : UNAUTHENTICATED_CALLERS);
+	}
+
+	/** Returns null if the verdict is not known at once. Reading then continues when it is. */
+	#authenticate(): EarlyVerdict | null {
+		this.#listener.authenticate((verdict) => {
+			this.#verdict = verdict;
+			if (this.#state === 'waiting') {
+				this.#read(false);
+			}
+		});
+		return this.#verdict;
+	}
+
+	#reserve(bytes: number, connection: object): boolean {
 		const evict = (): void => this.#listener.abort(CODES.stream_evicted.grpc, CODES.stream_evicted.text);
-		const account = this.#ports.pools.input.open({ remoteAddress: this.#ports.caller.remoteAddress, evict });
-		const admitted = (): boolean => {
-			const isIncomplete = this.#reader.missing > 0;
+		const account = this.#ports.pools.input.open({ connection, remoteAddress: this.#ports.caller.remoteAddress, evict });
+		const admitted = (): void => {
 			account.awaitClient();
 			this.#listener.setTimed(true);
 			this.#read(false);
-			return isIncomplete;
 		};
 		this.#upload = { account, bytes, admitted, evict };
 		if (this.#ports.uploads.add(this.#upload)) {

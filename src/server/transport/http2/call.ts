@@ -12,6 +12,7 @@ import type { HeaderField } from '../../../net/http2/header-field.ts';
 import type { RpcCall, RpcMethod, RpcStream, RpcStreamEvents } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { StreamedMessage } from '../../../protocol/interfaces/streamed-message.ts';
 import { failureOf } from '../../grpc/service-context.ts';
+import { authenticateFor } from '../../memory/owners.ts';
 import { ResponseQueue } from '../../memory/response-queue.ts';
 import { CallInput, type InputListener } from './call-input.ts';
 import { usesGzip } from './grpc-gzip.ts';
@@ -103,11 +104,11 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	}
 
 	get isBackedUp(): boolean {
-		return this.#ports.outbox.isBackedUp;
+		return this.#ports.outbox.isClogged || this.#ports.outbox.holdsBackCall();
 	}
 
 	get connection(): object {
-		return this.#ports;
+		return this.#ports.socket;
 	}
 
 	get remoteAddress(): string {
@@ -303,6 +304,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 
 	#openQueue(): ResponseQueue {
 		return new ResponseQueue(this.#ports.pools.output, {
+			connection: this.connection,
 			remoteAddress: this.remoteAddress,
 			isBusy: () => this.response.bytes > 0,
 			write: (pieces, { messageBytes }) => {
@@ -343,7 +345,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	/** Fast path for the usual unary call, whose whole request is one message in one frame. Returns false if it does not apply. */
 	#receiveWhole(bytes: Uint8Array, lo: number, hi: number): boolean {
 		const method = this.#method;
-		if (this.#input !== null || method?.shape !== 'unary' || this.#ports.outbox.isOverBudget) {
+		if (this.#input !== null || method?.shape !== 'unary' || this.#ports.outbox.isOverCap) {
 			return false;
 		}
 		const request = wholeMessage(bytes, lo, hi);
@@ -361,6 +363,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 	#openInput(): CallInput {
 		const listener: InputListener = {
 			isUnary: this.#events === null,
+			authenticate: (done) => authenticateFor(this.#method, this, done),
 			message: (bytes) => this.#onMessage(bytes),
 			caughtUp: () => this.#caughtUp(),
 			setTimed: (isTimed) => {
@@ -414,14 +417,13 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			return;
 		}
 		this.#stopReading();
-		this.#input?.ended();
 		if (this.#input?.hasPartialMessage === true) {
 			this.#abort(GRPC.unknown, 'unexpected EOF');
 		} else if (this.#events !== null) {
 			this.#events.halfClosed();
 		} else if (this.#request === null) {
 			this.#abort(GRPC.internal, 'cardinality violation: received no request message from non-client-streaming RPC');
-		} else if (this.#ports.outbox.isOverBudget) {
+		} else if (this.#ports.outbox.holdsBackCall()) {
 			this.#ports.deferred.add(this);
 		} else {
 			this.dispatch();

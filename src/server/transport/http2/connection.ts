@@ -16,12 +16,13 @@ import { H2_CONNECTION_WINDOW_BYTES, H2_HEADER_LIST_BYTES_MAX } from '../../../b
 import { FloodGuard } from '../../../net/http2/flood-guard.ts';
 import { FrameReader } from '../../../net/http2/frame-reader.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
-import { FRAME, H2_ERROR, H2ConnectionError, SETTING, STREAM_ID_MAX, WINDOW_BYTES_DEFAULT } from '../../../net/http2/frames.ts';
+import { H2_ERROR, H2ConnectionError, SETTING, STREAM_ID_MAX, WINDOW_BYTES_DEFAULT } from '../../../net/http2/frames.ts';
 import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
 import type { ConnectionReads, ReadScheduler, SlicedReader } from '../../../runtime/scheduling/read-scheduler.ts';
 import { secureSocketOf } from '../../http/connection-caller.ts';
 import type { CallLedger } from './call-ledger.ts';
+import { ConnectionShares } from './connection-shares.ts';
 import type { HttpStreams } from './exchange.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
 import { H2Frames } from './frame-rules.ts';
@@ -73,7 +74,6 @@ const DRAIN_PING = new TextEncoder().encode('goodbye!');
 /** Must differ from DRAIN_PING in its first byte, which identifies the ping. */
 const KEEP_ALIVE_PING = new TextEncoder().encode('alive?!?');
 const NO_TEXT = new Uint8Array(0);
-const PING_BYTES = 8;
 
 export class H2Connection implements SlicedReader, OutboxListener {
 	/** Resolves when the socket has closed. */
@@ -90,6 +90,7 @@ export class H2Connection implements SlicedReader, OutboxListener {
 	readonly #reads: ConnectionReads;
 	readonly #backlog: CallBacklog;
 	readonly #uploads: Uploads;
+	readonly #shares: ConnectionShares;
 	readonly #deferred: StreamPorts['deferred'] = new Set();
 	/** Received chunks that have not been parsed yet. */
 	readonly #chunks: Uint8Array[] = [];
@@ -122,7 +123,9 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		);
 		this.#outbox = new H2Outbox({ socket, writer, flushScheduler: ports.flushScheduler, listener: this, pool: ports.pools.output });
 		this.#uploads = new Uploads({ outbox: this.#outbox, wideWindows: ports.wideWindows, now: ports.now });
+		this.#shares = new ConnectionShares({ pools: ports.pools, socket, outbox: this.#outbox, hasUnreadInput: () => this.#isWaiting });
 		const shared = {
+			socket,
 			ledger,
 			pools: ports.pools,
 			outbox: this.#outbox,
@@ -193,11 +196,8 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		this.#sendSettings();
 		this.#state = 'draining';
 		this.#deadline = this.#ports.now() + DRAIN_MILLISECONDS;
-		this.#outbox.control((out) => {
-			out.goaway(STREAM_ID_MAX, H2_ERROR.none, NO_TEXT);
-			out.head(FRAME.ping, 0, 0, PING_BYTES);
-			out.bytes(DRAIN_PING);
-		});
+		this.#outbox.control((out) => out.goaway(STREAM_ID_MAX, H2_ERROR.none, NO_TEXT));
+		this.#outbox.ping(DRAIN_PING);
 	}
 
 	/** Like `finish`, but also ends the streams that clients keep open indefinitely. */
@@ -214,7 +214,11 @@ export class H2Connection implements SlicedReader, OutboxListener {
 
 	checkTimeouts(now: number): void {
 		this.#outbox.socketBacklog.update();
-		this.#uploads.check(now, this.#readMilliseconds);
+		this.#shares.check(now);
+		if (now - Math.max(this.#shares.uploaderPingedAt, this.#receivedAt) > this.#readMilliseconds) {
+			this.#uploads.endWaiting();
+		}
+		this.#uploads.check();
 		this.#dispatchDeferred();
 		if (!this.#outbox.isHeld || this.#ports.isReady()) {
 			this.#sendSettings();
@@ -234,7 +238,7 @@ export class H2Connection implements SlicedReader, OutboxListener {
 
 	#dispatchDeferred(): void {
 		for (const call of this.#deferred) {
-			if (this.#outbox.isOverBudget) {
+			if (this.#outbox.holdsBackCall()) {
 				return;
 			}
 			this.#deferred.delete(call);
@@ -264,7 +268,6 @@ export class H2Connection implements SlicedReader, OutboxListener {
 		this.#floods.now = this.#ports.now();
 		this.#receivedAt = this.#floods.now;
 		this.#pingedAt = null;
-		this.#uploads.received();
 		this.#sliceEnd = until;
 		try {
 			this.#readChunks();
@@ -304,10 +307,7 @@ export class H2Connection implements SlicedReader, OutboxListener {
 			this.destroy();
 		} else if (this.#pingedAt === null && this.#state === 'open' && intervalMs > 0 && now - this.#receivedAt >= intervalMs) {
 			this.#pingedAt = now;
-			this.#outbox.control((out) => {
-				out.head(FRAME.ping, 0, 0, PING_BYTES);
-				out.bytes(KEEP_ALIVE_PING);
-			});
+			this.#outbox.ping(KEEP_ALIVE_PING);
 		}
 	}
 
@@ -332,6 +332,7 @@ export class H2Connection implements SlicedReader, OutboxListener {
 	// ---- Shutdown
 
 	#pingAcked(first: number): void {
+		this.#shares.pingAcked(first, this.#receivedAt);
 		if (this.#state === 'draining' && first === DRAIN_PING[0]) {
 			this.#refuseMore();
 		}

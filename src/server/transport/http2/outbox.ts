@@ -13,12 +13,12 @@ import {
 	SMALL_MESSAGE_BYTES_MAX,
 } from '../../../base/limits.ts';
 import type { FrameWriter } from '../../../net/http2/frame-writer.ts';
-import { H2_ERROR, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from '../../../net/http2/frames.ts';
+import { FRAME, H2_ERROR, WINDOW_BYTES_DEFAULT, WINDOW_BYTES_MAX } from '../../../net/http2/frames.ts';
 import { PEER_SETTINGS_DEFAULT, type PeerSettings } from '../../../net/http2/peer-settings.ts';
 import { ResponseEncoder } from '../../../net/http2/response-encoder.ts';
-import type { MemoryPool } from '../../../protocol/interfaces/memory-pool.ts';
-import { addressOf } from '../../http/connection-caller.ts';
-import { Backlog, isOverdrawn, SocketBacklog } from '../../memory/backlog.ts';
+import type { Bottleneck, MemoryPool, PoolShare } from '../../../protocol/interfaces/memory-pool.ts';
+import { Backlog, SocketBacklog } from '../../memory/backlog.ts';
+import { ownerOn } from '../../memory/owners.ts';
 import type { Flushable, FlushScheduler } from './flush-scheduler.ts';
 import type { ResponseLink } from './response.ts';
 import type { H2Stream } from './stream.ts';
@@ -46,6 +46,7 @@ export class H2Outbox implements Flushable {
 	readonly #flushScheduler: OutboxPorts['flushScheduler'];
 	readonly #listener: OutboxListener;
 	readonly #pool: MemoryPool;
+	readonly #share: PoolShare;
 	readonly socketBacklog: SocketBacklog;
 	/** The calls whose output counts against the pool. A small response that is written at once never gets here. Pages have their own reservations. */
 	readonly #backlogs = new Map<H2Stream, Backlog>();
@@ -70,6 +71,7 @@ export class H2Outbox implements Flushable {
 		this.#flushScheduler = ports.flushScheduler;
 		this.#listener = ports.listener;
 		this.#pool = ports.pool;
+		this.#share = ports.pool.shareOf(ports.socket);
 		this.socketBacklog = new SocketBacklog(ports.pool, ports.socket);
 		this.#link = {
 			writer: ports.writer,
@@ -94,14 +96,25 @@ export class H2Outbox implements Flushable {
 		return this.unsent > H2_UNSENT_BYTES_MAX;
 	}
 
-	/** True if the output pool is overdrawn, and this connection has a part in it. Its unary calls then wait. */
-	get isOverBudget(): boolean {
-		return this.#unsent > SMALL_MESSAGE_BYTES_MAX && isOverdrawn(this.#pool);
+	/** True if the responses that could not wait for the pool exceed the connection's cap. */
+	get isOverCap(): boolean {
+		return this.#unsent > SMALL_MESSAGE_BYTES_MAX && this.#unsent > this.#share.capBytes;
 	}
 
-	/** True if reads must wait for the client. */
-	get isBackedUp(): boolean {
-		return this.isClogged || this.isOverBudget;
+	/** Returns true if a unary call must wait for the client to read. Like any waiter, the call then causes evictions from an overdrawn pool. */
+	holdsBackCall(): boolean {
+		const { isOverCap } = this;
+		if (isOverCap) {
+			this.#pool.reclaimIfOverdrawn();
+		}
+		return isOverCap;
+	}
+
+	get bottleneck(): Bottleneck {
+		if (this.#socket.writableLength > 0 || this.#link.window <= 0) {
+			return 'connection';
+		}
+		return this.#ready.length + this.#heavy.length + this.#starved.size > 0 ? 'member' : 'streams';
 	}
 
 	get isHeld(): boolean {
@@ -126,6 +139,13 @@ export class H2Outbox implements Flushable {
 	control(write: (writer: FrameWriter) => void): void {
 		this.#controls.push(write);
 		this.#scheduleFlush();
+	}
+
+	ping(payload: Uint8Array): void {
+		this.control((writer) => {
+			writer.head(FRAME.ping, 0, 0, payload.length);
+			writer.bytes(payload);
+		});
 	}
 
 	/** Extends the window of a stream, unless its request is complete by the time of the next flush. */
@@ -182,7 +202,12 @@ export class H2Outbox implements Flushable {
 			this.#uncount(call);
 			return;
 		}
-		const backlog = this.#backlogs.get(call) ?? new Backlog(this.#pool, { remoteAddress: addressOf(this.#socket), evict: () => call.evict() });
+		const backlog =
+			this.#backlogs.get(call) ??
+			new Backlog(
+				this.#pool,
+				ownerOn(this.#socket, () => call.evict()),
+			);
 		this.#backlogs.set(call, backlog);
 		backlog.set(call.response.bytes, hasProgressed);
 	}

@@ -6,13 +6,15 @@ import type { H2Outbox } from './outbox.ts';
 import type { Uploads } from './uploads.ts';
 
 export interface StreamPorts {
+	/** Identifies the connection's shares of the pools. */
+	readonly socket: object;
 	readonly outbox: H2Outbox;
 	readonly ledger: CallLedger;
 	readonly pools: MemoryPools;
 	/** Holds the calls that still have unprocessed messages when the connection's time slice ends. */
 	readonly backlog: CallBacklog;
 	readonly uploads: Uploads;
-	/** Complete unary requests that wait while the connection's unsent responses exceed the budget, oldest first. */
+	/** Complete unary requests that wait while the connection's unsent responses exceed its cap, oldest first. */
 	readonly deferred: Set<{ dispatch(): void }>;
 	readonly caller: ConnectionCaller;
 }

@@ -17,8 +17,8 @@ import { NARROW_WINDOW_BYTES } from './stream-window.ts';
 export interface Upload {
 	readonly account: PoolAccount;
 	readonly bytes: number;
-	/** Called when an upload that had to wait is reserved. Returns true if the client has yet to send a part of it. */
-	admitted(): boolean;
+	/** Called when an upload that had to wait is reserved. */
+	admitted(): void;
 	evict(): void;
 }
 
@@ -28,20 +28,14 @@ export interface UploadsPorts {
 	now(): number;
 }
 
-/** A client that ignores an admission for this long gets no further ones. A suspended client would otherwise fill the pool again after each eviction. */
-const SILENT_MILLISECONDS_MAX = 2_000;
 const WIDE_CONNECTIONS_MIN = 4;
 /** A connection keeps its wide window for at least this long after an upload. */
 const WIDE_MILLISECONDS_MIN = 1_000;
 
 export class Uploads {
 	readonly #ports: UploadsPorts;
-	/** Oldest first. Only one waits in the pool's queue, so that connections are served round-robin. */
 	readonly #waiting = new Set<Upload>();
-	#reserving: Upload | null = null;
 	#windowBytes = WINDOW_BYTES_DEFAULT;
-	/** The time of the first admission since the client last sent anything. */
-	#silentSince = Number.POSITIVE_INFINITY;
 
 	constructor(ports: UploadsPorts) {
 		this.#ports = ports;
@@ -49,7 +43,11 @@ export class Uploads {
 
 	/** Returns true if the upload was reserved at once. */
 	add(upload: Upload): boolean {
-		if (this.#waiting.size === 0 && this.#reserve(upload)) {
+		const granted = (): void => {
+			this.#waiting.delete(upload);
+			upload.admitted();
+		};
+		if (upload.account.reserve(upload.bytes, granted)) {
 			const wantsWide = upload.bytes > WINDOW_BYTES_DEFAULT && this.#windowBytes !== NARROW_WINDOW_BYTES;
 			if (wantsWide && this.#ports.wideWindows.claim(this, this.#ports.now())) {
 				this.#setWindow(H2_STREAM_WINDOW_BYTES);
@@ -61,30 +59,23 @@ export class Uploads {
 		return false;
 	}
 
-	/** Releases the upload's memory, or ends its wait. The next `check` admits its successor. */
+	/** Releases the upload's memory, or ends its wait. */
 	remove(upload: Upload): void {
 		upload.account.close();
 		this.#waiting.delete(upload);
-		if (this.#reserving === upload) {
-			this.#reserving = null;
+	}
+
+	/** Called periodically. */
+	check(): void {
+		if (this.#waiting.size === 0) {
+			this.leaveWindow(NARROW_WINDOW_BYTES);
 		}
 	}
 
-	/** Called when the client has sent anything. */
-	received(): void {
-		this.#silentSince = Number.POSITIVE_INFINITY;
-	}
-
-	/** Called periodically. The waiting uploads of a silent client end with the read timeout. */
-	check(now: number, readMilliseconds: number): void {
-		if (this.#waiting.size === 0) {
-			this.leaveWindow(NARROW_WINDOW_BYTES);
-		} else if (now - this.#silentSince > readMilliseconds) {
-			for (const upload of this.#waiting) {
-				upload.evict();
-			}
-		} else {
-			this.#admitWaiting();
+	/** Waiting uploads have no read timeout of their own, so they end when that of their connection expires. */
+	endWaiting(): void {
+		for (const upload of this.#waiting) {
+			upload.evict();
 		}
 	}
 
@@ -92,32 +83,6 @@ export class Uploads {
 	leaveWindow(bytes: number): void {
 		if (this.#windowBytes === bytes) {
 			this.#setWindow(WINDOW_BYTES_DEFAULT);
-		}
-	}
-
-	#reserve(upload: Upload): boolean {
-		const isReserved = upload.account.reserve(upload.bytes, () => {
-			this.#reserving = null;
-			this.#admit(upload);
-			this.#admitWaiting();
-		});
-		this.#reserving = isReserved ? null : upload;
-		return isReserved;
-	}
-
-	#admitWaiting(): void {
-		for (const upload of this.#waiting) {
-			if (this.#reserving !== null || this.#ports.now() - this.#silentSince > SILENT_MILLISECONDS_MAX || !this.#reserve(upload)) {
-				return;
-			}
-			this.#admit(upload);
-		}
-	}
-
-	#admit(upload: Upload): void {
-		this.#waiting.delete(upload);
-		if (upload.admitted()) {
-			this.#silentSince = Math.min(this.#silentSince, this.#ports.now());
 		}
 	}
 

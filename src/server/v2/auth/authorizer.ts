@@ -17,6 +17,7 @@ import type { Credentials } from '../../auth/credentials.ts';
 import { type HttpUsers, isToken } from '../../auth/http-users.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
+import { inputOf } from '../../http/request-input.ts';
 import { auditAdmission } from '../audit-trail.ts';
 import type { V2Writer } from '../quota-share.ts';
 
@@ -135,6 +136,13 @@ export class V2Authorizer {
 				done(code === CODES.too_many_requests.code ? BUSY : REFUSED);
 			}
 		});
+	}
+
+	/** Checks the caller before memory is reserved for a large body. The request must still be admitted once its parameters are known. */
+	screenLargeBody(response: ServerResponse, required: () => KeyAccess, refuse: (refusal: Admission & { readonly ok: false }) => void): void {
+		inputOf(response.req)?.authenticateWith((done) =>
+			this.admit(response.req, response, required(), (admission) => done(admission.ok ? 'authenticated' : () => refuse(admission))),
+		);
 	}
 
 	/** True if the request must come from a v3 user. */

@@ -48,12 +48,18 @@ function handleModules(request: IncomingMessage, response: ServerResponse, { wor
 		return;
 	}
 	const clusterId = worker.reader.read(readClusterId);
+	const access = { path: directoryOf(name), recursive: true, write: method !== 'GET' };
+	authorizer.screenLargeBody(
+		response,
+		() => access,
+		(refusal) => refuseKeys({ response, clusterId }, refusal),
+	);
 	readForm(request, location.query, BODY_BYTES_MAX, (form) => {
 		if (form.error !== null) {
 			sendKeyError({ response, clusterId }, { error: 'invalid_form', cause: form.error });
 			return;
 		}
-		authorizer.admit(request, response, { path: directoryOf(name), recursive: true, write: method !== 'GET' }, (admission) => {
+		authorizer.admit(request, response, access, (admission) => {
 			if (admission.ok) {
 				const queue = new LockQueue(authorizer.writer(worker), name, admission.user);
 				verb({ request, response, worker, clusterId, routing: authorizer.routing(routing), queue, values: form.values });

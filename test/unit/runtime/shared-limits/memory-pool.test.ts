@@ -1,9 +1,9 @@
-/** A memory pool of 100 bytes that two workers share, in virtual time. */
+/** A memory pool that two workers share, in virtual time. By default, it has 100 bytes besides its headroom. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newPoolCounters, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 
-function open() {
+function open(mainBytes = 100, name = 'output') {
 	let now = 0;
 	let timers = [];
 	const events: string[] = [];
@@ -14,7 +14,7 @@ function open() {
 		later: (milliseconds, work) => void timers.push({ at: now + milliseconds, work }),
 		logger: { log: (_level, _message, fields) => void logged.push(fields) },
 	};
-	const pools = [0, 1].map((worker) => new SharedPool({ name: 'output', bytesMax: 100, worker, workers: 2, counters }, ports));
+	const pools = [0, 1].map((worker) => new SharedPool({ name, bytesMax: (mainBytes * 8) / 7, worker, workers: 2, counters }, ports));
 	const pass = (milliseconds: number, step = 10): void => {
 		for (const end = now + milliseconds; now < end; ) {
 			now += step;
@@ -25,12 +25,21 @@ function open() {
 			}
 		}
 	};
-	const reserve = (worker: number, name: string, bytes: number) => {
-		const account = pools[worker].open({ remoteAddress: name, evict: () => events.push(`${name} evicted`) });
+	const reserve = (worker: number, name: string, bytes: number, connection = {}) => {
+		const account = pools[worker].open({ connection, remoteAddress: name, evict: () => events.push(`${name} evicted`) });
 		account.reserve(bytes, () => events.push(`${name} granted`));
 		return account;
 	};
-	return { pools, events, logged, pass, reserve };
+	/** Opens many streams on one connection. Those that get memory wait for the client. */
+	const bulk = (count: number, bytes: number) => {
+		const connection = {};
+		const accounts = Array.from({ length: count }, () => reserve(0, 'bulk', bytes, connection));
+		for (const account of accounts.filter((each) => each.bytes > 0)) {
+			account.awaitClient();
+		}
+		return { connection, accounts, share: pools[0].shareOf(connection) };
+	};
+	return { pools, events, logged, pass, reserve, bulk };
 }
 
 test('memory pool: one worker can use the whole pool, and another then waits until memory is released', () => {
@@ -73,11 +82,11 @@ test('memory pool: closed accounts leave no bytes and no waiters', () => {
 	assert.deepEqual([pools[1].usedBytes, pools[0].waiters, events], [0, 0, []]);
 });
 
-test('memory pool: a stalled stream stays for as long as no other stream waits', () => {
+test('memory pool: a stalled stream stays for as long as no other connection waits', () => {
 	const { events, pass, reserve } = open();
-	const stalled = reserve(0, 'stalled', 100);
-	stalled.awaitClient();
-	stalled.reserve(10, () => {});
+	const connection = {};
+	reserve(0, 'stalled', 100, connection).awaitClient();
+	reserve(0, 'next', 10, connection);
 	pass(600_000);
 	assert.deepEqual(events, []);
 });
@@ -113,4 +122,91 @@ test('memory pool: a pause of the member is not taken for a stall of its client'
 	reserve(0, 'waiter', 50);
 	pass(30_000, 30_000);
 	assert.deepEqual(events, []);
+});
+
+test('memory pool: a connection holds a quarter of what it leaves free, and its next stream follows a release', () => {
+	const { pools, pass, bulk } = open();
+	const { accounts } = bulk(30, 5);
+	assert.equal(pools[0].usedBytes, 20);
+	accounts[0].close();
+	pass(10);
+	assert.deepEqual([accounts[4].bytes, accounts[5].bytes], [5, 0]);
+});
+
+test('memory pool: ten bulk connections leave room for a reservation of their size', () => {
+	const { reserve, bulk } = open();
+	for (let i = 0; i < 10; i++) {
+		bulk(100, 4);
+	}
+	assert.equal(reserve(1, 'bystander', 4).bytes, 4);
+});
+
+test('memory pool: a moderate reservation passes any number of large ones', () => {
+	const { reserve } = open();
+	for (let i = 0; i < 1_000; i++) {
+		reserve(i % 2, 'large', 4);
+	}
+	assert.equal(reserve(0, 'moderate', 1).bytes, 1);
+});
+
+test('memory pool: only a much smaller reservation passes the queue of its own connection', () => {
+	const { reserve, bulk } = open(1_000);
+	const { connection } = bulk(100, 10);
+	assert.deepEqual([reserve(0, 'similar', 9, connection).bytes, reserve(0, 'smaller', 5, connection).bytes], [0, 5]);
+});
+
+test('memory pool: progress on one stream counts for its whole connection, unless the link is not the bottleneck', () => {
+	for (const [bottleneck, expected] of [
+		['connection', []],
+		['streams', ['bulk evicted', 'waiter granted']],
+	]) {
+		const { events, pass, reserve, bulk } = open();
+		const { accounts, share } = bulk(2, 10);
+		share.bottleneck = () => bottleneck;
+		reserve(1, 'waiter', 90);
+		for (let i = 0; i < 10; i++) {
+			pass(9_000);
+			accounts[0].awaitClient();
+		}
+		assert.deepEqual(events, expected);
+	}
+});
+
+test('memory pool: the stall clock stops while the member is the slow side', () => {
+	const { events, pass, reserve, bulk } = open();
+	const { share } = bulk(1, 100);
+	reserve(0, 'waiter', 50);
+	pass(5_000);
+	share.bottleneck = () => 'member';
+	pass(60_000);
+	share.bottleneck = () => 'connection';
+	pass(4_500);
+	assert.deepEqual(events, []);
+	pass(1_000);
+	assert.deepEqual(events, ['bulk evicted', 'waiter granted']);
+});
+
+test('memory pool: the waiters of an evicted connection do not inherit its memory', () => {
+	const { pools, pass, reserve, bulk } = open();
+	bulk(30, 10);
+	const waiter = reserve(0, 'waiter', 100);
+	pass(10_500);
+	assert.deepEqual([waiter.bytes, pools[0].waiters], [100, 0]);
+});
+
+test('memory pool: uploads with a raised cap use the overdraft first, and never exceed it', () => {
+	const { pools, pass, reserve, bulk } = open(700, 'input');
+	const { share } = bulk(1_000, 50);
+	const raise = (times: number): void => {
+		for (let i = 0; i < times; i++) {
+			share.raiseCap();
+			pass(10);
+		}
+	};
+	raise(2);
+	const bystander = reserve(1, 'bystander', 600);
+	assert.deepEqual([share.bytes, bystander.bytes], [550, 600]);
+	bystander.close();
+	raise(10);
+	assert.equal(pools[0].usedBytes, 700 + 800);
 });

@@ -22,7 +22,10 @@ function writeBoth() {
 		return false;
 	};
 	const pool = unlimitedPools().output;
-	const writer = new ResponseWriter({ method, encoding: 'base64' }, { sink: { message: write, part: write, end }, pool, drained: () => {} });
+	const writer = new ResponseWriter(
+		{ method, encoding: 'base64' },
+		{ sink: { message: write, part: write, end }, pool, connection: {}, drained: () => {} },
+	);
 	writer.message(LARGE);
 	writer.message(SMALL);
 	writer.end({ status: 0, message: '' });

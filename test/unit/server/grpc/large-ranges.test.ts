@@ -6,7 +6,8 @@ import type { WriteView } from '../../../../src/base/engine.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
-import { REAL_TIME, SharedPool, STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { REAL_TIME, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/pool-share.ts';
 import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
@@ -120,12 +121,16 @@ for (const [what, request] of [
 	['a sort', BY_VALUE],
 	['a short range', { ...ALL, limit: 100 }],
 ] as const) {
-	test(`grpc: large ranges: ${what} waits while the pool is full`, async () => {
-		const others = output.open({ remoteAddress: '', evict: () => {} });
+	test(`grpc: large ranges: ${what} waits while the pool and its headroom are full`, async () => {
+		const others = output.open({ connection: {}, remoteAddress: '', evict: () => {} });
 		others.charge(POOL_BYTES);
+		const passing = output.open({ connection: {}, remoteAddress: '', evict: () => {} });
+		passing.reserve(1, () => {});
+		passing.charge(POOL_BYTES / 8);
 		const response = range(request);
 		await eventually(() => output.waiters > 0, { what: 'the range to wait' });
 		others.close();
+		passing.close();
 		assert.equal((await response).kvs.length, request.limit ?? KEYS);
 	});
 }
@@ -155,7 +160,7 @@ test('grpc: large ranges: an evicted read-only txn ends as retryable, and unpins
 	const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.KV/Txn', 'content-type': 'application/grpc' }).on('error', () => {});
 	stream.end(frame(pb.TxnRequest.encode({ success: [{ request_range: ALL }] }).finish()));
 	await once(stream, 'readable');
-	const other = output.open({ remoteAddress: '', evict: () => {} });
+	const other = output.open({ connection: {}, remoteAddress: '', evict: () => {} });
 	t.after(() => other.close());
 	other.reserve(POOL_BYTES, () => {});
 	const isEvicted = (): boolean => {

@@ -27,9 +27,10 @@ const SORT = { target: pb.RangeRequest.SortTarget, order: pb.RangeRequest.SortOr
 /** A RangeStream call in which the test controls the client's backpressure and runs the worker's time slices. */
 class Fixture {
 	readonly worker = new MemoryWorker();
-	readonly pool = new SharedPool({ name: 'output', bytesMax: 2 ** 26 });
+	readonly pool = new SharedPool({ name: 'output', bytesMax: 2 ** 25 });
 	readonly chunks: pb.RangeResponse[] = [];
 	isWritable = true;
+	isBackedUp = false;
 	ended: readonly [number, string] | null = null;
 	readonly #works: (() => void)[] = [];
 	readonly #method;
@@ -69,8 +70,18 @@ class Fixture {
 		return events;
 	}
 
+	runOneRound(): void {
+		for (const work of this.#works.splice(0)) {
+			work();
+		}
+	}
+
 	open() {
+		const isBackedUp = () => this.isBackedUp;
 		const stream: RpcStream = {
+			get isBackedUp() {
+				return isBackedUp();
+			},
 			metadata: () => null,
 			connection: {},
 			remoteAddress: '',
@@ -235,4 +246,16 @@ test('grpc: range stream: the stream fails if a migration replaces the history b
 	events.drained();
 	fixture.run();
 	assert.deepEqual([fixture.chunks.length, fixture.ended], [1, [CODES.read_interrupted.grpc, CODES.read_interrupted.text]]);
+});
+
+test('grpc: range stream: no chunk is read or reserved while the connection exceeds its cap', async () => {
+	const fixture = await filled(10);
+	fixture.isBackedUp = true;
+	fixture.request(ALL);
+	fixture.runOneRound();
+	fixture.runOneRound();
+	assert.deepEqual([fixture.chunks.length, fixture.pool.usedBytes], [0, 0]);
+	fixture.isBackedUp = false;
+	fixture.runOneRound();
+	assert.deepEqual(fixture.ended, [0, '']);
 });

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
-import { REAL_TIME, SharedPool, STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { REAL_TIME, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
+import { STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/pool-share.ts';
 import { AuditedCall } from '../../../../src/server/auth/audit.ts';
 import { ResponseScheduler } from '../../../../src/server/fairness/response-scheduler.ts';
 import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
@@ -37,8 +38,9 @@ class Subject {
 	readonly later = (_milliseconds, work) => void this.timers.push(work);
 	readonly worker = new MemoryWorker();
 	readonly pool = new SharedPool({ name: 'output', bytesMax: 4 * MEBIBYTE }, { ...REAL_TIME, clock: () => this.seconds, later: this.later });
-	readonly other = this.pool.open({ remoteAddress: '', evict: assert.fail });
+	readonly other = this.pool.open({ connection: {}, remoteAddress: '', evict: assert.fail });
 	readonly queue = new ResponseQueue(this.pool, {
+		connection: {},
 		isBusy: () => this.isClientStalled && this.pages > 0,
 		write: () => this.pages++,
 		emptied: () => this.end('sent'),
@@ -99,6 +101,7 @@ test('grpc: streamed response: a sort is not evicted while its page waits for th
 	subject.pass(2 * STALL_SECONDS_MIN);
 	assert.deepEqual([subject.pool.waiters, subject.pool.evictions], [1, 0]);
 	subject.other.close();
+	subject.pass(1);
 	await subject.assertSent();
 });
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { request } from 'node:http';
+import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { delay, eventually } from '../../../support/eventually.ts';
 import { FrontEndHarness } from '../grpc/front-end-harness.ts';
@@ -61,11 +62,10 @@ test('input pool: large requests wait for it beyond the read timeout, while smal
 	const { input } = server.pools;
 	const release = fill(input);
 	const large = Promise.all(SENDERS.map((send) => send(server, MEGABYTE)));
-	// The two gRPC calls share a connection, and with it one position in the queue.
-	await eventually(() => input.waiters === SENDERS.length - 1, { what: 'all requests to wait' });
+	await eventually(() => input.waiters === SENDERS.length, { what: 'all requests to wait' });
 	assert.deepEqual(await Promise.all(SENDERS.map((send) => send(server, 100))), ALL_SUCCEED);
 	await delay(2.2 * READ_MILLISECONDS);
-	assert.equal(input.waiters, SENDERS.length - 1);
+	assert.equal(input.waiters, SENDERS.length);
 	release();
 	assert.deepEqual(await large, ALL_SUCCEED);
 	await eventually(() => input.usedBytes === 0, { what: 'the pool to be empty' });
@@ -94,19 +94,42 @@ test('input pool: an admitted upload gets its whole window at once, and the next
 	assert.ok(caller.frames.some(({ type, payload }) => type === TYPE.settings && payload.equals(setting(INITIAL_WINDOW_SIZE, 2 * 2 ** 20))));
 });
 
-test('input pool: a suspended client with many uploads delays another client by one round of evictions', async (t) => {
-	const { port, call, pools, time } = await openPooledServer(t, METHODS);
+test('input pool: a suspended client with many uploads does not delay another client', async (t) => {
+	const { port, call, pools } = await openPooledServer(t, METHODS);
 	const suspended = RawCaller.open(port);
 	for (let i = 0; i < 40; i++) {
 		beginUpload(suspended, 2 * i + 1);
 	}
-	await eventually(() => pools.input.waiters === 1, { what: 'the pool to fill' });
-	const healthy = call(RANGE, Buffer.alloc(MEGABYTE));
-	await eventually(() => pools.input.waiters === 2, { what: 'the healthy client to wait' });
-	time.seconds += 11;
-	assert.deepEqual(await healthy, EMPTY);
+	await eventually(() => pools.input.waiters === 39, { what: 'the connection to reach its cap' });
+	assert.deepEqual(await call(RANGE, Buffer.alloc(MEGABYTE)), EMPTY);
 	suspended.socket.destroy();
 	await eventually(() => pools.input.usedBytes === 0, { what: 'the pool to be empty' });
+});
+
+test('input pool: the waiting uploads of a suspended client end with the read timeout', async (t) => {
+	const { port, pools } = await openPooledServer(t, METHODS, READ_MILLISECONDS);
+	const suspended = RawCaller.open(port);
+	for (let i = 0; i < 90; i++) {
+		beginUpload(suspended, 2 * i + 1);
+	}
+	await suspended.response(179);
+	assert.equal(pools.input.waiters, 0);
+	assert.ok(!suspended.frames.some(({ type, streamId }) => type === TYPE.window && streamId === 179), 'the last upload was admitted');
+});
+
+test('input pool: uploads that a client completes in reverse order succeed, although they exceed the pool', async (t) => {
+	const { port, pools } = await openPooledServer(t, METHODS);
+	const session = connect(`http://127.0.0.1:${port}`).on('error', () => {});
+	t.after(() => session.destroy());
+	const streams = Array.from({ length: 6 }, () => session.request({ ':method': 'POST', ':path': RANGE, 'content-type': 'application/grpc' }));
+	for (const stream of streams) {
+		stream.resume().write(Buffer.concat([Buffer.of(0), uint32(MEGABYTE)]));
+	}
+	await eventually(() => pools.input.usedBytes > 0, { what: 'the first upload to be reserved' });
+	for (const stream of streams.reverse()) {
+		const [trailers] = await once(stream.end(Buffer.alloc(MEGABYTE)), 'trailers');
+		assert.equal(trailers['grpc-status'], '0');
+	}
 });
 
 test('input pool: a stalled HTTP/1.1 body is evicted for a waiting one', async (t) => {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { CODES, codeRow, GRPC } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
@@ -101,6 +102,27 @@ test('output pool: stalled streams are evicted for a waiting one, and only a rea
 	assert.notEqual(await stalled.response(3), null);
 	release();
 	assert.ok(LIST.equals(await waiting));
+});
+
+test('output pool: a suspended client with many lists does not delay another client', async (t) => {
+	const { call, port, pools } = await openPooledServer(t, { [RANGE]: listing() });
+	const suspended = RawCaller.open(port);
+	for (let i = 0; i < 40; i++) {
+		suspended.call(2 * i + 1, RANGE, Buffer.of(0));
+	}
+	await eventually(() => pools.output.waiters === 38, { what: 'the connection to reach its cap' });
+	assert.ok(LIST.equals(await call(RANGE)));
+});
+
+test('output pool: unread streams do not block another list on a connection that is still read', async (t) => {
+	const { port } = await openPooledServer(t, { [RANGE]: listing() });
+	const session = connect(`http://127.0.0.1:${port}`).on('error', () => {});
+	t.after(() => session.destroy());
+	const list = () => session.request({ ':method': 'POST', ':path': RANGE, 'content-type': 'application/grpc' }).end(Buffer.alloc(5));
+	for (let i = 0; i < 8; i++) {
+		list().on('error', () => {});
+	}
+	assert.ok(LIST.equals(Buffer.concat(await list().toArray()).subarray(5)));
 });
 
 test('output pool: while it is overdrawn, only the calls of a connection with unread responses wait', async (t) => {

@@ -64,7 +64,7 @@ export async function openPooledServer(t: TestContext, methods: Readonly<Record<
 
 /** Takes all of a pool, until the returned function is called. */
 export function fill(pool: SharedPool): () => void {
-	const account = pool.open({ remoteAddress: '', evict: () => {} });
+	const account = pool.open({ connection: {}, remoteAddress: '', evict: () => {} });
 	account.charge(pool.bytesMax);
 	return () => account.close();
 }

@@ -163,7 +163,7 @@ test('v2: large listing: a listing that finds nothing lets the next one start', 
 
 test('v2: large listing: a listing waits while the output pool is overdrawn', () => {
 	const fixture = new Fixture();
-	const other = fixture.pool.open({});
+	const other = fixture.pool.open({ connection: {} });
 	other.charge(fixture.pool.bytesMax + 1);
 	fixture.add('a');
 	while (fixture.waits < 2) {
