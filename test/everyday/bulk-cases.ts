@@ -18,6 +18,8 @@ const JSON_UPLOAD_100: Load = { ...UPLOAD_100, protocol: 'json', link: { bytesPe
 const SLOW_DOWNLOAD: Load = { ...LARGE_GET, calls: scaled(150), link: { bytesPerSecond: 5 * MB } };
 const SUSPENDED_DOWNLOAD: Load = { ...LARGE_GET, calls: scaled(400) };
 
+/** Enough for the first frames of dozens of puts, but too little to complete one. */
+const SUSPENDED_UPLOAD_BYTES = 900_000;
 /** Covers the 10 s after which a member evicts a stalled client, and one deadline of the bystander after that. */
 const SUSPENDED_MS = 16_000;
 
@@ -50,7 +52,7 @@ function slowAndSuspendedCases(memory: string, setup: Setup, upload: Load): read
 		return [
 			makeCase('slow-uploaders', slow({ ...upload, clients })),
 			makeCase('slow-readers', slow({ ...SLOW_DOWNLOAD, clients })),
-			makeCase('suspended-uploaders', suspended({ ...upload, clients })),
+			makeCase('suspended-uploaders', suspended({ ...upload, clients, link: { ...upload.link, pauseAfterBytes: SUSPENDED_UPLOAD_BYTES } })),
 			// For ten readers, etcd would hold 4 GB of responses in memory.
 			makeCase('suspended-readers', suspended({ ...SUSPENDED_DOWNLOAD, clients }), clients === 1 ? 'concurrently' : 'never'),
 		];

@@ -9,8 +9,12 @@ export interface Case {
 	readonly name: string;
 	readonly setup: Setup;
 	readonly scenario: Scenario;
-	/** When etcd runs the scenario. By default it runs first. 'concurrently' suits cases that mostly wait for a slow link. */
-	readonly etcd?: 'concurrently' | 'never';
+	/**
+	 * When etcd runs the scenario. By default it runs first. 'concurrently' suits cases that mostly wait for a slow link. 'if-blocked' is for a single
+	 * Raft entry that may take longer to apply than the bystander's deadline: etcd runs only if the bystander has errors, which then fail the case
+	 * unless etcd's bystander has errors too.
+	 */
+	readonly etcd?: 'concurrently' | 'if-blocked' | 'never';
 	readonly secondsMax?: number;
 }
 
@@ -39,16 +43,20 @@ class Pair {
 
 	async run(each: Case): Promise<void> {
 		const started = performance.now();
-		const pending = each.etcd === 'never' ? null : this.#reference(each);
+		const pending = each.etcd === 'never' || each.etcd === 'if-blocked' ? null : this.#reference(each);
 		if (each.etcd !== 'concurrently') {
 			await pending;
 		}
-		const [trial, reference] = await Promise.all([play(this.#quorate, each), pending]);
-		const isPassed = trial.problems.length === 0;
+		const [trial, planned] = await Promise.all([play(this.#quorate, each), pending]);
+		const isBlocked = each.etcd === 'if-blocked' && trial.bystanderProblems.length > 0;
+		const reference = isBlocked ? await this.#reference(each) : planned;
+		const isEtcdBlockedToo = isBlocked && reference !== null && reference.bystanderProblems.length > 0;
+		const problems = isEtcdBlockedToo ? trial.problems : allProblemsOf(trial);
+		const isPassed = problems.length === 0;
 		const seconds = ((performance.now() - started) / 1_000).toFixed(0);
 		const line = `${isPassed ? 'ok' : 'FAILED'} ${each.name} (${describeSetup(each.setup)}; ${seconds} s): ${describeTrial(trial, reference)}`;
 		console.log(`progress: ${line}\nfigure: ${line}`);
-		assert.ok(isPassed, trial.problems.join('\n'));
+		assert.ok(isPassed, problems.join('\n'));
 	}
 
 	async destroy(): Promise<void> {
@@ -74,15 +82,20 @@ async function play(servers: Servers, { setup, scenario, secondsMax = SECONDS_MA
 	return trial;
 }
 
+function allProblemsOf(trial: Trial): readonly string[] {
+	return [...trial.problems, ...trial.bystanderProblems];
+}
+
 function describeTrial(trial: Trial, reference: Trial | null): string {
+	const problems = allProblemsOf(trial);
 	const parts = [
-		...(trial.problems.length === 0 ? ['0 errors, 0 reconnections'] : trial.problems),
+		...(problems.length === 0 ? ['0 errors, 0 reconnections'] : problems),
 		...trial.transfers.flatMap((transfer) => describeTransfer(transfer, reference)),
 		`bystander: ${describeBystander(trial.bystanderResults)}`,
 		...(reference === null ? [] : [`bystander on etcd: ${describeBystander(reference.bystanderResults)}`]),
 		`peak ${Math.round(trial.peakBytes / MEBIBYTE)} MiB`,
 		...trial.notes,
-		...(reference?.problems ?? []).map((problem) => `ON ETCD: ${problem}`),
+		...(reference === null ? [] : allProblemsOf(reference)).map((problem) => `ON ETCD: ${problem}`),
 	];
 	return parts.join('; ').replaceAll(/\s+/g, ' ');
 }

@@ -65,8 +65,8 @@ export const SHARED_STORE_CASES: readonly Case[] = [
 
 /** Cases about applying large entries. They have no transfer that a single etcd member could be compared with. */
 export const LARGE_ENTRY_CASES: readonly Case[] = [
-	{ name: 'delete-500k-keys', setup: HALF_GIB, scenario: deleteSmallKeys, etcd: 'never' },
-	{ name: 'revoke-1m-keys', setup: HALF_GIB, scenario: revokeAndRestart, etcd: 'never' },
+	{ name: 'delete-500k-keys', setup: HALF_GIB, scenario: deleteSmallKeys, etcd: 'if-blocked' },
+	{ name: 'revoke-1m-keys', setup: HALF_GIB, scenario: revokeAndRestart, etcd: 'if-blocked' },
 	{ name: 'cluster-mixed-limits', setup: { mebibytes: [2_048, 512, 512], workers: 1 }, scenario: useEachMember, etcd: 'never' },
 	{
 		name: 'cluster-delete-550mb-watched',

@@ -20,14 +20,14 @@ const CASES: readonly Case[] = [
 	{ name: 'lists-20x100mb-json', setup: HALF_GIB, scenario: listsEqualPages(megabytes(100), { clients: 20, protocol: 'json' }) },
 	{ name: 'memory-peaks', setup: UNLIMITED, scenario: comparePeaks },
 	{ name: 'writers-1000', setup: HALF_GIB, scenario: putBesideSuspended },
-	{ name: 'cluster-revoke-1m-keys', setup: THREE_MEMBERS, scenario: revokeLease },
-	{ name: 'cluster-expire-1m-keys', setup: THREE_MEMBERS, scenario: expireLease },
-	{ name: 'cluster-delete-1gb', setup: THREE_MEMBERS, scenario: watchedDeletion(megabytes(1_000, 'deleted')) },
+	{ name: 'cluster-revoke-1m-keys', setup: THREE_MEMBERS, scenario: revokeLease, etcd: 'if-blocked' },
+	{ name: 'cluster-expire-1m-keys', setup: THREE_MEMBERS, scenario: expireLease, etcd: 'if-blocked' },
+	{ name: 'cluster-delete-1gb', setup: THREE_MEMBERS, scenario: watchedDeletion(megabytes(1_000, 'deleted')), etcd: 'if-blocked' },
 ];
 
 describeCases(
 	'large transfers',
-	CASES.map((each) => ({ ...each, etcd: 'never', secondsMax: 300 })),
+	CASES.map((each) => ({ etcd: 'never', secondsMax: 300, ...each })),
 );
 
 function listsEqualPages(data: Dataset, options: Partial<Load>): Scenario {

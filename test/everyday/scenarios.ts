@@ -57,7 +57,7 @@ export function watchedDeletion(data: Dataset): Scenario {
 
 /** Resolves when every client has stopped in mid-transfer. Its socket stays open, as after SIGSTOP, and its deadline outlasts the case. */
 export async function suspend(trial: Trial, load: Load): Promise<Clients> {
-	const clients = await trial.connect({ ...load, link: { pauseAfterBytes: 200_000, isSuspended: true }, deadlineSeconds: 3_600 });
+	const clients = await trial.connect({ ...load, link: { pauseAfterBytes: 200_000, ...load.link, isSuspended: true }, deadlineSeconds: 3_600 });
 	const { completed } = await trial.check(clients, `suspended ${load.operation}`);
 	assert.equal(completed, 0, 'transfers ended before their clients were suspended');
 	return clients;

@@ -32,6 +32,14 @@ export class Trial {
 		this.servers = servers;
 	}
 
+	/** These are not part of `problems`. */
+	get bystanderProblems(): readonly string[] {
+		return this.bystanderResults
+			.map(problemsOf)
+			.filter((text) => text !== '')
+			.map((text) => `bystander: ${text}`);
+	}
+
 	/** Never rejects: an exception, a timeout or a crash of a member is recorded as a problem. */
 	async play(setup: Setup, scenario: Scenario, secondsMax: number): Promise<this> {
 		const timeout = setTimeout(() => this.#abort.abort(`the case timed out after ${secondsMax} s`), secondsMax * 1_000);
@@ -125,7 +133,7 @@ export class Trial {
 	async #startBystander(): Promise<void> {
 		await this.fill(BYSTANDER_DATA);
 		const clients = await this.connect(BYSTANDER);
-		const ended = this.check(clients).then(
+		const ended = clients.run().then(
 			(result) => this.bystanderResults.push(result),
 			(error: unknown) => this.#recordError(error),
 		);
