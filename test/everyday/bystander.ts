@@ -18,3 +18,13 @@ export function describeBystander(results: readonly Result[]): string {
 	});
 	return parts.join(', ') || 'no result';
 }
+
+/** True if the bystander never reconnected, and each kind of call that failed also failed in the reference. */
+export function isNoWorse(results: readonly Result[], reference: readonly Result[]): boolean {
+	return results.every(({ reconnections }) => reconnections === 0) && failedKinds(results).isSubsetOf(failedKinds(reference));
+}
+
+/** Each error message starts with its kind of call. */
+function failedKinds(results: readonly Result[]): ReadonlySet<string> {
+	return new Set(results.flatMap(({ errors }) => Object.keys(errors)).map((message) => message.slice(0, message.indexOf(':'))));
+}

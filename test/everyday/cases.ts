@@ -1,7 +1,7 @@
 /** Registers cases as tests, and prints the result of each as it ends. CASES is a regular expression that selects cases by their whole name. */
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
-import { describeBystander } from './bystander.ts';
+import { describeBystander, isNoWorse } from './bystander.ts';
 import { describeSetup, MEBIBYTE, Servers, type Setup, UNLIMITED } from './servers.ts';
 import { type Scenario, type Transfer, Trial } from './trial.ts';
 
@@ -12,7 +12,7 @@ export interface Case {
 	/**
 	 * When etcd runs the scenario. By default it runs first. 'concurrently' suits cases that mostly wait for a slow link. 'if-blocked' is for a single
 	 * Raft entry that may take longer to apply than the bystander's deadline: etcd runs only if the bystander has errors, which then fail the case
-	 * unless etcd's bystander has errors too.
+	 * unless the same kinds of calls fail on etcd.
 	 */
 	readonly etcd?: 'concurrently' | 'if-blocked' | 'never';
 	readonly secondsMax?: number;
@@ -50,7 +50,7 @@ class Pair {
 		const [trial, planned] = await Promise.all([play(this.#quorate, each), pending]);
 		const isBlocked = each.etcd === 'if-blocked' && trial.bystanderProblems.length > 0;
 		const reference = isBlocked ? await this.#reference(each) : planned;
-		const isEtcdBlockedToo = isBlocked && reference !== null && reference.bystanderProblems.length > 0;
+		const isEtcdBlockedToo = isBlocked && reference !== null && isNoWorse(trial.bystanderResults, reference.bystanderResults);
 		const problems = isEtcdBlockedToo ? trial.problems : allProblemsOf(trial);
 		const isPassed = problems.length === 0;
 		const seconds = ((performance.now() - started) / 1_000).toFixed(0);
