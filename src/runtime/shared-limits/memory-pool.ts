@@ -14,6 +14,7 @@
  *   input   a gRPC message (transport/http2/call-input.ts)          waiting           it has arrived, and its response has begun
  *   input   an HTTP body or message (http/request-input.ts)         waiting           the same, or after a minute of a long poll
  *   output  a page of a response (memory/response-queue.ts)         waiting           the client has taken the page
+ *   output  the next chunk of a RangeStream (grpc/range-stream.ts)  waiting           its time slice has come
  *   output  the rows of a sort (grpc/sort-memory.ts)                waiting           its last page has been sent
  *   output  unsent responses and socket buffers (memory/backlog.ts) charging          the client has taken them
  *   output  a v2 listing (v2/large-listing.ts)                      charging          the client has taken it

@@ -89,13 +89,13 @@ function firstKeyOf({ operation }: Sender): Uint8Array {
 	return operation.kind === 'txn' ? (keysOfTxn(operation)[0] ?? EMPTY_BYTES) : operation.key;
 }
 
-/** True if the read may return many keys, judging by the request alone. */
+/** True for a range that may return many keys, judging by the request alone. */
 function isLarge(operation: Operation): boolean {
 	if (operation.kind === 'range') {
 		const { rangeEnd, limit, countOnly } = operation;
 		return rangeEnd.length > 0 && !countOnly && (limit <= 0 || limit > SMALL_KEYS_MAX);
 	}
-	return operation.kind === 'txn' && (operation.success.some(isLarge) || operation.failure.some(isLarge));
+	return false;
 }
 
 /** A transaction without operations counts as serializable. */

@@ -43,14 +43,14 @@ function makeService(name: string) {
 }
 
 for (const name of ['Range', 'RangeStream', 'Txn']) {
-	test(`grpc: admission: ${name}: the overload guard sheds lists first, and then gets`, async () => {
+	test(`grpc: admission: ${name}: the overload guard sheds lists outside transactions first, and then all reads`, async () => {
 		const { overload, read } = makeService(name);
 		const statusesAt = (level: number): Promise<number[]> => {
 			overload.level = level;
 			return Promise.all([read(LIST), read(GET)]);
 		};
 		assert.deepEqual(await statusesAt(0), [GRPC.ok, GRPC.ok]);
-		assert.deepEqual(await statusesAt(1), [GRPC.resourceExhausted, GRPC.ok]);
+		assert.deepEqual(await statusesAt(1), [name === 'Txn' ? GRPC.ok : GRPC.resourceExhausted, GRPC.ok]);
 		assert.deepEqual(await statusesAt(2), [GRPC.resourceExhausted, GRPC.resourceExhausted]);
 	});
 
