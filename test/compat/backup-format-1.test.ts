@@ -1,7 +1,7 @@
 /**
- * Checks that this build reads all data written by the commits 97e76144 (the first with backup format 1), c930bd53 (data format 2) and 2b6cf482,
- * and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and a killed member, a snapshot, and a
- * backup target with two backups and the log archive.
+ * Checks that this build reads all data written by the commits 97e76144 (the first with backup format 1), c930bd53 (data format 2), 2b6cf482 and
+ * 6b736ae3, and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and a killed member, a
+ * snapshot, and a backup target with two backups and the log archive.
  */
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -20,6 +20,7 @@ const SAMPLES = [
 	{ commit: '97e76144', first: { revision: 17, hash: 0x9d9885a2 }, last: { revision: 56, hash: 0x2d72f4ef }, logEnd: '2026-12-26T10:32:58Z' },
 	{ commit: 'c930bd53', first: { revision: 52, hash: 0xb558f0d6 }, last: { revision: 216, hash: 0x53f0e43d }, logEnd: '2026-12-30T13:56:12.570Z' },
 	{ commit: '2b6cf482', first: { revision: 17, hash: 0x9d9885a2 }, last: { revision: 216, hash: 0x26905a64 }, logEnd: '2026-12-31T16:31:01.021Z' },
+	{ commit: '6b736ae3', first: { revision: 10, hash: 0xb0c2adaf }, last: { revision: 216, hash: 0x56f5f68c }, logEnd: '2027-01-01T10:25:17.610Z' },
 ].map((sample) => ({ ...sample, samples: new Samples(sample.commit) }));
 type Sample = (typeof SAMPLES)[number];
 

@@ -160,7 +160,7 @@ test('compat: the upgrades page: its commands upgrade and downgrade a cluster wi
 	assert.deepEqual([hashes.length, new Set(hashes).size], [MACHINES.length, 1], transcript);
 });
 
-for (const release of ['01220145', '2b6cf482', 'c930bd53', '9ac9c4e'] as const) {
+for (const release of ['6b736ae3', '01220145', '2b6cf482', 'c930bd53', '9ac9c4e'] as const) {
 	fullTest(`compat: the upgrades page: its commands return a cluster to ${release} without losing data`, async () => {
 		const { stdout, transcript } = await withFreshPorts(() => runPage(release, (ctl) => stepsBackTo(release, ctl)));
 		assert.match(stdout, /== downgraded/, transcript);
