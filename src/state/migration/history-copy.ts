@@ -105,7 +105,7 @@ function append({ view, state, latest, counts, compressor }: KeyspaceContext, re
 	const live = before === null || before.tombstone ? null : before;
 	const bytesBefore = live === null ? 0 : liveBytes(view, key, live);
 	const compression = compressor === undefined ? null : { compressor, totals: state };
-	appendRecord({ view, latest, compactRevision: state.compactRevision, compression }, before, record);
+	appendRecord({ view, latest, state, compression }, before, record);
 	if (!record.tombstone) {
 		counts?.keys.changed(key, live === null ? 1 : 0, key.length + value.length - bytesBefore);
 	} else if (live !== null) {

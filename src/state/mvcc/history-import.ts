@@ -37,7 +37,7 @@ export function importRecord(view: WriteView, state: StoreState, record: NewReco
 	assert(main > 0 && (tombstone || kv.modRevision === main), () => `record at revision ${main} has mod revision ${kv.modRevision}`);
 	const before = LATEST.get(view, kv.key);
 	const compression = compressor === null ? null : { compressor, totals: state };
-	appendRecord({ view, latest: LATEST, compactRevision: state.compactRevision, compression }, before, record);
+	appendRecord({ view, latest: LATEST, state, compression }, before, record);
 	// As in etcd, a key may refer to a lease that no longer exists. The key keeps the lease ID but is not attached to any lease.
 	const attached = (lease: bigint): bigint => (lease !== 0n && LEASES.has(view, lease) ? lease : 0n);
 	moveToLease(view, copyBytes(kv.key), attached(before?.lease ?? 0n), attached(kv.lease));

@@ -62,7 +62,7 @@ export class Mutation {
 		this.#context = {
 			view,
 			latest,
-			compactRevision: state.compactRevision,
+			state,
 			compression: compressor === undefined ? null : { compressor, totals: state },
 		};
 	}

@@ -6,6 +6,7 @@ import { DEPTH_MAX, jumpsNowhere, nextJumpsFar } from './jump-pointers.ts';
 import type { LatestRecord } from './latest-record.ts';
 import type { LatestTree } from './latest-tree.ts';
 import { LEASES } from './lease-tree.ts';
+import type { StoreState } from './store-state.ts';
 import type { KeyValue } from './stored-key-value.ts';
 
 export interface NewRecord {
@@ -19,8 +20,7 @@ export interface NewRecord {
 export interface AppendContext {
 	readonly view: WriteView;
 	readonly latest: LatestTree;
-	/** Records below this revision may have been dropped. */
-	readonly compactRevision: number;
+	readonly state: Readonly<Pick<StoreState, 'compactRevision' | 'sweptRevision'>>;
 	/** Null if values are stored as they are. */
 	readonly compression: Compression | null;
 }
@@ -71,7 +71,7 @@ export function moveToLease(view: WriteView, key: Uint8Array, from: bigint, to: 
 	}
 }
 
-function positionAfter({ view, compactRevision }: AppendContext, before: LatestRecord | null): ChainPosition {
+function positionAfter({ view, state }: AppendContext, before: LatestRecord | null): ChainPosition {
 	if (before === null || before.depth >= DEPTH_MAX) {
 		return { depth: 1, jumpMain: 0, jumpSub: 0 };
 	}
@@ -79,13 +79,14 @@ function positionAfter({ view, compactRevision }: AppendContext, before: LatestR
 	if (!nextJumpsFar(before.depth)) {
 		return { depth, jumpMain: before.main, jumpSub: before.sub };
 	}
-	// Omit the jump pointer if it must be read from a record that compaction may have removed. No search needs its target, which is even older.
-	if (before.jumpMain <= Math.max(0, compactRevision) || jumpsNowhere(depth)) {
+	// Omit the jump pointer if it must be read from a record that the sweep has passed. No search needs its target, which is even older.
+	// The compaction revision is not the boundary, because a read that has pinned its revision searches below it.
+	if (before.jumpMain <= Math.max(0, state.sweptRevision) || jumpsNowhere(depth)) {
 		return { depth, jumpMain: 0, jumpSub: 0 };
 	}
 	const header = getHeader(view, before.jumpMain, before.jumpSub);
-	if (header === null) {
+	if (header === null && before.jumpMain > state.compactRevision) {
 		throw missingRecord('history', revisionKey(before.jumpMain, before.jumpSub), 'it is not compacted and a newer version of the key points to it');
 	}
-	return { depth, jumpMain: header.jumpMain, jumpSub: header.jumpSub };
+	return { depth, jumpMain: header?.jumpMain ?? 0, jumpSub: header?.jumpSub ?? 0 };
 }

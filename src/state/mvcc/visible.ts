@@ -17,12 +17,11 @@ export interface ReadPosition {
 	readonly changes: number;
 }
 
-/** Guards against endless searches. A search takes fewer than 4 * log2(DEPTH_MAX) steps, about 124. */
-const STEPS_MAX = 1_000;
-
 /**
- * Returns the key's newest record at or below `revision`, or null if the key did not exist at that revision. `revision` must not be compacted. The
- * search reads only records above `revision`, so compaction cannot have dropped any of them. `changes` is as in `ReadPosition`.
+ * Returns the key's newest record at or below `revision`, or null if the key did not exist at that revision. `revision` may be compacted, but
+ * the sweep must not have passed it (isStillReadable). The search reads only records above `revision`. `changes` is as in `ReadPosition`.
+ *
+ * The search ends because each step moves to an older record. There is no fixed limit, since earlier releases wrote no jump pointers across compactions.
  */
 export function findVisible(view: ReadView, latest: LatestRecord, revision: number, changes = 0): RevisionPoint | null {
 	const isHidden = (main: number, sub: number): boolean => main > revision && (main > revision + 1 || sub >= changes);
@@ -31,7 +30,9 @@ export function findVisible(view: ReadView, latest: LatestRecord, revision: numb
 	}
 	let main = latest.main;
 	let sub = latest.sub;
-	for (let step = 0; step < STEPS_MAX; step++) {
+	for (;;) {
+		const fromMain = main;
+		const fromSub = sub;
 		const header = getHeader(view, main, sub);
 		if (header === null) {
 			throw missingRecord('history', revisionKey(main, sub), `it is above revision ${revision} and a newer version of the key points to it`);
@@ -47,6 +48,7 @@ export function findVisible(view: ReadView, latest: LatestRecord, revision: numb
 		} else {
 			return { main: header.previousMain, sub: header.previousSub };
 		}
+		const isOlder = main < fromMain || (main === fromMain && sub < fromSub);
+		assert(isOlder, () => `record ${fromMain}.${fromSub} points to ${main}.${sub}, which is not older`);
 	}
-	assert(false, `no record at or below revision ${revision} within ${STEPS_MAX} steps from ${latest.main}`);
 }

@@ -50,3 +50,37 @@ test('mvcc: jump pointers: a key created and deleted 2,000 times is found at eac
 		}
 	});
 });
+
+/** Writes ten versions of a key before each of 300 compactions, and searches for the pinned first version. */
+function searchPinned({ hasFarJumps }: { readonly hasFarJumps: boolean }) {
+	const subject = new Subject();
+	const key = Uint8Array.of(1);
+	const put = () => subject.raw({ kind: 'put', key, value: key, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }).revision;
+	const pinned = put();
+	for (let round = 0; round < 300; round++) {
+		const revision = Array.from({ length: 10 }, put).at(-1);
+		subject.compact(revision);
+		subject.sweep(1_000, pinned);
+		if (!hasFarJumps) {
+			// Earlier releases omit the pointers as if the sweep had finished.
+			subject.write((_view, state) => Object.assign(state, { sweptRevision: revision }));
+		}
+	}
+	return subject.engine.read((view) => {
+		let steps = 0;
+		const get = (tree, recordKey) => {
+			steps += 1;
+			return view.get(tree, recordKey);
+		};
+		assert.equal(findVisible({ get }, subject.latest.get(view, key), pinned)?.main, pinned);
+		return steps;
+	});
+}
+
+test('mvcc: jump pointers: a pinned revision is found in few steps after hundreds of compactions', () => {
+	assert.ok(searchPinned({ hasFarJumps: true }) <= 4 * Math.log2(3_000));
+});
+
+test('mvcc: jump pointers: a pinned revision is found in the records of an earlier release, however many steps that takes', () => {
+	assert.ok(searchPinned({ hasFarJumps: false }) > 1_000);
+});
