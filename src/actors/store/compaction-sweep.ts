@@ -2,12 +2,16 @@
  * Runs the compaction sweep, which deletes compacted history in time slices so that entries can be applied in between. A Compact request with
  * `physical` set gets its response once the sweep reaches its revision. The sweep pauses at the oldest revision that a read has pinned.
  * A slow client can hold its pin for minutes, so physical compactions and defragmentations wait only briefly for a paused sweep.
+ *
+ * A slow reader must never cause NOSPACE. Once the store has used half of the spare space that it had when the sweep paused, or has none left, the
+ * sweep overrides the pins. The other half is for the writes that arrive while it catches up. Readers detect the loss with isStillReadable.
  */
 
 import type { RequestId } from '../../base/brand.ts';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
 import { SWEPT_PER_WRITTEN } from '../../base/pacing.ts';
 import { schedulerOf } from '../../protocol/interfaces/executor.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
 import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
@@ -18,6 +22,9 @@ import type { JobPorts } from './ports.ts';
 
 export interface CompactionSweepPorts extends JobPorts {
 	readonly meter: StoreMeter;
+	readonly logger: Logger;
+	/** How far the store can grow before it is close to the quota or to a full disk. */
+	readonly spareBytes: () => number;
 	/** Sends the responses to physical compactions whose revision the sweep has reached. */
 	readonly release: (responses: readonly DeferredResponse[]) => void;
 }
@@ -32,6 +39,8 @@ interface Pin {
 const PIN_MILLISECONDS_MAX = 60_000;
 /** How long maintenance waits for pinned revisions. It is well below etcdctl's timeout of 5 s. */
 const BLOCKED_MILLISECONDS_MAX = 2_000;
+/** A paused sweep measures the spare space at each tick, and after this many bytes of entries. */
+const UNMEASURED_BYTES_MAX = 256 * 2 ** 10;
 
 export class CompactionSweep {
 	readonly #pinTicksMax: number;
@@ -50,6 +59,11 @@ export class CompactionSweep {
 	#blockedAt = 0;
 	#blockedTicks = 0;
 	#compactRevision = -1;
+	/** The spare space at which the pins are overridden. Null until the sweep in progress pauses. */
+	#spareBytesMin: number | null = null;
+	#unmeasuredBytes = 0;
+	/** The sweep continues up to this revision in spite of the workers' pins. */
+	#overriddenUpTo = 0;
 	readonly #scheduleSlice: () => void;
 	#deferred: readonly DeferredResponse[] = [];
 
@@ -83,11 +97,22 @@ export class CompactionSweep {
 		}
 	}
 
+	/** Called after each batch, with the size of its entries. */
+	grew(bytes: number): void {
+		this.#unmeasuredBytes += bytes;
+		if (this.#unmeasuredBytes >= UNMEASURED_BYTES_MAX) {
+			this.#maybeOverridePins();
+		}
+	}
+
 	/** Called when the store was opened or replaced. Deferred responses of the previous store are dropped. */
 	reopen(state: StoreState): void {
 		this.#pending = isSweepPending(state);
 		this.#isBlocked = false;
 		this.#deferred = [];
+		this.#compactRevision = state.compactRevision;
+		this.#spareBytesMin = null;
+		this.#overriddenUpTo = 0;
 	}
 
 	/** Sets the oldest revision that a worker is reading. NO_PIN removes its pin. */
@@ -106,6 +131,7 @@ export class CompactionSweep {
 	tick(): void {
 		this.#expire(this.#pins);
 		this.#expire(this.#outlines);
+		this.#maybeOverridePins();
 		this.#blockedTicks += this.#isBlocked ? 1 : 0;
 		if (this.isHeldBack && this.#ports.mayRun()) {
 			this.#releaseUpTo(Number.POSITIVE_INFINITY);
@@ -121,8 +147,28 @@ export class CompactionSweep {
 		}
 	}
 
+	#maybeOverridePins(): void {
+		this.#unmeasuredBytes = 0;
+		if (!this.#isBlocked || this.#oldestWorkerPin() >= this.#compactRevision || !this.#ports.mayRun()) {
+			return;
+		}
+		const spareBytes = this.#ports.spareBytes();
+		this.#spareBytesMin ??= Math.max(0, spareBytes / 2);
+		if (spareBytes <= this.#spareBytesMin) {
+			const fields = { 'pinned-revision': oldestOf(this.#pins), 'compact-revision': this.#compactRevision };
+			this.#ports.logger.log('warn', 'space is running out; deleting compacted history that slow clients are still reading', fields);
+			this.#overriddenUpTo = this.#compactRevision;
+			this.#isBlocked = false;
+		}
+	}
+
+	#oldestWorkerPin(): number {
+		return Math.max(oldestOf(this.#pins), this.#overriddenUpTo);
+	}
+
+	/** The pin of an outline is never overridden, because its duration does not depend on a client. */
 	#oldestPin(): number {
-		return [...this.#pins.values(), ...this.#outlines.values()].reduce((least, { oldest }) => Math.min(least, oldest), Number.MAX_SAFE_INTEGER);
+		return Math.min(this.#oldestWorkerPin(), oldestOf(this.#outlines));
 	}
 
 	schedule(): void {
@@ -153,6 +199,10 @@ export class CompactionSweep {
 			return before;
 		});
 		this.#pending = isSweepPending(state);
+		if (!this.#pending) {
+			this.#spareBytesMin = null;
+		}
+		this.#maybeOverridePins();
 		meter.sweptSlice(began, !this.#pending);
 		this.#releaseUpTo(state.sweptRevision);
 	}
@@ -164,4 +214,8 @@ export class CompactionSweep {
 			this.#ports.release(swept);
 		}
 	}
+}
+
+function oldestOf(pins: ReadonlyMap<unknown, Pin>): number {
+	return [...pins.values()].reduce((least, { oldest }) => Math.min(least, oldest), Number.MAX_SAFE_INTEGER);
 }

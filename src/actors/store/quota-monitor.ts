@@ -29,6 +29,12 @@ const CLEARED_BELOW = 0.9;
 /** Consecutive checks that must find enough space. */
 const CHECKS_REQUIRED = 3;
 
+/** Returns how far this member's store can grow before it is close to the quota or to a full disk. The result is negative beyond that point. */
+export function spareBytesOf({ quotaBytes, freeBytes }: QuotaMonitorOptions, usedBytes: number): number {
+	const inQuota = quotaBytes < 0 ? Number.MAX_SAFE_INTEGER : CLEARED_BELOW * quotaBytes - usedBytes;
+	return Math.min(inQuota, (freeBytes() ?? Number.MAX_SAFE_INTEGER) - RECOVERED_AT_BYTES);
+}
+
 export class QuotaMonitor {
 	readonly #options: QuotaMonitorOptions;
 	readonly #ports: QuotaMonitorPorts;

@@ -36,6 +36,7 @@ import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
 import type { StorePorts, WorkerCounts } from './ports.ts';
+import { spareBytesOf } from './quota-monitor.ts';
 import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
@@ -115,6 +116,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#sweep = new CompactionSweep(ticksOf(options.tickMilliseconds), {
 			...background,
 			meter: this.#meter,
+			spareBytes: () => spareBytesOf(options.maintenance.quota, ports.environment.usedBytes()),
 			release: (deferred) => this.#release(deferred),
 		});
 		this.#defragmentation = new StoreDefragmentation({
@@ -333,6 +335,7 @@ export class StoreActor implements Actor<'store'> {
 		const { environment, outbox } = this.#ports;
 		const responses = this.#commits.newResponses();
 		const queue = this.#queue;
+		const bytes = this.#queuedBytes;
 		this.#queue = [];
 		this.#queuedBytes = 0;
 		const before = this.#applied.index;
@@ -347,6 +350,7 @@ export class StoreActor implements Actor<'store'> {
 			() => `applied index ${this.#applied.index} differs from the last queued index ${this.#queuedUpTo}`,
 		);
 		this.#sweep.executed(batch.state, batch.deferred, responses.outlines);
+		this.#sweep.grew(bytes);
 		this.#commands.applied(this.#applied.term);
 		this.#lessor.applied(this.#applied.index, batch.leaseChanges);
 		if (batch.changes.includes('tenants')) {

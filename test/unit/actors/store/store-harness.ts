@@ -97,6 +97,8 @@ export class StoreHarness {
 	readonly actor: StoreActor;
 	/** The last entry in the WAL, which apply() reports. By default, the WAL has every entry. */
 	walEnd = Number.POSITIVE_INFINITY;
+	/** The quota and the free disk space, which a test may change. */
+	readonly quota = { ...NO_MAINTENANCE.quota };
 	#next = 1;
 
 	/** The next readings of the metrics clock, in seconds. */
@@ -117,7 +119,7 @@ export class StoreHarness {
 				watchWorkers: 1,
 				tickMilliseconds: 100,
 				electionTicks: 10,
-				maintenance: NO_MAINTENANCE,
+				maintenance: { ...NO_MAINTENANCE, quota: this.quota },
 				slowApplyMilliseconds: 100,
 			},
 			{
