@@ -4,6 +4,7 @@ import type { TestPipe } from '../src/clients/testing/inside/controls.ts';
 import type { Role } from '../src/protocol/routes.ts';
 import type { ActorOpeners } from '../src/runtime/threads/actor-thread.ts';
 import type { ThreadTask } from '../src/runtime/threads/control.ts';
+import { setHeldDirectories } from '../src/storage/fs/held-directories.ts';
 
 const OPENERS: ActorOpeners = {
 	raft: async () => (await import('./raft.worker.ts')).open,
@@ -25,6 +26,7 @@ export async function preload(roles: readonly Role[]): Promise<void> {
 }
 
 export async function run(task: ThreadTask): Promise<void> {
+	setHeldDirectories(task.directories);
 	if (task.config.enablePprof) {
 		const { serveProfiles } = await import('../src/runtime/threads/thread-profiler.ts');
 		serveProfiles(task.actors.map(({ role, workerId }) => `${role}/${workerId}`));

@@ -1,6 +1,5 @@
 /** Entry point of the peer actor: the peer port and the connections to the other members, built on undici and node:http. */
 
-import { join } from 'node:path';
 import { PeerActor } from '../src/actors/peer/peer-actor.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { SeededRandom } from '../src/base/random.ts';
@@ -16,6 +15,7 @@ import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
+import { heldPath } from '../src/storage/fs/held-directories.ts';
 
 /**
  * Returns null (no certificate renewal) unless the peer port verifies client certificates. Without that check, any client could request a
@@ -43,7 +43,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		restoredState: self.restoredState,
 		advertiseUrls: config.initialAdvertisePeerUrls,
 		clusterId: self.clusterId,
-		incomingDirectory: join(config.dataDir, 'incoming'),
+		incomingDirectory: heldPath(config.dataDir, 'incoming'),
 		versionText: ETCD_API_VERSION,
 		servesV2: config.enableV2,
 		quotaBytes: config.quotaBackendBytes,

@@ -1,6 +1,5 @@
 /** Entry point of the raft actor: the consensus core, which communicates only with other actors. */
 
-import { join } from 'node:path';
 import { RaftActor } from '../src/actors/raft/raft-actor.ts';
 import { toSlot } from '../src/base/brand.ts';
 import { MILLISECONDS_PER_SECOND } from '../src/base/duration.ts';
@@ -20,6 +19,7 @@ import { processClock } from '../src/runtime/process-clock.ts';
 import { memoryBytes } from '../src/runtime/process-limits.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { FreezeProbe } from '../src/storage/fs/freeze-probe.ts';
+import { heldPath } from '../src/storage/fs/held-directories.ts';
 import { separateWalOf, WAL_OWNER } from '../src/storage/wal/files/location.ts';
 
 /** A new commit index is normally sent with the next append. If none follows within this time, it is sent alone, so that followers can apply. */
@@ -87,12 +87,12 @@ export const open: OpenActor<'raft'> = async ({ config, self, outbox, executor, 
 
 /** Probes the file system of the store, and then that of a separate WAL. */
 function openFreezeProbe(dataDirectory: string): Pick<FreezeProbe, 'probe' | 'close'> {
-	const store = new FreezeProbe(join(dataDirectory, 'store', 'CURRENT'));
+	const store = new FreezeProbe(heldPath(dataDirectory, 'store', 'CURRENT'));
 	const folder = separateWalOf(dataDirectory);
 	if (folder === null) {
 		return store;
 	}
-	const wal = new FreezeProbe(join(folder.path, WAL_OWNER.name));
+	const wal = new FreezeProbe(heldPath(folder.path, WAL_OWNER.name));
 	return {
 		probe: (done) => store.probe(() => wal.probe(done)),
 		close: () => {

@@ -5,12 +5,12 @@
  * A corrupt page can crash the member before the background scan reports it. In a crash loop, startup therefore checks the whole store.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { type DataCheck, probeData, scanData } from '../admin/preflight/data-check.ts';
 import { MILLISECONDS_PER_DAY } from '../base/duration.ts';
 import { FatalError, type FatalReason } from '../base/exit-codes.ts';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../base/limits.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
+import { heldPath } from '../storage/fs/held-directories.ts';
 import { beginRun, clearScanNeeded, markCleanStop, markScanNeeded } from '../storage/fs/run-marks.ts';
 
 export interface DataGuardOptions {
@@ -110,8 +110,8 @@ export class DataGuard {
 /** Returns the size of the store's LMDB file, or 0 if there is none. */
 function storeBytes(directory: string): number {
 	try {
-		const generation = readFileSync(join(directory, 'store', 'CURRENT'), 'utf8').trim();
-		return statSync(join(directory, 'store', generation, 'data.mdb')).size;
+		const generation = readFileSync(heldPath(directory, 'store', 'CURRENT'), 'utf8').trim();
+		return statSync(heldPath(directory, 'store', generation, 'data.mdb')).size;
 	} catch {
 		return 0;
 	}

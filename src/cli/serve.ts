@@ -32,6 +32,7 @@ import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-
 import { defaultDirectory } from '../storage/data-dir/default-directory.ts';
 import { identityWarnings } from '../storage/data-dir/member-identity.ts';
 import { readV2Default, writeV2Default } from '../storage/data-dir/v2-default.ts';
+import { findMovedDirectory, requireInPlace } from '../storage/fs/held-directories.ts';
 import { DataGuard } from './data-guard.ts';
 import type { EarlyThreads } from './early-threads.ts';
 import { endSoon, setThreadStopper } from './fatal-exit.ts';
@@ -59,10 +60,12 @@ export async function serve(
 	await openCertificates(configured, logger);
 	await claimPorts(configured.socketReusePort, claimsOf(configured));
 	const directory = await openDataDirectory({ path: configured.dataDir, name: configured.name, takesOver: true, walDir: configured.walDir });
+	directory.hold();
 	notice.opening();
 	await refuseWrongMember(configured, directory);
 	const v2Flag = settings.some((setting) => setting.name === 'enable-v2') ? configured.enableV2 : null;
 	await handleEtcdData({ ...configured, v2Flag }, directory, logger);
+	requireInPlace(directory.path);
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
 	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger });
@@ -85,8 +88,7 @@ export async function serve(
 			guard.stopScan();
 			await logArchive?.stop();
 			await supervisor.stop();
-			guard.stopped();
-			await directory.close();
+			await closeDirectory(directory, guard, logger);
 			logger.log('info', 'stopped');
 			exitWith(0);
 		},
@@ -127,6 +129,17 @@ export async function serve(
 	logArchive?.start();
 	if (logger.isEnabled('debug')) {
 		setInterval(() => void supervisor.logLoad(), LOAD_LOG_MILLISECONDS).unref();
+	}
+}
+
+/** After a move, the marker and the WAL's stamp could land among another member's files. Omitting them is as safe as a kill, which also ends the locks. */
+async function closeDirectory(directory: DataDirectory, guard: DataGuard, logger: Logger): Promise<void> {
+	const moved = findMovedDirectory();
+	if (moved === null) {
+		guard.stopped();
+		await directory.close();
+	} else {
+		logger.log('warn', 'a directory was moved or replaced while the member was running; all writes went to the original directory', { path: moved });
 	}
 }
 
@@ -238,6 +251,7 @@ async function resolveIdentity(
 		directory.rename(config.name);
 	}
 	await directory.placeWal(logger);
+	directory.holdFolders();
 	if (!isFirstBoot && !isSame(founding, identity) && config.statefulset === '') {
 		logger.log('info', 'the bootstrap options are ignored, because the data directory already belongs to a member', {
 			'local-member-id': identity.memberId,

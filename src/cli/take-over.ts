@@ -30,6 +30,7 @@ import { planTakeover } from '../storage/etcd/takeover/plan.ts';
 import { type EtcdSource, openEtcd } from '../storage/etcd/takeover/source.ts';
 import { writeTakeover } from '../storage/etcd/takeover/write.ts';
 import { slotOf } from '../storage/etcd/wal/slots.ts';
+import { findMovedDirectory, heldPath } from '../storage/fs/held-directories.ts';
 import { markCleanStop } from '../storage/fs/run-marks.ts';
 
 export interface TakeoverConfig extends Config {
@@ -57,11 +58,11 @@ export async function handleEtcdData(config: TakeoverConfig, directory: DataDire
 /** After the operator deletes etcd's data, closes the database file to free its space and blocks etcd from starting here again. */
 function releaseWhenDeleted(directory: string, lock: DatabaseLock, logger: Logger): void {
 	const timer = setInterval(() => {
-		if (lock.isInPlace()) {
+		if (lock.isInPlace() || findMovedDirectory() !== null) {
 			return;
 		}
 		lock.release();
-		if (!existsSync(join(directory, ETCD_FOLDER)) && createEtcdBarrier(directory) === null) {
+		if (!existsSync(join(directory, ETCD_FOLDER)) && createEtcdBarrier(heldPath(directory)) === null) {
 			clearInterval(timer);
 			logger.log('info', "etcd's data has been deleted: etcd can no longer start on this data directory", { 'data-dir': directory });
 		}
@@ -80,11 +81,11 @@ export async function takeOver(config: TakeoverConfig, directory: DataDirectory,
 		const plan = planTakeover(source, { minLeaseTtlSeconds, learnersMax: config.maxLearners });
 		const status = await runInTimeSlices(inspectSnapshot(source.reader, reporter(logger, 'checked')));
 		const record = { isDone: false, stamp, ...lastOf(source) };
-		writeEtcdWalPath(directory.path, folder.walDir);
+		writeEtcdWalPath(heldPath(directory.path), folder.walDir);
 		writeTakeoverRecord(directory.path, record);
-		removePartialData(directory.path);
+		removePartialData(heldPath(directory.path));
 		const report = reporter(logger, 'converted');
-		const written = await withRollback(directory.path, async () => {
+		const written = await withRollback(heldPath(directory.path), async () => {
 			const takeover = { source, plan, auth: status.auth, compressesValues: config.valueCompression === 'zstd' };
 			const made = await runInTimeSlices(writeTakeover(directory.path, takeover, (done) => report(done, status.records)));
 			if (fingerprintOf(listMemberFolder(directory.path, config.walDir)) !== stamp) {

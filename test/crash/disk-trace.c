@@ -18,6 +18,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "../support/resolve-alias.h"
+
 enum { WRITE = 1, TRUNCATE = 2, FSYNC_BEGIN = 3, FSYNC_END = 4, RENAME = 5, REMOVE = 6, WRITE_THROUGH = 7 };
 
 struct header {
@@ -140,9 +142,12 @@ int fsync(int fd) {
 }
 
 int rename(const char *from, const char *to) {
-	ON_SUCCESS(REAL(rename)(from, to), record(RENAME, from, 0, to, strlen(to)));
+	char from_path[PATH_MAX], to_path[PATH_MAX];
+	const char *target = resolve_alias(to, to_path);
+	ON_SUCCESS(REAL(rename)(from, to), record(RENAME, resolve_alias(from, from_path), 0, target, strlen(target)));
 }
 
 int unlink(const char *path) {
-	ON_SUCCESS(REAL(unlink)(path), record(REMOVE, path, 0, NULL, 0));
+	char resolved[PATH_MAX];
+	ON_SUCCESS(REAL(unlink)(path), record(REMOVE, resolve_alias(path, resolved), 0, NULL, 0));
 }

@@ -26,6 +26,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "resolve-alias.h"
+
 enum { FSYNC = 1, WRITE = 2, RENAME = 4 };
 enum { NOTHING = 0, DELAY = 1, REFUSE = 2, KILL_BEFORE = 3, KILL_AFTER = 4, HANG = 5 };
 
@@ -154,7 +156,8 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at) {
 }
 
 int rename(const char *from, const char *to) {
-	int mode = control && control->mode != NOTHING && (control->calls & RENAME) ? judge(to) : NOTHING;
+	char path[PATH_MAX];
+	int mode = control && control->mode != NOTHING && (control->calls & RENAME) ? judge(resolve_alias(to, path)) : NOTHING;
 	if (before(mode))
 		return -1;
 	int result = REAL(rename)(from, to);

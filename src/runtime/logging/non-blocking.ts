@@ -5,6 +5,7 @@
 import { constants, fstatSync, openSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { withoutAliases } from '../../storage/fs/held-directories.ts';
 
 export const STANDARD_OUTPUT = 1;
 export const STANDARD_ERROR = 2;
@@ -25,7 +26,7 @@ export function unblocked(descriptor: number): number {
 
 /** Writes the whole text to standard error. Gives up after a short timeout if the reader is not accepting data. */
 export function writeFatal(text: string): void {
-	const bytes = Buffer.from(text);
+	const bytes = Buffer.from(withoutAliases(text));
 	let done = 0;
 	waitWhile(() => {
 		try {

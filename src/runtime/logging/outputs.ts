@@ -5,6 +5,7 @@
 import { FatalError } from '../../base/exit-codes.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { LogSettings } from '../../config/settings/log.ts';
+import { withoutAliases } from '../../storage/fs/held-directories.ts';
 import { type FileTarget, LineOutput } from './line-output.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT } from './non-blocking.ts';
 import { terminalLines } from './terminal-format.ts';
@@ -46,7 +47,7 @@ export class LogOutputs {
 
 	/** Called by pino for each line. */
 	write(line: string): void {
-		const text = this.#format(line);
+		const text = this.#format(withoutAliases(line));
 		if (text === '') {
 			return;
 		}

@@ -1,6 +1,7 @@
 /** Starts the child process of a background job, such as a backup or a data check. */
 import { type ChildProcessWithoutNullStreams, type SpawnOptionsWithoutStdio, spawn } from 'node:child_process';
 import { reasonOf } from '../../base/reason.ts';
+import { inheritHeldDirectories } from '../../storage/fs/held-directories.ts';
 import { SMALL_HEAP } from '../garbage.ts';
 import { threadHeadroom } from '../process-limits.ts';
 import { noDebuggerFlags } from './ignored-signals.ts';
@@ -12,7 +13,7 @@ export type JobProcess = { readonly ok: true; readonly child: ChildProcessWithou
 const NODE_THREADS = 6;
 
 /** `args` begins with the script. Never throws, because a process limit must fail only the job. */
-export function startJobProcess(args: readonly string[], options: SpawnOptionsWithoutStdio = {}): JobProcess {
+export function startJobProcess(args: readonly string[], options: Pick<SpawnOptionsWithoutStdio, 'timeout' | 'killSignal'> = {}): JobProcess {
 	const threads = threadHeadroom();
 	if (threads !== null && threads.free < NODE_THREADS) {
 		return { ok: false, reason: `${threads.limit}, which leaves too few threads` };
@@ -21,7 +22,8 @@ export function startJobProcess(args: readonly string[], options: SpawnOptionsWi
 		// `quorate backup` may run on an old Node, which lacks the TLS and zstd functions that some jobs need.
 		const node = findNode();
 		const path = node.ok ? node.path : process.execPath;
-		const child = spawn(path, [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args], options);
+		const argv = [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args];
+		const child = spawn(path, argv, { ...options, ...inheritHeldDirectories() }) as ChildProcessWithoutNullStreams;
 		// Without free descriptors, Node creates no pipes, and emits an error later.
 		if (!child.stdin) {
 			child.on('error', () => {});

@@ -4,6 +4,7 @@ import type { MessagePort } from 'node:worker_threads';
 import type { Config } from '../../config/config.ts';
 import type { Address } from '../../config/settings/roles.ts';
 import type { Failure } from '../../protocol/control-messages.ts';
+import type { HeldDirectory } from '../../storage/fs/held-directories.ts';
 import type { Channel } from './channel.ts';
 
 /** The identity of this member in this run, shared by all of its actors. */
@@ -27,6 +28,7 @@ export interface Self {
 export interface ThreadTask {
 	readonly config: Config;
 	readonly self: Self;
+	readonly directories: readonly HeldDirectory[];
 	readonly actors: readonly Address[];
 	readonly control: MessagePort;
 	/** If the actors run on the main thread, this is called instead of sending the `failed` reply, so that no callback runs after the failure. */

@@ -14,6 +14,7 @@ import type { Done, Facts, Failure, LifecycleStep } from '../../protocol/control
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { OffloadJob } from '../../protocol/offload-jobs.ts';
 import { type Role, TARGETS } from '../../protocol/routes.ts';
+import { heldDirectories } from '../../storage/fs/held-directories.ts';
 import { killProcess } from '../kill-process.ts';
 import { MetricsPage } from '../metrics-page.ts';
 import { withTimeout } from '../with-timeout.ts';
@@ -90,7 +91,7 @@ export class Supervisor {
 				offload: (job: OffloadJob) => this.#offload.run(job),
 				scrape: (scope: MetricsScope) => this.#scrape(scope),
 			};
-			const task = { config, self, actors, ports: ports[i] ?? [] };
+			const task = { config, self, directories: heldDirectories(), actors, ports: ports[i] ?? [] };
 			this.#handles.push({ handle: new ThreadHandle(task, must(pools[i], 'a pool for each thread'), events), actors });
 		}
 		let facts: Facts = { isLogEmpty: false, generation: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };

@@ -1,6 +1,5 @@
 /** Opens the client port of an API worker, as the configuration describes it. */
 
-import { join } from 'node:path';
 import { clusterWideOptions } from '../../config/cluster-wide-options.ts';
 import { clusterWideSecurity } from '../../config/cluster-wide-security.ts';
 import { divideMemory } from '../../config/memory-budget.ts';
@@ -13,6 +12,7 @@ import { processClock } from '../../runtime/process-clock.ts';
 import { currentMemoryBytes, memoryBytes } from '../../runtime/process-limits.ts';
 import { minTtlSeconds } from '../../state/lease/ttl-bounds.ts';
 import { WorkerSnapshotExports } from '../../storage/etcd/snapshot-exports.ts';
+import { heldPath } from '../../storage/fs/held-directories.ts';
 import type { ApiContext } from '../wiring.ts';
 import { openWorkerAccess } from './access/worker-access.ts';
 import { Callers } from './callers.ts';
@@ -24,7 +24,7 @@ type Features = Pick<FrontEndPorts, 'changes' | 'migration' | 'routes' | 'writin
 /** Reads the keys and certificates, so that an unusable file ends the member before any worker calls `listen`. */
 export async function prepareClientPort(context: ApiContext) {
 	const { config, workerId, facts, worker, workers, readers, peers, offload, scrape, logger } = context;
-	const snapshots = new WorkerSnapshotExports({ directory: join(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
+	const snapshots = new WorkerSnapshotExports({ directory: heldPath(config.dataDir, 'spool'), workerId }, { store: readers, offload, logger });
 	const account = await openWorkerAccess(config.auth, { worker, offload, logger, workers, clock: processClock, key: facts.passwordKey });
 	const ports = { worker, workers, pools: context.pools, account, callers: new Callers(), snapshots, scrape, logger, clock: processClock };
 	const options = { ...frontEndOptions(context), tls: await TlsMaterial.openIfSecured(config.clientTls, logger), peerTls: peers.tls };

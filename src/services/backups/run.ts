@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { parseObject } from '../../base/json.ts';
 import type { BackupTargetSettings } from '../../config/settings/backups.ts';
 import { type JobProcess, startJobProcess } from '../../runtime/process/job-process.ts';
+import { withoutAliases } from '../../storage/fs/held-directories.ts';
 import type { RestoreMarker } from './restores/marker.ts';
 import type { TargetErrorKind } from './targets/error.ts';
 import type { Dated, ListedBackup } from './work/listing.ts';
@@ -139,7 +140,8 @@ function outcomeOf<Value>(child: ChildProcess, stderrCharactersMax: number, stdo
 	child.stderr?.setEncoding('utf8').on('data', (text: string) => {
 		stderr = (stderr + text).slice(-stderrCharactersMax);
 	});
-	const written = () => parseObject((stdout?.() ?? stderr).trim().split('\n').at(-1) ?? '') as Outcome<Value> | null;
+	const lastLine = () => (stdout?.() ?? stderr).trim().split('\n').at(-1) ?? '';
+	const written = () => parseObject(withoutAliases(lastLine())) as Outcome<Value> | null;
 	return new Promise((resolve) => {
 		child.once('error', (error) => resolve(crashed(error.message)));
 		child.once('close', () => resolve(written() ?? crashed(stderr)));

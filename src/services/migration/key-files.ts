@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { orNull } from '../../base/reason.ts';
 import { createDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
+import { heldPath } from '../../storage/fs/held-directories.ts';
 
 const SUFFIX = '.key';
 
@@ -13,7 +14,7 @@ export class KeyFiles {
 	readonly directory: string;
 
 	constructor(dataDirectory: string) {
-		this.directory = join(dataDirectory, 'migration');
+		this.directory = heldPath(dataDirectory, 'migration');
 	}
 
 	/** Returns the key in hex, or null if this member has no readable copy. `id` must consist of hex digits. */

@@ -1,11 +1,12 @@
 /** Downloads a snapshot of the source to a temporary file. */
 import { createHash, randomUUID } from 'node:crypto';
-import { mkdir, open, readdir, rm } from 'node:fs/promises';
+import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EMPTY_BYTES, MEBIBYTE } from '../../base/bytes.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
 import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
+import { createScratchDirectory } from '../../storage/fs/durable-files.ts';
 import { type Session, updateReport } from './session.ts';
 
 const SUFFIX = '.db';
@@ -18,7 +19,7 @@ const PROGRESS_MILLISECONDS = 2_000;
  */
 export async function withSnapshot<Result>(session: Session, use: (reader: BboltFileReader) => Promise<Result>, isReported = false): Promise<Result> {
 	const { directory } = session;
-	await mkdir(directory, { recursive: true, mode: 0o700 });
+	createScratchDirectory(directory);
 	for (const name of (await readdir(directory)).filter((each) => each.endsWith(SUFFIX))) {
 		await rm(join(directory, name), { force: true });
 	}

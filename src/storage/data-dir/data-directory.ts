@@ -12,8 +12,10 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
-import { createDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
-import { LOCAL_WAL, WAL_RECORD } from '../wal/files/location.ts';
+import { asDiskFault, createDirectory, createScratchDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
+import { isDiskFull } from '../fs/full-disk.ts';
+import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
+import { LOCAL_WAL, WAL_RECORD, walDirectoryOf } from '../wal/files/location.ts';
 import { createEtcdBarrier, ETCD_FOLDER, hasEtcdBarrier, hasEtcdData, holdsFiles } from './etcd-barrier.ts';
 import { FOUNDERS_FILE } from './founders-file.ts';
 import { JOINED_CERTIFICATES } from './joined-file.ts';
@@ -57,6 +59,9 @@ const DATA_FOLDERS: ReadonlyMap<string, string | null> = new Map([
 	['store', null],
 	['log', 'data.mdb'],
 ]);
+
+/** The folders in which a running member creates files, besides that of the WAL. */
+const HELD_FOLDERS = ['store', 'log', 'spool', 'incoming'];
 
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
 	const path = resolve(options.path);
@@ -173,8 +178,28 @@ export class DataDirectory {
 		if (usesWalDir(this.path, this.#walDir)) {
 			const { WalPlacement } = await import('./wal-move.ts');
 			const identity = must(this.#identity, "the identity of the WAL's owner");
+			requireInPlace(this.path);
 			this.#wal = new WalPlacement({ dataDirectory: this.path, walDir: this.#walDir, identity, needsTakeover: false }, logger);
 			await this.#wal.place();
+		}
+	}
+
+	/** Keeps this process in the directory even if it is moved (fs/held-directories.ts). */
+	hold(): void {
+		holdDirectory(this.path);
+	}
+
+	/** Holds each folder too, because operators swap the contents of a directory that is a mount point. Must be called after hold and placeWal. */
+	holdFolders(): void {
+		requireInPlace(this.path);
+		try {
+			for (const folder of [...HELD_FOLDERS.map((name) => join(this.path, name)), walDirectoryOf(this.path)]) {
+				// The owners of the folders fsync the parent.
+				createScratchDirectory(heldPath(folder));
+				holdDirectory(folder);
+			}
+		} catch (error) {
+			throw isDiskFull(error) ? asDiskFault(error, `creating a folder in ${this.path}`) : asUnusable(error, `--data-dir=${this.path}`);
 		}
 	}
 
@@ -189,7 +214,7 @@ export class DataDirectory {
 	}
 
 	#ensureEtcdBarrier(): void {
-		const problem = this.#identity === null ? null : createEtcdBarrier(this.path);
+		const problem = this.#identity === null ? null : createEtcdBarrier(heldPath(this.path));
 		if (problem !== null) {
 			this.warnings.push(`--data-dir=${this.path}: cannot create the file ${ETCD_FOLDER}, which prevents etcd from starting here: ${problem}`);
 		}

@@ -9,6 +9,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { FatalError } from '../../base/exit-codes.ts';
 import { orNull } from '../../base/reason.ts';
 import { withFile } from '../fs/durable-files.ts';
+import { heldPath } from '../fs/held-directories.ts';
 import { type LockHolder, type LockKind, lockBySocket, parseHolder } from './socket-lock.ts';
 
 export interface DirectoryLock {
@@ -74,7 +75,7 @@ export async function findLockHolder(directory: string, self: LockHolder): Promi
 }
 
 async function release(directory: string, database: DatabaseSync, releaseSocket: () => Promise<void>): Promise<void> {
-	rmSync(join(directory, HOLDER_FILE), { force: true });
+	rmSync(heldPath(directory, HOLDER_FILE), { force: true });
 	database.close();
 	held.delete(database);
 	await releaseSocket();

@@ -5,6 +5,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fsyncDirectory, replaceFile } from '../fs/durable-files.ts';
+import { heldPath } from '../fs/held-directories.ts';
 
 export const V2_DISABLED_FILE = 'v2-disabled';
 
@@ -16,11 +17,11 @@ export function readV2Default(directory: string): boolean {
 
 /** Must be called before the identity is written, so that a crash cannot leave a member without this setting. Durable on return. */
 export function writeV2Default(directory: string, isServed: boolean): void {
-	const file = join(directory, V2_DISABLED_FILE);
+	const file = heldPath(directory, V2_DISABLED_FILE);
 	if (!isServed) {
 		replaceFile(file, new TextEncoder().encode(TEXT));
 	} else if (existsSync(file)) {
 		rmSync(file);
-		fsyncDirectory(directory);
+		fsyncDirectory(heldPath(directory));
 	}
 }

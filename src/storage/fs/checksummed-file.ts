@@ -5,6 +5,7 @@ import { crc32 } from 'node:zlib';
 import { FatalError } from '../../base/exit-codes.ts';
 import { orNull } from '../../base/reason.ts';
 import { replaceFile, unlessMissing } from './durable-files.ts';
+import { heldPath } from './held-directories.ts';
 
 export interface ChecksummedFile<T extends object> {
 	readonly name: string;
@@ -19,7 +20,7 @@ export interface ChecksummedFile<T extends object> {
 /** Returns null if the file does not exist. */
 export function readChecksummedFile<T extends object>(directory: string, { name, field, description, inOrder }: ChecksummedFile<T>): T | null {
 	const path = join(directory, name);
-	const text = unlessMissing(() => readFileSync(path, 'utf8'));
+	const text = unlessMissing(() => readFileSync(heldPath(path), 'utf8'));
 	if (text === null) {
 		return null;
 	}

@@ -9,6 +9,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { fsyncAsync, fsyncNow } from './fsync.ts';
 import { isDiskFull } from './full-disk.ts';
+import { heldPath } from './held-directories.ts';
 
 export function errnoOf(error: unknown): string | null {
 	return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
@@ -84,6 +85,13 @@ export function createDirectory(directory: string): void {
 	}
 }
 
+/** Like createDirectory, but without fsyncs. It fails if a held directory above it has been deleted, where a recursive mkdir would loop forever. */
+export function createScratchDirectory(directory: string): void {
+	for (const missing of missingDirectories(path.resolve(directory))) {
+		makeDirectory(missing);
+	}
+}
+
 /** Lists the outermost directory first. Recursive mkdir is not used, because it loops forever if mkdir fails with ENOENT, as in /proc. */
 function missingDirectories(directory: string): readonly string[] {
 	const missing: string[] = [];
@@ -121,7 +129,8 @@ export function removeMatching(directory: string, matches: (name: string) => boo
 }
 
 /** Atomically replaces a small file: a crash leaves either the old or the new contents. Durable on return. */
-export function replaceFile(file: string, bytes: Uint8Array): void {
+export function replaceFile(target: string, bytes: Uint8Array): void {
+	const file = heldPath(target);
 	const temporary = temporaryName(file);
 	withFile(temporary, 'wx', (descriptor) => {
 		fs.writeFileSync(descriptor, bytes);
@@ -133,7 +142,7 @@ export function replaceFile(file: string, bytes: Uint8Array): void {
 
 /** The first half of replaceFile, on the thread pool. Returns the name of an fsynced temporary file, which the caller renames. */
 export async function writeTemporaryAsync(file: string, bytes: Uint8Array): Promise<string> {
-	const temporary = temporaryName(file);
+	const temporary = temporaryName(heldPath(file));
 	const handle = await fs.promises.open(temporary, 'wx', 0o600);
 	try {
 		await handle.writeFile(bytes);

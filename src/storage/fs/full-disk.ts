@@ -6,6 +6,7 @@ import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { orNull } from '../../base/reason.ts';
+import { heldPath } from './held-directories.ts';
 
 const { EIO, ENOSPC, EDQUOT } = constants.errno;
 const MDB_MAP_FULL = -30792;
@@ -95,7 +96,7 @@ export function freeBytesAt(path: string): number | null {
 
 /** Returns the directory's free space minus the margin, which can be negative, or null if statfs fails. */
 export function headroomBytesAt(path: string): number | null {
-	return orNull(() => headroomBytesOf(statfsSync(path)));
+	return orNull(() => headroomBytesOf(statfsSync(heldPath(path))));
 }
 
 /** Returns null if statfs fails. */

@@ -7,8 +7,8 @@
  * Losing a marker in a power failure is harmless, because the member checks its data at startup whenever clean-stop is missing.
  */
 import fs from 'node:fs';
-import path from 'node:path';
 import { asDiskFault, fsyncDirectory } from './durable-files.ts';
+import { heldPath } from './held-directories.ts';
 
 export interface PreviousRun {
 	readonly endedClean: boolean;
@@ -23,11 +23,11 @@ const SCAN_NEEDED = 'sweep-owed';
 /** Removes the clean-stop marker, so that a later crash is detected. Must be called before anything in the directory is opened. */
 export function beginRun(directory: string): PreviousRun {
 	return withMarks(directory, () => {
-		const partialChecks = fs.statSync(path.join(directory, SCAN_NEEDED), { throwIfNoEntry: false })?.size ?? 0;
+		const partialChecks = fs.statSync(heldPath(directory, SCAN_NEEDED), { throwIfNoEntry: false })?.size ?? 0;
 		const previous = { endedClean: hasCleanStop(directory), partialChecks };
 		if (previous.endedClean) {
-			fs.rmSync(path.join(directory, CLEAN_STOP));
-			fsyncDirectory(directory);
+			fs.rmSync(heldPath(directory, CLEAN_STOP));
+			fsyncDirectory(heldPath(directory));
 		}
 		return previous;
 	});
@@ -36,27 +36,27 @@ export function beginRun(directory: string): PreviousRun {
 /** Must be called only after the log and the store have been fsynced and closed. */
 export function markCleanStop(directory: string): void {
 	withMarks(directory, () => {
-		fs.closeSync(fs.openSync(path.join(directory, CLEAN_STOP), 'w', 0o600));
-		fsyncDirectory(directory);
+		fs.closeSync(fs.openSync(heldPath(directory, CLEAN_STOP), 'w', 0o600));
+		fsyncDirectory(heldPath(directory));
 	});
 }
 
 export function hasCleanStop(directory: string): boolean {
-	return fs.existsSync(path.join(directory, CLEAN_STOP));
+	return fs.existsSync(heldPath(directory, CLEAN_STOP));
 }
 
 /** Counts in the file's length, which needs no disk block, so that a member with a full disk can still start. */
 export function markScanNeeded(directory: string): void {
 	withMarks(directory, () => {
-		const file = path.join(directory, SCAN_NEEDED);
+		const file = heldPath(directory, SCAN_NEEDED);
 		fs.closeSync(fs.openSync(file, 'a', 0o600));
 		fs.truncateSync(file, fs.statSync(file).size + 1);
-		fsyncDirectory(directory);
+		fsyncDirectory(heldPath(directory));
 	});
 }
 
 export function clearScanNeeded(directory: string): void {
-	withMarks(directory, () => fs.rmSync(path.join(directory, SCAN_NEEDED), { force: true }));
+	withMarks(directory, () => fs.rmSync(heldPath(directory, SCAN_NEEDED), { force: true }));
 }
 
 function withMarks<T>(directory: string, work: () => T): T {

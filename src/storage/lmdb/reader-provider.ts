@@ -5,6 +5,7 @@ import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
 import { storeHeadroomBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
+import { heldPath } from '../fs/held-directories.ts';
 import { type LmdbReader, openLmdbReader } from './engine.ts';
 
 export class LmdbReaders implements ReaderProvider {
@@ -15,7 +16,7 @@ export class LmdbReaders implements ReaderProvider {
 	/** `walDirectory` is set if the WAL is outside the data directory. `sizes` then reports the free space of the fuller disk. */
 	constructor(dataDirectory: string, walDirectory: string | null = null) {
 		this.#walDirectory = walDirectory;
-		this.#storeDirectory = join(dataDirectory, 'store');
+		this.#storeDirectory = heldPath(dataDirectory, 'store');
 	}
 
 	openGeneration(generation: number): LmdbReader {

@@ -14,6 +14,7 @@ import {
 	unlessMissing,
 	writeTemporaryAsync,
 } from '../fs/durable-files.ts';
+import { heldPath } from '../fs/held-directories.ts';
 import { removeLockTable } from '../lmdb/lock-table.ts';
 
 const GENERATION = /^[1-9][0-9]{0,14}$/;
@@ -30,7 +31,7 @@ export class StoreCurrent {
 	}
 
 	pathOf(generation: number): string {
-		return path.join(this.directory, String(generation));
+		return heldPath(this.directory, String(generation));
 	}
 
 	/** Returns the current generation, or null if there is none yet. */

@@ -20,6 +20,7 @@ import type { AppliedPoint, ArrivingSnapshot, CheckpointGate, Defragmenter, Stor
 import type { WorkSlice } from '../../protocol/interfaces/work-slice.ts';
 import { asDiskFault, fsyncDirectory, isSystemError, removeInBackground, removeNowFreeLater } from '../fs/durable-files.ts';
 import { storeHeadroomBytesAt } from '../fs/full-disk.ts';
+import { heldPath } from '../fs/held-directories.ts';
 import { removeGradually } from '../fs/remove-gradually.ts';
 import { logProgress } from '../fs/snapshot-progress.ts';
 import { StoreCurrent } from './current.ts';
@@ -84,11 +85,11 @@ export class StoreDirectory implements StoreEnvironment, Defragmenter {
 	private constructor(options: StoreDirectoryOptions, ports: StoreDirectoryPorts) {
 		this.#options = options;
 		this.#ports = ports;
-		this.#currentFile = new StoreCurrent(path.join(options.dataDirectory, 'store'));
-		this.#spoolPath = path.join(options.dataDirectory, 'spool');
+		this.#currentFile = new StoreCurrent(heldPath(options.dataDirectory, 'store'));
+		this.#spoolPath = heldPath(options.dataDirectory, 'spool');
 		fs.mkdirSync(this.#currentFile.directory, { recursive: true, mode: 0o700 });
 		fs.mkdirSync(this.#spoolPath, { recursive: true, mode: 0o700 });
-		fsyncDirectory(options.dataDirectory);
+		fsyncDirectory(heldPath(options.dataDirectory));
 		const named = this.#currentFile.read();
 		const recovered = named === null ? null : StoreGeneration.recover(this.#generationOptions(named));
 		if (named === null || recovered === null) {

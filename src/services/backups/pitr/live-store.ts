@@ -1,13 +1,13 @@
 /** Reads or copies a running member's store from another thread. Reopens the store after a snapshot or a defragmentation has replaced it. */
 import { closeSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import path from 'node:path';
 import type { PinnedView, ReadView } from '../../../base/engine.ts';
 import { STORE_TREE_NAMES } from '../../../base/store-trees.ts';
 import type { AppliedPoint } from '../../../protocol/interfaces/store-environment.ts';
 import { readStoreState, type StoreState } from '../../../state/mvcc/store-state.ts';
 import { isSystemError } from '../../../storage/fs/durable-files.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
+import { heldPath } from '../../../storage/fs/held-directories.ts';
 import type { LmdbReader } from '../../../storage/lmdb/engine.ts';
 import { StoreCurrent } from '../../../storage/store/current.ts';
 import { openLiveStore } from '../../../storage/store/live-reader.ts';
@@ -28,7 +28,7 @@ export class LiveStore {
 
 	constructor(dataDirectory: string) {
 		this.#dataDirectory = dataDirectory;
-		this.#current = new StoreCurrent(path.join(dataDirectory, 'store'));
+		this.#current = new StoreCurrent(heldPath(dataDirectory, 'store'));
 	}
 
 	read<T>(work: (view: ReadView) => T): T {
@@ -50,7 +50,7 @@ export class LiveStore {
 		const view = reader.pin();
 		const state = readStoreState(view);
 		this.#copies += 1;
-		const file = path.join(this.#dataDirectory, 'spool', `moments-${this.#copies}.spool`);
+		const file = heldPath(this.#dataDirectory, 'spool', `moments-${this.#copies}.spool`);
 		return { state, written: this.#write(file, view, state, reader.sizes().usedBytes).finally(() => reader.close()) };
 	}
 

@@ -4,12 +4,12 @@
  * member.
  */
 
-import { join } from 'node:path';
 import { parseObject } from '../../../base/json.ts';
 import { counter, gauge, type Metric } from '../../../base/metric.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import type { BackupLogState, BackupState } from '../../../protocol/interfaces/dashboard-state.ts';
 import { Broadcast } from '../../../runtime/threads/broadcast.ts';
+import { heldPath } from '../../../storage/fs/held-directories.ts';
 import { VERIFY_FOLDER } from '../../../storage/store/work-folders.ts';
 import { SYSTEM_CLOCKS } from '../clock.ts';
 import { readRestoreMarker } from '../restores/marker.ts';
@@ -175,7 +175,7 @@ export function storedBackups({ settings, dataDirectory }: Pick<BackupManagerOpt
 	return {
 		list: (): Promise<Outcome<JobResults['list']>> => runWork<'list'>({ task: 'list', where }),
 		verify: (name: string, restores: boolean): Promise<Outcome<JobResults['verify']>> =>
-			runWork<'verify'>({ task: 'verify', where, name, folder: join(dataDirectory, 'spool', VERIFY_FOLDER), restores }),
+			runWork<'verify'>({ task: 'verify', where, name, folder: heldPath(dataDirectory, 'spool', VERIFY_FOLDER), restores }),
 		/** Streams the decrypted backup. */
 		send: (name: string): SentBackup => sendWork({ task: 'send', where, name }),
 	};

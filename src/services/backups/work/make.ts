@@ -3,14 +3,16 @@
  * it. A backup that was not verified is removed. Runs in the backup process (process.ts).
  */
 import { createReadStream } from 'node:fs';
-import { mkdir, rm, stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ReadView } from '../../../base/engine.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import { exportStore } from '../../../storage/etcd/export-job.ts';
+import { createScratchDirectory } from '../../../storage/fs/durable-files.ts';
 import { ExportProgress } from '../../../storage/fs/export-progress.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
+import { heldPath } from '../../../storage/fs/held-directories.ts';
 import { BACKUP_FOLDER } from '../../../storage/store/work-folders.ts';
 import { type Clocks, isInFuture, SYSTEM_CLOCKS } from '../clock.ts';
 import { lastRestoreAt } from '../restores/lineage.ts';
@@ -67,10 +69,10 @@ export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYST
 	const time = now();
 	const opened = await openTarget(job.settings);
 	const restores = await readRestores(opened.raw, job.clusterId);
-	const folder = join(job.dataDirectory, 'spool', BACKUP_FOLDER);
+	const folder = heldPath(job.dataDirectory, 'spool', BACKUP_FOLDER);
 	await rm(folder, { recursive: true, force: true });
 	checkFreeSpace(job.dataDirectory, job.usedBytes, job.restores);
-	await mkdir(folder, { recursive: true, mode: 0o700 });
+	createScratchDirectory(folder);
 	try {
 		// Prune first, which may free space on a full target.
 		const backups = await prune(job, opened, { restores, now: now(), made: null });

@@ -9,6 +9,7 @@ import { assert, must } from '../../../base/assert.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { asFatalFault, fsyncDirectory } from '../../fs/durable-files.ts';
 import { fdatasyncCall, fdatasyncNow } from '../../fs/fsync.ts';
+import { heldPath } from '../../fs/held-directories.ts';
 import { damaged } from '../damage.ts';
 import type { Segment, SegmentFiles } from '../segments/segment-files.ts';
 import { WalMeter } from './metrics.ts';
@@ -73,11 +74,11 @@ export class WalFiles implements SegmentFiles {
 		this.#system = system;
 		this.#meter = meter;
 		this.#guard('opening', () => {
-			fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-			fsyncDirectory(path.dirname(directory));
-			for (const name of fs.readdirSync(directory)) {
+			fs.mkdirSync(heldPath(directory), { recursive: true, mode: 0o700 });
+			fsyncDirectory(heldPath(path.dirname(directory)));
+			for (const name of fs.readdirSync(heldPath(directory))) {
 				if (TEMPORARY.test(name)) {
-					fs.rmSync(path.join(directory, name));
+					fs.rmSync(heldPath(directory, name));
 				}
 				const segment = segmentOf(name);
 				if (segment !== null) {
@@ -169,7 +170,7 @@ export class WalFiles implements SegmentFiles {
 
 	#complete({ segment, descriptor }: Preparation): Segment {
 		fs.renameSync(this.#temporaryOf(segment), this.#pathOf(segment));
-		fsyncDirectory(this.#directory);
+		fsyncDirectory(heldPath(this.#directory));
 		this.#segments.set(segment.id, segment);
 		this.#descriptors.set(segment.id, descriptor);
 		this.#preparation = null;
@@ -256,7 +257,7 @@ export class WalFiles implements SegmentFiles {
 	}
 
 	#pathOf({ id, bytes }: Segment): string {
-		return path.join(this.#directory, `segment-${id}-${bytes}`);
+		return heldPath(this.#directory, `segment-${id}-${bytes}`);
 	}
 
 	#temporaryOf(segment: Segment): string {

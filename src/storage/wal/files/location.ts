@@ -8,6 +8,7 @@ import path from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type ChecksummedFile, readChecksummedFile } from '../../fs/checksummed-file.ts';
 import { errnoOf, isMissing } from '../../fs/durable-files.ts';
+import { heldPath } from '../../fs/held-directories.ts';
 import { segmentOf } from './files.ts';
 
 export interface WalFolder {
@@ -85,7 +86,7 @@ export function readWalRecord(dataDirectory: string): WalRecord {
 	const record = { ...stored, folder: stored.folder === null ? null : absolute(stored.folder), obsolete: stored.obsolete.map(absolute) };
 	const local = path.join(dataDirectory, LOCAL_WAL);
 	if (record.folder === null) {
-		if (fs.lstatSync(local, { throwIfNoEntry: false })?.isFile() === true) {
+		if (fs.lstatSync(heldPath(local), { throwIfNoEntry: false })?.isFile() === true) {
 			const fact = `the WAL was moved to a --wal-dir, but ${WAL_RECORD.name}, which identifies it, is missing`;
 			throw new FatalError('data_dir_unusable', `${dataDirectory}: ${fact}: restore that file, or rebuild the member`);
 		}
@@ -138,7 +139,7 @@ export function segmentsIn(directory: string): readonly string[] {
 /** Returns no names if the path is missing or is not a directory. */
 export function namesIn(directory: string): readonly string[] {
 	try {
-		return fs.readdirSync(directory).sort();
+		return fs.readdirSync(heldPath(directory)).sort();
 	} catch (error) {
 		if (isMissing(error) || errnoOf(error) === 'ENOTDIR') {
 			return [];

@@ -2,7 +2,6 @@
 
 import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
-import path from 'node:path';
 import {
 	LOG_MAP_BYTES,
 	WAL_FIRST_SEGMENT_BYTES,
@@ -17,6 +16,7 @@ import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { type Logger, SILENT } from '../../../protocol/interfaces/logger.ts';
 import { crc32 } from '../../fs/crc32.ts';
 import { asFatalFault } from '../../fs/durable-files.ts';
+import { heldPath } from '../../fs/held-directories.ts';
 import { openLmdbEngine } from '../../lmdb/engine.ts';
 import { logAnomalies } from '../../lmdb/walk.ts';
 import { EngineLogStore } from '../engine-log-store.ts';
@@ -44,7 +44,7 @@ export function openWal(
 	logger: Logger = SILENT,
 ): WalLogStore {
 	const walDirectory = walDirectoryOf(dataDirectory);
-	const directory = path.join(dataDirectory, 'log');
+	const directory = heldPath(dataDirectory, 'log');
 	const { survey, anomalies } = checkLogFile(directory);
 	logAnomalies(logger, directory, anomalies);
 	makePrivateDirectory(directory);
