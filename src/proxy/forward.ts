@@ -5,6 +5,7 @@ import { reasonOf } from '../base/reason.ts';
 import type { Channel } from '../clients/library/channel.ts';
 import type { Call } from '../clients/library/connection.ts';
 import { adviceAppended, GRPC, isForAnotherMember, RpcError } from '../clients/library/rpc-error.ts';
+import type { MemoryPool } from '../protocol/interfaces/memory-pool.ts';
 import type { RpcCall, RpcPeer, RpcStream, RpcStreamEvents } from '../protocol/interfaces/rpc-engine.ts';
 import { parseGrpcTimeout } from '../server/grpc/grpc-timeout.ts';
 import { decodeFor } from '../server/grpc/service-context.ts';
@@ -14,8 +15,17 @@ import type { Translation, Translations } from './translations.ts';
 import type { UpstreamResponse } from './upstream/fast-link.ts';
 import { FastPath } from './upstream/fast-path.ts';
 import { FORWARDED_METADATA } from './upstream/header-blocks.ts';
+import { RangeMemory } from './upstream/range-memory.ts';
+import { RangeReads } from './upstream/range-reads.ts';
+
+export interface ClusterPorts {
+	readonly channel: Channel;
+	readonly translations: Translations;
+	readonly output: MemoryPool;
+}
 
 const OK = 0;
+const RANGE = '/etcdserverpb.KV/Range';
 const IDENTITY: Translation = { request: (bytes) => bytes, response: (bytes) => bytes };
 /** A client's stream fails if more than this many of its messages are waiting to be sent to the cluster. */
 const UNSENT_MAX = 65_536;
@@ -50,12 +60,16 @@ export function failCall(call: Pick<RpcCall, 'fail'>, error: unknown): void {
 export class Cluster {
 	readonly channel: Channel;
 	readonly #fastPath: FastPath;
+	readonly #reads: RangeReads;
 	readonly #translations: Translations;
+	readonly #output: MemoryPool;
 	readonly #responseBytesMax: number;
 
-	constructor({ tls, responseBytesMax }: ProxySettings, channel: Channel, translations: Translations) {
+	constructor({ tls, responseBytesMax }: ProxySettings, { channel, translations, output }: ClusterPorts) {
+		this.#output = output;
 		this.channel = channel;
 		this.#fastPath = new FastPath(channel.endpoints, tls);
+		this.#reads = new RangeReads(this.#fastPath);
 		this.#translations = translations;
 		this.#responseBytesMax = responseBytesMax;
 	}
@@ -71,9 +85,11 @@ export class Cluster {
 		if (sent === null) {
 			return;
 		}
+		const memory = path === RANGE ? new RangeMemory(this.#output, call, translation === IDENTITY) : null;
 		let response: Uint8Array;
 		try {
-			const received = await this.#send(path, sent, call);
+			const send = (): Promise<UpstreamResponse> => this.#send(path, sent, call, memory);
+			const received = await (memory === null ? send() : this.#reads.read(call, memory, send));
 			const isWhole = received instanceof Uint8Array;
 			const bytes = isWhole ? received.length : received.bytes;
 			if (bytes > this.#responseBytesMax) {
@@ -82,12 +98,14 @@ export class Cluster {
 				}
 				throw this.#tooLarge(path, bytes);
 			}
+			memory?.releaseWhenSent();
 			if (!isWhole) {
 				call.succeedStreamed(received);
 				return;
 			}
 			response = translation.response(received);
 		} catch (error) {
+			memory?.release();
 			failCall(call, error);
 			return;
 		}
@@ -103,17 +121,16 @@ export class Cluster {
 	#tooLarge(path: RpcPath, bytes: number): RpcError {
 		const most = `received message larger than max (${bytes} vs. ${this.#responseBytesMax})`;
 		// Other calls may have written, so their error must not look like a refusal.
-		return path === '/etcdserverpb.KV/Range'
+		return path === RANGE
 			? new RpcError(GRPC.resourceExhausted, `grpc: ${most}`)
 			: new RpcError(CODES.response_too_large.grpc, `${CODES.response_too_large.text}: ${most}`);
 	}
 
-	async #send(path: RpcPath, request: Uint8Array, call: RpcCall): Promise<UpstreamResponse> {
-		// The member must learn that a write was canceled, or it would retry the write after a failover. A canceled range is left to finish, because the
-		// member limits the stream resets of a connection, and all clients share this one.
-		const cancelable = path === '/etcdserverpb.KV/Range' ? null : call;
-		const mayRelay = path === '/etcdserverpb.KV/Range' && this.translation(path) === IDENTITY;
-		const fast = this.#fastPath.tryUnary(path, request, call, cancelable, mayRelay);
+	async #send(path: RpcPath, request: Uint8Array, call: RpcCall, memory: RangeMemory | null): Promise<UpstreamResponse> {
+		// The member must learn that a write was canceled, or it would retry the write after a failover. A small canceled range is left to finish, because
+		// the member limits the stream resets of a connection, and all clients share this one.
+		const cancelable = path === RANGE ? null : call;
+		const fast = this.#fastPath.tryUnary(path, request, call, cancelable, memory);
 		if (fast !== null) {
 			try {
 				return await fast;
@@ -133,7 +150,8 @@ export class Cluster {
 		if (call.isOver) {
 			canceled.abort();
 		}
-		return this.channel.unary(path, request, { signal: canceled.signal, metadata: metadataOf(call), ...timeoutOf(call) });
+		const admitsSize = (bytes: number): boolean => memory?.admitWhole(bytes) ?? true;
+		return this.channel.unary(path, request, { signal: canceled.signal, admitsSize, metadata: metadataOf(call), ...timeoutOf(call) });
 	}
 }
 

@@ -6,12 +6,14 @@ import { Client } from '../clients/library/node.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import type { RpcCall } from '../protocol/interfaces/rpc-engine.ts';
+import { poolMetrics } from '../runtime/shared-limits/pool-metrics.ts';
 import type { RpcPath } from '../server/rpc-table.ts';
 import { Cluster } from './forward.ts';
 import { proxyRoutes } from './http-routes.ts';
 import { KeepAlives } from './leases.ts';
 import { ProxyMembers } from './members.ts';
 import { reclaimMemory } from './memory.ts';
+import { openProxyPools } from './pools.ts';
 import { ReadCache } from './read-cache.ts';
 import { openProxyServer, type ProxyServer } from './server.ts';
 import { ProxyServices } from './services.ts';
@@ -31,7 +33,8 @@ export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | 
 	const secured = settings.tls === null ? {} : { tls: settings.tls };
 	const channel = new Channel({ endpoints, ...secured });
 	const keyspace = makeKeyspace(prefix);
-	const cluster = new Cluster(settings, channel, makeTranslations(keyspace));
+	const pools = openProxyPools(settings.requestBytesMax, logger);
+	const cluster = new Cluster(settings, { channel, translations: makeTranslations(keyspace), output: pools.output });
 	const watches: ProxyWatches = new ProxyWatches({
 		channel,
 		keyspace,
@@ -60,9 +63,9 @@ export async function openGrpcProxy(settings: ProxySettings, tls: TlsMaterial | 
 			'/etcdserverpb.Lease/LeaseKeepAlive': (stream) => leases.open(stream),
 		},
 	});
-	const metrics = (): readonly Metric[] => [...services.metrics(), ...watches.metrics(), ...proxyMetrics(watches, reads)];
+	const metrics = (): readonly Metric[] => [...services.metrics(), ...watches.metrics(), ...poolMetrics(pools), ...proxyMetrics(watches, reads)];
 	const routes = proxyRoutes({ channel, tls: settings.tls, isWatching: () => watches.isConnected, metrics });
-	const server = await openProxyServer(settings, { tls, services, routes, logger });
+	const server = await openProxyServer(settings, { tls, services, routes, pools, logger });
 	return {
 		urls: server.urls,
 		close: async () => {

@@ -5,16 +5,17 @@ import { affordableConnections } from '../net/descriptor-limit.ts';
 import type { ListenerOptions } from '../net/listeners/listener.ts';
 import type { TlsMaterial } from '../net/tls/tls-material.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
+import type { MemoryPools } from '../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../protocol/interfaces/rpc-engine.ts';
 import { MESSAGE_OVERHEAD_BYTES, openClientListeners, serveRoutes } from '../server/transport/client-listener.ts';
 import type { ProxyRoutes } from './http-routes.ts';
-import { openProxyPools } from './pools.ts';
 import type { ProxySettings } from './settings.ts';
 
 export interface ProxyServerPorts {
 	readonly tls: TlsMaterial | null;
 	readonly services: RpcServices;
 	readonly routes: ProxyRoutes;
+	readonly pools: MemoryPools;
 	readonly logger: Logger;
 }
 
@@ -27,7 +28,7 @@ export interface ProxyServer {
 const CONNECTIONS_MAX = 262_144;
 
 export async function openProxyServer({ config, requestBytesMax }: ProxySettings, ports: ProxyServerPorts): Promise<ProxyServer> {
-	const { tls, services, routes, logger } = ports;
+	const { tls, services, routes, pools, logger } = ports;
 	const connectionsMax = affordableConnections(CONNECTIONS_MAX, 1);
 	const gate = new ConnectionGate({ endpoint: 'client', connectionsMax, addressConnectionsMax: connectionsMax }, logger);
 	const shared = { access: config.access, tls, reusePort: false };
@@ -48,7 +49,7 @@ export async function openProxyServer({ config, requestBytesMax }: ProxySettings
 		},
 	];
 	const transport = {
-		pools: openProxyPools(requestBytesMax, logger),
+		pools,
 		messageBytesMax: requestBytesMax + MESSAGE_OVERHEAD_BYTES,
 		maxConcurrentStreams: config.maxConcurrentStreams,
 		keepAlive: { minTimeMs: config.grpcKeepaliveMinTime, intervalMs: config.grpcKeepaliveInterval, timeoutMs: config.grpcKeepaliveTimeout },

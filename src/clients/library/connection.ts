@@ -26,6 +26,8 @@ export interface CallOptions {
 	readonly metadata?: Readonly<Record<string, string>>;
 	/** If true, a streaming call yields its bytes as they arrive, with the gRPC prefixes, instead of whole messages. */
 	readonly isRaw?: boolean;
+	/** For a unary call: receives the size of the response as soon as it is known. If it returns false, the call is canceled. */
+	readonly admitsSize?: (bytes: number) => boolean;
 }
 
 /** A bidirectional streaming call. */
@@ -132,11 +134,21 @@ export class Connection {
 	}
 
 	async unary(path: string, request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
-		const { stream, closed, ending } = this.#open(path, options);
+		const { stream, closed, ending, cancel } = this.#open(path, options);
+		let { admitsSize } = options;
 		const parts = new MessageReader();
 		let response: Uint8Array | null = null;
 		stream.on('data', (part: Buffer) => {
 			parts.add(part);
+			const size = parts.nextSize();
+			if (admitsSize !== undefined && size !== null) {
+				const isAdmitted = admitsSize(size);
+				admitsSize = undefined;
+				if (!isAdmitted) {
+					cancel();
+					return;
+				}
+			}
 			response ??= parts.next();
 		});
 		stream.end(framed(request));
@@ -357,15 +369,20 @@ class MessageReader {
 		this.#bytes += part.length;
 	}
 
-	next(): Uint8Array | null {
+	/** Returns null until the prefix of the next message has arrived. */
+	nextSize(): number | null {
 		if (this.#bytes < PREFIX_BYTES) {
 			return null;
 		}
 		if ((this.#parts[0]?.length ?? 0) < PREFIX_BYTES) {
 			this.#parts = [Buffer.concat(this.#parts)];
 		}
+		return this.#parts[0]?.readUInt32BE(1) ?? null;
+	}
+
+	next(): Uint8Array | null {
+		const length = PREFIX_BYTES + (this.nextSize() ?? 0);
 		const [first] = this.#parts;
-		const length = PREFIX_BYTES + (first?.readUInt32BE(1) ?? 0);
 		if (this.#bytes < length) {
 			return null;
 		}

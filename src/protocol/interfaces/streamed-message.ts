@@ -18,6 +18,8 @@ export interface StreamedMessage {
 	readonly bytes: number;
 	/** True if all pages are already in memory. The transport then charges the whole message to the output pool, and never waits for the pool. */
 	readonly isBuffered?: boolean;
+	/** True if the message holds a reservation of its own for its pages. The transport then never waits for the pool. */
+	readonly isReserved?: boolean;
 	/** The error of a unary call that is evicted, if its outcome is known. */
 	readonly interruptionCode?: number;
 	/**

@@ -6,6 +6,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectSecure } from 'node:tls';
 import { concatBytes } from '../../base/bytes.ts';
+import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
 import { NumberMap } from '../../base/number-map.ts';
 import { readUint32 } from '../../base/uint48.ts';
 import { decodeText, PREFIX_BYTES, statusError } from '../../clients/library/connection.ts';
@@ -20,15 +21,22 @@ import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../net/http2/peer-sett
 import { withSystemCas } from '../../net/trust/system-cas.ts';
 import { DETAILS_TRAILER } from '../../protocol/etcdpb/status-details.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
-import { RelayedMessage } from './relayed-message.ts';
+import { type RangeMemory, WINDOW_BYTES_MAX, WINDOW_BYTES_MIN } from './range-memory.ts';
+import type { RelayedMessage } from './relayed-message.ts';
 
 export type Cancelable = Pick<RpcCall, 'onCanceled'>;
 
 export type UpstreamResponse = Uint8Array | RelayedMessage;
 
-/** A response that exceeds this window is relayed, if its call allows that. The read cache takes no larger response either. */
-const STREAM_WINDOW_BYTES = 2 ** 20 + PREFIX_BYTES;
-const CONNECTION_WINDOW_BYTES = 16 * 2 ** 20;
+/** What the member sends for a range is wasted if the read is deferred, so the ranges of a burst start with this window. */
+const NARROW_WINDOW_BYTES = SMALL_MESSAGE_BYTES_MAX + PREFIX_BYTES;
+/** All other calls start with this window, which saves a round trip for most large responses. */
+const WIDE_WINDOW_BYTES = WINDOW_BYTES_MIN + PREFIX_BYTES;
+/** The number of calls in flight from which a range counts as part of a burst. */
+const BURST_CALLS_MIN = 32;
+const CONNECTION_WINDOW_BYTES = 2 * WINDOW_BYTES_MAX;
+/** A response that waits for its client holds a page of this connection's share on the member. Beyond this many, reads are deferred (range-memory.ts). */
+const PACED_RESPONSES_MAX = 1;
 const CONNECT_MILLISECONDS = 2_000;
 /** Longer than etcd's default --grpc-keepalive-min-time of 5 s. */
 const PING_MILLISECONDS = 6_000;
@@ -42,16 +50,18 @@ class PendingCall {
 	readonly resolve: (response: UpstreamResponse) => void;
 	readonly reject: (error: RpcError) => void;
 	readonly parts: Uint8Array[] = [];
-	/** Bytes received on this stream, minus its WINDOW_UPDATEs. */
-	used = 0;
-	/** `allowed` while the response may still turn out to be large. */
-	relay: RelayedMessage | 'allowed' | null;
+	/** The bytes that the member may still send, unless the response is relayed. */
+	window: number;
+	/** Null unless this is a range whose size is still unknown. */
+	memory: RangeMemory | null;
+	relay: RelayedMessage | null = null;
 	status = -1;
 	text = '';
 	details = '';
 
-	constructor(resolve: (response: UpstreamResponse) => void, reject: (error: RpcError) => void, mayRelay: boolean) {
-		this.relay = mayRelay ? 'allowed' : null;
+	constructor(resolve: (response: UpstreamResponse) => void, reject: (error: RpcError) => void, memory: RangeMemory | null, window: number) {
+		this.window = window;
+		this.memory = memory;
 		this.resolve = resolve;
 		this.reject = reject;
 	}
@@ -68,6 +78,12 @@ export class FastLink implements FrameSink {
 	readonly #calls = new NumberMap<PendingCall>();
 	readonly #timer: NodeJS.Timeout;
 	readonly #connectTimer: NodeJS.Timeout;
+	#onOpened = (): void => {};
+	/** Resolves once the connection accepts calls, or has failed. */
+	readonly opened = new Promise<void>((resolve) => {
+		this.#onOpened = resolve;
+	});
+	#paced: readonly RelayedMessage[] = [];
 	#assembly: HeaderAssembly | null = null;
 	#settings = PEER_SETTINGS_DEFAULT;
 	#streamsMax = Number.POSITIVE_INFINITY;
@@ -106,14 +122,14 @@ export class FastLink implements FrameSink {
 		this.#writer.bytes(PREFACE);
 		this.#writer.settings([
 			[SETTING.enablePush, 0],
-			[SETTING.initialWindowSize, STREAM_WINDOW_BYTES],
+			[SETTING.initialWindowSize, NARROW_WINDOW_BYTES],
 		]);
 		this.#writer.windowUpdate(0, CONNECTION_WINDOW_BYTES - WINDOW_BYTES_DEFAULT);
 		this.#flushSoon();
 	}
 
 	/** Returns null if the call cannot be sent now. `head` is an HPACK block. On failure, RpcError.outcome shows whether a retry is safe. */
-	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null, mayRelay = false): Promise<UpstreamResponse> | null {
+	tryUnary(head: Uint8Array, request: Uint8Array, cancelable: Cancelable | null, memory: RangeMemory | null): Promise<UpstreamResponse> | null {
 		const bytes = PREFIX_BYTES + request.length;
 		const isFull = this.#calls.size >= this.#streamsMax || bytes > this.#window || bytes > this.#settings.initialWindowBytes;
 		if (!this.#isReady || this.#isRetired || isFull || bytes > FRAME_BYTES_MAX || head.length > FRAME_BYTES_MAX) {
@@ -124,6 +140,11 @@ export class FastLink implements FrameSink {
 		const writer = this.#writer;
 		writer.head(FRAME.headers, FLAG.endHeaders, id, head.length);
 		writer.bytes(head);
+		const isNarrow = memory !== null && memory.deferral === null && (memory.isThrottled || this.#calls.size >= BURST_CALLS_MIN);
+		const window = isNarrow ? NARROW_WINDOW_BYTES : WIDE_WINDOW_BYTES;
+		if (!isNarrow) {
+			writer.windowUpdate(id, WIDE_WINDOW_BYTES - NARROW_WINDOW_BYTES);
+		}
 		writer.head(FRAME.data, FLAG.endStream, id, bytes);
 		writer.uint8(0);
 		writer.uint32(request.length);
@@ -134,7 +155,16 @@ export class FastLink implements FrameSink {
 			this.#retire();
 		}
 		cancelable?.onCanceled?.(() => this.#cancel(id));
-		return new Promise((resolve, reject) => this.#calls.set(id, new PendingCall(resolve, reject, mayRelay)));
+		return new Promise((resolve, reject) => this.#calls.set(id, new PendingCall(resolve, reject, memory, window)));
+	}
+
+	/** Cancels the ranges of a client connection whose responses have not begun (range-reads.ts). */
+	recall(connection: object): void {
+		for (const id of this.#calls.keys()) {
+			if (this.#calls.get(id)?.memory?.maybeRecall(connection) === true) {
+				this.#cancel(id);
+			}
+		}
 	}
 
 	/** Stops accepting calls, and closes the connection once all calls in flight have finished. */
@@ -209,13 +239,16 @@ export class FastLink implements FrameSink {
 			return;
 		}
 		const piece = padding === 0 ? bytes.subarray(lo, hi) : bytes.subarray(lo + 1, hi - padding + 1);
-		if (call.relay instanceof RelayedMessage) {
+		if (call.relay !== null) {
 			call.relay.push(piece, padding);
 		} else {
 			call.parts.push(piece);
-			call.used += hi - lo;
-			if (2 * call.used >= STREAM_WINDOW_BYTES) {
-				this.#onLargeResponse(streamId, call);
+			call.window -= hi - lo;
+			if (call.memory !== null) {
+				this.#admit(streamId, call, call.memory);
+			} else if (2 * call.window <= WIDE_WINDOW_BYTES) {
+				this.#grant(streamId, WINDOW_BYTES_MAX);
+				call.window += WINDOW_BYTES_MAX;
 			}
 		}
 		if ((flags & FLAG.endStream) !== 0) {
@@ -223,24 +256,36 @@ export class FastLink implements FrameSink {
 		}
 	}
 
-	/** Starts to relay the response, or extends the window of one that is collected whole. */
-	#onLargeResponse(streamId: number, call: PendingCall): void {
-		const grant = (increment: number): void => {
-			this.#writer.windowUpdate(streamId, increment);
-			this.#flushSoon();
-		};
-		const start = call.relay === 'allowed' ? concatBytes(call.parts) : null;
-		call.relay = null;
-		if (start === null || start[0] !== 0 || PREFIX_BYTES + readUint32(start, 1) <= STREAM_WINDOW_BYTES) {
-			grant(CONNECTION_WINDOW_BYTES);
-			call.used -= CONNECTION_WINDOW_BYTES;
+	/** Relays, collects or cancels the response to a range, as soon as its size has arrived. */
+	#admit(streamId: number, call: PendingCall, memory: RangeMemory): void {
+		const start = call.parts.length === 1 ? (call.parts[0] as Uint8Array) : concatBytes(call.parts);
+		if (start.length < PREFIX_BYTES) {
 			return;
 		}
-		const options = { bytes: readUint32(start, 1), invitedBytes: STREAM_WINDOW_BYTES - PREFIX_BYTES };
-		call.relay = new RelayedMessage(options, { grant, cancel: () => this.#cancel(streamId) });
-		call.relay.push(start.subarray(PREFIX_BYTES), call.used - start.length);
-		call.parts.length = 0;
-		call.resolve(call.relay);
+		call.memory = null;
+		const bytes = readUint32(start, 1);
+		if (start[0] !== 0 || bytes <= SMALL_MESSAGE_BYTES_MAX) {
+			return;
+		}
+		const grant = (increment: number): void => this.#grant(streamId, increment);
+		const cancel = (): void => this.#cancel(streamId);
+		this.#paced = this.#paced.filter(({ isPaced }) => isPaced);
+		const invitedBytes = start.length - PREFIX_BYTES + call.window;
+		const admitted = memory.admit({ bytes, invitedBytes, grant, cancel }, this.#paced.length < PACED_RESPONSES_MAX);
+		if (admitted === 'deferred') {
+			cancel();
+		} else if (admitted !== 'whole') {
+			this.#paced = [...this.#paced, admitted];
+			call.relay = admitted;
+			admitted.push(start.subarray(PREFIX_BYTES), 0);
+			call.parts.length = 0;
+			call.resolve(admitted);
+		}
+	}
+
+	#grant(streamId: number, increment: number): void {
+		this.#writer.windowUpdate(streamId, increment);
+		this.#flushSoon();
 	}
 
 	#onHeaders(streamId: number, flags: number, bytes: Uint8Array, lo: number, hi: number): void {
@@ -279,7 +324,7 @@ export class FastLink implements FrameSink {
 	#end(streamId: number, call: PendingCall): void {
 		this.#calls.delete(streamId);
 		this.#closeIfDrained();
-		if (call.relay instanceof RelayedMessage) {
+		if (call.relay !== null) {
 			call.relay.end(call.status === GRPC_OK);
 			return;
 		}
@@ -306,6 +351,7 @@ export class FastLink implements FrameSink {
 			}
 		}
 		this.#isReady = true;
+		this.#onOpened();
 		clearTimeout(this.#connectTimer);
 		this.#writer.head(FRAME.settings, FLAG.ack, 0, 0);
 		this.#flushSoon();
@@ -336,10 +382,9 @@ export class FastLink implements FrameSink {
 	#fail(streamId: number, why: string, isUnsent: boolean): void {
 		const call = this.#calls.get(streamId);
 		this.#calls.delete(streamId);
-		if (call?.relay instanceof RelayedMessage) {
-			call.relay.end(false);
-		}
+		call?.relay?.end(false);
 		call?.reject(this.#lost(why, isUnsent));
+		this.#closeIfDrained();
 	}
 
 	#lost(why: string, isUnsent: boolean): RpcError {
@@ -360,6 +405,7 @@ export class FastLink implements FrameSink {
 	}
 
 	#closed(): void {
+		this.#onOpened();
 		clearTimeout(this.#connectTimer);
 		clearInterval(this.#timer);
 		this.#retire();

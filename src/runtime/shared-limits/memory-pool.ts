@@ -16,6 +16,7 @@
  *   output  a page of a response (memory/response-queue.ts)         waiting           the client has taken the page
  *   output  the next chunk of a RangeStream (grpc/range-stream.ts)  waiting           its time slice has come
  *   output  the rows of a sort (grpc/sort-memory.ts)                waiting           its last page has been sent
+ *   output  a proxy's list (../proxy/upstream/range-memory.ts)      waiting           the client has taken the list
  *   output  unsent responses and socket buffers (memory/backlog.ts) charging          the client has taken them
  *   output  a v2 listing (v2/large-listing.ts)                      charging          the client has taken it
  *

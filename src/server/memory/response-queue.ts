@@ -150,7 +150,7 @@ export class ResponseQueue {
 		this.#state = 'reading';
 		this.#account.awaitServer();
 		const read = (): void => fairQueue.add(() => this.#read(message));
-		const neverWaits = message.isBuffered === true || message.bytes <= SMALL_MESSAGE_BYTES_MAX;
+		const neverWaits = message.isBuffered === true || message.isReserved === true || message.bytes <= SMALL_MESSAGE_BYTES_MAX;
 		const bytes = Math.min(message.bytes - this.#offset, this.#expectedPageBytes, Math.floor(PAGES_FRACTION * this.#pool.bytesMax));
 		if (neverWaits || this.#account.reserve(bytes, read)) {
 			read();

@@ -68,6 +68,14 @@ export const CAPACITY: ProveGroup = {
 			environment: { POLLS: '10000', ROUNDS: '7' },
 			release: { minutes: 0.4 },
 		},
+		'proxy-memory': {
+			shows:
+				'a proxy in 512 MiB serves 400 concurrent lists of 4 MB and a watched deletion of 50 MB; slow and suspended readers cause no error for another client. Needs root',
+			files: ['test/proofs/proxy-memory.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			programs: [GO],
+			release: { minutes: 4 },
+		},
 		'proxy-watchers': {
 			shows: "100,000 watchers of 1,000 keys on one proxy: each event reaches all its watchers, and a watcher uses less memory than on etcd's proxy",
 			files: ['test/proofs/proxy-watchers.test.ts'],

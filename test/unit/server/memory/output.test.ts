@@ -8,6 +8,8 @@ import { CODES, codeRow, GRPC } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { collectMessage } from '../../../../src/protocol/paged-messages.ts';
 import { FastLink } from '../../../../src/proxy/upstream/fast-link.ts';
+import { RangeMemory } from '../../../../src/proxy/upstream/range-memory.ts';
+import { REAL_TIME, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { block, RawCaller } from '../transport/http2/raw-connection.ts';
 import { fill, openPooledServer, RANGE, TXN, WATCH } from './pooled-server.ts';
@@ -142,13 +144,14 @@ test('output pool: while it is overdrawn, only the calls of a connection with un
 
 test('output pool: the proxy relays a large response in pages, and passes on a failure within it', async (t) => {
 	const { port } = await openPooledServer(t, { [RANGE]: listing(), [TXN]: listing({ failAt: 3_000_000 }) });
+	const pool = new SharedPool({ name: 'output', bytesMax: LIST.length }, REAL_TIME);
 	const link = new FastLink(new URL(`http://127.0.0.1:${port}`), null, () => {});
 	t.after(() => link.close());
 	const relay = async (path: string) => {
 		let response = null;
 		await eventually(
 			() => {
-				response = link.tryUnary(block(path), Buffer.of(0), null, true);
+				response = link.tryUnary(block(path), Buffer.of(0), null, new RangeMemory(pool, { connection: {} }, true));
 				return response !== null;
 			},
 			{ what: 'the link to connect' },
