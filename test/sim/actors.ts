@@ -1,14 +1,17 @@
 /**
  * Creates the actors of a simulated process, as workers/*.worker.ts do for a real one. The classes are the same, but their ports are simulated. There
- * is one function per role, and a new role in the product does not compile until it has one here.
+ * is one function per role, and a new role in the product needs one here.
  */
+
 import { crc32 } from 'node:zlib';
 import type { Outbox } from '../../src/actors/actor.ts';
 import { ApiActor } from '../../src/actors/api/api-actor.ts';
+import { RevisionPins } from '../../src/actors/api/revision-pins.ts';
 import { LogActor } from '../../src/actors/log/log-actor.ts';
 import { PeerActor } from '../../src/actors/peer/peer-actor.ts';
 import { type Defer, RaftActor } from '../../src/actors/raft/raft-actor.ts';
 import { StoreActor } from '../../src/actors/store/store-actor.ts';
+import { BATCH_INTERVAL_MILLISECONDS } from '../../src/actors/watch/batching.ts';
 import { WatchActor } from '../../src/actors/watch/watch-actor.ts';
 import { hexToId } from '../../src/base/bytes.ts';
 import { INFLIGHT_BYTES_MAX } from '../../src/base/limits.ts';
@@ -25,7 +28,7 @@ import { CountedSlice } from '../support/counted-slice.ts';
 import { NO_MAINTENANCE } from '../support/no-maintenance.ts';
 import { bootstrapCommand, CLUSTER_ID, hasReadReplicaFlag } from './bootstrap.ts';
 import type { Dice } from './dice.ts';
-import { priorityOf } from './draw-plan.ts';
+import { priorityOf, quotaBytesOf } from './draw-plan.ts';
 import type { SimLinks } from './links.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { MemberContext } from './member-context.ts';
@@ -119,7 +122,7 @@ function openStore(context: ActorContext, mailbox: Mailbox): StoreActor {
 		watchWorkers: WATCH_WORKERS,
 		tickMilliseconds: HEARTBEAT_MILLISECONDS,
 		electionTicks: memberContext.plan.electionTicks,
-		maintenance: NO_MAINTENANCE,
+		maintenance: { ...NO_MAINTENANCE, quota: { ...NO_MAINTENANCE.quota, quotaBytes: quotaBytesOf(memberContext.plan), checkIntervalTicks: 1 } },
 	};
 	return new StoreActor(options, {
 		outbox: mailbox.outbox as Outbox<'store'>,
@@ -147,6 +150,8 @@ function openWatch({ memberContext, store }: ActorContext, mailbox: Mailbox): Wa
 		executor: mailbox,
 		clock: () => mailbox.thread.seconds,
 		notifyStore: (kind) => outbox.post('store', { kind, workerId: 0 }),
+		batchTimer: { run: (work) => memberContext.timeline.after(BATCH_INTERVAL_MILLISECONDS * MILLISECOND, () => mailbox.run(work)) },
+		pins: new RevisionPins((oldest) => outbox.post('store', { kind: 'revision_pinned', workerId: memberContext.plan.lanes, oldest })),
 	});
 }
 

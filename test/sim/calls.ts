@@ -20,6 +20,7 @@ export interface OpenCall {
 }
 
 export function openCall(process: Process, timeline: Timeline, workerId: number, path: string, listener: CallListener): OpenCall {
+	const { logins } = process.memberContext;
 	let events: RpcStreamEvents | null = null;
 	let isEnded = false;
 	const run = (work: (events: RpcStreamEvents) => void): void =>
@@ -36,7 +37,7 @@ export function openCall(process: Process, timeline: Timeline, workerId: number,
 		let isOpen = true;
 		const released = (work: () => void): void => mailbox.whenReleased(() => timeline.after(DELIVERY_DELAY, work));
 		const stream: Omit<RpcStream, 'sendStreamed'> = {
-			metadata: () => null,
+			metadata: logins.metadataOf('root'),
 			connection: {},
 			remoteAddress: '',
 			certificateName: null,
@@ -58,6 +59,7 @@ export function openCall(process: Process, timeline: Timeline, workerId: number,
 					released(() => {
 						if (!isEnded) {
 							isEnded = true;
+							logins.failed('root', errorText);
 							listener.ended(status, errorText);
 						}
 					});

@@ -106,10 +106,14 @@ function replaceMember(world: RequestWorld, dice: Dice): ChangeRequest | null {
 		method: 'MemberReplace',
 		send: (member, done) =>
 			member.process?.onApiWorker(0, ({ changes }, mailbox) =>
-				changes.replace({ incoming: comes, replaces: leaving.id }, (code, id) => {
-					const errorText = codeRow(code)?.text ?? '';
-					mailbox.whenReleased(() => done(outcomeOf(code, errorText), errorText, id));
-				}),
+				changes.replace(
+					{ incoming: comes, replaces: leaving.id },
+					(code, id) => {
+						const errorText = codeRow(code)?.text ?? '';
+						mailbox.whenReleased(() => done(outcomeOf(code, errorText), errorText, id));
+					},
+					{ user: 'root', revision: 0 },
+				),
 			),
 	};
 }

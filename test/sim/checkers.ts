@@ -49,6 +49,7 @@ export class Checkers {
 	#bookmarksChecked = 0;
 	#watchesCompacted = 0;
 	#responsesChecked = 0;
+	#admissionCounts = {};
 	#keysChecked = 0;
 	#keysUndecided = 0;
 
@@ -98,6 +99,7 @@ export class Checkers {
 		const responses = new ResponsesMatchLog(this.#applied.entries);
 		responses.check(world.operations);
 		this.#responsesChecked = responses.checked;
+		this.#admissionCounts = responses.replay.admission.counts;
 		const keys = new LinearizableKeys((operation) => responses.hasHappened(operation));
 		keys.check(
 			world.operations,
@@ -125,6 +127,7 @@ export class Checkers {
 			appliedAhead: this.#checkpoints.appliedAhead,
 			statesCompared: this.#states.compared,
 			responsesChecked: this.#responsesChecked,
+			...this.#admissionCounts,
 			keysChecked: this.#keysChecked,
 			keysUndecided: this.#keysUndecided,
 			eventsChecked: this.#eventsChecked,

@@ -1,15 +1,19 @@
 /** A simulated KV client. It sends one request at a time to a random member, waits until its own timeout, and never retries a request. */
+
 import type { Slot } from '../../src/base/brand.ts';
 import { CODES } from '../../src/base/error-codes.ts';
 import { etcdserverpb } from '../../src/protocol/etcdpb/generated/messages.js';
 import type { Dice } from './dice.ts';
 import { kvOf, type Operation, revisionOf } from './history.ts';
+import type { Logins, User } from './logins.ts';
 import type { Plan } from './plan.ts';
-import type { Process } from './process.ts';
+import type { Process, Respond } from './process.ts';
 import type { Request, Requests } from './requests.ts';
 import { MILLISECOND, type Timeline } from './timeline.ts';
 
 const BACKOFF = 100 * MILLISECOND;
+/** The users of the first clients. All other clients are root. */
+const USERS: readonly User[] = ['root', 'app', 'root', '', 'app'];
 const ROWS = Object.values(CODES);
 /** The error texts that mean an unknown outcome: the request may or may not have taken effect. */
 export const UNKNOWN_OUTCOME_ERRORS: ReadonlySet<string> = new Set(
@@ -20,6 +24,7 @@ export interface ClientWorld {
 	readonly plan: Plan;
 	readonly timeline: Timeline;
 	readonly requests: Requests;
+	readonly logins: Logins;
 	/** The members that clients may send requests to. */
 	readonly reachable: readonly Slot[];
 	readonly isQuiet: boolean;
@@ -58,6 +63,7 @@ export class Client {
 		const operation: Operation = {
 			id: this.#world.nextOperation(),
 			client: this.#number,
+			user: USERS[this.#number] ?? 'root',
 			member,
 			method: request.method,
 			request: request.bytes,
@@ -93,7 +99,7 @@ export class Client {
 			return;
 		}
 		const workerId = this.#dice.below(process.api.length);
-		process.request(workerId, `/etcdserverpb.KV/${operation.method}`, operation.request, (status, errorText, response) => {
+		const respond: Respond = (status, errorText, response) => {
 			timeline.after(this.#dice.skewed(200), () => {
 				if (status === 0) {
 					end('ok', '', response);
@@ -101,7 +107,8 @@ export class Client {
 					end(UNKNOWN_OUTCOME_ERRORS.has(errorText) ? 'unknown' : 'refused', errorText, null);
 				}
 			});
-		});
+		};
+		process.request(workerId, `/etcdserverpb.KV/${operation.method}`, operation.request, respond, operation.user);
 	}
 
 	#learn(operation: Operation): void {

@@ -20,7 +20,7 @@ const ADD_LEARNER = { mean: 200 * MILLISECOND, add: 0, addLearner: 1, promote: 0
 
 export class CountingCluster {
 	constructor(placement, voters, { oldSlot = 0, hasReplica = false, rtt = 200 * MILLISECOND } = {}) {
-		const plan = focused(focused(drawPlan(1), FOCUS.sites), {
+		const plan = focused(drawPlan(1, FOCUS.sites), {
 			members: voters,
 			placement,
 			lanes: 1,

@@ -7,20 +7,29 @@ import type { ChangePlan, DiskPlan, FaultPlan, LeasePlan, LossPlan, NetworkPlan,
 import { MILLISECOND, SECOND } from './timeline.ts';
 
 const FEW_CORES = 'raft+log+peer,store,watch+api';
+const RECORD_OVERHEAD_BYTES = 64;
+/** Allows for the keys and locks of all lease clients. */
+const LEASED_BYTES_MAX = 2_048;
 
 /** Overrides for parts of a plan, which make certain situations likely. */
 export type Focus = { readonly [K in keyof Plan]?: Plan[K] extends object ? Partial<Plan[K]> : Plan[K] };
 
-export function focused(plan: Plan, focus: Focus | null): Plan {
-	const merged = Object.entries(focus ?? {}).map(([key, value]) => {
+export function focused(plan: Plan, focus: Focus): Plan {
+	const merged = Object.entries(focus).map(([key, value]) => {
 		const drawn = plan[key as keyof Plan];
 		return [key, typeof drawn === 'object' ? { ...drawn, ...(value as object) } : value];
 	});
 	return { ...plan, ...Object.fromEntries(merged) };
 }
 
-export function drawPlan(seed: number): Plan {
+/** A focus has neither auth nor a quota unless it names them, because rejected requests would make its situation rarer. */
+export function drawPlan(seed: number, focus: Focus | null = null): Plan {
 	const dice = new Dice(seed);
+	const plan = drawUnfocused(seed, dice);
+	return focus === null ? plan : focused(plan, { auth: { isEnabled: false }, quota: { isEnabled: false }, ...focus });
+}
+
+function drawUnfocused(seed: number, dice: Dice): Plan {
 	const members = dice.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 6, 7]);
 	return {
 		seed,
@@ -57,7 +66,15 @@ export function drawPlan(seed: number): Plan {
 		tunes: dice.oneIn(3),
 		readReplicaPercent: dice.pick([0, 50, 100, 100]),
 		leadership: { prioritySeed: dice.oneIn(2) ? 0 : seed, isAutomatic: dice.oneIn(2), holdMicroseconds: dice.pick([0, 10, 600]) * SECOND },
+		auth: { isEnabled: dice.oneIn(3), tokenSeconds: dice.pick([1, 3, 300]), mean: dice.pick([0, 1, 1, 3]) * SECOND },
+		quota: { isEnabled: dice.oneIn(3), factor: dice.pick([1.5, 2, 4]), compactMicroseconds: dice.pick([1, 3]) * SECOND },
 	};
+}
+
+/** Returns --quota-backend-bytes. */
+export function quotaBytesOf({ quota, workload }: Plan): number {
+	const liveBytes = LEASED_BYTES_MAX + workload.keys * (workload.valueBytes + RECORD_OVERHEAD_BYTES);
+	return quota.isEnabled ? quota.factor * liveBytes : -1;
 }
 
 export function priorityOf({ leadership: { prioritySeed } }: Plan, slot: number): number {

@@ -1,6 +1,8 @@
 /** The operation history of the KV clients: raw requests and responses, with their start and end times. */
+
 import type { Slot } from '../../src/base/brand.ts';
 import { etcdserverpb } from '../../src/protocol/etcdpb/generated/messages.js';
+import type { User } from './logins.ts';
 
 export type Method = 'Put' | 'DeleteRange' | 'Txn' | 'Range' | 'Compact';
 
@@ -10,6 +12,7 @@ export type Outcome = 'open' | 'ok' | 'refused' | 'unknown';
 export interface Operation {
 	readonly id: number;
 	readonly client: number;
+	readonly user: User;
 	readonly member: Slot;
 	readonly method: Method;
 	/** The encoded protobuf request. */

@@ -5,6 +5,7 @@
  *   --from S --seeds N    runs a range of seeds on all cores
  *   --replay N            runs one seed and prints a readable trace
  *   --twice               with a range: runs each seed twice, and requires byte-identical results
+ *   --focus NAME          with a seed or a range: overrides the plans with a focus of canaries/focus.ts
  *   --canaries            requires every planted bug to be caught within its seed budget
  *   --canary NAME         the same for one planted bug
  *   --focused             with canaries: uses plans that are focused on each bug
@@ -12,8 +13,11 @@
  *
  * Exit codes: 0 pass, 10 crash or failed assertion, 11 liveness failure, 12 safety violation. The last line names the seed and the commit.
  */
+
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
+import { must } from '../../src/base/assert.ts';
+import { FOCUS, type FocusName } from './canaries/focus.ts';
 import { runCanaries } from './canaries/run-canaries.ts';
 import { drawPlan } from './draw-plan.ts';
 import type { Plan } from './plan.ts';
@@ -30,6 +34,7 @@ const { values } = parseArgs({
 		from: { type: 'string', default: '1' },
 		seeds: { type: 'string' },
 		twice: { type: 'boolean', default: false },
+		focus: { type: 'string' },
 		canaries: { type: 'boolean', default: false },
 		canary: { type: 'string' },
 		focused: { type: 'boolean', default: false },
@@ -80,10 +85,11 @@ function runOne(plan: Plan, isTraced: boolean): ExitCode {
 }
 
 async function main(): Promise<ExitCode> {
+	const focus = values.focus === undefined ? null : must(FOCUS[values.focus as FocusName], `a focus called ${values.focus}`);
 	const one = values.replay ?? values.seed;
 	if (one !== undefined) {
 		const seed = parseCount(one, 'seed');
-		const code = runOne(drawPlan(seed), values.replay !== undefined);
+		const code = runOne(drawPlan(seed, focus), values.replay !== undefined);
 		print(`exit ${code} seed ${seed} commit ${commit()}`);
 		return code;
 	}
@@ -100,7 +106,7 @@ async function main(): Promise<ExitCode> {
 		return areCaught ? EXIT.pass : EXIT.wrong;
 	}
 	const from = parseCount(values.from, 'from');
-	const failure = await runRange({ from, seeds: parseCount(values.seeds ?? '100', 'seeds'), isTwice: values.twice }, print);
+	const failure = await runRange({ from, seeds: parseCount(values.seeds ?? '100', 'seeds'), isTwice: values.twice, focus }, print);
 	print(`exit ${failure?.code ?? EXIT.pass} seed ${failure?.seed ?? from} commit ${commit()}`);
 	return failure?.code ?? EXIT.pass;
 }

@@ -8,6 +8,7 @@ import type { MemoryEngine } from '../support/memory-engine.ts';
 import type { Identity } from './bootstrap.ts';
 import type { Dice } from './dice.ts';
 import type { LogDisk } from './log-disk.ts';
+import type { Logins } from './logins.ts';
 import type { Network } from './network.ts';
 import type { Plan } from './plan.ts';
 import type { StoreDisk } from './store-disk.ts';
@@ -19,6 +20,7 @@ export interface MemberContext extends Identity {
 	readonly dice: Dice;
 	readonly timeline: Timeline;
 	readonly network: Network;
+	readonly logins: Logins;
 	readonly log: LogDisk;
 	readonly store: StoreDisk;
 	/** Duration of a store commit on this member, or 0 if it is negligible. */

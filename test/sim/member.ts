@@ -1,4 +1,5 @@
 /** A simulated member: its identity, disks and clock, and its running process, if any. */
+
 import { assert } from '../../src/base/assert.ts';
 import type { Slot } from '../../src/base/brand.ts';
 import { FatalError, type FatalReason } from '../../src/base/exit-codes.ts';
@@ -11,6 +12,7 @@ import { type Identity, peerUrl } from './bootstrap.ts';
 import type { Canary } from './canaries/canary.ts';
 import type { Dice } from './dice.ts';
 import { type DiskCounts, LogDisk } from './log-disk.ts';
+import type { Logins } from './logins.ts';
 import type { MemberContext } from './member-context.ts';
 import type { Network } from './network.ts';
 import type { ObservedMember, Observer } from './observer.ts';
@@ -36,6 +38,7 @@ export interface MemberWorld {
 	readonly plan: Plan;
 	readonly timeline: Timeline;
 	readonly network: Network;
+	readonly logins: Logins;
 	readonly observers: readonly Observer[];
 	/** The observers that inspect messages between actors, which are by far the most frequent events. */
 	readonly messageObservers: readonly Observer[];
@@ -70,6 +73,7 @@ export class Member implements MemberContext {
 	readonly dice: Dice;
 	readonly timeline: Timeline;
 	readonly network: Network;
+	readonly logins: Logins;
 	readonly log: LogDisk;
 	readonly store = new StoreDisk();
 	readonly driftPercent: number;
@@ -98,6 +102,7 @@ export class Member implements MemberContext {
 		this.dice = world.random;
 		this.timeline = world.timeline;
 		this.network = world.network;
+		this.logins = world.logins;
 		this.log = new LogDisk(plan.disk, world.timeline, this.dice.fork(), world.diskCounts);
 		this.driftPercent = plan.faults.driftPercent === 0 ? 0 : this.dice.between(-plan.faults.driftPercent, plan.faults.driftPercent);
 		this.commitMicroseconds = this.dice.percent(plan.disk.slowStorePercent) ? plan.disk.slowCommitMicroseconds : 0;

@@ -27,7 +27,7 @@ class Cluster extends NoopObserver {
 
 	constructor(seed: number, focus: Focus) {
 		super();
-		const plan = focused(focused(drawPlan(seed), FOCUS.sites), {
+		const plan = focused(drawPlan(seed, FOCUS.sites), {
 			lanes: 1,
 			tunes: false,
 			preVote: true,

@@ -45,6 +45,24 @@ export interface Plan {
 	readonly watches: WatchPlan;
 	readonly leases: LeasePlan;
 	readonly leadership: LeadershipPlan;
+	readonly auth: AuthPlan;
+	readonly quota: QuotaPlan;
+}
+
+export interface AuthPlan {
+	readonly isEnabled: boolean;
+	/** --auth-token-ttl */
+	readonly tokenSeconds: number;
+	/** Mean time between two changes of roles, passwords, or whether auth is enabled. 0 disables them. */
+	readonly mean: number;
+}
+
+export interface QuotaPlan {
+	readonly isEnabled: boolean;
+	/** The quota, as a multiple of the most that a compacted store can hold (quotaBytesOf in draw-plan.ts). */
+	readonly factor: number;
+	/** Time between two compactions of the whole history. */
+	readonly compactMicroseconds: number;
 }
 
 export interface LeadershipPlan {

@@ -17,6 +17,7 @@ import { failWithCode } from '../../src/server/grpc/service-context.ts';
 import { SimWorkerGroup } from './access.ts';
 import { type ActorContext, OPEN, OPEN_ORDER, WATCH_WORKERS } from './actors.ts';
 import { SimLinks } from './links.ts';
+import type { User } from './logins.ts';
 import { Mailbox } from './mailbox.ts';
 import type { MemberContext } from './member-context.ts';
 import type { ProcessContext } from './process-context.ts';
@@ -30,6 +31,8 @@ const HEARTBEAT = 100 * MILLISECOND;
 export const TUNING_TICKS = 10;
 /** Timeout for each step of a graceful shutdown, as in runtime/threads/supervisor.ts. */
 const SHUTDOWN_STEP_TIMEOUT = 2_000 * MILLISECOND;
+
+export type Respond = (status: number, errorText: string, response: Uint8Array | null) => void;
 
 export class Process implements ProcessContext {
 	readonly memberContext: MemberContext;
@@ -71,29 +74,30 @@ export class Process implements ProcessContext {
 		}
 		this.environment = must(this.#actorContext.store, 'an open store');
 		this.api = [...this.#mailboxes.values()].flatMap(({ opened }) => (opened instanceof ApiActor ? [opened] : []));
-		const shared = { links: this.links, workers: new SimWorkerGroup(), logger };
+		const shared = { links: this.links, store: this.environment, workers: new SimWorkerGroup(), logger };
 		this.#services = this.api.map((worker, i) => openServices(memberContext, { worker, mailbox: this.mailboxAt(`api/${i}`), ...shared }));
 	}
 
 	/** Delivers a client's unary request to an API worker. */
-	request(
-		workerId: number,
-		path: string,
-		bytes: Uint8Array,
-		respond: (status: number, errorText: string, response: Uint8Array | null) => void,
-	): void {
+	request(workerId: number, path: string, bytes: Uint8Array, respond: Respond, user: User = 'root'): void {
 		const mailbox = this.mailboxAt(`api/${workerId}`);
+		const { logins } = this.memberContext;
 		const call: RpcCall = {
-			metadata: () => null,
+			metadata: logins.metadataOf(user),
 			connection: {},
 			remoteAddress: '',
 			certificateName: null,
 			isOver: false,
 			isBackedUp: false,
+			onSent: (done) => mailbox.whenReleased(() => mailbox.run(done)),
 			succeed: (...parts) => mailbox.whenReleased(() => respond(0, '', concatBytes(parts))),
 			succeedStreamed: (message) =>
 				collectMessage(message, (result) => (typeof result === 'number' ? failWithCode(call, result) : call.succeed(result))),
-			fail: (status, errorText) => mailbox.whenReleased(() => respond(status, errorText, null)),
+			fail: (status, errorText) =>
+				mailbox.whenReleased(() => {
+					logins.failed(user, errorText);
+					respond(status, errorText, null);
+				}),
 		};
 		mailbox.run(() => {
 			const method = this.#services[workerId]?.rpc.find(path);

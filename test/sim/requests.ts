@@ -43,7 +43,7 @@ export class Requests {
 			[range, () => this.#range(this.#keys(), false, 0)],
 			[serializable, () => this.#range(this.#dice.oneIn(2) ? { key: this.#key(), range_end: null } : this.#keys(), true, 0)],
 			[past, () => this.#range(this.#keys(), this.#dice.oneIn(2), Math.max(1, this.seen - this.#dice.below(20)))],
-			[compact, () => this.#compact()],
+			[compact, () => this.compact(Math.max(1, this.seen - this.#dice.below(10)))],
 		] as const) {
 			if (at < weight) {
 				return make();
@@ -101,8 +101,7 @@ export class Requests {
 		return { method: 'Range', bytes: RangeRequest.encode(request).finish(), mayBeStale: serializable };
 	}
 
-	#compact(): Request {
-		const revision = Math.max(1, this.seen - this.#dice.below(10));
+	compact(revision: number): Request {
 		const request = { revision: Long.fromNumber(revision), physical: this.#dice.oneIn(2) };
 		return { method: 'Compact', bytes: CompactionRequest.encode(request).finish(), mayBeStale: false };
 	}

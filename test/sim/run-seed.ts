@@ -2,7 +2,7 @@
 import { FatalError } from '../../src/base/exit-codes.ts';
 import type { Canary } from './canaries/canary.ts';
 import { Checkers } from './checkers.ts';
-import { drawPlan } from './draw-plan.ts';
+import { drawPlan, type Focus } from './draw-plan.ts';
 import type { Plan } from './plan.ts';
 import { EXIT, type ExitCode, Violation } from './verdict.ts';
 import { World } from './world.ts';
@@ -65,9 +65,10 @@ export function runSeed(seed: number, options: SeedOptions = {}): SeedResult {
 }
 
 /** Runs a seed twice, and fails unless both runs give byte-identical results. */
-export function runTwice(seed: number): SeedResult {
-	const first = runSeed(seed);
-	const second = runSeed(seed);
+export function runTwice(seed: number, focus: Focus | null = null): SeedResult {
+	const plan = drawPlan(seed, focus);
+	const first = runSeed(seed, { plan });
+	const second = runSeed(seed, { plan });
 	if (first.digest === second.digest && first.code === second.code) {
 		return first;
 	}

@@ -15,14 +15,17 @@ import type { MemberRecord } from '../../src/state/members/record.ts';
 import { unlimitedPools } from '../support/idle-ports.ts';
 import { openSimAccess } from './access.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
+import { quotaBytesOf } from './draw-plan.ts';
 import type { SimLinks } from './links.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { MemberContext } from './member-context.ts';
+import type { SimStoreEnvironment } from './store-environment.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
 
 const MAX_REQUEST_BYTES = 1_572_864;
 const MAX_TXN_OPS = 128;
 const MAX_LEARNERS = 2;
+const DEFAULT_TOKEN_SECONDS = 300;
 /** The wall-clock time at which virtual time starts. */
 const UNIX_SECONDS = 1_700_000_000;
 
@@ -35,11 +38,15 @@ interface WorkerPorts {
 	readonly worker: ApiActor;
 	readonly mailbox: Mailbox;
 	readonly links: SimLinks;
+	readonly store: SimStoreEnvironment;
 	readonly workers: WorkerGroup;
 	readonly logger: Logger;
 }
 
-export function openServices({ id, timeline, plan, dice }: MemberContext, { worker, mailbox, links, workers, logger }: WorkerPorts): WorkerServices {
+export function openServices(
+	{ id, timeline, plan, dice }: MemberContext,
+	{ worker, mailbox, links, store, workers, logger }: WorkerPorts,
+): WorkerServices {
 	const later = (milliseconds: number, work: () => void): void => timeline.after(milliseconds * MILLISECOND, () => mailbox.run(work));
 	const changes = new MemberChanges(
 		{ strictReconfigCheck: plan.strictReconfigCheck, maxLearners: MAX_LEARNERS, initialClusterToken: CLUSTER_ID },
@@ -58,17 +65,26 @@ export function openServices({ id, timeline, plan, dice }: MemberContext, { work
 		maxRequestBytes: MAX_REQUEST_BYTES,
 		maxTxnOps: MAX_TXN_OPS,
 		minLeaseTtlSeconds: 2,
-		quotaBytes: -1,
+		quotaBytes: quotaBytesOf(plan),
 	};
 	const clock = (): number => mailbox.thread.seconds;
 	const tables = new AuthTableCache();
-	const access = openSimAccess(300, { worker, tables, workers, logger, later, dice, now: clock, unixSeconds: () => UNIX_SECONDS + clock() });
+	const access = openSimAccess(plan.auth.isEnabled ? plan.auth.tokenSeconds : DEFAULT_TOKEN_SECONDS, {
+		worker,
+		tables,
+		workers,
+		logger,
+		later,
+		dice,
+		now: clock,
+		unixSeconds: () => UNIX_SECONDS + clock(),
+	});
 	mailbox.run(access.begin);
 	return {
 		rpc: createServices(
 			{
 				worker,
-				storeSizes: () => ({ fileBytes: 0, usedBytes: 0, freeBytes: null }),
+				storeSizes: () => ({ fileBytes: 0, usedBytes: store.usedBytes(), freeBytes: null }),
 				later,
 				randomId: () => BigInt(1 + dice.below(2 ** 31)),
 				options,

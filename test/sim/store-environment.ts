@@ -4,7 +4,7 @@ import { assert, must } from '../../src/base/assert.ts';
 import type { Index, Term } from '../../src/base/brand.ts';
 import type { Engine, EngineReader } from '../../src/base/engine.ts';
 import { FatalError } from '../../src/base/exit-codes.ts';
-import { STORE_TREE_NAMES } from '../../src/base/store-trees.ts';
+import { STORE_TREE_NAMES, TREE } from '../../src/base/store-trees.ts';
 import type { ReaderProvider } from '../../src/protocol/interfaces/reader-provider.ts';
 import type { AppliedPoint, CheckpointGate, StoreEnvironment } from '../../src/protocol/interfaces/store-environment.ts';
 import { checkStoreRecord } from '../../src/state/mvcc/check-record.ts';
@@ -98,9 +98,17 @@ export class SimStoreEnvironment implements StoreEnvironment, ReaderProvider {
 		return this.mustWait;
 	}
 
-	/** The simulated store has no pages and no quota. */
+	/** The simulated store has no pages, so its size is that of the key history. It is measured only if there is a quota. */
 	usedBytes(): number {
-		return 0;
+		let bytes = 0;
+		const count = (key: Uint8Array, value: Uint8Array): boolean => {
+			bytes += key.length + value.length;
+			return true;
+		};
+		if (this.#world.plan.quota.isEnabled) {
+			this.#current.read((view) => view.scan(TREE.history, new Uint8Array(0), null, count));
+		}
+		return bytes;
 	}
 
 	isCheckpointDue(): boolean {

@@ -9,7 +9,7 @@ import type { Address } from '../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import { fullTest, isFullForm } from '../support/full-form.ts';
 import { MembershipFacts } from './checkers/membership-facts.ts';
-import { drawPlan, focused } from './draw-plan.ts';
+import { drawPlan } from './draw-plan.ts';
 import { NoopObserver, type ObservedMember } from './observer.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
 import { World } from './world.ts';
@@ -65,7 +65,7 @@ function begin(
 	network: { readonly delay: number; readonly even: number; readonly loss: number },
 ): { readonly world: World; readonly observed: TuningObserver } {
 	const observed = new TuningObserver();
-	const plan = focused(drawPlan(seed), {
+	const plan = drawPlan(seed, {
 		members: 3,
 		lanes: 1,
 		tunes: true,

@@ -138,7 +138,12 @@ export class WatchClient {
 
 	#onResponse(stream: RecordedStream, bytes: Uint8Array): boolean {
 		const response = WatchResponse.decode(bytes);
-		const seen = this.#seenOf(response);
+		if (response.canceled && numberOf(response.compact_revision) === 0 && this.#world.plan.auth.isEnabled) {
+			this.#world.logins.failed('root', response.cancel_reason);
+			this.#leave();
+			return true;
+		}
+		const seen = seenOf(response);
 		stream.seen.push(seen);
 		switch (seen.kind) {
 			case 'created':
@@ -167,23 +172,23 @@ export class WatchClient {
 		}
 		return !isSlow;
 	}
+}
 
-	#seenOf(response: ReturnType<typeof WatchResponse.decode>): SeenResponse {
-		const revision = numberOf(response.header?.revision);
-		if (response.canceled) {
-			return { kind: 'compacted', compactRevision: numberOf(response.compact_revision) };
-		}
-		if (response.created) {
-			return { kind: 'created', revision };
-		}
-		const events = (response.events ?? []).map(
-			({ type, kv, prev_kv }): SeenEvent => ({
-				revision: numberOf(kv?.mod_revision),
-				isDelete: type === DELETE,
-				kv: kvOf(kv ?? {}),
-				previous: prev_kv ? kvOf(prev_kv) : null,
-			}),
-		);
-		return events.length > 0 ? { kind: 'events', revision, events } : { kind: 'progress', revision };
+export function seenOf(response: ReturnType<typeof WatchResponse.decode>): SeenResponse {
+	const revision = numberOf(response.header?.revision);
+	if (response.canceled) {
+		return { kind: 'compacted', compactRevision: numberOf(response.compact_revision) };
 	}
+	if (response.created) {
+		return { kind: 'created', revision };
+	}
+	const events = (response.events ?? []).map(
+		({ type, kv, prev_kv }): SeenEvent => ({
+			revision: numberOf(kv?.mod_revision),
+			isDelete: type === DELETE,
+			kv: kvOf(kv ?? {}),
+			previous: prev_kv ? kvOf(prev_kv) : null,
+		}),
+	);
+	return events.length > 0 ? { kind: 'events', revision, events } : { kind: 'progress', revision };
 }

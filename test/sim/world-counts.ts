@@ -1,7 +1,9 @@
 /** Counters of the faults injected and the changes made in a run. They are printed when the run ends, and totaled over a range of seeds. */
+
 import type { ChangeCounts } from './administrator.ts';
 import type { FaultCounts } from './faults.ts';
 import type { DiskCounts } from './log-disk.ts';
+import type { AuthCounts } from './logins.ts';
 import type { LossCounts } from './losses.ts';
 import type { MemberCounts } from './member.ts';
 import type { NetworkCounts } from './network.ts';
@@ -14,6 +16,7 @@ export interface WorldCounts {
 	readonly losses: LossCounts;
 	readonly members: MemberCounts;
 	readonly changes: ChangeCounts;
+	readonly auth: AuthCounts;
 	readonly operator: OperatorCounts;
 	/** KV requests that need a voter or a read replica, and that succeeded on a learner. */
 	readonly replicas: { replicaReads: number; replicaWrites: number };
@@ -49,6 +52,7 @@ export function zeroCounts(): WorldCounts {
 			changesRefused: 0,
 			changesUnknown: 0,
 		},
+		auth: { authChanges: 0, logins: 0, tokensRejected: 0 },
 		operator: { joined: 0, joinsRefused: 0 },
 		replicas: { replicaReads: 0, replicaWrites: 0 },
 	};

@@ -3,22 +3,26 @@
  * injected and no property may be violated. In the liveness phase, a quorum is healed while the other members stay broken, and the cluster must make
  * progress.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { must } from '../../src/base/assert.ts';
 import type { Slot } from '../../src/base/brand.ts';
 import { decodeEnvelope } from '../../src/protocol/peer-codec.ts';
 import { isPlacementReport } from '../../src/protocol/placement-codec.ts';
 import { Administrator, type ChangeCounts } from './administrator.ts';
+import { AuthAdministrator } from './auth-administrator.ts';
 import { founders, type Identity, machineOf } from './bootstrap.ts';
 import type { Canary } from './canaries/canary.ts';
 import type { MembershipFacts } from './checkers/membership-facts.ts';
 import { Client } from './client.ts';
+import { beginCompactions } from './compactor.ts';
 import { Dice } from './dice.ts';
 import { type FaultCounts, Faults } from './faults.ts';
 import type { Operation } from './history.ts';
 import type { SimLinks } from './links.ts';
 import { LivenessPhase } from './liveness-phase.ts';
 import type { DiskCounts } from './log-disk.ts';
+import { Logins } from './logins.ts';
 import { type LossCounts, Losses } from './losses.ts';
 import { Member, type MemberCounts, type MemberWorld } from './member.ts';
 import { Network, type NetworkCounts } from './network.ts';
@@ -60,6 +64,7 @@ export class World implements MemberWorld {
 	readonly members: Member[] = [];
 	readonly quorumGuard: QuorumGuard;
 	readonly requests: Requests;
+	readonly logins: Logins;
 	readonly operations: Operation[] = [];
 	readonly administrator: Administrator;
 	readonly sessions: Sessions;
@@ -104,6 +109,7 @@ export class World implements MemberWorld {
 		this.#losses = new Losses(plan.losses, this, this.random.fork());
 		this.#operator = new Operator(this, this.random.fork());
 		this.administrator = new Administrator(plan.changes, this, this.random.fork());
+		this.logins = new Logins(this, this.random.fork());
 		this.#machines = plan.members;
 		for (const identity of founders(plan.members)) {
 			this.addMember(identity);
@@ -125,6 +131,8 @@ export class World implements MemberWorld {
 		this.#losses.begin();
 		this.#operator.begin();
 		this.administrator.begin();
+		new AuthAdministrator(this, this.random.fork()).begin();
+		beginCompactions(this, this.random.fork());
 		this.runFor(this.plan.stormMicroseconds);
 		this.isSafetyPhase = false;
 	}

@@ -2,9 +2,11 @@
  * A naive reference model of the keyspace, built by replaying the committed log. It keeps a full map for each revision, and the expected response for
  * each entry. It is independent of the product's store, and shares only the message encodings with it.
  */
+
 import { COMMAND_KIND, type Command, decodeCommand } from '../../../src/protocol/command.ts';
 import { etcdserverpb } from '../../../src/protocol/etcdpb/generated/messages.js';
 import { type Kv, kvOf, numberOf, textOf } from '../history.ts';
+import { ReplayedAdmission } from './replayed-admission.ts';
 import { idOf, ReplayedLeases } from './replayed-leases.ts';
 import type { Committed } from './state-machine-safety.ts';
 
@@ -40,14 +42,20 @@ export class Replay {
 	/** Indexed by revision. The changes of each revision are in key order. */
 	readonly changes: (readonly Change[])[] = [[], []];
 	readonly leases = new ReplayedLeases();
+	readonly admission = new ReplayedAdmission();
+	/** Has the text "REVISION USER" if the user could read at any time while that revision was the latest. */
+	readonly #readers = new Set<string>();
 	#compacted = -1;
 
 	constructor(committed: readonly Committed[]) {
 		for (const entry of committed) {
 			const command = decodeCommand(entry.payload);
 			// A command that is bound to a leader's term has no effect in an entry of another term.
-			if (command !== null && (command.term === 0 || command.term === entry.term)) {
+			if (command !== null && (command.term === 0 || command.term === entry.term) && this.admission.apply(command)) {
 				this.#apply(entry.index, command);
+			}
+			for (const user of ['root', 'app', ''].filter((each) => this.admission.mayUseKeys(each))) {
+				this.#readers.add(`${this.revision} ${user}`);
 			}
 		}
 	}
@@ -59,6 +67,10 @@ export class Replay {
 
 	get revision(): number {
 		return this.states.length - 1;
+	}
+
+	couldRead(user: string, revision: number): boolean {
+		return this.#readers.has(`${revision} ${user}`);
 	}
 
 	#apply(index: number, { kind, body, origin: { slot } }: Command): void {

@@ -64,7 +64,7 @@ export class ResponsesMatchLog {
 		verify(
 			candidates.length > 0,
 			'acknowledged writes survive',
-			() => `operation ${id} (${method} "${actual}") was acknowledged by member ${member} but is not in the log`,
+			() => `operation ${id} (${method} "${actual}") was acknowledged by member ${member} but is not in the log, or had to be rejected`,
 		);
 		const command = candidates.find((candidate) => candidate.response?.trim() === actual.trim() && candidate.revision === revision);
 		verify(
@@ -89,6 +89,11 @@ export class ResponsesMatchLog {
 			'responses match the log',
 			() =>
 				`operation ${operation.id}: read at revision ${at} with header revision ${revision}, but the log ends at revision ${this.replay.revision}`,
+		);
+		verify(
+			this.replay.couldRead(operation.user, revision),
+			'reads are authorized',
+			() => `operation ${operation.id}: user "${operation.user}" read at revision ${revision} on member ${operation.member} without permission`,
 		);
 		const expected = select(state, request);
 		verify(

@@ -1,6 +1,7 @@
 /**
  * Checks each watch stream against the committed log, according to etcd's watch guarantees. Events are filtered, ordered and unique, revisions are
- * never split, and none is missing between the start and the last reported revision. A progress notification is never ahead of an unsent event.
+ * never split, and none is missing between the start and the last reported revision. A progress notification is never ahead of an unsent event,
+ * and never goes backward.
  * Previous values are correct, and a watch is canceled as compacted only if a compaction overtook it. A client resumes right after its last revision,
  * so correct streams also leave no gaps between them.
  */
@@ -30,7 +31,8 @@ export class WatchStreams {
 		let start = stream.start;
 		/** All revisions below this one have been checked. */
 		let next = stream.start;
-		let bookmark = 0;
+		/** The highest revision of an event or a progress notification so far. A client that resumes has seen the one before its start. */
+		let bookmark = stream.start - 1;
 		let isCanceled = false;
 		for (const seen of stream.seen) {
 			verify(!isCanceled, 'a watch ends once', () => `${where} received ${seen.kind} after it was canceled`);
@@ -41,9 +43,10 @@ export class WatchStreams {
 					break;
 				case 'events':
 					next = this.#checkEvents(stream, next, seen.events, where);
+					bookmark = Math.max(bookmark, next - 1);
 					break;
 				case 'progress':
-					verify(seen.revision >= bookmark, 'bookmarkable', () => `${where}: progress ${seen.revision} is below the earlier progress ${bookmark}`);
+					verify(seen.revision >= bookmark, 'bookmarkable', () => `${where}: progress ${seen.revision} is below the earlier revision ${bookmark}`);
 					bookmark = seen.revision;
 					this.bookmarks++;
 					this.#checkNoneUnsent(stream, { from: next, upTo: seen.revision }, `${where}: progress ${seen.revision}`);
