@@ -55,8 +55,9 @@ type Open = (context: ActorContext, mailbox: Mailbox) => AnyActor;
 export const OPEN_ORDER: readonly Role[] = ['log', 'store', 'watch', 'peer', 'raft', 'api'];
 export const HEARTBEAT_MILLISECONDS = 100;
 const TUNING_TICK_SECONDS = TUNING_TICK_MILLISECONDS / 1_000;
-const API_REQUESTS_MAX = 64;
-const API_BYTES_MAX = 2 ** 20;
+const API_LIMITS = { requestsMax: 64, bytesMax: 2 ** 20 };
+/** As in a real member, the input pool fills before these limits are reached. */
+const TRANSFER_API_LIMITS = { requestsMax: 4_096, bytesMax: 64 * 2 ** 20 };
 const APPLY_INFLIGHT_FACTOR = 4;
 const SWEEP_RECORDS = 7;
 const SWEEP_SLICE_RECORDS = 32;
@@ -142,6 +143,8 @@ function openWatch({ memberContext, store }: ActorContext, mailbox: Mailbox): Wa
 		progressTicks: ticksOf(1_000),
 		fragmentBytes: FRAGMENT_BYTES,
 		sliceRecords: SWEEP_SLICE_RECORDS,
+		// The same proportion as in src/config/memory-budget.ts.
+		unackedBytesMax: memberContext.plan.pools.output / 8,
 	};
 	const outbox = mailbox.outbox as Outbox<'watch'>;
 	return new WatchActor(options, {
@@ -224,8 +227,7 @@ function openApi({ memberContext, boot, store, logger, links }: ActorContext, ma
 			drainTicks: ticksOf(1_500),
 			leaderlessTicks: 3 * plan.electionTicks,
 			watchWorkerId: 0,
-			requestsMax: API_REQUESTS_MAX,
-			bytesMax: API_BYTES_MAX,
+			...(plan.transfers.isEnabled ? TRANSFER_API_LIMITS : API_LIMITS),
 			publication: workerId === 0 ? { id, name: `member-${slot}`, clientUrls: urls.map((url) => url.replace(/\d+$/, '2379')) } : null,
 		},
 		{

@@ -9,6 +9,7 @@ import { CommittedStays } from './checkers/committed-stays.ts';
 import { CompactionBehindCheckpoint } from './checkers/compaction-behind-checkpoint.ts';
 import { ElectionSafety } from './checkers/election-safety.ts';
 import { EqualStates } from './checkers/equal-states.ts';
+import { HealthyNotEvicted } from './checkers/healthy-not-evicted.ts';
 import { LeaderCompleteness } from './checkers/leader-completeness.ts';
 import { LeaderMoves } from './checkers/leader-moves.ts';
 import { LeasesNotEarly } from './checkers/leases-not-early.ts';
@@ -80,6 +81,7 @@ export class Checkers {
 			this.#tunings,
 			this.#tuned,
 			this.#moves,
+			new HealthyNotEvicted(),
 		];
 	}
 

@@ -2,9 +2,23 @@
  * Generates the plan for a seed. This is swarm testing: a run with every fault at once hides as many bugs as a run with none, so each seed leaves
  * some faults out. Each part of the plan has its own random stream, so that changing one part does not affect the others.
  */
+
 import { Dice } from './dice.ts';
-import type { ChangePlan, DiskPlan, FaultPlan, LeasePlan, LossPlan, NetworkPlan, Plan, WalPlan, WatchPlan, WorkloadPlan } from './plan.ts';
+import type {
+	ChangePlan,
+	DiskPlan,
+	FaultPlan,
+	LeasePlan,
+	LossPlan,
+	NetworkPlan,
+	Plan,
+	TransferPlan,
+	WalPlan,
+	WatchPlan,
+	WorkloadPlan,
+} from './plan.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
+import { clusterForTransfers, drawTransfers } from './transfers/draw-plan.ts';
 
 const FEW_CORES = 'raft+log+peer,store,watch+api';
 const RECORD_OVERHEAD_BYTES = 64;
@@ -22,11 +36,12 @@ export function focused(plan: Plan, focus: Focus): Plan {
 	return { ...plan, ...Object.fromEntries(merged) };
 }
 
-/** A focus has neither auth nor a quota unless it names them, because rejected requests would make its situation rarer. */
+/** A focus has no auth, quota or transfers unless it names them, because they would make its situation rarer. */
 export function drawPlan(seed: number, focus: Focus | null = null): Plan {
 	const dice = new Dice(seed);
-	const plan = drawUnfocused(seed, dice);
-	return focus === null ? plan : focused(plan, { auth: { isEnabled: false }, quota: { isEnabled: false }, ...focus });
+	const off = { isEnabled: false };
+	const plan = focused(drawUnfocused(seed, dice), focus === null ? {} : { auth: off, quota: off, transfers: off, ...focus });
+	return plan.transfers.isEnabled ? focused(focused(plan, clusterForTransfers(plan.transfers, dice)), focus ?? {}) : plan;
 }
 
 function drawUnfocused(seed: number, dice: Dice): Plan {
@@ -68,12 +83,15 @@ function drawUnfocused(seed: number, dice: Dice): Plan {
 		leadership: { prioritySeed: dice.oneIn(2) ? 0 : seed, isAutomatic: dice.oneIn(2), holdMicroseconds: dice.pick([0, 10, 600]) * SECOND },
 		auth: { isEnabled: dice.oneIn(3), tokenSeconds: dice.pick([1, 3, 300]), mean: dice.pick([0, 1, 1, 3]) * SECOND },
 		quota: { isEnabled: dice.oneIn(3), factor: dice.pick([1.5, 2, 4]), compactMicroseconds: dice.pick([1, 3]) * SECOND },
+		pools: { input: dice.pick([1, 2, 4]) * 2 ** 20, output: dice.pick([8, 12, 16]) * 2 ** 20 },
+		transfers: drawTransfers(dice.fork()),
 	};
 }
 
 /** Returns --quota-backend-bytes. */
-export function quotaBytesOf({ quota, workload }: Plan): number {
-	const liveBytes = LEASED_BYTES_MAX + workload.keys * (workload.valueBytes + RECORD_OVERHEAD_BYTES);
+export function quotaBytesOf({ quota, workload, transfers }: Plan): number {
+	const sizeOf = ({ keys, valueBytes }: WorkloadPlan | TransferPlan): number => keys * (valueBytes + RECORD_OVERHEAD_BYTES);
+	const liveBytes = LEASED_BYTES_MAX + sizeOf(workload) + (transfers.isEnabled ? sizeOf(transfers) : 0);
 	return quota.isEnabled ? quota.factor * liveBytes : -1;
 }
 

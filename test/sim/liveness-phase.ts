@@ -14,6 +14,7 @@ import { MILLISECOND, SECOND } from './timeline.ts';
 import type { World } from './world.ts';
 
 const STEP = 100 * MILLISECOND;
+const TRANSFERS_TIMEOUT = 30 * SECOND;
 const WRITES = 5;
 const DRAWS_MAX = 20;
 const FAILURE_MODES = ['dead', 'isolated', 'send only', 'receive only'] as const;
@@ -49,7 +50,7 @@ export class LivenessPhase {
 		while (world.timeline.now < deadline && world.failure === null) {
 			world.runFor(STEP);
 			if (done.length >= WRITES && this.#isConverged()) {
-				return this.#readEverywhere(client) ?? this.#endSessions();
+				return this.#readEverywhere(client) ?? this.#endTransfers() ?? this.#endSessions();
 			}
 		}
 		if (world.failure !== null) {
@@ -184,6 +185,17 @@ export class LivenessPhase {
 		return unresponsive.length === 0 || world.failure !== null
 			? null
 			: `no read was served by members ${unresponsive.map(({ slot }) => slot).join(' ')}`;
+	}
+
+	/** Checks that all large calls end, and that the memory pools return to zero. */
+	#endTransfers(): string | null {
+		const world = this.#world;
+		const deadline = world.timeline.now + TRANSFERS_TIMEOUT;
+		while (world.transfers.unfinished() !== null && world.timeline.now < deadline && world.failure === null) {
+			world.runFor(STEP);
+		}
+		const unfinished = world.transfers.unfinished();
+		return unfinished === null ? null : `after ${TRANSFERS_TIMEOUT / SECOND} s: ${unfinished}`;
 	}
 
 	/** Stops all client requests, and checks that leases expire and watchers catch up. */

@@ -219,6 +219,9 @@ export class Member implements MemberContext {
 
 	logged(level: LogLevel, message: string, fields: LogFields): void {
 		this.#world.note(this.slot, () => `${level}: ${message} ${JSON.stringify(fields)}`);
+		for (const observer of this.#world.observers) {
+			observer.onLogLine(this.observed, fields);
+		}
 	}
 
 	failed(error: unknown, where: string): void {

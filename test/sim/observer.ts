@@ -2,8 +2,10 @@
  * The interface through which checkers observe a run: messages between actors, frames between members, store commits and process starts. An observer
  * must not modify anything.
  */
+
 import type { Slot } from '../../src/base/brand.ts';
 import type { Address } from '../../src/config/settings/roles.ts';
+import type { LogFields } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import type { Envelope } from '../../src/raft/message.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
@@ -24,6 +26,8 @@ export interface ObservedMember {
 export interface Observer {
 	/** Called when a starting process has opened its log, with the recovered contents. */
 	onLogOpened(member: ObservedMember, found: LogContents): void;
+	/** Called for each line that a member logs. */
+	onLogLine(member: ObservedMember, fields: LogFields): void;
 	/** Called for each message between actors, when the round that sent it is released. */
 	onMessage(member: ObservedMember, from: Address, to: string, message: AnyMessage): void;
 	/** Called when a frame is sent to another member. */
@@ -34,6 +38,7 @@ export interface Observer {
 
 export class NoopObserver implements Observer {
 	onLogOpened(_member: ObservedMember, _found: LogContents): void {}
+	onLogLine(_member: ObservedMember, _fields: LogFields): void {}
 	onMessage(_member: ObservedMember, _from: Address, _to: string, _message: AnyMessage): void {}
 	onSend(_member: ObservedMember, _envelope: Envelope): void {}
 	onCommit(_member: ObservedMember, _engine: MemoryEngine): void {}

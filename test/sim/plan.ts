@@ -47,6 +47,25 @@ export interface Plan {
 	readonly leadership: LeadershipPlan;
 	readonly auth: AuthPlan;
 	readonly quota: QuotaPlan;
+	/** The sizes of the memory pools, in bytes. */
+	readonly pools: { readonly input: number; readonly output: number };
+	readonly transfers: TransferPlan;
+}
+
+/** Large requests and responses over HTTP/2 (transfers/). */
+export interface TransferPlan {
+	readonly isEnabled: boolean;
+	/** If true, faults are injected into the cluster too. Healthy clients may then get any error except an eviction. */
+	readonly hasFaults: boolean;
+	readonly keys: number;
+	readonly valueBytes: number;
+	/** The number of slow or suspended clients, and of the calls that each starts at once. */
+	readonly bulkClients: number;
+	readonly bulkCalls: number;
+	/** If true, bulk clients also do what a connection's cap does not limit: they sort, replay watches, and stop reading on a working link. */
+	readonly exceedsCaps: boolean;
+	/** The time within which each call of a healthy client must succeed, including its retries. With 0, it may take until the bulk clients end. */
+	readonly deadlineMicroseconds: number;
 }
 
 export interface AuthPlan {

@@ -13,6 +13,7 @@ import type { Logger } from '../../src/protocol/interfaces/logger.ts';
 import type { RpcCall } from '../../src/protocol/interfaces/rpc-engine.ts';
 import { collectMessage } from '../../src/protocol/paged-messages.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
+import { newPoolCounters, type SharedPool } from '../../src/runtime/shared-limits/memory-pool.ts';
 import { failWithCode } from '../../src/server/grpc/service-context.ts';
 import { SimWorkerGroup } from './access.ts';
 import { type ActorContext, OPEN, OPEN_ORDER, WATCH_WORKERS } from './actors.ts';
@@ -74,8 +75,14 @@ export class Process implements ProcessContext {
 		}
 		this.environment = must(this.#actorContext.store, 'an open store');
 		this.api = [...this.#mailboxes.values()].flatMap(({ opened }) => (opened instanceof ApiActor ? [opened] : []));
-		const shared = { links: this.links, store: this.environment, workers: new SimWorkerGroup(), logger };
+		const counters = { input: newPoolCounters(), output: newPoolCounters() };
+		const shared = { links: this.links, store: this.environment, workers: new SimWorkerGroup(), counters, logger };
 		this.#services = this.api.map((worker, i) => openServices(memberContext, { worker, mailbox: this.mailboxAt(`api/${i}`), ...shared }));
+	}
+
+	/** Each API worker's side of both memory pools. */
+	get pools(): readonly SharedPool[] {
+		return this.#services.flatMap(({ pools }) => [pools.input, pools.output]);
 	}
 
 	/** Delivers a client's unary request to an API worker. */

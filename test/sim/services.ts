@@ -7,12 +7,12 @@ import { makeHeaderIds } from '../../src/protocol/etcdpb/response-header.ts';
 import type { Logger } from '../../src/protocol/interfaces/logger.ts';
 import type { PeerAddress } from '../../src/protocol/interfaces/peer-links.ts';
 import type { RpcServices } from '../../src/protocol/interfaces/rpc-engine.ts';
+import type { SharedPools } from '../../src/runtime/shared-limits/pool-metrics.ts';
 import type { WorkerGroup } from '../../src/runtime/shared-limits/worker-group.ts';
 import { createServices } from '../../src/server/grpc/services.ts';
 import { MemberChanges } from '../../src/server/members/member-changes.ts';
 import { AuthTableCache } from '../../src/state/auth/auth-table.ts';
 import type { MemberRecord } from '../../src/state/members/record.ts';
-import { unlimitedPools } from '../support/idle-ports.ts';
 import { openSimAccess } from './access.ts';
 import { CLUSTER_ID } from './bootstrap.ts';
 import { quotaBytesOf } from './draw-plan.ts';
@@ -21,6 +21,8 @@ import type { Mailbox } from './mailbox.ts';
 import type { MemberContext } from './member-context.ts';
 import type { SimStoreEnvironment } from './store-environment.ts';
 import { MILLISECOND, SECOND } from './timeline.ts';
+import type { SimSocket } from './transfers/socket.ts';
+import { openPools, openTransport, type PoolCounters } from './transfers/transport.ts';
 
 const MAX_REQUEST_BYTES = 1_572_864;
 const MAX_TXN_OPS = 128;
@@ -32,6 +34,8 @@ const UNIX_SECONDS = 1_700_000_000;
 export interface WorkerServices {
 	readonly rpc: RpcServices;
 	readonly changes: MemberChanges;
+	readonly pools: SharedPools;
+	readonly accept: (socket: SimSocket) => void;
 }
 
 interface WorkerPorts {
@@ -40,12 +44,13 @@ interface WorkerPorts {
 	readonly links: SimLinks;
 	readonly store: SimStoreEnvironment;
 	readonly workers: WorkerGroup;
+	readonly counters: PoolCounters;
 	readonly logger: Logger;
 }
 
 export function openServices(
 	{ id, timeline, plan, dice }: MemberContext,
-	{ worker, mailbox, links, store, workers, logger }: WorkerPorts,
+	{ worker, mailbox, links, store, workers, counters, logger }: WorkerPorts,
 ): WorkerServices {
 	const later = (milliseconds: number, work: () => void): void => timeline.after(milliseconds * MILLISECOND, () => mailbox.run(work));
 	const changes = new MemberChanges(
@@ -80,22 +85,22 @@ export function openServices(
 		unixSeconds: () => UNIX_SECONDS + clock(),
 	});
 	mailbox.run(access.begin);
-	return {
-		rpc: createServices(
-			{
-				worker,
-				storeSizes: () => ({ fileBytes: 0, usedBytes: store.usedBytes(), freeBytes: null }),
-				later,
-				randomId: () => BigInt(1 + dice.below(2 ** 31)),
-				options,
-				tables,
-				clock,
-				pools: unlimitedPools(),
-			},
-			{ changes, access, workers, snapshots: { begin: () => () => {} } },
-		),
-		changes,
-	};
+	const transportPorts = { mailbox, dice, logger, counters, later };
+	const pools = openPools(plan, transportPorts);
+	const rpc = createServices(
+		{
+			worker,
+			storeSizes: () => ({ fileBytes: 0, usedBytes: store.usedBytes(), freeBytes: null }),
+			later,
+			randomId: () => BigInt(1 + dice.below(2 ** 31)),
+			options,
+			tables,
+			clock,
+			pools,
+		},
+		{ changes, access, workers, snapshots: { begin: () => () => {} } },
+	);
+	return { rpc, changes, pools, accept: openTransport(rpc, pools, transportPorts) };
 }
 
 function addressOf({ id, slot, peerUrls, name }: MemberRecord): PeerAddress {

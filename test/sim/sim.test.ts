@@ -1,4 +1,5 @@
 /** Runs the simulator in `npm test`: the saved regressions, and fixed seeds that run twice. The full run uses many seeds, some of them twice. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fullTest, isFullForm } from '../support/full-form.ts';
@@ -7,6 +8,7 @@ import { FOCUS } from './canaries/focus.ts';
 import { regression, regressionNames } from './regressions.ts';
 import { runRange } from './run-range.ts';
 import { runSeed, runTwice } from './run-seed.ts';
+import { SECOND } from './timeline.ts';
 import { EXIT } from './verdict.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 1);
@@ -32,6 +34,11 @@ if (!isFullForm) {
 			const { code, reason } = runTwice(seed);
 			assert.equal(code, EXIT.pass, `seed ${seed}: ${reason}`);
 		}
+	});
+
+	test('sim: transfers: healthy clients finish beside bulk clients, with auth and a quota, and with byte-identical results when run again', () => {
+		const { code, reason } = runTwice(testSeed(), { ...FOCUS.bystanders, members: 1, stormMicroseconds: 8 * SECOND });
+		assert.equal(code, EXIT.pass, reason);
 	});
 }
 

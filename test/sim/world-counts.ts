@@ -8,6 +8,7 @@ import type { LossCounts } from './losses.ts';
 import type { MemberCounts } from './member.ts';
 import type { NetworkCounts } from './network.ts';
 import type { OperatorCounts } from './operator.ts';
+import type { TransferCounts } from './transfers/workload.ts';
 
 export interface WorldCounts {
 	readonly network: NetworkCounts;
@@ -17,6 +18,7 @@ export interface WorldCounts {
 	readonly members: MemberCounts;
 	readonly changes: ChangeCounts;
 	readonly auth: AuthCounts;
+	readonly transfers: TransferCounts;
 	readonly operator: OperatorCounts;
 	/** KV requests that need a voter or a read replica, and that succeeded on a learner. */
 	readonly replicas: { replicaReads: number; replicaWrites: number };
@@ -53,6 +55,7 @@ export function zeroCounts(): WorldCounts {
 			changesUnknown: 0,
 		},
 		auth: { authChanges: 0, logins: 0, tokensRejected: 0 },
+		transfers: { healthyCalls: 0, bulkCalls: 0, bulkCancels: 0, inputWaits: 0, outputWaits: 0, evictions: 0 },
 		operator: { joined: 0, joinsRefused: 0 },
 		replicas: { replicaReads: 0, replicaWrites: 0 },
 	};

@@ -34,6 +34,7 @@ import { QuorumGuard } from './quorum-guard.ts';
 import { Requests } from './requests.ts';
 import { Sessions } from './sessions.ts';
 import { SECOND, Timeline } from './timeline.ts';
+import { Transfers } from './transfers/workload.ts';
 import { type WorldCounts, zeroCounts } from './world-counts.ts';
 
 export interface WorldOptions {
@@ -68,6 +69,7 @@ export class World implements MemberWorld {
 	readonly operations: Operation[] = [];
 	readonly administrator: Administrator;
 	readonly sessions: Sessions;
+	readonly transfers: Transfers = new Transfers(this);
 	/** Null until the liveness phase begins. */
 	#livenessPhase: LivenessPhase | null = null;
 	isSafetyPhase = true;
@@ -133,6 +135,7 @@ export class World implements MemberWorld {
 		this.administrator.begin();
 		new AuthAdministrator(this, this.random.fork()).begin();
 		beginCompactions(this, this.random.fork());
+		this.transfers.begin(this.random.fork());
 		this.runFor(this.plan.stormMicroseconds);
 		this.isSafetyPhase = false;
 	}

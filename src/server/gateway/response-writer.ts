@@ -5,10 +5,12 @@
  * Clients such as etcd3gw parse each HTTP chunk or WebSocket frame of a stream as one message, because etcd sends them so. A chunk or frame starts with
  * its size, so a large message is transcoded twice: first to measure its text, and then to send it.
  */
+
 import { CODES } from '../../base/error-codes.ts';
 import type { MemoryPool } from '../../protocol/interfaces/memory-pool.ts';
 import { MESSAGE_PAGE_BYTES, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { bufferedMessage } from '../../protocol/paged-messages.ts';
+import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { failureOf } from '../grpc/service-context.ts';
 import { type PagePosition, ResponseQueue } from '../memory/response-queue.ts';
 import type { Failure } from './failures.ts';
@@ -75,6 +77,7 @@ export class ResponseWriter {
 	streamed(message: StreamedMessage): void {
 		this.#queue ??= new ResponseQueue(this.#ports.pool, {
 			connection: this.#ports.connection,
+			slice: fairQueue.add,
 			remoteAddress: this.#ports.remoteAddress,
 			isBusy: () => !this.#isWritable,
 			write: (pieces, position) => this.#writePage(pieces, position),

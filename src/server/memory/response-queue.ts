@@ -9,7 +9,6 @@ import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
 import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
 import { MESSAGE_PAGE_BYTES, type MessagePage, PAGES_FRACTION, type StreamedMessage } from '../../protocol/interfaces/streamed-message.ts';
 import { collectIfDue } from '../../runtime/garbage.ts';
-import { fairQueue } from '../../runtime/scheduling/fair-queue.ts';
 import { chargeOutput } from './backlog.ts';
 
 export interface PagePosition {
@@ -21,6 +20,8 @@ export interface PagePosition {
 export interface PageSink {
 	readonly connection: object;
 	readonly remoteAddress: string;
+	/** Runs `work` as a time slice of the transport's thread. */
+	slice(work: () => void): void;
 	/** True while earlier output waits for the client. The transport must call `resume` when the client has made progress. */
 	isBusy(): boolean;
 	/** The pieces stay valid for as long as the sink is busy. */
@@ -149,7 +150,7 @@ export class ResponseQueue {
 		}
 		this.#state = 'reading';
 		this.#account.awaitServer();
-		const read = (): void => fairQueue.add(() => this.#read(message));
+		const read = (): void => this.#sink.slice(() => this.#read(message));
 		const neverWaits = message.isBuffered === true || message.isReserved === true || message.bytes <= SMALL_MESSAGE_BYTES_MAX;
 		const bytes = Math.min(message.bytes - this.#offset, this.#expectedPageBytes, Math.floor(PAGES_FRACTION * this.#pool.bytesMax));
 		if (neverWaits || this.#account.reserve(bytes, read)) {

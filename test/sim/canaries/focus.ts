@@ -199,6 +199,26 @@ export const FOCUS = {
 		watches: { clients: 0 },
 		leases: { clients: 4, secondsMax: 4, renewalsMax: 10, lockPercent: 40 },
 	},
+	/** Large transfers, with or without faults, auth and a quota. */
+	transfers: { transfers: { isEnabled: true }, auth: {}, quota: {} },
+	/** Healthy clients with a deadline beside a few bulk clients, with auth and a quota. */
+	bystanders: {
+		transfers: { isEnabled: true, hasFaults: false, bulkClients: 3, bulkCalls: 80, exceedsCaps: false, deadlineMicroseconds: 5 * SECOND },
+		auth: { isEnabled: true },
+		quota: { isEnabled: true },
+	},
+	/** Tokens expire, roles change and the quota fills, while members restart and lag. */
+	admission: {
+		...CALM,
+		stormMicroseconds: 12 * SECOND,
+		electionTicks: 3,
+		faults: { ...NO_FAULTS, crash: 3 * SECOND, partition: 3 * SECOND },
+		workload: { clients: 5, thinkMicroseconds: 20 * MILLISECOND },
+		watches: { clients: 1 },
+		leases: { clients: 1 },
+		auth: { isEnabled: true, mean: 500 * MILLISECOND },
+		quota: { isEnabled: true },
+	},
 } as const satisfies Readonly<Record<string, Focus>>;
 
 export type FocusName = keyof typeof FOCUS;

@@ -3,8 +3,10 @@
  * is bundled, so the product has no switch for it. If the text to replace no longer exists, the run fails, so that a canary cannot silently stop
  * working.
  */
+
 import type { PlantedBug, PortBug } from './bug.ts';
 import { PLANTED_LEADERSHIP } from './planted-leadership.ts';
+import { PLANTED_LIMITS } from './planted-limits.ts';
 import { PLANTED_PROMISES } from './planted-promises.ts';
 import { PLANTED_REPLICAS } from './planted-replicas.ts';
 import { PLANTED_SESSIONS } from './planted-sessions.ts';
@@ -343,4 +345,5 @@ export const PLANTED: readonly PlantedBug[] = [
 	...PLANTED_LEADERSHIP,
 	...PLANTED_SESSIONS,
 	...PLANTED_TUNING,
+	...PLANTED_LIMITS,
 ];

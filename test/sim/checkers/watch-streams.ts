@@ -1,9 +1,8 @@
 /**
  * Checks each watch stream against the committed log, according to etcd's watch guarantees. Events are filtered, ordered and unique, revisions are
- * never split, and none is missing between the start and the last reported revision. A progress notification is never ahead of an unsent event,
- * and never goes backward.
- * Previous values are correct, and a watch is canceled as compacted only if a compaction overtook it. A client resumes right after its last revision,
- * so correct streams also leave no gaps between them.
+ * never split, and none is missing between the start and the last reported revision. A progress notification is never ahead of an unsent event, and
+ * never goes backward. Previous values are correct, and a watch is canceled as compacted only if a compaction overtook it. A client resumes right
+ * after its last revision, so correct streams also leave no gaps between them.
  */
 import type { Kv } from '../history.ts';
 import { verify } from '../verdict.ts';

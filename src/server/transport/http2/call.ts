@@ -27,7 +27,7 @@ export interface CallOptions {
 	readonly streamId: number;
 	readonly sendWindow: number;
 	readonly messageBytesMax: number;
-	/** The gRPC deadline, in milliseconds on the performance.now() clock. Infinity if there is none. */
+	/** The gRPC deadline, in milliseconds on the event loop's clock. Infinity if there is none. */
 	readonly deadline: number;
 	/** The timeout for receiving the request. Infinity if there is none. */
 	readonly readMilliseconds: number;
@@ -306,6 +306,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return new ResponseQueue(this.#ports.pools.output, {
 			connection: this.connection,
 			remoteAddress: this.remoteAddress,
+			slice: this.#ports.slice,
 			isBusy: () => this.response.bytes > 0,
 			write: (pieces, { messageBytes }) => {
 				this.#hasPage = true;
@@ -367,7 +368,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 			message: (bytes) => this.#onMessage(bytes),
 			caughtUp: () => this.#caughtUp(),
 			setTimed: (isTimed) => {
-				this.readDeadline = isTimed ? performance.now() + this.#options.readMilliseconds : Number.POSITIVE_INFINITY;
+				this.readDeadline = isTimed ? this.#ports.now() + this.#options.readMilliseconds : Number.POSITIVE_INFINITY;
 				this.#ports.ledger.readDeadlineChanged(this);
 			},
 			abort: (status, message) => this.#abort(status, message),
@@ -477,7 +478,7 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		if (meter === undefined) {
 			return;
 		}
-		const seconds = (performance.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
+		const seconds = (this.#ports.now() - this.#options.openedAt) / MILLISECONDS_PER_SECOND;
 		meter.end(status, seconds);
 		if (request !== null && meter.isObserved(seconds)) {
 			const { remoteAddress } = this;

@@ -61,6 +61,7 @@ export interface ConnectionPorts {
 	isReady(): boolean;
 	readonly flushScheduler: FlushScheduler;
 	now(): number;
+	slice(work: () => void): void;
 	closed(): void;
 	/** Called when the connection is closed because the client violated the protocol. */
 	protocolViolated(reason: string): void;
@@ -134,6 +135,8 @@ export class H2Connection implements SlicedReader, OutboxListener {
 			backlog: this.#backlog,
 			uploads: this.#uploads,
 			deferred: this.#deferred,
+			now: ports.now,
+			slice: ports.slice,
 		};
 		this.#requests = new H2Requests(options, { ...shared, services, origins, http });
 		this.#frames = new H2Frames({ ...shared, requests: this.#requests, pingAcked: (first) => this.#pingAcked(first) });

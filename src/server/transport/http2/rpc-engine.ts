@@ -11,8 +11,7 @@ import { connectionKindOf } from '../../../net/listeners/origin-guard.ts';
 import type { OriginRules } from '../../../net/listeners/origin-rules.ts';
 import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { RpcServices } from '../../../protocol/interfaces/rpc-engine.ts';
-import { fairQueue } from '../../../runtime/scheduling/fair-queue.ts';
-import { LOOP_CLOCK } from '../../../runtime/scheduling/loop-clock.ts';
+import { EVENT_LOOP, type EventLoop } from '../../../runtime/scheduling/event-loop.ts';
 import { ReadScheduler } from '../../../runtime/scheduling/read-scheduler.ts';
 import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
 import type { Callers } from '../callers.ts';
@@ -67,13 +66,15 @@ export class H2RpcEngine {
 	readonly #pools: MemoryPools;
 	readonly #wideWindows: WideWindows;
 	readonly #writer = new FrameWriter(largeBytes);
-	readonly #timer: NodeJS.Timeout;
+	readonly #loop: EventLoop;
+	readonly #stopChecking: () => void;
 	readonly #readScheduler: ReadScheduler;
-	/** Timer of the extra deadline check, if one is scheduled. */
-	#deadlineTimer: NodeJS.Timeout | null = null;
-	readonly #flushScheduler = new FlushScheduler({ atEnd: queueMicrotask, soon: LOOP_CLOCK.soon, slice: fairQueue.add });
+	#isDeadlineCheckDue = false;
+	readonly #flushScheduler: FlushScheduler;
 
-	constructor(options: RpcEngineOptions, services: RpcServices) {
+	constructor(options: RpcEngineOptions, services: RpcServices, loop: EventLoop = EVENT_LOOP) {
+		this.#loop = loop;
+		this.#flushScheduler = new FlushScheduler(loop);
 		this.#options = options;
 		this.#services = services;
 		this.#pools = options.pools;
@@ -81,9 +82,9 @@ export class H2RpcEngine {
 			bufferedBytesMax: options.bufferedBytesMax ?? Math.min(RPC_BUFFERED_BYTES_MAX, Math.max(RPC_BUFFERED_BYTES_MIN, this.#pools.input.bytesMax)),
 			timed: (deadline) => this.#scheduleDeadlineCheck(deadline),
 		});
-		this.#readScheduler = new ReadScheduler(LOOP_CLOCK, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
+		this.#readScheduler = new ReadScheduler(loop, (options.unreadBytesMax ?? Number.POSITIVE_INFINITY) / PAUSED_SOCKET_BYTES);
 		this.#wideWindows = new WideWindows(this.#pools.input);
-		this.#timer = setInterval(() => this.#checkTimeouts(performance.now()), CHECK_MILLISECONDS);
+		this.#stopChecking = loop.every(CHECK_MILLISECONDS, () => this.#checkTimeouts(loop.now()));
 	}
 
 	/** Takes over a socket whose unread input starts with the HTTP/2 preface. `http` serves the connection's non-gRPC requests. */
@@ -109,7 +110,8 @@ export class H2RpcEngine {
 				readScheduler: this.#readScheduler,
 				isReady: this.#options.isReady ?? (() => true),
 				flushScheduler: this.#flushScheduler,
-				now: () => performance.now(),
+				now: this.#loop.now,
+				slice: this.#loop.slice,
 				closed: () => {
 					this.#connections.delete(connection);
 					this.#options.callers?.closed(connection);
@@ -141,8 +143,7 @@ export class H2RpcEngine {
 		}, CLOSE_MILLISECONDS_MAX);
 		await ended;
 		clearTimeout(timeout);
-		clearInterval(this.#timer);
-		clearTimeout(this.#deadlineTimer ?? undefined);
+		this.#stopChecking();
 	}
 
 	/** Counts waiting HTTP/1.1 requests together with those of HTTP/2. Returns false if their total exceeds the limit. */
@@ -156,11 +157,12 @@ export class H2RpcEngine {
 
 	/** All deadlines share one timer, so a call may outlive its deadline by about DEADLINE_MILLISECONDS_MIN. */
 	#scheduleDeadlineCheck(deadline: number): void {
-		if (this.#deadlineTimer === null && deadline - performance.now() < CHECK_MILLISECONDS) {
-			this.#deadlineTimer = setTimeout(() => {
-				this.#deadlineTimer = null;
-				this.#ledger.expire(performance.now());
-			}, DEADLINE_MILLISECONDS_MIN);
+		if (!this.#isDeadlineCheckDue && deadline - this.#loop.now() < CHECK_MILLISECONDS) {
+			this.#isDeadlineCheckDue = true;
+			this.#loop.after(DEADLINE_MILLISECONDS_MIN, () => {
+				this.#isDeadlineCheckDue = false;
+				this.#ledger.expire(this.#loop.now());
+			});
 		}
 	}
 

@@ -1,11 +1,12 @@
 /** The dependencies that all streams of one HTTP/2 connection share. */
 
 import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
+import type { EventLoop } from '../../../runtime/scheduling/event-loop.ts';
 import type { CallLedger } from './call-ledger.ts';
 import type { H2Outbox } from './outbox.ts';
 import type { Uploads } from './uploads.ts';
 
-export interface StreamPorts {
+export interface StreamPorts extends Pick<EventLoop, 'now' | 'slice'> {
 	/** Identifies the connection's shares of the pools. */
 	readonly socket: object;
 	readonly outbox: H2Outbox;

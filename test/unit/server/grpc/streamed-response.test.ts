@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
+import { fairQueue } from '../../../../src/runtime/scheduling/fair-queue.ts';
 import { REAL_TIME, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 import { STALL_SECONDS_MIN } from '../../../../src/runtime/shared-limits/pool-share.ts';
 import { AuditedCall } from '../../../../src/server/auth/audit.ts';
@@ -41,6 +42,7 @@ class Subject {
 	readonly other = this.pool.open({ connection: {}, remoteAddress: '', evict: assert.fail });
 	readonly queue = new ResponseQueue(this.pool, {
 		connection: {},
+		slice: fairQueue.add,
 		isBusy: () => this.isClientStalled && this.pages > 0,
 		write: () => this.pages++,
 		emptied: () => this.end('sent'),
