@@ -32,6 +32,8 @@ export interface PoolAccount {
 	awaitClient(): void;
 	/** Reports that the stream no longer waits for its client. This is the initial state. */
 	awaitServer(): void;
+	/** Reports that the client has sent data while the stream waits for its reservation. The connection is then neither stalled nor idle. */
+	receivedEarly(): void;
 	/** Releases all bytes, and cancels a pending reservation. */
 	close(): void;
 }

@@ -209,6 +209,10 @@ export class Share implements PoolShare {
 		}
 	}
 
+	receivedEarly(account: Account): void {
+		this.#progressed(account, this.#now);
+	}
+
 	/** Called at each check, with the time since the previous one. */
 	elapsed(seconds: number): void {
 		if (this.bottleneck() === 'member') {
@@ -298,6 +302,10 @@ export class Account implements PoolAccount {
 
 	awaitServer(): void {
 		this.#share?.awaitServer(this);
+	}
+
+	receivedEarly(): void {
+		this.#share?.receivedEarly(this);
 	}
 
 	close(): void {

@@ -71,6 +71,10 @@ export class CallInput implements BackloggedCall {
 		} else {
 			this.catchUp();
 		}
+		// A client that serves its streams round-robin fills the windows of all waiting uploads before it continues the admitted ones.
+		if (this.#state === 'waiting' && chunk.length > 0) {
+			this.#upload?.account.receivedEarly();
+		}
 	}
 
 	catchUp(): void {
