@@ -41,6 +41,7 @@ export function openCall(process: Process, timeline: Timeline, workerId: number,
 			connection: {},
 			remoteAddress: '',
 			certificateName: null,
+			isBackedUp: false,
 			send: (bytes) => {
 				if (!isOpen || isEnded) {
 					return true;

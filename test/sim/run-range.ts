@@ -13,7 +13,7 @@ export interface Range {
 	/** If true, each seed runs twice and must give byte-identical results. */
 	readonly isTwice: boolean;
 	/** Overrides for the generated plans. */
-	readonly focus?: Focus;
+	readonly focus?: Focus | null;
 }
 
 /** The message that assigns work to a child process. */

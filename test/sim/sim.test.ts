@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { fullTest, isFullForm } from '../support/full-form.ts';
 import { testSeed } from '../support/seed.ts';
 import { FOCUS } from './canaries/focus.ts';
+import { drawPlan } from './draw-plan.ts';
 import { regression, regressionNames } from './regressions.ts';
 import { runRange } from './run-range.ts';
 import { runSeed, runTwice } from './run-seed.ts';
@@ -65,6 +66,6 @@ fullTest(`sim: seeds: ${TWICE} seeds give byte-identical results when run twice`
 });
 
 test('sim: seeds: different seeds give different runs', () => {
-	// Both seeds are short runs.
-	assert.notEqual(runSeed(14).digest, runSeed(15).digest);
+	const digestOf = (seed: number): string => runSeed(seed, { plan: drawPlan(seed, { stormMicroseconds: SECOND }) }).digest;
+	assert.notEqual(digestOf(14), digestOf(15));
 });

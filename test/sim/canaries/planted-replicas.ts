@@ -5,9 +5,9 @@ export const PLANTED_REPLICAS: readonly PlantedBug[] = [
 	{
 		name: 'replica-reads-without-read-index',
 		about: 'a read replica serves linearizable reads from its own store without ReadIndex, so it returns stale data (thesis 6.4)',
-		file: 'src/server/grpc/kv-service.ts',
-		find: 'serializable: operation.serializable, isGet',
-		replace: 'serializable: operation.serializable || context.worker.isReadReplica, isGet',
+		file: 'src/server/grpc/admission.ts',
+		find: 'if (isSerializable(operation)) {',
+		replace: 'if (isSerializable(operation) || worker.isReadReplica) {',
 		seedsMax: 200,
 		focus: 'replicas',
 	},
