@@ -9,7 +9,6 @@ import { StoreMeter } from '../../actors/store/metrics.ts';
 import { assert } from '../../base/assert.ts';
 import type { Index } from '../../base/brand.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
-import { processClock } from '../../runtime/process-clock.ts';
 import { isWritable, readMigration } from '../../state/migration/record.ts';
 import { beginCompaction } from '../../state/mvcc/compaction.ts';
 import { appliedPoint, readStoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
@@ -30,7 +29,7 @@ export function applyLogToCopy(copy: string, { last, applied, mustReset }: Survi
 	const store = openDaemonStore(copy, false, ports);
 	let bump = 0;
 	try {
-		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(processClock));
+		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));
 		store.engine.read((view) => entries.reopen(view));
 		for (let next = applied.index + 1; next <= last.index; ) {
 			const columns = opened.log.read(next as Index, (last.index + 1) as Index, READ_BYTES);

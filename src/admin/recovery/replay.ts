@@ -11,7 +11,6 @@ import type { Index, Slot } from '../../base/brand.ts';
 import type { ReadView } from '../../base/engine.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import { ENTRY_KIND } from '../../raft/state.ts';
-import { processClock } from '../../runtime/process-clock.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import { list, membershipOf, removedIds } from '../../state/members/table.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
@@ -49,7 +48,7 @@ export function replay({ directory, last }: Survivor, certain: Index): Replayed 
 	try {
 		assert(opened !== null, () => `the log in ${directory} has disappeared`);
 		const view = new DraftView(store.view);
-		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(processClock));
+		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));
 		entries.reopen(view);
 		const advance = (end: Index, onBatch: () => void): LogPosition => {
 			for (let next = readStoreState(view).appliedIndex + 1; next <= end; ) {

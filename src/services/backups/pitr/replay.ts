@@ -7,7 +7,6 @@ import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, StoreEnvironment } from '../../../protocol/interfaces/store-environment.ts';
 import type { EntryColumns } from '../../../protocol/messages.ts';
-import { processClock } from '../../../runtime/process-clock.ts';
 import { readStoreState, type StoreState } from '../../../state/mvcc/store-state.ts';
 import type { RecoveryPoint } from './catalog.ts';
 import type { Chunk } from './chunk.ts';
@@ -32,7 +31,7 @@ export class Replay {
 		this.#environment = environment;
 		this.#revisionMax = point.kind === 'revision' ? point.revision : Number.POSITIVE_INFINITY;
 		this.#timeMax = point.kind === 'time' ? point.time : Number.POSITIVE_INFINITY;
-		this.#entries = new StoreEntries(NO_PROPOSER, logger, new StoreMeter(processClock));
+		this.#entries = new StoreEntries(NO_PROPOSER, logger, new StoreMeter(process.uptime));
 		this.#state = environment.engine.read(readStoreState);
 		this.#reopen();
 	}
