@@ -128,7 +128,8 @@ export class LeaseTree {
 	#rowKey(id: bigint, key: Uint8Array): Uint8Array {
 		const row = new Uint8Array(PREFIX_BYTES + Math.min(key.length, this.#limit + 1));
 		row.set(prefix(KEY, id));
-		row.set(key.subarray(0, this.#limit), PREFIX_BYTES);
+		// A view of a small array moves its bytes out of the V8 heap, which is slow.
+		row.set(key.length > this.#limit ? key.subarray(0, this.#limit) : key, PREFIX_BYTES);
 		return row;
 	}
 
