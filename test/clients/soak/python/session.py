@@ -5,6 +5,7 @@ import time
 from urllib.parse import urlsplit
 
 import etcd3
+import grpc
 
 
 def report(*fields):
@@ -43,8 +44,12 @@ def main():
     endpoints, user, password = sys.argv[2:]
     url = urlsplit(endpoints.split(',')[0])
     client = etcd3.client(url.hostname, url.port, user=user, password=password)
+    # The library sends its token both as metadata and as call credentials. gRPC rejects the latter without TLS.
+    client.call_credentials = client.watcher._credentials = None
     for line in sys.stdin:
         command, key, *arguments = line.split()
+        # A call fails at once during gRPC's reconnect backoff, whose length depends on how long the restart took.
+        grpc.channel_ready_future(client.channel).result()
         try:
             {'watch': start_watch, 'lease': hold_lease}[command](client, key, *arguments)
         except Exception as error:
