@@ -16,7 +16,7 @@ import { TestPki } from '../../support/test-pki.ts';
 import { PASSWORD, releaseOptions, SecuredCluster, type System, tokenFlags, USER } from './secured-cluster.ts';
 
 const SECONDS = Number(process.env['SECONDS'] ?? 30);
-const WATCHES = 2_000;
+const ROLES = 300;
 const SESSIONS = 6;
 const SESSION_TTL_SECONDS = 6;
 const ROLE_EVERY_MS = 600;
@@ -49,15 +49,16 @@ test('Go client: the new watches of a certificate user are not refused while rol
 	await admin.addOwner(USER, PASSWORD, 'app/');
 	const root = await admin.enable(PASSWORD);
 	const session = openSession(t, [secure], [pki.ca, user.cert, user.key]);
-	let created = 0;
+	await session.execute('watch', 'app/first');
+	let roles = 0;
 	const createWatches = async (): Promise<void> => {
-		for (; created < WATCHES; created++) {
-			await session.execute('watch', `app/${created}`);
+		for (let count = 0; roles < ROLES; count++) {
+			await session.execute('watch', `app/${count}`);
 		}
 	};
 	const addRoles = async (): Promise<void> => {
-		for (let count = 0; created < WATCHES; count++) {
-			await admin.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name: `unrelated-${count}` }).finish(), root);
+		for (; roles < ROLES; roles++) {
+			await admin.change('RoleAdd', pb.AuthRoleAddRequest.encode({ name: `unrelated-${roles}` }).finish(), root);
 		}
 	};
 	await Promise.all([createWatches(), addRoles()]);
