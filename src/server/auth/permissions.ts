@@ -12,7 +12,6 @@ import { etcdserverpb, v3electionpb, v3lockpb } from '../../protocol/etcdpb/gene
 import { decodeDeleteRange, decodePut, decodeRange, decodeTxn } from '../../protocol/etcdpb/kv-codec.ts';
 import { decodeLeaseKeepAlive, decodeLeaseRevoke, decodeLeaseTimeToLive } from '../../protocol/etcdpb/lease-codec.ts';
 import { bigintFromLong } from '../../protocol/etcdpb/long-id.ts';
-import type { WatchRequest } from '../../protocol/interfaces/watches.ts';
 import { ALARM_ACTION } from '../../state/alarms/table.ts';
 import { type AuthContext, checkDeleteRange, checkPut, checkRange, checkTxn } from '../../state/auth/check.ts';
 import { checkLeaseList, checkLeaseRenewal, checkLeaseWrite, checkTimeToLive } from '../../state/auth/check-lease.ts';
@@ -50,8 +49,9 @@ const BY_REQUEST: Readonly<Record<KeyedPath, Permission>> = {
 	'/etcdserverpb.KV/DeleteRange': byRequest(decodeDeleteRange, checkDeleteRange),
 	'/etcdserverpb.KV/Txn': byRequest(decodeTxn, checkTxn),
 	'/etcdserverpb.Watch/Watch': {
-		...byRequest(decodeWatchRequest, (context, message) =>
-			message.kind === 'create' ? checkWatch(context, message.request) : checkAuthenticated(context.auth, context.identity),
+		// The range is checked as it was sent, before any normalization (GHSA-xg4h-6gfc-h4m8).
+		...byRequest(decodeWatchRequest, ({ auth, identity }, message) =>
+			message.kind === 'create' ? checkRange(auth, identity, message.request) : checkAuthenticated(auth, identity),
 		),
 		isControl: (request) => decodeWatchRequest(request)?.kind !== 'create',
 	},
@@ -116,11 +116,6 @@ function decoderOf<Request>(type: { decode(bytes: Uint8Array): Request }): (byte
 /** etcd reports every error of the Lock and Election services with the status Unknown. */
 function ofQueue<Request>(type: { decode(bytes: Uint8Array): Request }, check: (context: AuthContext, request: Request) => number): Permission {
 	return { ...byRequest(decoderOf(type), check), report: ({ text }) => ({ grpc: GRPC.unknown, text }) };
-}
-
-/** The range end is checked as it was sent, before any normalization (GHSA-xg4h-6gfc-h4m8). As in etcd, an empty key stands for the smallest key. */
-function checkWatch({ auth, identity }: AuthContext, { key, rangeEnd }: WatchRequest): number {
-	return checkKeys(auth, identity, 'read', key.length === 0 ? Uint8Array.of(0) : key, rangeEnd);
 }
 
 function checkEnqueue({ auth, identity }: AuthContext, { name, lease }: Pick<v3lockpb.LockRequest, 'name' | 'lease'>): number {

@@ -86,8 +86,9 @@ test('Go client: sessions with JWTs survive new roles as they do on etcd', async
 		});
 	}
 	console.log(`figure: of ${SESSIONS} sessions, etcd lost ${lost.etcd} and quorate ${lost.quorate}`);
-	assert.ok(lost.etcd < SESSIONS, 'the control lost every session');
-	assert.ok(lost.quorate <= lost.etcd);
+	// On a busy machine, etcd can lose every session. Such a control excuses no loss.
+	const lostMax = lost.etcd === SESSIONS ? 0 : lost.etcd;
+	assert.ok(lost.quorate <= lostMax, `quorate lost ${lost.quorate} sessions`);
 });
 
 test('Go client: no put goes to a joining member that the leader cannot reach', async (t) => {
