@@ -103,8 +103,9 @@ export class H2Call implements RpcCall, RpcStream, H2Stream {
 		return this.#isOver || this.#hasResponded;
 	}
 
+	/** A client may read its streams one after another. They therefore wait only at the cap, which is raised in that case (blocked-streams.ts). */
 	get isBackedUp(): boolean {
-		return this.#ports.outbox.isClogged || this.#ports.outbox.holdsBackCall();
+		return (this.#method?.shape === 'unary' && this.#ports.outbox.isClogged) || this.#ports.outbox.holdsBackCall();
 	}
 
 	get connection(): object {
