@@ -4,10 +4,11 @@
  * have been sent. A client that reconnects with Last-Event-ID resumes after that revision.
  */
 import type { ServerResponse } from 'node:http';
-import { GRPC } from '../../base/error-codes.ts';
+import { CODES, GRPC } from '../../base/error-codes.ts';
 import { etcdserverpb } from '../../protocol/etcdpb/generated/messages.js';
 import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import { decodeWatchTail } from '../../protocol/etcdpb/watch-tail.ts';
+import { formatRpcError } from '../grpc/code-names.ts';
 import { readLastEventId, startHeartbeat } from '../http/event-stream.ts';
 import { parametersOf } from '../http/router.ts';
 import { ChunkWriter } from './chunk-writer.ts';
@@ -17,6 +18,7 @@ import { messageFromJson } from './from-json.ts';
 import type { GatewayCall } from './gateway-call.ts';
 import { type Envelope, type Sink, sendFailure } from './sinks.ts';
 
+const INVALID_TOKEN: Failure = { status: CODES.invalid_auth_token.grpc, message: CODES.invalid_auth_token.text };
 const TEXTS: ReadonlySet<string> = new Set(['key', 'range_end', 'start_revision']);
 const BOOLEANS: ReadonlySet<string> = new Set(['prev_kv', 'progress_notify']);
 
@@ -90,6 +92,11 @@ export class EventsSink implements Sink {
 	}
 
 	message(json: string, bytes: Uint8Array): boolean {
+		// After status 200, an EventSource would reconnect with the same token forever.
+		if (!this.#response.headersSent && reportsInvalidToken(bytes)) {
+			this.end(INVALID_TOKEN);
+			return true;
+		}
 		return this.part(`${this.#idLine(bytes)}data: ${json}\n\n`, true);
 	}
 
@@ -128,6 +135,10 @@ export class EventsSink implements Sink {
 		this.#response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
 		startHeartbeat(this.#response, () => this.#isInMessage);
 	}
+}
+
+function reportsInvalidToken(bytes: Uint8Array): boolean {
+	return decodeWatchTail(bytes, 1).response.cancel_reason === formatRpcError(INVALID_TOKEN.status, INVALID_TOKEN.message);
 }
 
 /** Returns the revision up to which all changes have been sent, or null if the message does not tell (a fragment or a cancellation). */
