@@ -5,6 +5,7 @@
  *
  * A slow reader must never cause NOSPACE. Once the store has used half of the spare space that it had when the sweep paused, or has none left, the
  * sweep overrides the pins. The other half is for the writes that arrive while it catches up. Readers detect the loss with isStillReadable.
+ * A short grace period lets fast readers finish even without spare space. It ends before maintenance would stop waiting for the sweep.
  */
 
 import type { RequestId } from '../../base/brand.ts';
@@ -25,6 +26,8 @@ export interface CompactionSweepPorts extends JobPorts {
 	readonly logger: Logger;
 	/** How far the store can grow before it is close to the quota or to a full disk. */
 	readonly spareBytes: () => number;
+	/** How far the store can grow before writes are refused. */
+	readonly remainingBytes: () => number;
 	/** Sends the responses to physical compactions whose revision the sweep has reached. */
 	readonly release: (responses: readonly DeferredResponse[]) => void;
 }
@@ -39,6 +42,8 @@ interface Pin {
 const PIN_MILLISECONDS_MAX = 60_000;
 /** How long maintenance waits for pinned revisions. It is well below etcdctl's timeout of 5 s. */
 const BLOCKED_MILLISECONDS_MAX = 2_000;
+/** The grace period ends early once the remaining space has shrunk to this fraction. */
+const GRACE_REMAINING_FRACTION = 7 / 8;
 /** A paused sweep measures the spare space at each tick, and after this many bytes of entries. */
 const UNMEASURED_BYTES_MAX = 256 * 2 ** 10;
 
@@ -59,8 +64,8 @@ export class CompactionSweep {
 	#blockedAt = 0;
 	#blockedTicks = 0;
 	#compactRevision = -1;
-	/** The spare space at which the pins are overridden. Null until the sweep in progress pauses. */
-	#spareBytesMin: number | null = null;
+	/** The space at which the pins are overridden. Null until the sweep in progress pauses. */
+	#thresholds: { readonly spareBytes: number; readonly remainingBytes: number } | null = null;
 	#unmeasuredBytes = 0;
 	/** The sweep continues up to this revision in spite of the workers' pins. */
 	#overriddenUpTo = 0;
@@ -111,7 +116,7 @@ export class CompactionSweep {
 		this.#isBlocked = false;
 		this.#deferred = [];
 		this.#compactRevision = state.compactRevision;
-		this.#spareBytesMin = null;
+		this.#thresholds = null;
 		this.#overriddenUpTo = 0;
 	}
 
@@ -153,8 +158,10 @@ export class CompactionSweep {
 			return;
 		}
 		const spareBytes = this.#ports.spareBytes();
-		this.#spareBytesMin ??= Math.max(0, spareBytes / 2);
-		if (spareBytes <= this.#spareBytesMin) {
+		const remainingBytes = this.#ports.remainingBytes();
+		this.#thresholds ??= { spareBytes: Math.max(0, spareBytes / 2), remainingBytes: Math.max(0, GRACE_REMAINING_FRACTION * remainingBytes) };
+		const hasGrace = this.#blockedTicks < this.#blockedTicksMax && remainingBytes > this.#thresholds.remainingBytes;
+		if (spareBytes <= this.#thresholds.spareBytes && !hasGrace) {
 			const fields = { 'pinned-revision': oldestOf(this.#pins), 'compact-revision': this.#compactRevision };
 			this.#ports.logger.log('warn', 'space is running out; deleting compacted history that slow clients are still reading', fields);
 			this.#overriddenUpTo = this.#compactRevision;
@@ -200,7 +207,7 @@ export class CompactionSweep {
 		});
 		this.#pending = isSweepPending(state);
 		if (!this.#pending) {
-			this.#spareBytesMin = null;
+			this.#thresholds = null;
 		}
 		this.#maybeOverridePins();
 		meter.sweptSlice(began, !this.#pending);

@@ -35,6 +35,11 @@ export function spareBytesOf({ quotaBytes, freeBytes }: QuotaMonitorOptions, use
 	return Math.min(inQuota, (freeBytes() ?? Number.MAX_SAFE_INTEGER) - RECOVERED_AT_BYTES);
 }
 
+/** Returns how far this member's store can grow before it reaches the quota or a full disk. */
+export function remainingBytesOf({ quotaBytes, freeBytes }: QuotaMonitorOptions, usedBytes: number): number {
+	return Math.min(quotaBytes < 0 ? Number.MAX_SAFE_INTEGER : quotaBytes - usedBytes, freeBytes() ?? Number.MAX_SAFE_INTEGER);
+}
+
 export class QuotaMonitor {
 	readonly #options: QuotaMonitorOptions;
 	readonly #ports: QuotaMonitorPorts;

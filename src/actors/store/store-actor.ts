@@ -36,7 +36,7 @@ import { type MaintenanceOptions, StoreMaintenance } from './maintenance.ts';
 import { prefixMetrics, StoreMeter } from './metrics.ts';
 import { StoreNotifier } from './notifier.ts';
 import type { StorePorts, WorkerCounts } from './ports.ts';
-import { spareBytesOf } from './quota-monitor.ts';
+import { remainingBytesOf, spareBytesOf } from './quota-monitor.ts';
 import { ReaderMoves } from './reader-moves.ts';
 import { StoreSnapshots } from './snapshots.ts';
 
@@ -117,6 +117,7 @@ export class StoreActor implements Actor<'store'> {
 			...background,
 			meter: this.#meter,
 			spareBytes: () => spareBytesOf(options.maintenance.quota, ports.environment.usedBytes()),
+			remainingBytes: () => remainingBytesOf(options.maintenance.quota, ports.environment.usedBytes()),
 			release: (deferred) => this.#release(deferred),
 		});
 		this.#defragmentation = new StoreDefragmentation({

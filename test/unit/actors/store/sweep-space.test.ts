@@ -59,8 +59,29 @@ test('sweep: a filling disk ends a pin, also without a quota', () => {
 	assert.equal(isKept(), false);
 });
 
-test('sweep: a pin has no effect close to the quota, and the next one lasts once there is space again', () => {
+test('sweep: close to the quota, a pin lasts for two seconds', () => {
 	const store = storeAt(95);
+	const isKept = pinAndCompact(store);
+	const kept = Array.from({ length: 21 }, () => {
+		store.actor.tick();
+		return isKept();
+	});
+	assert.equal(kept.indexOf(false), 20);
+});
+
+test('sweep: close to the quota, a pin ends early once an eighth of the remaining space is used', () => {
+	const store = storeAt(92);
+	const isKept = pinAndCompact(store);
+	const kept = [92.5, 93].map((percent) => {
+		store.environment.used = percent * MEBIBYTE;
+		store.actor.tick();
+		return isKept();
+	});
+	assert.deepEqual(kept, [true, false]);
+});
+
+test('sweep: a pin has no effect at the quota, and the next one lasts once there is space again', () => {
+	const store = storeAt(100);
 	assert.equal(pinAndCompact(store)(), false);
 	store.environment.used = 50 * MEBIBYTE;
 	assert.equal(pinAndCompact(store)(), true);
