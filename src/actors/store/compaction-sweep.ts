@@ -14,6 +14,7 @@ import { SWEPT_PER_WRITTEN } from '../../base/pacing.ts';
 import { schedulerOf } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { NO_PIN } from '../../protocol/messages.ts';
+import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import type { SentOutline } from './batch-responses.ts';
@@ -161,12 +162,17 @@ export class CompactionSweep {
 		const remainingBytes = this.#ports.remainingBytes();
 		this.#thresholds ??= { spareBytes: Math.max(0, spareBytes / 2), remainingBytes: Math.max(0, GRACE_REMAINING_FRACTION * remainingBytes) };
 		const hasGrace = this.#blockedTicks < this.#blockedTicksMax && remainingBytes > this.#thresholds.remainingBytes;
-		if (spareBytes <= this.#thresholds.spareBytes && !hasGrace) {
+		if (spareBytes <= this.#thresholds.spareBytes && (!hasGrace || this.#hasNoSpaceAlarm())) {
 			const fields = { 'pinned-revision': oldestOf(this.#pins), 'compact-revision': this.#compactRevision };
 			this.#ports.logger.log('warn', 'space is running out; deleting compacted history that slow clients are still reading', fields);
 			this.#overriddenUpTo = this.#compactRevision;
 			this.#isBlocked = false;
 		}
+	}
+
+	/** The store stops growing during the alarm, so a grace period would run to its end, and all writers would wait for it. */
+	#hasNoSpaceAlarm(): boolean {
+		return this.#ports.environment.engine.read(listAlarms).some(({ kind }) => kind === ALARM.noSpace);
 	}
 
 	#oldestWorkerPin(): number {
