@@ -1,7 +1,9 @@
 /** An initial member that has never reached the others cannot know whether they have enabled auth, but its operator must be able to find out why. */
+// Needs: etcdctl
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
+import { etcdctl } from '../support/etcdctl.ts';
 import { eventually } from '../support/eventually.ts';
 import { clusterSpec, formatInitialCluster, Member, makeAddresses } from '../support/member.ts';
 
@@ -24,4 +26,6 @@ test('unformed cluster: a member serves diagnostics, but no keys or backups', as
 	await eventually(async () => (await fetch(`${member.clientUrl}/livez`)).ok, { what: 'the liveness probe' });
 	const statuses = await Promise.all(Object.keys(STATUSES).map(async (path) => [path, (await fetch(member.clientUrl + path)).status]));
 	assert.deepEqual(Object.fromEntries(statuses), STATUSES);
+	const { stdout, stderr } = await etcdctl([member.clientUrl], ['--dial-timeout=30s', '--command-timeout=30s', 'endpoint', 'status']);
+	assert.match(stdout, /no leader/, stderr);
 });

@@ -202,15 +202,17 @@ function transportOf(
 }
 
 /**
- * A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has. It is never ready
- * while its gate refuses every request, because clients would send it a share of theirs.
+ * A member is ready once it has caught up with the cluster. If there is no leader to catch up with, it serves the data that it has.
+ * A joining member is not ready while its gate refuses every request, because clients would send it a share of theirs. An initial member of a
+ * cluster that has not formed is, so that its operator can use `etcdctl endpoint status`.
  */
 function readinessOf(worker: ApiWorker, account: WorkerAccess): () => boolean {
 	let isLeaderless = false;
 	worker.onLeaderless(() => {
 		isLeaderless = true;
 	});
-	return () => (isLeaderless || worker.isServing) && account.freshness.isKnown;
+	const { freshness } = account;
+	return () => (freshness.isKnown ? isLeaderless || worker.isServing : isLeaderless && freshness.isUnformed);
 }
 
 /** Sets up the join route. A joining member has no certificate yet, so while a join token is outstanding, this one route requires none. */
