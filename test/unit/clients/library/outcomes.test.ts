@@ -96,7 +96,8 @@ test('ctl: outcomes: exactly the errors with an unknown outcome get a warning', 
 });
 
 test('proxy: outcomes: a write whose response exceeds the limit of the proxy is not reported as refused', async (t) => {
-	const cluster = new Cluster({ tls: null, responseBytesMax: 1 }, new Channel({ endpoints: [await serve(t, null)], connectMs: 60_000 }), {});
+	const channel = new Channel({ endpoints: [await serve(t, null)], connectMs: 60_000 });
+	const cluster = new Cluster({ tls: null, responseBytesMax: 1 }, { channel, translations: {} });
 	t.after(() => cluster.close());
 	const outcomes: string[] = [];
 	const fail = (status: number, text: string) => outcomes.push(new RpcError(status, text).outcome);
