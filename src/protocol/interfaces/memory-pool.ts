@@ -7,6 +7,9 @@
 /** This fraction of a pool is its *headroom*. It serves moderate reservations while large ones wait for the rest. */
 export const HEADROOM_FRACTION = 1 / 8;
 
+/** While auth is enabled, all callers without valid credentials count as this one connection. */
+export const UNAUTHENTICATED_CALLERS: object = {};
+
 /** The stream on whose behalf memory is held. */
 export interface PoolOwner {
 	/** Accounts with the same object belong to one share. */

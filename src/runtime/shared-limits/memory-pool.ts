@@ -29,13 +29,21 @@
  *   4. A connection without a reservation may always ask for one. A stream that waits at the cap therefore waits for a holder of its own connection.
  *   5. That holder can in turn depend on the waiter, if the client serves its streams in another order, as HAProxy does. The transport detects this,
  *      and raises the cap (transport/http2/blocked-streams.ts). The waiter then either proceeds, or waits in this queue and causes an eviction.
+ *   6. Unauthenticated callers have one share, whose cap is never raised. Its waiters cause evictions from that share instead.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { assert } from '../../base/assert.ts';
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { Clock } from '../../protocol/interfaces/clock.ts';
 import { type Logger, SILENT } from '../../protocol/interfaces/logger.ts';
-import { HEADROOM_FRACTION, type MemoryPool, type MemoryPools, type PoolAccount, type PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
+import {
+	HEADROOM_FRACTION,
+	type MemoryPool,
+	type MemoryPools,
+	type PoolAccount,
+	type PoolOwner,
+	UNAUTHENTICATED_CALLERS,
+} from '../../protocol/interfaces/memory-pool.ts';
 import { processClock } from '../process-clock.ts';
 import { Account, Share, type ShareHost, STALL_SECONDS_MIN, type Zone } from './pool-share.ts';
 
@@ -318,6 +326,7 @@ export class SharedPool implements MemoryPool, ShareHost {
 				}
 			}
 			this.#evictStalled(scheduledAt);
+			this.#evictUnauthenticated(scheduledAt);
 			if (this.#monitored.size > 0) {
 				this.#scheduleStallCheck();
 			}
@@ -335,16 +344,24 @@ export class SharedPool implements MemoryPool, ShareHost {
 				this.#store(EVICTABLE_AT_MILLISECONDS, evictableAt);
 				return;
 			}
-			this.#evict(share.stalledAccounts(now), Math.floor(now - since));
+			this.#evict(share.stalledAccounts(now), Math.floor(now - since), () => this.#isExhausted);
 		}
 		this.#store(EVICTABLE_AT_MILLISECONDS, 0);
 	}
 
+	#evictUnauthenticated(now: number): void {
+		const share = this.#shares.get(UNAUTHENTICATED_CALLERS);
+		if (share?.hasWaiters === true) {
+			const holders = share.stalledAccounts(now).filter(({ bytes }) => bytes > 0);
+			this.#evict(holders, STALL_SECONDS_MIN, () => share.hasWaiters);
+		}
+	}
+
 	/** Ends no more holders than necessary. */
-	#evict(accounts: readonly Account[], stalledSeconds: number): void {
+	#evict(accounts: readonly Account[], stalledSeconds: number, isNeeded: () => boolean): void {
 		for (const account of accounts) {
 			const { bytes, owner } = account;
-			if (account.isClosed || (bytes > 0 && !this.#isExhausted)) {
+			if (account.isClosed || (bytes > 0 && !isNeeded())) {
 				continue;
 			}
 			this.#evictions += 1;

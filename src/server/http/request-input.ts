@@ -4,8 +4,8 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { SMALL_REQUEST_BYTES_MAX } from '../../base/limits.ts';
-import type { MemoryPool, PoolAccount } from '../../protocol/interfaces/memory-pool.ts';
-import { ownerOn, UNAUTHENTICATED_CALLERS } from '../memory/owners.ts';
+import { type MemoryPool, type PoolAccount, UNAUTHENTICATED_CALLERS } from '../../protocol/interfaces/memory-pool.ts';
+import { ownerOn } from '../memory/owners.ts';
 
 /** Adds `bytes`, which may be negative, to the API worker's input without a reservation. Returns false if it then exceeds its limit. */
 export type ChangeArrivingBytes = (bytes: number) => boolean;

@@ -5,9 +5,6 @@ import type { PoolOwner } from '../../protocol/interfaces/memory-pool.ts';
 import type { EarlyVerdict, RpcMethod, RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { addressOf } from '../http/connection-caller.ts';
 
-/** While auth is enabled, all callers without valid credentials count as this one connection. */
-export const UNAUTHENTICATED_CALLERS: object = {};
-
 /** Returns the real socket, also for an HTTP request on a stream of a TLS connection with HTTP/2. */
 export function connectionOf(socket: object): object {
 	return secureSocketOf(socket) ?? socket;

@@ -4,8 +4,8 @@
  */
 import { CODES, GRPC } from '../../../base/error-codes.ts';
 import { SMALL_REQUEST_BYTES_MAX } from '../../../base/limits.ts';
+import { UNAUTHENTICATED_CALLERS } from '../../../protocol/interfaces/memory-pool.ts';
 import type { EarlyVerdict } from '../../../protocol/interfaces/rpc-engine.ts';
-import { UNAUTHENTICATED_CALLERS } from '../../memory/owners.ts';
 import type { GrpcMessageReader } from './grpc-message-reader.ts';
 import type { BackloggedCall, StreamPorts } from './stream-ports.ts';
 import type { Upload } from './uploads.ts';

@@ -1,6 +1,7 @@
 /** A memory pool that two workers share, in virtual time. By default, it has 100 bytes besides its headroom. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { UNAUTHENTICATED_CALLERS } from '../../../../src/protocol/interfaces/memory-pool.ts';
 import { newPoolCounters, SharedPool } from '../../../../src/runtime/shared-limits/memory-pool.ts';
 
 function open(mainBytes = 100, name = 'output') {
@@ -209,4 +210,12 @@ test('memory pool: uploads with a raised cap use the overdraft first, and never 
 	bystander.close();
 	raise(10);
 	assert.equal(pools[0].usedBytes, 700 + 800);
+});
+
+test('memory pool: a stalled unauthenticated caller is evicted for another, although the pool has free memory', () => {
+	const { events, pass, reserve } = open(100, 'input');
+	reserve(0, 'stalled', 20, UNAUTHENTICATED_CALLERS).awaitClient();
+	reserve(0, 'login', 20, UNAUTHENTICATED_CALLERS);
+	pass(11_000);
+	assert.deepEqual(events, ['stalled evicted', 'login granted']);
 });
