@@ -73,10 +73,10 @@ export class ReadScheduler {
 	#isPaceTimerSet = false;
 
 	readonly #connectionsMax: number;
-	/** The number of connections with unprocessed input. */
-	#connections = 0;
+	/** The connections with unprocessed input, oldest first. */
+	readonly #connections = new Set<ConnectionReads>();
 
-	/** Each waiting connection holds input in memory. Once `connectionsMax` are waiting, further input is processed at once. */
+	/** Each waiting connection holds input in memory. Beyond `connectionsMax` of them, the oldest input is processed at once. */
 	constructor(clock: LoopClock, connectionsMax = Number.POSITIVE_INFINITY) {
 		this.#clock = clock;
 		this.#connectionsMax = connectionsMax;
@@ -110,20 +110,31 @@ export class ReadScheduler {
 	#receive(reads: ConnectionReads, bytes: number): boolean {
 		const now = this.#clock.now();
 		const { address } = reads;
-		if (this.#connections >= this.#connectionsMax && !this.#read(reads, now, Number.POSITIVE_INFINITY)) {
-			return false;
-		}
 		const hasToWait = (address.waiting.length > 0 && bytes >= READ_CHECK_BYTES) || (this.#isHeavy(reads, now) && this.#isAnyLight(now));
 		if (!hasToWait && !this.#read(reads, now, this.#endOf(this.#isHeavy(reads, now), now))) {
 			return false;
 		}
-		this.#connections += 1;
+		this.#maybeReadOldest();
+		this.#connections.add(reads);
 		address.waiting.push(reads);
 		if (address.waiting.length === 1) {
 			this.#waiting.push(address);
 			this.#runNext();
 		}
 		return true;
+	}
+
+	/** Processing the newest input instead would starve the connections that wait, for as long as a burst lasts. */
+	#maybeReadOldest(): void {
+		const [oldest] = this.#connections;
+		if (oldest === undefined || this.#connections.size < this.#connectionsMax || this.#read(oldest, this.#clock.now(), Number.POSITIVE_INFINITY)) {
+			return;
+		}
+		const { address } = oldest;
+		address.waiting = address.waiting.filter((reads) => reads !== oldest);
+		if (address.waiting.length === 0) {
+			this.#waiting = this.#waiting.filter((each) => each !== address);
+		}
 	}
 
 	#isHeavy({ address, use }: ConnectionReads, now: number): boolean {
@@ -142,6 +153,9 @@ export class ReadScheduler {
 	/** Returns false if no input is left. */
 	#read(reads: ConnectionReads, now: number, until: number): boolean {
 		const isMore = reads.reader.readUntil(until);
+		if (!isMore) {
+			this.#connections.delete(reads);
+		}
 		const end = this.#clock.now();
 		reads.use.add(end - now, end);
 		reads.address.use.add(end - now, end);
@@ -196,7 +210,6 @@ export class ReadScheduler {
 		const { waiting } = address;
 		const until = this.#endOf(address.use.at(began) >= READ_SLICE_MILLISECONDS || address.debt.at(began) > 0, began);
 		address.waiting = this.#serve(waiting, began, until, (reads, now) => this.#read(reads, now, until));
-		this.#connections -= waiting.length - address.waiting.length;
 		return address.waiting.length > 0;
 	}
 

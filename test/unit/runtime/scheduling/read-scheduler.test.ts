@@ -10,18 +10,25 @@ import { block, END_HEADERS, END_STREAM, frame, openRawServer, RawCaller, TYPE }
 /** A fake event loop whose connections receive input measured in milliseconds of work. It records the order of the slices per iteration. */
 class Loop {
 	readonly #soon: (() => void)[] = [];
-	readonly #scheduler = new ReadScheduler({
-		now: () => this.now,
-		soon: (each) => void this.#soon.push(each),
-		after: (milliseconds, each) => {
-			this.#soon.push(() => {
-				this.now += milliseconds;
-				each();
-			});
-		},
-	});
+	readonly #scheduler: ReadScheduler;
 	seen: string[] = [];
 	now = 0;
+
+	constructor(connectionsMax = Number.POSITIVE_INFINITY) {
+		this.#scheduler = new ReadScheduler(
+			{
+				now: () => this.now,
+				soon: (each) => void this.#soon.push(each),
+				after: (milliseconds, each) => {
+					this.#soon.push(() => {
+						this.now += milliseconds;
+						each();
+					});
+				},
+			},
+			connectionsMax,
+		);
+	}
 
 	/** Returns a function that adds input. `debt` is the later work that each millisecond of reading causes. */
 	open(address: string, name: string, debt = 0): (milliseconds: number, bytes?: number) => void {
@@ -198,4 +205,13 @@ test('read scheduler: an address is forgotten only after its last connection has
 		reads.close();
 	}
 	assert.notEqual(open('10.0.0.1').address, first.address);
+});
+
+test('read scheduler: if too many connections wait, the oldest is read at once, and the newest waits', () => {
+	const loop = new Loop(2);
+	const [a, b, c] = ['a', 'b', 'c'].map((name) => loop.open('192.0.2.1', name));
+	a(3);
+	b(0.5);
+	c(0.25);
+	assert.equal(loop.run(), 'a:100 a:200 | b:50 c:25');
 });
