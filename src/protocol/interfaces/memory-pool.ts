@@ -57,6 +57,8 @@ export interface PoolShare {
 	bottleneck: () => Bottleneck;
 	/** Lets the connection hold twice what it holds now, until it is empty. Its streams then count as stalled one by one. */
 	raiseCap(): void;
+	/** Soon grants the current waiters from the overdraft, as far as they fit. The cap stays as it is. */
+	overdraw(): void;
 }
 
 export interface MemoryPool {

@@ -7,7 +7,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Bottleneck, PoolAccount, PoolOwner, PoolShare } from '../../protocol/interfaces/memory-pool.ts';
 
-/** The parts of a pool, each with a counter of its own. The overdraft lies beyond the pool's size, and serves only connections with a raised cap. */
+/** The parts of a pool, each with a counter of its own. The overdraft lies beyond the pool's size, and serves only uploads that would otherwise fail. */
 export type Zone = 'main' | 'headroom' | 'overdraft';
 
 export interface Reservation {
@@ -52,6 +52,7 @@ export class Share implements PoolShare {
 	readonly #awaiting = new Map<Account, number>();
 	/** 0 unless the cap is raised. */
 	#raisedBytes = 0;
+	#isOverdraftDue = false;
 	/** The time for which the stall clock has been stopped. All other times in this class are readings of that clock. */
 	#stoppedSeconds = 0;
 	#progressAt = 0;
@@ -90,6 +91,11 @@ export class Share implements PoolShare {
 		this.#host.wake(this);
 	}
 
+	overdraw(): void {
+		this.#isOverdraftDue = true;
+		this.#host.wake(this);
+	}
+
 	// ---- Waiting
 
 	reserve(reservation: Reservation): boolean {
@@ -118,6 +124,10 @@ export class Share implements PoolShare {
 
 	/** Grants the oldest waiters, until one must wait for the connection's own holders or for the pool. */
 	advance(): void {
+		while (this.#isOverdraftDue && this.#oldest !== null && this.#host.take('overdraft', this.#oldest.bytes)) {
+			this.grantOldest('overdraft');
+		}
+		this.#isOverdraftDue = false;
 		for (let oldest = this.#oldest; oldest !== null && this.isWithinCap(oldest.bytes); oldest = this.#oldest) {
 			const zone = this.#takeAnywhere(oldest.bytes);
 			if (zone === null) {

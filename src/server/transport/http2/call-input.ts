@@ -74,6 +74,10 @@ export class CallInput implements BackloggedCall {
 		// A client that serves its streams round-robin fills the windows of all waiting uploads before it continues the admitted ones.
 		if (this.#state === 'waiting' && chunk.length > 0) {
 			this.#upload?.account.receivedEarly();
+			// No upload should be refused for the data of those that wait while the overdraft is free.
+			if (this.#ports.ledger.isNearlyFull) {
+				this.#ports.pools.input.shareOf(this.#ports.socket).overdraw();
+			}
 		}
 	}
 

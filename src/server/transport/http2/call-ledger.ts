@@ -20,6 +20,8 @@ export interface LedgerOptions {
 	readonly timed?: (deadline: number) => void;
 }
 
+const NEARLY_FULL_FRACTION = 7 / 8;
+
 export class CallLedger {
 	readonly #options: LedgerOptions;
 	/** Ordered by read deadline, because all calls have the same read timeout. */
@@ -41,6 +43,10 @@ export class CallLedger {
 
 	get bufferedBytes(): number {
 		return this.#buffered;
+	}
+
+	get isNearlyFull(): boolean {
+		return this.#buffered > NEARLY_FULL_FRACTION * this.#options.bufferedBytesMax;
 	}
 
 	/** Starts tracking the call's deadline and, if the request is incomplete, its read timeout. Ignores a call that has already ended. */

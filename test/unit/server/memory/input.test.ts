@@ -172,3 +172,14 @@ test('input pool: an upload is refused once the data of waiting uploads exceeds 
 	const { streamId, payload } = await caller.waitForFrame(({ type }) => type === TYPE.headers);
 	assert.deepEqual([streamId, payload.includes('too many requests')], [3, true]);
 });
+
+test('input pool: a waiting upload is admitted from the overdraft when that data approaches its limit', async (t) => {
+	const { pools } = await openPooledServer(t, {});
+	const server = await openRawServer(METHODS, { pools, bufferedBytesMax: 17_000 });
+	t.after(() => server.close());
+	fill(pools.input);
+	const caller = RawCaller.open(server.port);
+	beginUpload(caller, 1);
+	caller.send(frame(TYPE.data, 0, 1, Buffer.alloc(16_000)));
+	assert.equal((await caller.waitForFrame(({ streamId }) => streamId === 1)).type, TYPE.window);
+});
