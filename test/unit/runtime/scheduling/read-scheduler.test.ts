@@ -176,18 +176,6 @@ test("read scheduler: a call gets its response while another client's frame of m
 	);
 });
 
-test('read scheduler: input does not wait while the limit of waiting connections is reached', () => {
-	const rounds: (() => void)[] = [];
-	const scheduler = new ReadScheduler({ now: () => 0, soon: (round) => void rounds.push(round), after: () => {} }, 1);
-	let isFirstDone = false;
-	const first = scheduler.open('10.0.0.1', { readUntil: () => !isFirstDone });
-	const second = scheduler.open('10.0.0.1', { readUntil: (until) => Number.isFinite(until) });
-	const waits = [first.receive(10_000), second.receive(10_000)];
-	isFirstDone = true;
-	rounds.shift()?.();
-	assert.deepEqual([...waits, second.receive(10_000)], [true, false, true]);
-});
-
 test('read scheduler: an address is forgotten only after its last connection has closed', () => {
 	const scheduler = new ReadScheduler({ now: () => 0, soon: () => {}, after: () => {} });
 	const open = (address) => scheduler.open(address, { readUntil: () => false });
@@ -214,4 +202,8 @@ test('read scheduler: if too many connections wait, the oldest is read at once, 
 	b(0.5);
 	c(0.25);
 	assert.equal(loop.run(), 'a:100 a:200 | b:50 c:25');
+	// The finished connections no longer count.
+	a(2);
+	b(0.5);
+	assert.deepEqual(loop.seen, ['a:100']);
 });
