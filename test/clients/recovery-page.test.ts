@@ -27,7 +27,8 @@ const NO_LEADER = [
 ];
 
 const NOSPACE = [
-	'fill() { head -c 500000 /dev/urandom | base64 | etcdctl put big || true; etcdctl alarm list | grep NOSPACE; }',
+	// Each value is less than a tenth of the quota. The store is then too full for the alarm to clear itself before the compaction.
+	'fill() { head -c 250000 /dev/urandom | base64 | etcdctl put big || true; etcdctl alarm list | grep NOSPACE; }',
 	'eventually fill',
 	// A member command that cannot store its join token must change nothing.
 	`if ${cluster.block('member add m4 --join')} 2>&1; then false; fi`,
