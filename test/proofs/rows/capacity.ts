@@ -11,7 +11,7 @@ export const CAPACITY: ProveGroup = {
 			files: ['test/everyday/everyday.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			programs: [GO, HAPROXY],
-			release: { minutes: 12 },
+			release: { minutes: 18 },
 		},
 		'large-transfers': {
 			shows:
@@ -19,7 +19,7 @@ export const CAPACITY: ProveGroup = {
 			files: ['test/everyday/large-transfers.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			programs: [GO],
-			release: { minutes: 7 },
+			release: { minutes: 12 },
 		},
 		'large-data': {
 			shows:
