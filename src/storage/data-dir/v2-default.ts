@@ -3,7 +3,6 @@
  * `v2-disabled`. That file is written if v2 was disabled in the cluster that the member joined, or in the data that it imported.
  */
 import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import { fsyncDirectory, replaceFile } from '../fs/durable-files.ts';
 import { heldPath } from '../fs/held-directories.ts';
 
@@ -12,7 +11,7 @@ export const V2_DISABLED_FILE = 'v2-disabled';
 const TEXT = 'While this file exists, the member serves the v2 API only if it is started with --enable-v2=true.\n';
 
 export function readV2Default(directory: string): boolean {
-	return !existsSync(join(directory, V2_DISABLED_FILE));
+	return !existsSync(heldPath(directory, V2_DISABLED_FILE));
 }
 
 /** Must be called before the identity is written, so that a crash cannot leave a member without this setting. Durable on return. */

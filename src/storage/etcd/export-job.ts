@@ -10,6 +10,7 @@ import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { readV2Default } from '../data-dir/v2-default.ts';
 import { ExportProgress } from '../fs/export-progress.ts';
 import { headroomBytesAt } from '../fs/full-disk.ts';
+import { originalPath } from '../fs/held-directories.ts';
 import { LmdbFileView } from '../lmdb/file-view.ts';
 import { openLiveStore } from '../store/live-reader.ts';
 import { type EachHistory, exportSnapshot } from './export.ts';
@@ -55,7 +56,7 @@ export function exportStore({ store, file, progress: memory }: Omit<ExportSnapsh
 				}
 			};
 			// `store` is a subdirectory of <data-dir>/store, so the data directory is two levels up.
-			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(path.resolve(store, '..', '..')) };
+			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(path.resolve(originalPath(store), '..', '..')) };
 			// Until all compacted records are deleted (swept), the export needs a lookup per record. Lookups are faster in `pin` than in `view`.
 			const isSwept = state.sweptRevision === state.compactRevision;
 			inspect(isSwept ? view : pin);

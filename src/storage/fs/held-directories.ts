@@ -65,9 +65,14 @@ export function findMovedDirectory(): string | null {
 	return heldDirectories().find((held) => !leadsTo(held.path, held.descriptor))?.path ?? null;
 }
 
+/** The inverse of `heldPath`. It must precede a step to a parent, because the parent of an alias is /proc/self/fd. */
+export function originalPath(file: string): string {
+	return file.replace(ALIASES, (alias) => heldDirectories().find((held) => held.alias === alias)?.path ?? alias);
+}
+
 /** Replaces the aliases in a message with the paths that the operator knows. The paths are escaped, so that JSON stays valid. */
 export function withoutAliases(text: string): string {
-	return text.replace(ALIASES, (alias) => JSON.stringify(heldDirectories().find((held) => held.alias === alias)?.path ?? alias).slice(1, -1));
+	return text.replace(ALIASES, (alias) => JSON.stringify(originalPath(alias)).slice(1, -1));
 }
 
 /** Returns the spawn options for a child process that has piped standard streams, and holds the directories under the same descriptors. */
