@@ -377,8 +377,8 @@ join-as: "voter"
 # writes. The member never promotes itself. Has no effect on a voter.
 read-replica: false
 
-# Maximum rate at which the leader sends a snapshot to a member. A limit leaves network bandwidth for requests, but
-# delays the recovery of a voter. 0 means no limit. From 0 to 1000000 MB/s.
+# Maximum rate at which the leader sends a snapshot to a member, in MB/s or with a unit, as in 1GiB/s. A limit leaves
+# network bandwidth for requests, but delays the recovery of a voter. 0 means no limit. From 0 to 1000000 MB/s.
 snapshot-send-rate: 0
 
 # DNS servers for --discovery-srv: address:port,... Default: the system's resolvers.
@@ -509,7 +509,8 @@ unsafe-allow-unpatched-lmdb: false
 # ---- v2 API (quorate only) ----
 
 # How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to
-# the leader. One of redirect, forward.
+# the leader. The default is forward under the name etcd, and after a takeover or an import of data from etcd. One of
+# redirect, forward.
 v2-write-routing: "redirect"
 
 # Allow v2 requests without credentials while v3 auth is enabled, as etcd does. If false, they are rejected with 401.

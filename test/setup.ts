@@ -22,6 +22,7 @@ export const PROGRAMS: Readonly<Record<string, NeededProgram>> = {
 	curl: { program: 'curl', arguments: ['--version'], package: 'curl' },
 	gcc: { program: 'gcc', arguments: ['--version'], package: 'gcc' },
 	git: { program: 'git', arguments: ['--version'], package: 'git' },
+	haproxy: { program: 'haproxy', arguments: ['-v'], package: 'haproxy' },
 	openssl: { program: 'openssl', arguments: ['version'], package: 'openssl' },
 	python3: { program: 'python3', arguments: ['--version'], package: 'python3' },
 	chromium: { program: '/usr/bin/chromium', arguments: ['--version'], package: 'chromium' },
@@ -40,7 +41,6 @@ interface CondaPackage {
 }
 
 export const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
-export const HAPROXY: NeededProgram = { program: 'haproxy', arguments: ['-v'], package: 'haproxy' };
 
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };
 const KUBERNETES: CondaPackage = { name: 'kubernetes-server', version: '1.34.3', program: 'kube-apiserver', tests: 'the Kubernetes test' };
@@ -109,7 +109,8 @@ function folderOf({ name, version }: CondaPackage): string {
 	return cacheFolder(`conda-${name}-${version}`);
 }
 
-function installFromConda(wanted: CondaPackage): string {
+/** Returns the program's path, like installKubernetes. */
+export function installFromConda(wanted: CondaPackage): string {
 	const { name, version, program, tests } = wanted;
 	const folder = folderOf(wanted);
 	const installed = join(folder, 'bin', program);

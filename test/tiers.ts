@@ -13,6 +13,7 @@ const STARTS_PROGRAMS = /from '(node:child_process|.*\/support\/(member|run|quor
 /** The files that do not fit into the five minutes of `npm test`. */
 const EXTENDED = [
 	'clients/api-pages',
+	'clients/behind-haproxy',
 	'clients/classic-guide',
 	'clients/client-page',
 	'clients/ctl-processes',
@@ -112,6 +113,7 @@ const EXTENDED = [
 	'cluster/read-replica',
 	'cluster/recover',
 	'cluster/renaming',
+	'cluster/run-as-root',
 	'cluster/shutdown',
 	'cluster/signals',
 	'cluster/slow-lists',
@@ -132,6 +134,7 @@ const EXTENDED = [
 	'cluster/v2-long-polls',
 	'cluster/v2-modules',
 	'cluster/v2-rewrites',
+	'cluster/v2-routing-default',
 	'cluster/v2-watch',
 	'cluster/void-entries',
 	'cluster/wal-dir',

@@ -40,7 +40,7 @@ export const open: OpenActor<'api'> = async (thread) => {
 	const { config, workerId, outbox, executor, announceServing } = thread;
 	const logger = openJsonLogger(config.logLevel, `api/${workerId}`, config.logging);
 	const readers = new LmdbReaders(config.dataDir, separateWalOf(config.dataDir)?.path);
-	const peers = await openPeerClient(thread, logger);
+	const peers = await openPeerClient(thread, logger, (call, done) => executor.run(() => actor.callInReverse(call, done)));
 	// The check runs before the actor exists, so that a member with a corrupt store does not report that it is ready.
 	const cancelCheck = workerId === 0 && config.initialCorruptCheck ? await checkStore(thread, readers, peers, logger) : null;
 	// The actor calls the features only when it handles a message, which is after this function has returned.

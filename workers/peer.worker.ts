@@ -46,6 +46,7 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		incomingDirectory: heldPath(config.dataDir, 'incoming'),
 		versionText: ETCD_API_VERSION,
 		servesV2: config.enableV2,
+		forwardsV2: config.forwardsV2ByDefault === true,
 		quotaBytes: config.quotaBackendBytes,
 		timing: { ...peerTiming(config.heartbeatInterval), requestMilliseconds: requestMillisecondsOf(config) },
 		snapshotBytesPerSecond: config.snapshotSendRate * 1e6,

@@ -50,7 +50,7 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 	},
 	disk_full: { meaning: 'The disk is full', remedy: 'Free some space and restart the member.' },
 	log_damaged: { meaning: 'The Raft log is corrupt; the error message gives the location', remedy: REBUILD },
-	log_lost: { meaning: 'The Raft log is missing entries that the store has applied', remedy: REBUILD },
+	log_lost: { meaning: 'The Raft log is missing entries that the member has applied or acknowledged', remedy: REBUILD },
 	store_damaged: {
 		meaning: 'The store is corrupt, has no checkpoint, or differs from the stores of the other members',
 		remedy: REBUILD,

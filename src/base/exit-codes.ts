@@ -23,7 +23,7 @@ export const EXIT_CODES = {
 	disk_full: 11,
 	/** A log record that was fsynced cannot be read back. */
 	log_damaged: 12,
-	/** The log is missing entries that the store has applied. The member must be rebuilt from its peers. */
+	/** The log is missing entries that the member has applied or acknowledged. The member must be rebuilt from its peers. */
 	log_lost: 13,
 	/** The store is corrupt, or its checkpoint file is missing. */
 	store_damaged: 14,

@@ -3,17 +3,21 @@
  * source, in the format of a configuration file. Errors are reported as at startup. The option table is in src/config.
  */
 
+import { handshakeFailures, openCertificates } from '../admin/preflight/certificates.ts';
 import { hasData } from '../admin/preflight/has-data.ts';
 import { withJoinedIfAny } from '../admin/preflight/joined.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { Config } from '../config/config.ts';
 import { effectiveText } from '../config/effective.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
 import { loadConfig, type ReadFile } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
+import { SILENT } from '../protocol/interfaces/logger.ts';
 import type { UsageError } from './arguments/command-line.ts';
-import { printOrExit } from './fatal-exit.ts';
+import { printOrExit, writeLine } from './fatal-exit.ts';
 
-export type ConfigCheck = { readonly kind: 'text'; readonly text: string } | UsageError;
+export type ConfigCheck = { readonly kind: 'text'; readonly text: string; readonly config?: Config } | UsageError;
 
 const USAGE = `Usage: quorate config check [FILE] [flags]
 
@@ -21,11 +25,27 @@ Prints a member's effective configuration for this file, or for these flags and 
 and the source of each value. Settings received with a join token are included. Nothing is started.
 The output is itself a valid configuration file. As at startup, an error prints one line and exits
 with code 1 (bad value) or 2 (bad flag).
+
+With TLS, it also tries a handshake with the member's own files, and explains a failure in a warning
+on standard error.
 `;
 
 /** `argv` holds the arguments after `config`. */
-export function runConfig(argv: readonly string[]): void {
-	printOrExit(checkConfig(argv, process.env, readConfigFile));
+export async function runConfig(argv: readonly string[]): Promise<void> {
+	const checked = checkConfig(argv, process.env, readConfigFile);
+	printOrExit(checked);
+	for (const warning of 'config' in checked ? await tlsWarnings(checked.config) : []) {
+		writeLine(`quorate: warning: ${warning}`);
+	}
+}
+
+/** Even unusable files are only a warning, because a configuration is often checked on a machine that lacks the member's keys. */
+export async function tlsWarnings(config: Config): Promise<readonly string[]> {
+	try {
+		return await handshakeFailures(config, await openCertificates(config, SILENT));
+	} catch (error) {
+		return [`a member would not start with these TLS files: ${reasonOf(error)}`];
+	}
 }
 
 export function checkConfig(argv: readonly string[], environment: Environment, readFile: ReadFile): ConfigCheck {
@@ -46,5 +66,9 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	if (loaded.kind === 'error') {
 		return loaded;
 	}
-	return { kind: 'text', text: loaded.kind === 'serve' ? effectiveText(withJoinedIfAny(loaded)) : loaded.kind === 'help' ? USAGE : loaded.text };
+	if (loaded.kind !== 'serve') {
+		return { kind: 'text', text: loaded.kind === 'help' ? USAGE : loaded.text };
+	}
+	const effective = withJoinedIfAny(loaded);
+	return { kind: 'text', text: effectiveText(effective), config: effective.config };
 }

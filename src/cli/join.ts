@@ -23,6 +23,8 @@ export async function refuseIfKnown(config: Config, tls: PeerTls, own: { readonl
 export interface JoinedMember extends MemberIdentity {
 	/** False if any member that responded does not serve the v2 API. */
 	readonly servesV2: boolean;
+	/** True if the data of the cluster came from etcd, so that v2 writes are forwarded by default. */
+	readonly forwardsV2: boolean;
 }
 
 /** Returns this member's identity in an existing cluster. Throws FatalError if the member is not listed or --initial-cluster does not match. */
@@ -47,7 +49,8 @@ export async function joinCluster(config: Config, tls: PeerTls): Promise<JoinedM
 			// Use only responses that list this member. The cluster ID is not enough, because a member that imported different data has the same ID.
 			const informed = responses.filter(isMemberList).filter(({ members }) => members.some(({ id }) => id === member.id));
 			const restoredState = informed.find((response) => response.restoredState !== undefined)?.restoredState;
-			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, restoredState };
+			const forwardsV2 = informed.some((response) => response.forwardsV2 === true);
+			return { memberId: member.id, clusterId, name, initialClusterToken, slot: member.slot, servesV2, forwardsV2, restoredState };
 		}
 		if (membership !== null) {
 			problems.add(membership.problem);

@@ -4,7 +4,7 @@
  */
 
 import { createHash, randomInt } from 'node:crypto';
-import { ensureCertificates, openCertificates } from '../admin/preflight/certificates.ts';
+import { ensureCertificates, logCertificateWarnings, openCertificates } from '../admin/preflight/certificates.ts';
 import { checkOwnPeerUrls } from '../admin/preflight/own-peer-urls.ts';
 import { claimsOf } from '../admin/preflight/port-claims.ts';
 import { must } from '../base/assert.ts';
@@ -31,7 +31,7 @@ import { NOT_RESTORED } from '../state/members/restored-state.ts';
 import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-directory.ts';
 import { defaultDirectory } from '../storage/data-dir/default-directory.ts';
 import { identityWarnings } from '../storage/data-dir/member-identity.ts';
-import { readV2Default, writeV2Default } from '../storage/data-dir/v2-default.ts';
+import { readV2Default, readV2Forwarding, writeV2Default, writeV2Forwarding } from '../storage/data-dir/v2-default.ts';
 import { findMovedDirectory, requireInPlace } from '../storage/fs/held-directories.ts';
 import { DataGuard } from './data-guard.ts';
 import type { EarlyThreads } from './early-threads.ts';
@@ -69,7 +69,7 @@ export async function serve(
 	const found = await findFounders(await ensureCertificates({ ...configured, dataDir: directory.path }), directory, logger);
 	const certificates = await openCertificates(found, logger);
 	const self = await resolveIdentity(found, directory, { tls: certificates.peer, logger });
-	const config = { ...found, ...resolved, enableV2: v2Flag ?? v2Default(directory, logger) };
+	const config = { ...found, ...resolved, enableV2: v2Flag ?? v2Default(directory, logger), ...v2Routing(found, settings, directory) };
 	const ends = { exit: exitWith, exitEndsThreads: endsThreads() };
 	const renewal = await openRenewal(config, self, { tls: certificates.peer, logger });
 	const logArchive = await openLogArchive(config, self, logger);
@@ -112,7 +112,7 @@ export async function serve(
 		...effectiveFields({ config, settings }),
 	});
 	logStartupWarnings(directory, warnings, logger);
-	certificates.watchExpiry();
+	await logCertificateWarnings(config, certificates, logger);
 	if (config.enablePprof) {
 		serveProfiles(['main']);
 	}
@@ -187,6 +187,18 @@ function v2Default({ path }: DataDirectory, logger: Logger): boolean {
 	return isServed;
 }
 
+/** etcd forwards v2 writes, and some of its clients fail on a redirect. A member that stands in for etcd therefore forwards by default. */
+function v2Routing(
+	config: Config,
+	settings: Configured['settings'],
+	{ path }: DataDirectory,
+): Pick<Config, 'v2WriteRouting' | 'forwardsV2ByDefault'> {
+	const isSet = settings.some((setting) => setting.name === 'v2-write-routing');
+	const forwardsV2ByDefault = readV2Forwarding(path);
+	const replacesEtcd = programName() === 'etcd' || forwardsV2ByDefault;
+	return { v2WriteRouting: replacesEtcd && !isSet ? 'forward' : config.v2WriteRouting, forwardsV2ByDefault };
+}
+
 /** Discovery is imported lazily, because it is rarely needed and each module adds startup time. */
 async function findFounders(config: Config, { path, isNew }: DataDirectory, logger: Logger): Promise<Config> {
 	if (config.discovery.kind === 'none') {
@@ -232,6 +244,7 @@ async function resolveIdentity(
 		const { memberId, clusterId, slot } = joined ?? founding;
 		if (joined !== null) {
 			writeV2Default(directory.path, joined.servesV2);
+			writeV2Forwarding(directory.path, joined.forwardsV2);
 		} else {
 			await refuseIfKnown(config, tls, { memberId, clusterId });
 			if (programName() === 'etcd') {

@@ -21,7 +21,7 @@ import {
 	writeEtcdWalPath,
 	writeTakeoverRecord,
 } from '../storage/data-dir/takeover-record.ts';
-import { writeV2Default } from '../storage/data-dir/v2-default.ts';
+import { writeV2Default, writeV2Forwarding } from '../storage/data-dir/v2-default.ts';
 import { inspectSnapshot, type Progress, throttleProgress } from '../storage/etcd/import.ts';
 import { type DatabaseLock, lockDatabase } from '../storage/etcd/takeover/database-lock.ts';
 import { fingerprintOf, listMemberFolder } from '../storage/etcd/takeover/member-folder.ts';
@@ -96,6 +96,7 @@ export async function takeOver(config: TakeoverConfig, directory: DataDirectory,
 		markCleanStop(directory.path);
 		const v2 = { flag: config.v2Flag, hasV2: source.hasV2, hasKeys: plan.hasV2Keys, isAuthEnabled: status.auth?.enabled === true };
 		writeV2Default(directory.path, didServeV2(v2));
+		writeV2Forwarding(directory.path, true);
 		warnOfV2Keys(v2, logger);
 		const { memberId, clusterId } = source.wal;
 		const { name, initialClusterToken } = config;

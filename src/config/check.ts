@@ -8,6 +8,7 @@ import { brokenDiscovery, discoveryOf } from './discovery-config.ts';
 import { brokenGates, gateWarnings, isGateEnabled } from './feature-gates.ts';
 import type { ClusterMember } from './initial-cluster.ts';
 import { brokenLogging, loggingOf, loggingWarnings } from './logging.ts';
+import { budgetWarnings } from './memory-budget.ts';
 import { type OptionName, shownDefault } from './options/table.ts';
 import { makePlacement } from './placement.ts';
 import { type AutoCompaction, parseRetention } from './retention.ts';
@@ -74,7 +75,10 @@ function warningsOf(values: Values, given: ReadonlyMap<OptionName, Setting>): st
 			'--unsafe-no-fsync: FSYNC IS DISABLED: a power failure can lose acknowledged writes and permanently break the cluster; for tests only',
 		);
 	}
-	return [...warnings, ...[gateWarnings, securityWarnings, accessWarnings, authWarnings, loggingWarnings].flatMap((more) => more(values))];
+	return [
+		...warnings,
+		...[gateWarnings, securityWarnings, accessWarnings, authWarnings, loggingWarnings, budgetWarnings].flatMap((more) => more(values)),
+	];
 }
 
 interface RuleInput {

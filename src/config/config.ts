@@ -60,6 +60,8 @@ export interface Config extends Fields {
 	/** How the founding members are found if initialCluster does not list them. Used only on an empty data directory. */
 	readonly discovery: Discovery;
 	readonly autoCompaction: AutoCompaction;
+	/** Read from the data directory at startup. If true, the data came from etcd, and members that join inherit this default. */
+	readonly forwardsV2ByDefault?: boolean;
 	readonly initialCorruptCheck: boolean;
 	readonly clientTls: TlsSettings;
 	readonly peerTls: TlsSettings;

@@ -14,10 +14,11 @@ const ETCD_USAGE = `Usage: etcd [flags]
        etcd grpc-proxy start [flags]    (proxy for many watchers: see etcd grpc-proxy --help)
        etcd gateway start [flags]       (TCP proxy for all members: see etcd gateway --help)
 
-This is quorate, an etcd-compatible server. Under the name etcd, two defaults differ from the list
-below: --data-dir is <name>.etcd, and a new cluster has the v2 API disabled. Each flag can also be
-set by an environment variable (shown in brackets) or in the configuration file. etcd flags that
-quorate does not support are ignored with a warning, or rejected if ignoring them would be unsafe.`;
+This is quorate, an etcd-compatible server. Under the name etcd, three defaults differ from the list
+below: --data-dir is <name>.etcd, --v2-write-routing is forward, and a new cluster has the v2 API
+disabled. Each flag can also be set by an environment variable (shown in brackets) or in the
+configuration file. etcd flags that quorate does not support are ignored with a warning, or rejected
+if ignoring them would be unsafe.`;
 
 const COMMON: Readonly<Partial<Record<OptionName, string>>> = {
 	name: "This member's name",

@@ -2,6 +2,8 @@
  * Divides the member's memory among the buffers that clients can fill (docs/how-to/sizing.md). The shares are small, because data is copied on its
  * way and garbage is collected late. With much memory, the fixed limits of base/limits.ts apply instead.
  */
+
+import { showByteSize } from '../base/arguments/sizes.ts';
 import { MEBIBYTE } from '../base/bytes.ts';
 import {
 	APPLY_BYTES_MAX,
@@ -42,6 +44,17 @@ export function poolSizes(
 	const budget = memoryBudget > 0 ? memoryBudget : (memoryBytes - RESERVED_BYTES) / 3;
 	const share = (fraction: number): number => Math.max(BYTES_MIN, 2 * maxRequestBytes, Math.floor(budget * fraction));
 	return { input: share(1 / 4), output: share(3 / 4) };
+}
+
+export function budgetWarnings(values: Readonly<Record<'memory-budget' | 'max-request-bytes', number>>): readonly string[] {
+	const budget = values['memory-budget'];
+	const { input, output } = poolSizes(0, { maxRequestBytes: values['max-request-bytes'], memoryBudget: 1 });
+	if (budget === 0 || budget >= input + output) {
+		return [];
+	}
+	return [
+		`--memory-budget: ${budget} bytes is below the minimum of ${showByteSize(input + output)}, and is raised; a size can have a unit, as in 512MiB`,
+	];
 }
 
 /** Returns the bytes that one API worker may have proposed. Only a value above the default lifts the limit on all workers together. */

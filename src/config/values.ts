@@ -1,6 +1,6 @@
 /** Parses and validates each option's value in isolation. Rules that involve several options are in check.ts. */
 import { parseBoolean, parseSignedDuration, parseWholeNumber } from '../base/arguments/scalars.ts';
-import { parseByteSize, SIZE_RULE, showByteSize } from '../base/arguments/sizes.ts';
+import { parseByteSize, parseMegabytesPerSecond, SIZE_RULE, showByteSize } from '../base/arguments/sizes.ts';
 import { unreachable } from '../base/assert.ts';
 import { showDuration } from './duration.ts';
 import { type ClusterMember, parseInitialCluster } from './initial-cluster.ts';
@@ -67,6 +67,9 @@ function parseValue(spec: OptionSpec, text: string): Parsed {
 		case 'boolean':
 			return parseSwitch(text);
 		case 'integer':
+			if (spec.unit === 'MB/s') {
+				return parseRate(spec, text);
+			}
 			return spec.unit === 'bytes' ? parseSize(spec, text) : parseInteger(spec, text);
 		case 'duration':
 			return parseTime(spec, text);
@@ -118,6 +121,15 @@ function parseSize(spec: { readonly min: number; readonly max: number }, text: s
 		return { ok: false, rule: `must be a size from ${showByteSize(spec.min)} to ${showByteSize(spec.max)}` };
 	}
 	return { ok: true, value: Number(bytes) };
+}
+
+/** A rate below 1 MB/s is rejected, because the pauses between a snapshot's chunks could then look like a stalled transfer. */
+function parseRate({ max }: { readonly max: number }, text: string): Parsed {
+	const value = parseMegabytesPerSecond(text);
+	if (value !== null && (value === 0 || (value >= 1 && value <= max))) {
+		return { ok: true, value };
+	}
+	return { ok: false, rule: `must be 0 or a rate from 1 to ${max} MB/s, such as 100, 100MB or 1GiB/s` };
 }
 
 function parseTime(spec: { readonly min: number; readonly max: number }, text: string): Parsed {

@@ -1,6 +1,9 @@
 /** Binds the listen URLs of all listeners. Expands localhost and 0.0.0.0, replaces stale Unix sockets, and reports bind errors. */
+
+import dns from 'node:dns';
 import { lstatSync, rmSync } from 'node:fs';
-import { connect, createServer, isIPv6, type Server } from 'node:net';
+import net, { connect, createServer, isIPv6, type Server } from 'node:net';
+import { promisify } from 'node:util';
 import { FatalError } from '../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../base/limits.ts';
 
@@ -15,7 +18,15 @@ export interface BindOptions {
 	readonly urls?: readonly string[];
 }
 
-type Address = { readonly host: string; readonly port: number; readonly ipv6Only?: boolean } | { readonly path: string };
+type TcpAddress = { readonly host: string; readonly port: number; readonly ipv6Only?: boolean };
+type Address = TcpAddress | { readonly path: string };
+
+/** An address that this process has bound. `port` is 0 for a Unix socket. */
+interface Binding {
+	readonly port: number;
+	close(): unknown;
+}
+type Bind<B extends Binding> = (address: Address) => Promise<B>;
 
 const UNIX = /^unixs?:\/\//;
 const ALL_IPV4 = '0.0.0.0';
@@ -25,22 +36,28 @@ const BOTH_FAMILIES: ReadonlyMap<string, readonly [ipv4: string, ipv6: string]> 
 	[ALL_IPV4, [ALL_IPV4, '::']],
 ]);
 
-/** Returns one listening server per address. The IPv6 address of localhost or 0.0.0.0 is left out if the machine has no IPv6. */
+/** Returns one listening server per address. */
 export async function bindUrl<S extends Server>(options: BindOptions, make: (url: string) => S): Promise<readonly S[]> {
+	const bindings = await bindAddresses(options, (address) => listen(options, address, make(options.url)));
+	return bindings.map(({ server }) => server);
+}
+
+/** The IPv6 address of localhost or 0.0.0.0 is left out if the machine has no IPv6. */
+async function bindAddresses<B extends Binding>(options: BindOptions, bind: Bind<B>): Promise<readonly B[]> {
 	const { url } = options;
 	if (UNIX.test(url)) {
-		return [await bindPath(options, url.replace(UNIX, ''), make)];
+		return [await bindPath(url.replace(UNIX, ''), bind)];
 	}
 	const { host, port } = hostPortOf(new URL(url));
 	// If the option lists both 0.0.0.0 and an IPv6 address for a port, each URL serves only its own family.
 	const listed = hostsOnPort(options.urls ?? [], port);
 	const both = host === ALL_IPV4 && listed.some(isIPv6) ? undefined : BOTH_FAMILIES.get(host);
 	if (both === undefined) {
-		return [await bind(options, { host, port, ipv6Only: host === '::' && listed.includes(ALL_IPV4) }, make(url))];
+		return [await bind({ host, port, ipv6Only: host === '::' && listed.includes(ALL_IPV4) })];
 	}
-	const first = await bind(options, { host: both[0], port }, make(url));
+	const first = await bind({ host: both[0], port });
 	try {
-		return [first, await bind(options, { host: both[1], port: boundPort(first), ipv6Only: true }, make(url))];
+		return [first, await bind({ host: both[1], port: first.port, ipv6Only: true })];
 	} catch (error) {
 		if (error instanceof FatalError && isOneOf(error.cause, ['EADDRNOTAVAIL', 'EAFNOSUPPORT'])) {
 			return [first];
@@ -99,18 +116,49 @@ export function clientClaimsOf(
  * Binds and releases every address that this member will serve, so that a port in use is reported before the data directory is touched. Without this
  * check, API workers that use SO_REUSEPORT could silently share a port with another process of the same user. If `shared` is true
  * (--socket-reuse-port), sharing a port is allowed.
- * All ports are held until the last one is bound, so two options that name the same port also cause an error. Clients that connect in the meantime
- * are disconnected, because an open connection would keep the server from closing.
+ * Two options that name the same port also cause an error.
  */
 export async function claimPorts(shared: boolean, claims: readonly PortClaim[]): Promise<void> {
-	const held = [];
+	const held: Binding[] = [];
+	const claimed: TcpAddress[] = [];
 	try {
-		for (const claim of claims) {
-			held.push(...(await bindUrls({ ...claim, reusePort: shared }, () => createServer((socket) => socket.destroy()))));
+		for (const { option, urls } of claims) {
+			for (const url of urls) {
+				const options = { option, url, urls, reusePort: shared };
+				held.push(...(await bindAddresses(options, (address) => claim(options, address, claimed))));
+			}
 		}
 	} finally {
-		await Promise.all(held.map((server) => new Promise((resolve) => server.close(resolve))));
+		await Promise.all(held.map((binding) => binding.close()));
 	}
+}
+
+/** Binds a TCP port without listening, because a script that waits for the port would take a connection as a sign that the member has started. */
+async function claim(options: BindOptions, address: Address, claimed: TcpAddress[]): Promise<Binding> {
+	// A Unix socket that does not listen would be deleted as stale. Older versions of Node lack BoundSocket.
+	if ('path' in address || net.BoundSocket === undefined) {
+		// An open connection would keep the server from closing.
+		const server = createServer((socket) => socket.destroy());
+		return listen(options, address, server);
+	}
+	try {
+		const resolved = { ...address, host: (await promisify(dns.lookup)(address.host)).address };
+		// Linux reports a conflict only with a socket that listens.
+		if (!options.reusePort && claimed.some((other) => covers(other, resolved) || covers(resolved, other))) {
+			throw new Error('EADDRINUSE');
+		}
+		const socket = new net.BoundSocket({ ...resolved, reusePort: options.reusePort });
+		claimed.push(resolved);
+		return { port: address.port, close: () => socket.close() };
+	} catch (cause) {
+		throw bindFailure(options, address, cause as NodeJS.ErrnoException);
+	}
+}
+
+/** True if a socket at the first address would receive the connections to `other`. */
+function covers({ host, port, ipv6Only = false }: TcpAddress, other: TcpAddress): boolean {
+	const isWildcard = isIPv6(other.host) ? host === '::' : host === ALL_IPV4 || (host === '::' && !ipv6Only);
+	return port !== 0 && port === other.port && (isWildcard || host === other.host);
 }
 
 /** Groups URLs by address, in the order given. As in etcd, an http and an https URL with the same address share one listener. */
@@ -160,16 +208,16 @@ function boundPort(server: Server): number {
 }
 
 /** Binds a Unix socket, replacing a stale socket file that a killed process left behind. Never removes a live socket or any other kind of file. */
-async function bindPath<S extends Server>(options: BindOptions, path: string, make: (url: string) => S): Promise<S> {
+async function bindPath<B extends Binding>(path: string, bind: Bind<B>): Promise<B> {
 	try {
-		return await bind(options, { path }, make(options.url));
+		return await bind({ path });
 	} catch (error) {
 		if (!(error instanceof FatalError && isOneOf(error.cause, ['EADDRINUSE'])) || !lstatSync(path).isSocket() || !(await isStaleSocket(path))) {
 			throw error;
 		}
 	}
 	rmSync(path, { force: true });
-	return bind(options, { path }, make(options.url));
+	return bind({ path });
 }
 
 function isStaleSocket(path: string): Promise<boolean> {
@@ -183,23 +231,24 @@ function isStaleSocket(path: string): Promise<boolean> {
 	});
 }
 
-function bind<S extends Server>(options: BindOptions, address: Address, server: S): Promise<S> {
-	const { option, url } = options;
+function listen<S extends Server>(options: BindOptions, address: Address, server: S): Promise<Binding & { readonly server: S }> {
 	// SO_REUSEPORT does not apply to Unix sockets.
 	const reusePort = 'port' in address && options.reusePort;
 	return new Promise((resolve, reject) => {
-		const onError = (cause: NodeJS.ErrnoException): void => {
-			const where = 'path' in address ? address.path : `${address.host} port ${address.port}`;
-			const rule =
-				'path' in address ? 'the path must be unused and in a writable directory' : 'the address must belong to this machine and not be in use';
-			reject(new FatalError('listen_failed', `${option}: cannot bind "${url}" (${cause.code ?? cause.message} at ${where}): ${rule}`, { cause }));
-		};
+		const onError = (cause: Error): void => reject(bindFailure(options, address, cause));
 		server.once('error', onError);
 		server.listen({ ...address, exclusive: true, reusePort, backlog: LISTEN_BACKLOG }, () => {
 			server.off('error', onError);
-			resolve(server);
+			resolve({ server, port: boundPort(server), close: () => new Promise((closed) => server.close(closed)) });
 		});
 	});
+}
+
+function bindFailure({ option, url }: BindOptions, address: Address, cause: NodeJS.ErrnoException): FatalError {
+	const where = 'path' in address ? address.path : `${address.host} port ${address.port}`;
+	const rule =
+		'path' in address ? 'the path must be unused and in a writable directory' : 'the address must belong to this machine and not be in use';
+	return new FatalError('listen_failed', `${option}: cannot bind "${url}" (${cause.code ?? cause.message} at ${where}): ${rule}`, { cause });
 }
 
 function isOneOf(cause: unknown, codes: readonly string[]): boolean {

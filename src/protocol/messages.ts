@@ -406,6 +406,8 @@ export interface QueryResults {
 	readonly stats: PeerStats;
 	/** From the peer actor: the RTT history of the last hour and day. */
 	readonly rtt_history: readonly RttHistory[];
+	/** From the peer actor: the body of the response to a ReverseCall, or null if there is none. */
+	readonly reverse_call: string | null;
 	/** From API worker 0: this member's MemberState (protocol/interfaces/dashboard-state.ts) as JSON, or empty if unavailable. */
 	readonly state: string;
 	/** From API worker 0: the backup status as JSON, or empty if backups are not configured. `about` is the type of backup request. */
@@ -439,6 +441,23 @@ export interface QueryResult<T extends Topic = Topic> {
 	readonly kind: 'query_result';
 	readonly requestId: RequestId;
 	readonly result: QueryResults[T];
+}
+
+/** An RPC (net/peers/rpcs.ts) to the member whose ID is `to`. */
+export interface PeerCall {
+	readonly to: string;
+	readonly method: 'GET' | 'POST';
+	readonly path: string;
+	readonly headers: Readonly<Record<string, string>>;
+	readonly body: string;
+	readonly keepsConnection: boolean;
+	readonly timeoutMilliseconds: number;
+}
+/** Makes the peer actor call a member that cannot be dialed, on a connection that this member has accepted from it. */
+export interface ReverseCall {
+	readonly kind: 'reverse_call';
+	readonly requestId: RequestId;
+	readonly call: PeerCall;
 }
 
 export interface RaftStatus extends Pick<CoreStatus, 'term' | 'leader' | 'last' | 'commit' | 'applied'> {
@@ -495,6 +514,8 @@ export interface LatencyStats {
 	readonly isUp: boolean;
 	/** Why the connection failed or was lost. Null if it is up, or if the first dial is still in progress. */
 	readonly lastError: string | null;
+	/** Present if the peer cannot be dialed, and has opened the connection itself. `advertised` lists its peer URLs, separated by commas. */
+	readonly reverse?: { readonly dialError: string; readonly advertised: string };
 }
 
 /** A time series of RTTs in milliseconds, one value per step, oldest first. The value is null if no probe was answered during the step. */

@@ -32,7 +32,7 @@ export interface Routes {
 			| QuorumFreeSpace
 			| StoreMoveSeen
 			| m.Query<'api', 'space' | 'defragment'>;
-		readonly peer: DiskChanged | m.Query<'api', 'stats' | 'rtt_history'> | m.QueryResult<'state' | 'backups' | 'versions'>;
+		readonly peer: DiskChanged | m.ReverseCall | m.Query<'api', 'stats' | 'rtt_history'> | m.QueryResult<'state' | 'backups' | 'versions'>;
 	};
 	readonly raft: {
 		readonly log: m.Append | m.Fetch | m.Compact;
@@ -90,7 +90,7 @@ export interface Routes {
 			| m.TransferLeader
 			| m.Query<'peer', 'progress'>;
 		readonly store: LeaseRequestMessage | m.SnapshotArriving | m.Query<'peer', 'hash' | 'compaction_hash'> | m.QueryResult<'hashes'>;
-		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history'>;
+		readonly api: m.Query<'peer', 'state' | 'backups' | 'versions'> | m.QueryResult<'stats' | 'rtt_history' | 'reverse_call'>;
 	};
 	readonly watch: {
 		readonly api: w.WatchResponses | w.WatchStreamed | w.WatchPage;

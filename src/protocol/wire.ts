@@ -96,6 +96,7 @@ export const WIRE = {
 	lease_request: { tag: 50, fields: ['requestId', 'by', 'ids', 'renew', 'witness'] },
 	revision_pinned: { tag: 52, fields: ['workerId', 'oldest'] },
 	query: { tag: 76, fields: ['requestId', 'by', 'topic', 'about'] },
+	reverse_call: { tag: 205, fields: ['requestId', 'call'] },
 	query_result: { tag: 77, fields: ['requestId', 'result'] },
 	tuned: { tag: 53, fields: ['electionMilliseconds'] },
 	lease_response: { tag: 51, fields: ['requestId', 'code', 'remaining', 'granted'] },

@@ -1,5 +1,6 @@
 /** The follower's handlers for messages from the leader: AppendEntries, heartbeats and TimeoutNow. */
 import { type Index, NO_MEMBER, type Slot } from '../base/brand.ts';
+import { FatalError, REBUILD } from '../base/exit-codes.ts';
 import { maybeTakeOver } from './candidate.ts';
 import type { AppendRequest, Envelope, Heartbeat } from './message.ts';
 import type { Replica } from './replica.ts';
@@ -81,8 +82,14 @@ export function onHeartbeat(replica: Replica, envelope: Envelope, heartbeat: Hea
 		return;
 	}
 	const { log } = replica;
-	// The leader has verified that our log matches up to this commit index. An index beyond our last entry is invalid and is ignored.
-	if (replica.install === null && heartbeat.commit > log.commit && heartbeat.commit <= log.last) {
+	// Invariant: this index is committed, and this member has acknowledged it after an fsync. No truncation, snapshot or crash makes a log end before
+	// such an entry, so even a delayed heartbeat cannot be ahead of an intact log.
+	if (heartbeat.commit > log.last) {
+		const loss = `this member has acknowledged entry ${heartbeat.commit}, but its log ends at entry ${log.last}`;
+		const cause = 'Its disk was reverted or has lost writes, or a copy of this member has run in its place. Do not start it on this data again';
+		throw new FatalError('log_lost', `the log has lost entries: ${loss}. ${cause}; ${REBUILD}`);
+	}
+	if (replica.install === null && heartbeat.commit > log.commit) {
 		log.commitTo(heartbeat.commit);
 	}
 	// The reply needs no fsync: it only confirms that we have not voted in a newer term, and votes are always fsynced before they are sent.

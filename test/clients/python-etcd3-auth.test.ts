@@ -111,3 +111,9 @@ test("auth: CVE-2018-16886: the JSON gateway ignores the common name of a certif
 	const { token } = JSON.parse(await post('/v3/auth/authenticate', { name: 'root', password: 'root-password' })) as { readonly token: string };
 	assert.match(await post('/v3/auth/user/list', {}, '-H', `Authorization: ${token}`), /"users":\["ann","root"\]/);
 });
+
+test("auth: the JSON gateway explains with etcd's text that it ignores the common name, and keeps the error that makes clients log in", async () => {
+	const tls = ['--cacert', pki.ca, '--cert', rootFiles.cert, '--key', rootFiles.key];
+	const { stdout } = await run('curl', ['-sS', ...tls, `${secured[0]?.url}/v3/kv/put`, '-d', '{"key":"YS9r"}']);
+	assert.match(stdout, /^\{"error":"etcdserver: user name is empty",.*"CommonName of client sending a request against gateway will be ignored/);
+});

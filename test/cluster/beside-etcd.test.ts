@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import { runImport } from '../../src/cli/import.ts';
-import { readV2Default } from '../../src/storage/data-dir/v2-default.ts';
+import { readV2Default, readV2Forwarding } from '../../src/storage/data-dir/v2-default.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { startEtcdCluster } from '../support/etcd-cluster.ts';
 import { buildEtcd, ETCD_VERSIONS, hasV2Api } from '../support/etcd-from-go.ts';
@@ -56,6 +56,7 @@ test('beside etcd: etcd fails on a directory that quorate has created or importe
 		assert.equal(await v2Status(member), 404);
 		const imported = await importFrom(member);
 		assert.equal(readV2Default(imported), true, 'the flag applies only to the run it was given for');
+		assert.equal(readV2Forwarding(imported), false, 'the data did not come from etcd');
 		await member.kill();
 		for (const version of ETCD_VERSIONS) {
 			await assertEtcdFails(await buildEtcd(version), member.dataDir);
@@ -82,14 +83,17 @@ for (const version of ETCD_VERSIONS) {
 			const refused = await run(early.command, early.args);
 			assert.deepEqual([refused.code, /is locked by/.test(refused.stderr)], [EXIT_CODES.data_dir_busy, true], refused.stderr);
 
-			assert.equal(readV2Default(await importFrom(etcd.first())), hasV2Api(version), "after an import of etcd's snapshot");
+			const imported = await importFrom(etcd.first());
+			assert.equal(readV2Default(imported), hasV2Api(version), "after an import of etcd's snapshot");
 			await etcd.first().stop();
 			await member.start();
 			const locked = await run('flock', ['--nonblock', '--exclusive', join(member.dataDir, 'member', 'snap', 'db'), 'true']);
 			assert.equal(locked.code, 1, 'the lock that etcd needs is held');
 			assert.equal(await v2Status(member), 404);
 
-			assert.equal(readV2Default(await importFrom(member)), false, 'after a restore');
+			const restored = await importFrom(member);
+			assert.equal(readV2Default(restored), false, 'after a restore');
+			assert.deepEqual([imported, restored].map(readV2Forwarding), [true, true], 'v2 writes would be forwarded');
 			const newcomer = await cluster.address('m2');
 			const added = await mustEtcdctl([member.clientUrl], ['member', 'add', 'm2', '--learner', '--peer-urls', newcomer.peerUrl]);
 			const joined = await cluster.join(newcomer, initialClusterOf(added));

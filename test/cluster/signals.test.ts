@@ -1,10 +1,10 @@
-/** Sends SIGHUP and SIGUSR1 to each kind of long-running process. As under `nohup`, the processes have no terminal, except in the last test. */
-// Needs: python3
+/** Sends signals to each kind of long-running process. As under `nohup`, the processes have no terminal, except in the last test. */
+// Needs: python3, etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { startBucketMock } from '../support/bucket-mock.ts';
 import { startProgram } from '../support/child-process.ts';
-import { type Member, quorateCommand, startMember } from '../support/member.ts';
+import { type Member, quorateCommand, startEtcd, startMember } from '../support/member.ts';
 import { startGateway, startProxy } from '../support/proxies.ts';
 import { ctlCommand, quorateCtl } from '../support/quorate-ctl.ts';
 import { run } from '../support/run.ts';
@@ -80,6 +80,31 @@ for (const signal of ['SIGHUP', 'SIGUSR1'] as const) {
 		await watch.waitForOutput(new RegExp(signal));
 		watch.process.kill('SIGKILL');
 		assert.doesNotMatch((await watch.ended).output, /Debugger/);
+	});
+}
+
+for (const [name, start] of Object.entries({ etcd: () => startEtcd(), 'a member': SERVERS['a member'], 'the launcher': SERVERS['the launcher'] })) {
+	test(`cluster: signals: ${name} survives the other signals that Go ignores`, async (t) => {
+		const server = await start();
+		t.after(() => server.kill());
+		for (const signal of [
+			'USR2',
+			'PIPE',
+			'ALRM',
+			'CHLD',
+			'CONT',
+			'URG',
+			'XCPU',
+			'XFSZ',
+			'VTALRM',
+			'WINCH',
+			'IO',
+			...(process.platform === 'linux' ? ['PWR'] : []),
+		]) {
+			process.kill(server.pid, `SIG${signal}`);
+			await server.client.put('key', signal);
+		}
+		assert.equal(server.isRunning, true);
 	});
 }
 

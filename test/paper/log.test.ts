@@ -100,7 +100,7 @@ for (const [sent, leaderCommit, commit] of [
 
 test('paper: figure 2: a heartbeat commits only entries that the follower has', () => {
 	const member = new LoneMember({ terms: [1, 1] });
-	member.receive(2, 1, heartbeat(9));
+	throws(() => member.receive(2, 1, heartbeat(3)), { reason: 'log_lost' });
 	equal(member.core.status().commit, 1);
 	member.receive(2, 1, heartbeat(2));
 	equal(member.core.status().commit, 2);

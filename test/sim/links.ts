@@ -174,6 +174,8 @@ export class SimLinks implements PeerLinks {
 	/** Does nothing, because the checkers compare the stores. */
 	fetchHashes(): void {}
 
+	callInReverse(): void {}
+
 	/** Returns empty statistics, which the simulator never reads. */
 	stats(): PeerStats {
 		const none = { count: 0, messagesPerSecond: 0, bytesPerSecond: 0 };

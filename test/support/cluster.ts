@@ -10,7 +10,10 @@ import type { MemberStatus } from './kv-client.ts';
 import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, type MemberOptions, makeAddresses, withFreshPorts } from './member.ts';
 import { type Ended, killAll } from './server-process.ts';
 
-export type ClusterOptions = Omit<MemberOptions, 'name' | 'dataDir'>;
+export type ClusterOptions = Omit<MemberOptions, 'name' | 'dataDir'> & {
+	/** Puts a relay in front of the peer port of each founding member. */
+	readonly hasRelays?: boolean;
+};
 
 const STATUS_DEADLINE_MS = 500;
 const CATCH_UP_MS = 60_000;
@@ -141,7 +144,7 @@ export function startCluster(count: number, options: ClusterOptions = {}): Promi
 	return withFreshPorts(async () => {
 		const directory = makeTempDirectory('cluster');
 		const names = Array.from({ length: count }, (_, i) => `m${i + 1}`);
-		const addresses = await makeAddresses(names, directory);
+		const addresses = await makeAddresses(names, directory, options.hasRelays);
 		const initialCluster = formatInitialCluster(addresses);
 		const cluster = new Cluster(
 			addresses.map((each) => new Member(clusterSpec(each, options, initialCluster), each)),

@@ -117,7 +117,7 @@ export function etcdSpec(addresses: MemberAddresses, options: MemberOptions, ini
 	};
 }
 
-export async function makeAddresses(names: readonly string[], directory: string): Promise<readonly MemberAddresses[]> {
+export async function makeAddresses(names: readonly string[], directory: string, hasRelays = false): Promise<readonly MemberAddresses[]> {
 	const ports = await freePorts(2 * names.length);
 	const addresses = names.map((name, i) => ({
 		name,
@@ -126,7 +126,7 @@ export async function makeAddresses(names: readonly string[], directory: string)
 		dataDir: join(directory, name),
 	}));
 	const withRelay = async (each: MemberAddresses) => ({ ...each, relayUrl: (await Relay.open(each.peerUrl)).unref().url });
-	return TEST_RTT > 0 && names.length > 1 ? Promise.all(addresses.map(withRelay)) : addresses;
+	return hasRelays || (TEST_RTT > 0 && names.length > 1) ? Promise.all(addresses.map(withRelay)) : addresses;
 }
 
 /** Formats the members as a value for --initial-cluster. */

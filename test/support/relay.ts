@@ -3,6 +3,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 
 /** With TEST_RTT, the peer connections of test clusters pass through relays, which add this RTT in milliseconds to Raft's messages. */
 export const TEST_RTT = Number(process.env['TEST_RTT'] ?? 0);
+/** Relays reject reverse connections (src/net/peers/reverse), because members would use them to bypass a direction that a test has cut. */
+const REVERSE_UPGRADE = 'GET /raft/reverse/';
 
 export class Relay {
 	readonly #server: Server;
@@ -29,6 +31,9 @@ export class Relay {
 			this.#sockets.set(client, connection).set(upstream, connection);
 			client.once('data', (bytes: Buffer) => {
 				connection.head = bytes.toString('latin1');
+				if (connection.head.startsWith(REVERSE_UPGRADE)) {
+					upstream.destroy();
+				}
 				this.#maybeCut(client);
 				this.#maybeCut(upstream);
 			});

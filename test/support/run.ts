@@ -1,4 +1,5 @@
 /** Runs a command to completion, such as curl, etcdctl, or a server that must refuse to start. */
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { trackChild } from './cleanup.ts';
 
@@ -54,4 +55,11 @@ export function run(command: string, args: readonly string[], options: RunOption
 		child.stdin.on('error', () => {});
 		child.stdin.end(options.input ?? '');
 	});
+}
+
+/** Returns the trimmed standard output. If the command fails, the test fails with all its output. */
+export async function outputOf(command: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
+	const { code, stdout, stderr } = await run(command, args, options);
+	assert.equal(code, 0, `${command}: ${stdout}${stderr}`);
+	return stdout.trim();
 }

@@ -13,6 +13,8 @@ export interface ServerSpec {
 	readonly env: Readonly<Record<string, string>>;
 	/** Returns true if this output line means that the server accepts clients. */
 	isReady(line: string): boolean;
+	/** Defaults to a minute. */
+	readonly readyWithinMs?: number;
 }
 
 export interface Ended {
@@ -166,7 +168,8 @@ export class ServerProcess {
 					reject(error);
 				}
 			};
-			const timer = setTimeout(() => finish(new Error(`${this.name} was not ready within ${READY_WITHIN_MS} ms:\n${this.tail()}`)), READY_WITHIN_MS);
+			const { readyWithinMs = READY_WITHIN_MS } = this.spec;
+			const timer = setTimeout(() => finish(new Error(`${this.name} was not ready within ${readyWithinMs} ms:\n${this.tail()}`)), readyWithinMs);
 			this.#onLine = (line) => {
 				if (this.spec.isReady(line)) {
 					finish(null);

@@ -7,12 +7,14 @@ const BUILDER = 'src/net/listeners/listener.ts';
 const CLIENT_SERVERS = 'src/server/transport/client-listener.ts';
 /** Occupies the peer port of a member that has not started, to test whether the port is reachable. */
 const DOCTOR = 'src/admin/doctor/unstarted/peers.ts';
+/** Performs one handshake in memory, without a port. */
+const TRIAL = 'src/net/tls/trial-handshake.ts';
 
 /** The parts of a listener, each with the only files that may define or use it. */
 const PARTS: readonly (readonly [name: string, pattern: RegExp, files: readonly string[]])[] = [
 	['bindUrls', /\bbindUrls?\b/, ['src/net/bind-url.ts', BUILDER, DOCTOR]],
 	['makeGatedServer', /\bmakeGatedServer\b/, ['src/net/connection-gate.ts', BUILDER]],
-	['makeSecureServer', /\bmakeSecureServer\b/, ['src/net/tls/secure-server.ts', BUILDER]],
+	['makeSecureServer', /\bmakeSecureServer\b/, ['src/net/tls/secure-server.ts', BUILDER, TRIAL]],
 	['ProtocolSniffer', /\bProtocolSniffer\b/, ['src/net/protocol-sniffer.ts', BUILDER]],
 	['openListener', /\bopenListener\b/, [BUILDER, CLIENT_SERVERS, 'src/net/peers/listen.ts']],
 	['ClientHttp1', /\bClientHttp1\b/, ['src/server/transport/http1/http1-server.ts', CLIENT_SERVERS]],

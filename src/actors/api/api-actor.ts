@@ -14,7 +14,7 @@ import { COMMAND_KIND, type CommandKind, entryKindOf } from '../../protocol/comm
 import type { DiskState } from '../../protocol/disk-messages.ts';
 import type { AfterPromises, ApiWorker, LeaderView, MemberProgress, ReadDone } from '../../protocol/interfaces/api-worker.ts';
 import type { ProposalDone } from '../../protocol/interfaces/proposal-done.ts';
-import type { PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
+import type { PeerCall, PeerStats, QueryResults, RaftStatus, RoleChanged, RttHistory, Settled, SpaceStats } from '../../protocol/messages.ts';
 import { RESPONSE_OUTLINED } from '../../protocol/outline-messages.ts';
 import type { LeaderPlacementView } from '../../protocol/placement-view.ts';
 import type { Inbox } from '../../protocol/routes.ts';
@@ -256,6 +256,10 @@ export class ApiActor implements Actor<'api'>, ApiWorker {
 
 	fetchPeerStats(done: (figures: PeerStats | null) => void): void {
 		this.#statusQueries.query('stats', done);
+	}
+
+	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
+		this.#statusQueries.callInReverse(call, done);
 	}
 
 	fetchRttHistory(done: (history: readonly RttHistory[] | null) => void): void {

@@ -1,7 +1,7 @@
 /** Tracks an API worker's status queries (to the raft, peer and store actors) and leadership transfers. The request timeout applies to both. */
 import { NO_MEMBER, type RequestId, type Slot } from '../../base/brand.ts';
 import { CODES } from '../../base/error-codes.ts';
-import type { QueryResults } from '../../protocol/messages.ts';
+import type { PeerCall, QueryResults } from '../../protocol/messages.ts';
 import type { TransferReason } from '../../raft/placement/report.ts';
 import type { Outbox } from '../actor.ts';
 import type { PendingQueries } from '../pending-queries.ts';
@@ -10,6 +10,7 @@ import type { Admission } from './admission.ts';
 export type StatusTopic = 'status' | 'witness' | 'progress' | 'placement' | 'stats' | 'rtt_history' | 'space';
 
 const DEFRAGMENT_REQUESTS_MAX = 64;
+const REVERSE_CALLS_MAX = 64;
 
 interface MoveRequest {
 	readonly target: Slot;
@@ -62,6 +63,11 @@ export class StatusQueries {
 		const topic = 'defragment';
 		const post = (requestId: RequestId): void => this.#outbox.post('store', { kind: 'query', requestId, by: 'api', topic, about: 0 });
 		this.#queries.send({ topic, pendingMax: DEFRAGMENT_REQUESTS_MAX }, post, done);
+	}
+
+	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
+		const post = (requestId: RequestId): void => this.#outbox.post('peer', { kind: 'reverse_call', requestId, call });
+		this.#queries.send({ topic: 'reverse_call', pendingMax: REVERSE_CALLS_MAX, deadline: this.#admission.deadline }, post, done);
 	}
 
 	/** Transfers leadership to `target`. Fails unless this member is the leader. If `target` is this member, it only renews the manual hold. */

@@ -82,6 +82,11 @@ export class PeerActor implements Actor<'peer'>, PeerEvents {
 			case 'query':
 				this.#onQuery(message);
 				return;
+			case 'reverse_call': {
+				const { requestId, call } = message;
+				this.#links.callInReverse(call, (result) => this.#outbox.post('api', { kind: 'query_result', requestId, result }, workerIdOf(requestId)));
+				return;
+			}
 			case 'query_result':
 				this.#queries.resolve(message.requestId, message.result);
 				return;

@@ -45,6 +45,22 @@ export async function openCertificates({ clientTls, peerTls }: Config, logger: L
 	};
 }
 
+/** Tries a handshake with the files of each TLS port, and returns the failures. They are not fatal, because other members may trust other CAs. */
+export async function handshakeFailures(config: Config, { client, peer }: Certificates): Promise<readonly string[]> {
+	const attempt = async (material: TlsMaterial | null, urls: readonly string[]): Promise<string | null> =>
+		material === null ? null : (await import('../../net/tls/trial-handshake.ts')).tryHandshake(material, urls);
+	const failures = [await attempt(client, config.advertiseClientUrls), await attempt(peer, config.initialAdvertisePeerUrls)];
+	return failures.filter((failure) => failure !== null);
+}
+
+/** Must be called after logging has started. The warnings about expiry are repeated daily. */
+export async function logCertificateWarnings(config: Config, certificates: Certificates, logger: Logger): Promise<void> {
+	certificates.watchExpiry();
+	for (const error of await handshakeFailures(config, certificates)) {
+		logger.log('warn', "a TLS handshake with this member's own files failed", { error });
+	}
+}
+
 async function ensure(config: Config, settings: TlsSettings, use: 'client' | 'peer', urls: readonly string[]): Promise<TlsSettings> {
 	if (!settings.isSelfSigned) {
 		return settings;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { fileArgument, importFlagsOf, status as printStatus } from '../../admin/ctl/maintenance/snapshot.ts';
 import { EXIT_CODES } from '../../base/exit-codes.ts';
-import { readV2Default } from '../../storage/data-dir/v2-default.ts';
+import { readV2Default, readV2Forwarding } from '../../storage/data-dir/v2-default.ts';
 import { exportSnapshot } from '../../storage/etcd/export.ts';
 import { readImportArguments } from '../arguments/import.ts';
 import { importFile } from '../import.ts';
@@ -39,7 +39,12 @@ async function withSnapshotFile<T>(context: Context, path: string, work: (file: 
 	}
 	const folder = mkdtempSync(join(tmpdir(), 'quorate-export-'));
 	try {
-		const target = { path: join(folder, 'db'), isWanted: () => true, isV2Disabled: !readV2Default(source.directory) };
+		const target = {
+			path: join(folder, 'db'),
+			isWanted: () => true,
+			isV2Disabled: !readV2Default(source.directory),
+			forwardsV2: readV2Forwarding(source.directory),
+		};
 		await withLock(context, source, () => withStore(context, source.directory, ({ view }) => exportSnapshot(view, target)));
 		return await work(target.path, true);
 	} finally {

@@ -190,7 +190,7 @@ class Preparation {
 		if (from === null) {
 			const { memberId, clusterId, slot } = bootstrapCluster(config, (bytes) => createHash('sha1').update(bytes).digest());
 			const identity = { memberId, clusterId, slot, name, initialClusterToken: config.initialClusterToken, restoredState: NOT_RESTORED };
-			await this.#volume.stage(identity, { servesV2: true });
+			await this.#volume.stage(identity, { servesV2: true, forwardsV2: false });
 		} else {
 			this.#ports.logger.log('info', 'restoring the cluster from a backup', { from });
 			await restoreBackup(config, from);
@@ -199,12 +199,12 @@ class Preparation {
 
 	async #join({ member, report }: Extract<StartupStep, { kind: 'join' }>, stored: StoredRecord): Promise<void> {
 		const { name, initialClusterToken } = this.#config;
-		const { clusterId, restoredState, isV2Disabled = false } = report;
+		const { clusterId, restoredState, isV2Disabled = false, forwardsV2 = false } = report;
 		this.#stagedFounder = null;
 		this.#volume.discardStaged();
 		this.#volume.discardRemoved();
 		const identity = { memberId: member.id, slot: member.slot, clusterId, name, initialClusterToken, restoredState };
-		await this.#volume.stage(identity, { servesV2: !isV2Disabled });
+		await this.#volume.stage(identity, { servesV2: !isV2Disabled, forwardsV2 });
 		await this.#claimStaged(stored, stored.record, 'joining the cluster as a learner');
 	}
 

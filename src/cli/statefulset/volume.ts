@@ -8,7 +8,7 @@ import { destinationProblem, finishInterruptedSwap, moveAside } from '../../admi
 import { FatalError } from '../../base/exit-codes.ts';
 import { openDataDirectory } from '../../storage/data-dir/data-directory.ts';
 import { decodeIdentity, IDENTITY_FILE, type MemberIdentity } from '../../storage/data-dir/member-identity.ts';
-import { writeV2Default } from '../../storage/data-dir/v2-default.ts';
+import { writeV2Default, writeV2Forwarding } from '../../storage/data-dir/v2-default.ts';
 import { fsyncDirectory } from '../../storage/fs/durable-files.ts';
 import { markCleanStop } from '../../storage/fs/run-marks.ts';
 
@@ -45,10 +45,11 @@ export class PodVolume {
 	}
 
 	/** Creates the staging directory of a member that has no data yet. */
-	async stage(identity: MemberIdentity, { servesV2 }: { readonly servesV2: boolean }): Promise<void> {
+	async stage(identity: MemberIdentity, { servesV2, forwardsV2 }: { readonly servesV2: boolean; readonly forwardsV2: boolean }): Promise<void> {
 		const directory = await openDataDirectory({ path: this.staging, name: this.#name, takesOver: false });
 		try {
 			writeV2Default(directory.path, servesV2);
+			writeV2Forwarding(directory.path, forwardsV2);
 			markCleanStop(directory.path);
 			directory.writeIdentity(identity);
 		} finally {

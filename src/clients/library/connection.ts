@@ -10,9 +10,9 @@ import {
 	type IncomingHttpHeaders,
 	type SecureClientSessionOptions,
 } from 'node:http2';
-import { connect as connectPlain } from 'node:net';
-import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { withSystemCas } from '../../net/trust/system-cas.ts';
+import { connect as connectPlain, isIP } from 'node:net';
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { dialTls } from '../../net/trust/dial.ts';
 import { DETAILS_TRAILER, decodeAdvice } from '../../protocol/etcdpb/status-details.ts';
 import { anySignal } from './any-signal.ts';
 import { GRPC, type Outcome, outcomeOfHttpStatus, RpcError } from './rpc-error.ts';
@@ -50,6 +50,7 @@ const PING_TIMEOUT_MILLISECONDS = 2_000;
 const WINDOW_BYTES = 4 * 2 ** 20;
 /** Node's maxSessionMemory. Above it, Node drops responses and rejects calls. Buffered requests alone can exceed the default of 10 MB. */
 const SESSION_MEGABYTES_MAX = 1_000;
+const HTTPS_PORT = 443;
 const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
 const SOLICIT_AFTER_MILLISECONDS = 100;
 
@@ -67,10 +68,9 @@ export class Connection {
 	 * `endpoint` is http://host:port, https://host:port, unix://path or unixs://path. If `detectsHangs` is false, the connection is ready as soon as
 	 * its socket connects, and sends no pings.
 	 */
-	constructor(endpoint: string, given: ConnectionOptions, connectMs: number, { detectsHangs = true } = {}) {
+	constructor(endpoint: string, tls: ConnectionOptions, connectMs: number, { detectsHangs = true } = {}) {
 		this.#detectsHangs = detectsHangs;
 		this.endpoint = endpoint;
-		const tls = /^(https|unixs):/i.test(endpoint) ? withSystemCas(given) : given;
 		const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
 		this.#session = connect(authorityOf(endpoint), { ...tls, settings, maxSessionMemory: SESSION_MEGABYTES_MAX, ...socketOf(endpoint, tls) });
 		const connectTimer = setTimeout(() => this.#session.destroy(new Error(`no response within ${connectMs} ms`)), connectMs);
@@ -444,10 +444,16 @@ function authorityOf(endpoint: string): string {
 function socketOf(endpoint: string, tls: ConnectionOptions): Pick<SecureClientSessionOptions, 'createConnection'> {
 	const [, scheme, path = ''] = SOCKET.exec(endpoint) ?? [];
 	if (scheme === undefined) {
-		return {};
+		return /^https:/i.test(endpoint) ? { createConnection: (url) => dialHttps(url, tls) } : {};
 	}
 	const isSecure = scheme.toLowerCase() === 'unixs';
-	return { createConnection: () => (isSecure ? connectTls({ ...tls, path, servername: 'localhost', ALPNProtocols: ['h2'] }) : connectPlain(path)) };
+	return { createConnection: () => (isSecure ? dialTls({ ...tls, path, servername: 'localhost', ALPNProtocols: ['h2'] }) : connectPlain(path)) };
+}
+
+function dialHttps({ hostname, port }: URL, tls: ConnectionOptions): TLSSocket {
+	const host = hostname.replace(/^\[(.*)\]$/, '$1');
+	const servername = tls.servername || (isIP(host) === 0 ? host : '');
+	return dialTls({ host, port: port === '' ? HTTPS_PORT : Number(port), ...tls, servername, ALPNProtocols: ['h2'] });
 }
 
 function textOf(error: unknown): string {

@@ -87,7 +87,7 @@ export const V2_OPTIONS = {
 		type: 'choice',
 		choices: ['redirect', 'forward'],
 		default: 'redirect',
-		help: 'How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to the leader.',
+		help: 'How a follower handles a v2 write. redirect: redirect the client to the leader (307). forward: forward the write to the leader. The default is forward under the name etcd, and after a takeover or an import of data from etcd.',
 	},
 	'v2-anonymous-access': {
 		type: 'boolean',

@@ -45,7 +45,7 @@ export const JOIN_OPTIONS = {
 		min: 0,
 		max: 1_000_000,
 		default: 0,
-		help: 'Maximum rate at which the leader sends a snapshot to a member. A limit leaves network bandwidth for requests, but delays the recovery of a voter. 0 means no limit.',
+		help: 'Maximum rate at which the leader sends a snapshot to a member, in MB/s or with a unit, as in 1GiB/s. A limit leaves network bandwidth for requests, but delays the recovery of a voter. 0 means no limit.',
 	},
 	'dns-servers': {
 		type: 'text',

@@ -3,11 +3,13 @@
  * upgrades, Unix sockets and rotating certificates, so peers/http-client.ts uses undici's classes directly.
  */
 import type { Readable } from 'node:stream';
-import type { ConnectionOptions } from 'node:tls';
-import { Agent, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { Agent, buildConnector, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
+import type { TrustAnchors } from '../trust/anchors.ts';
+import { anchorsOf, useAnchors } from '../trust/dial.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
 
-export { buildConnector, Client, type Dispatcher, Pool } from 'undici';
+export { type buildConnector, Client, type Dispatcher, Pool } from 'undici';
 
 export interface HttpOptions {
 	/** The longest wait for the connection, for the headers, and for each part of the body. undici's timers can fire up to a second late. */
@@ -55,8 +57,9 @@ export class HttpClient {
 		}
 		const connect = (url.protocol === 'https:' ? withSystemCas(tls) : {}) as NonNullable<ProxyAgent.Options['requestTls']>;
 		const options = { allowH2: false, connections: 1, connectTimeout: timeoutMs, keepAliveTimeout: KEEP_ALIVE_MILLISECONDS };
+		const direct = makeConnector({ ...connect, timeout: timeoutMs, anchors: url.protocol === 'https:' ? anchorsOf(tls) : null });
 		// Like curl, send http requests to the proxy without a CONNECT tunnel. https requests are always tunneled.
-		const agent = proxy === '' ? new Agent({ ...options, connect }) : new ProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
+		const agent = proxy === '' ? new Agent({ ...options, connect: direct }) : new ProxyAgent({ uri: proxy, proxyTunnel: false, requestTls: connect });
 		this.#url = url;
 		this.#timeoutMs = timeoutMs;
 		this.#dispatcher = redirectsMax === 0 ? agent : agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
@@ -84,6 +87,22 @@ export class HttpClient {
 	close(): void {
 		this.#dispatcher.destroy().catch(() => {});
 	}
+}
+
+/** Returns undici's connector, extended by the verification against `anchors`. It resumes no TLS sessions, because they carry no chain to verify. */
+export function makeConnector({
+	anchors,
+	...options
+}: buildConnector.BuildOptions & { readonly anchors: TrustAnchors | null }): buildConnector.connector {
+	const connect = buildConnector({ ...options, allowH2: false, maxCachedSessions: 0 });
+	return (target, done) => {
+		// The connector returns its socket, although its declared type does not.
+		const socket = connect(target, done) as unknown as TLSSocket;
+		if (target.protocol === 'https:') {
+			useAnchors(socket, anchors, target.servername || (options as ConnectionOptions).servername || target.hostname);
+		}
+		return socket;
+	};
 }
 
 /** Sends one request on a new connection, which is closed together with the response's body. */

@@ -24,7 +24,7 @@ export async function fetchVersion({ urls, headers, tls }: RpcTarget, timeoutMil
 		const request = { url, headers, expected: {}, tls, timeoutMilliseconds };
 		const response = await fetchText({ ...request, path: VERSIONS.path }, VERSIONS.method);
 		if (response.ok) {
-			return parseResponse(response.body);
+			return parseVersionResponse(response.body);
 		}
 		if (response.status === NOT_FOUND) {
 			const probe = await fetchText({ ...request, path: BACKUPS.path }, BACKUPS.method);
@@ -35,7 +35,7 @@ export async function fetchVersion({ urls, headers, tls }: RpcTarget, timeoutMil
 	return null;
 }
 
-function parseResponse(text: string): VersionResponse | null {
+export function parseVersionResponse(text: string): VersionResponse | null {
 	const { version, index, table: given } = parseObject(text) ?? {};
 	const table = parseVersionTable(given);
 	return isVersion(version) && isVersion(index) && table !== null ? { version, stored: { index, table } } : null;

@@ -2,9 +2,10 @@
  * The HTTP client for the peer port. Except in ConnectionPool, each request uses its own undici Client, because
  * the caller takes ownership of the socket after an HTTP upgrade.
  */
+import type { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { buildConnector, Client, type Dispatcher, Pool } from '../http1/client.ts';
+import { type buildConnector, Client, type Dispatcher, makeConnector, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
 
@@ -20,6 +21,8 @@ export interface PeerRequest {
 	readonly expected: Readonly<Record<string, string>>;
 	readonly tls: PeerTls;
 	readonly timeoutMilliseconds: number;
+	/** If present, supplies the connection, and `url` is not dialed. */
+	readonly takeSocket?: () => Promise<Duplex | null>;
 }
 
 /** `status` is null if there was no response. `reason` is the first line of the response body, or the error message. */
@@ -174,11 +177,11 @@ function openClient(request: PeerRequest): Client {
 	return new Client(endpointOf(request.url).origin, clientOptions(request));
 }
 
-function clientOptions({ url, tls, timeoutMilliseconds }: PeerRequest) {
+function clientOptions({ url, tls, timeoutMilliseconds, takeSocket }: PeerRequest) {
 	const { socketPath } = endpointOf(url);
 	const isPlaintext = socketPath === null && !url.startsWith('https:');
 	return {
-		connect: connector(isPlaintext ? null : tls, socketPath, timeoutMilliseconds),
+		connect: takeSocket === undefined ? connector(isPlaintext ? null : tls, socketPath, timeoutMilliseconds) : connectorFrom(takeSocket),
 		allowH2: false,
 		pipelining: 1,
 		connectTimeout: timeoutMilliseconds,
@@ -192,9 +195,17 @@ function clientOptions({ url, tls, timeoutMilliseconds }: PeerRequest) {
 function connector(tls: PeerTls, socketPath: string | null, timeout: number): buildConnector.connector {
 	return (options, done) => {
 		const path = socketPath === null ? {} : { socketPath };
-		const secure = tls === null ? {} : dialOptions(tls);
+		const secure = tls === null ? { anchors: null } : dialOptions(tls);
 		const addresses = { lookup: lookupPeer, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: Math.ceil(ADDRESS_SHARE * timeout) };
-		buildConnector({ allowH2: false, maxCachedSessions: 0, timeout, ...addresses, ...path, ...secure })(options, done);
+		makeConnector({ timeout, ...addresses, ...path, ...secure })(options, done);
+	};
+}
+
+function connectorFrom(takeSocket: () => Promise<Duplex | null>): buildConnector.connector {
+	return (_options, done) => {
+		void takeSocket().then((socket) =>
+			socket === null ? done(new Error('the peer opened no reverse connection'), null) : done(null, socket as Socket),
+		);
 	};
 }
 

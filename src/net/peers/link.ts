@@ -1,8 +1,11 @@
 /**
- * One outgoing connection to a member: dials, writes queued frames, and reconnects with exponential backoff. Only the dialing side sends messages.
+ * One outgoing connection to a member: dials, writes queued frames, and reconnects with exponential backoff. Only this side sends messages.
  * The other side only responds to probes (empty frames that check liveness and measure the RTT). Driven by network.ts.
  *
  *   waiting --dial--> dialing --upgraded--> up --lost--> waiting
+ *
+ * While dials fail, the link can instead come up on a connection that the member has opened (reverse/dialer.ts). It then dials once per check, and
+ * changes to the direct connection as soon as it gets one.
  *
  * One write is in flight at a time. Frames that arrive in the meantime wait in the queue, where they can be replaced or dropped.
  */
@@ -16,7 +19,7 @@ import type { Random } from '../../base/random.ts';
 import { isExpiring, isWitnessMessage } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
-import { dialUpgrade, type PeerRequest, type UpgradeResult } from './http-client.ts';
+import { dialUpgrade, type PeerRefusal, type PeerRequest, type UpgradeResult } from './http-client.ts';
 import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
 
@@ -27,6 +30,19 @@ export const REPORTS_HEADER = 'x-quorate-reports';
 export const PROMISES_HEADER = 'x-quorate-promises';
 /** The same for the messages of reads with witnesses (raft/witnesses.ts). */
 export const WITNESSES_HEADER = 'x-quorate-witnesses';
+/** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
+export const PROCESS_HEADER = 'x-quorate-process';
+/** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
+export const ADVERTISED_HEADER = 'x-quorate-advertised';
+
+type Headers = Readonly<Record<string, unknown>>;
+
+export interface LinkConnection {
+	/** The URL that was dialed, or null for a reverse connection. */
+	readonly url: string | null;
+	/** The headers that the member sent with the upgrade. */
+	readonly headers: Headers;
+}
 
 const GONE = 410;
 /** Limits the size of one write, so that the frames after it stay in the queue, where they can still be replaced. */
@@ -63,7 +79,9 @@ type LinkState =
 	| {
 			readonly kind: 'up';
 			readonly socket: Duplex;
-			readonly acceptsReports: boolean;
+			readonly connection: LinkConnection;
+			/** Cancels the dial that is trying to replace a reverse connection. */
+			cancelDial: (() => void) | null;
 			isWriting: boolean;
 			stuckChecks: number;
 			/** Checks since `probedAt`. */
@@ -85,6 +103,7 @@ export class PeerLink {
 	#failures = 0;
 	/** When the grace period ends. Set from the loss of a connection until the member responds or is reported unreachable. */
 	#graceEndsAt: number | null = null;
+	#dialError: string | null = null;
 
 	constructor(options: PeerLinkOptions, events: PeerLinkEvents) {
 		this.#options = options;
@@ -97,7 +116,30 @@ export class PeerLink {
 	}
 
 	get acceptsReports(): boolean {
-		return this.#state.kind === 'up' && this.#state.acceptsReports;
+		return this.connection?.headers[REPORTS_HEADER] !== undefined;
+	}
+
+	get connection(): LinkConnection | null {
+		return this.#state.kind === 'up' ? this.#state.connection : null;
+	}
+
+	get isReversed(): boolean {
+		return this.connection?.url === null;
+	}
+
+	/** Why the last dial failed, or null if it succeeded. Failures in the grace period do not count, so that a clone gains nothing from a reset. */
+	get dialError(): string | null {
+		return this.#dialError;
+	}
+
+	get needsReverse(): boolean {
+		return !this.isUp && this.#dialError !== null;
+	}
+
+	adoptReverse(socket: Duplex, headers: Headers): void {
+		assert(this.needsReverse, 'a reverse connection must not replace a working one');
+		this.#stopDialing();
+		this.#becomeUp(socket, { url: null, headers });
 	}
 
 	/** The age of the outstanding probe, or null if there is none. */
@@ -160,6 +202,7 @@ export class PeerLink {
 		} else {
 			state.isProbeDue = true;
 			this.flush();
+			this.#maybeReplaceReverse(state);
 		}
 	}
 
@@ -181,23 +224,42 @@ export class PeerLink {
 	/** Closes the link permanently. Queued frames are still sent, because they tell a removed member that its removal is committed. */
 	close(): void {
 		const state = this.#state;
+		this.#stopDialing();
 		this.#state = { kind: 'closed' };
-		switch (state.kind) {
-			case 'waiting':
-				clearTimeout(state.timer);
-				return;
-			case 'dialing':
-				state.cancel();
-				return;
-			case 'up':
-				for (const part of this.#queue.take({ bytesMax: PEER_QUEUE_BYTES_MAX, now: performance.now() })) {
-					state.socket.write(part);
-				}
-				this.#end(state.socket);
-				return;
-			case 'closed':
-				return;
+		if (state.kind === 'up') {
+			for (const part of this.#queue.take({ bytesMax: PEER_QUEUE_BYTES_MAX, now: performance.now() })) {
+				state.socket.write(part);
+			}
+			this.#end(state.socket);
 		}
+	}
+
+	#stopDialing(): void {
+		const state = this.#state;
+		if (state.kind === 'waiting') {
+			clearTimeout(state.timer);
+		} else if (state.kind === 'dialing') {
+			state.cancel();
+		} else if (state.kind === 'up') {
+			state.cancelDial?.();
+		}
+	}
+
+	#maybeReplaceReverse(state: LinkState & { kind: 'up' }): void {
+		if (!this.isReversed || state.cancelDial !== null) {
+			return;
+		}
+		const request = this.#options.request(this.#attempt);
+		this.#attempt += 1;
+		state.cancelDial = dialUpgrade(request, PEER_PROTOCOL, (result) => {
+			state.cancelDial = null;
+			this.#dialError = result.ok ? null : describeRefusal(result);
+			if (result.ok) {
+				this.drop('a direct connection replaces the reverse connection');
+				this.#stopDialing();
+				this.#becomeUp(result.socket, { url: request.url, headers: result.headers });
+			}
+		});
 	}
 
 	#end(socket: Duplex): void {
@@ -211,10 +273,10 @@ export class PeerLink {
 		this.#attempt += 1;
 		// The start of the dial counts, because a busy process may handle an early refusal long after the member is reachable again.
 		const isInGrace = this.#graceEndsAt !== null && performance.now() < this.#graceEndsAt;
-		return { kind: 'dialing', cancel: dialUpgrade(request, PEER_PROTOCOL, (result) => this.#onDialResult(result, isInGrace)) };
+		return { kind: 'dialing', cancel: dialUpgrade(request, PEER_PROTOCOL, (result) => this.#onDialResult(result, request.url, isInGrace)) };
 	}
 
-	#onDialResult(result: UpgradeResult, isInGrace: boolean): void {
+	#onDialResult(result: UpgradeResult, url: string, isInGrace: boolean): void {
 		assert(this.#state.kind === 'dialing', () => `dial completed in state ${this.#state.kind}`);
 		const hasResponse = result.ok || result.status !== null;
 		const isUnreachable = this.#graceEndsAt !== null && !hasResponse && !isInGrace;
@@ -222,21 +284,28 @@ export class PeerLink {
 			this.#graceEndsAt = null;
 		}
 		if (!result.ok) {
+			this.#dialError = isInGrace ? this.#dialError : describeRefusal(result);
 			this.#backOff();
 			if (result.status === GONE) {
 				this.#events.removed();
 			}
-			this.#events.down(false, result.status === null ? result.reason : `${result.status} ${result.reason}`);
+			this.#events.down(false, describeRefusal(result));
 			if (isUnreachable) {
 				this.#events.unreachable();
 			}
 			return;
 		}
-		const { socket } = result;
+		this.#dialError = null;
+		this.#becomeUp(result.socket, { url, headers: result.headers });
+	}
+
+	#becomeUp(socket: Duplex, connection: LinkConnection): void {
+		const { headers } = connection;
 		const state = {
 			kind: 'up' as const,
 			socket,
-			acceptsReports: result.headers[REPORTS_HEADER] !== undefined,
+			connection,
+			cancelDial: null,
 			isWriting: false,
 			stuckChecks: 0,
 			silentChecks: 0,
@@ -257,7 +326,7 @@ export class PeerLink {
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
 		// Clients may have given up while the link was down. The `up` event makes this member resend the proposals that are still wanted.
 		this.#queue.expireAll();
-		this.#events.up({ takesPromises: result.headers[PROMISES_HEADER] !== undefined, takesWitnesses: result.headers[WITNESSES_HEADER] !== undefined });
+		this.#events.up({ takesPromises: headers[PROMISES_HEADER] !== undefined, takesWitnesses: headers[WITNESSES_HEADER] !== undefined });
 		this.flush();
 	}
 
@@ -266,6 +335,7 @@ export class PeerLink {
 		if (this.#state.kind !== 'up' || this.#state.socket !== socket) {
 			return;
 		}
+		this.#stopDialing();
 		this.#graceEndsAt = performance.now() + this.#options.timing.graceMilliseconds;
 		this.#backOff();
 		this.#events.down(true, reason);
@@ -301,6 +371,10 @@ export class PeerLink {
 		}
 		socket.uncork();
 	}
+}
+
+function describeRefusal({ status, reason }: PeerRefusal): string {
+	return status === null ? reason : `${status} ${reason}`;
 }
 
 /** Copies a part that is a small slice of a large buffer. Otherwise the queue would keep memory alive that its size limit does not count. */

@@ -33,19 +33,29 @@ export interface PeerListenOptions {
 	readonly refused?: (refused: Refused) => void;
 }
 
+export interface PeerListener extends Listener {
+	/** Serves HTTP requests on a reverse connection (reverse/dialer.ts). */
+	serve(socket: Socket): void;
+}
+
 /** Rejects with a FatalError if any URL cannot be bound. Closing the listener destroys all of its connections. */
-export function listenPeers(options: PeerListenOptions, http: HttpService): Promise<Listener> {
+export async function listenPeers(options: PeerListenOptions, http: HttpService): Promise<PeerListener> {
 	const { listenUrls: urls, access = DEFAULT_ACCESS, reusePort = false, tls, timing, logger } = options;
 	const refusals = new RefusalLog(logger, 'peer');
 	// Includes the sockets that the HTTP server does not track, such as those still in a TLS handshake.
 	const sockets = new Set<Socket>();
-	return openListener(
+	const gate = new ConnectionGate({ endpoint: 'peer', connectionsMax: CONNECTIONS_MAX, addressConnectionsMax: CONNECTIONS_MAX / 2 }, logger);
+	let http1: Http1Server | null = null;
+	const listener = await openListener(
 		{ kind: 'peer', option: '--listen-peer-urls', urls, serves: { grpc: false, http, withoutCertificate: null }, access, tls, reusePort },
 		{
-			openHttp1: (guarded) => openHttp1(timing, guarded, sockets),
+			openHttp1: (guarded) => {
+				http1 = openHttp1(timing, guarded, sockets);
+				return http1;
+			},
 			// Peer streams use the Upgrade mechanism of HTTP/1.1, which HTTP/2 lacks.
 			acceptHttp2: null,
-			gate: new ConnectionGate({ endpoint: 'peer', connectionsMax: CONNECTIONS_MAX, addressConnectionsMax: CONNECTIONS_MAX / 2 }, logger),
+			gate,
 			logger,
 			requestRefused: ({ socket }, reason) => {
 				refusals.log({ remote: canonicalAddress(socket.remoteAddress ?? ''), serverName: '', reason });
@@ -58,6 +68,12 @@ export function listenPeers(options: PeerListenOptions, http: HttpService): Prom
 			},
 		},
 	);
+	const serve = (socket: Socket): void => {
+		if (gate.admit(socket)) {
+			http1?.accept(socket);
+		}
+	};
+	return { ...listener, serve };
 }
 
 /** `requestTimeout` is off, because a snapshot transfer can take hours. Each route limits the size of its request body. */

@@ -11,6 +11,8 @@ import { isSlot, parseRows } from './rpcs.ts';
 export const MEMBERS_PATH = '/members';
 /** Response header set by a member that has the v2 API disabled. A joining member that sees it also leaves the API disabled. */
 export const V2_DISABLED_HEADER = 'x-quorate-v2-disabled';
+/** Response header set by a member whose data came from etcd. A joining member that sees it also forwards v2 writes by default. */
+export const V2_FORWARD_HEADER = 'x-quorate-v2-forward';
 
 /** Built by hand, because JSON.stringify cannot write 64-bit IDs as numbers. */
 export function membersJson(roster: PeerRoster): string {
@@ -36,9 +38,10 @@ export async function fetchMembers(url: string, tls: PeerTls, timeoutMillisecond
 	const members = parseRows(response.body.replace(/"id":(\d{1,20})/g, '"id":"$1"'), readMember);
 	const isValid = isId(clusterId) && members !== null;
 	const v2 = response.headers[V2_DISABLED_HEADER] === undefined ? {} : { isV2Disabled: true };
+	const routing = response.headers[V2_FORWARD_HEADER] === undefined ? {} : { forwardsV2: true };
 	const restoredState = response.headers[RESTORED_STATE_HEADER];
 	const restored = isRestoredState(restoredState) ? { restoredState } : {};
-	return isValid ? { clusterId, members, ...v2, ...restored } : { reason: 'its response is not a valid member list' };
+	return isValid ? { clusterId, members, ...v2, ...routing, ...restored } : { reason: 'its response is not a valid member list' };
 }
 
 function readMember({ id, slot, name = '', peerURLs, isLearner }: Readonly<Record<string, unknown>>): ReportedMember | null {

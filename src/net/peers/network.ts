@@ -1,31 +1,38 @@
 /**
  * The peer transport: the peer port and the links to all other members, behind the PeerLinks interface. Each member dials two connections to every
- * other member: control (for heartbeats) and bulk (for log entries). A member sends messages only on the connections that it dialed. Each connection
- * thus has one owner that reconnects it, and no tie-break is needed when two members dial each other at the same time.
+ * other member: control (for heartbeats) and bulk (for log entries). Each connection carries messages in one direction, so no tie-break
+ * is needed when two members dial each other at the same time. If only one of two members can dial, it opens the connections of both (reverse/).
  */
+import { randomUUID } from 'node:crypto';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { assert, must } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { hashTimeoutMilliseconds } from '../../base/limits.ts';
 import type { Metric } from '../../base/metric.ts';
 import type { Random } from '../../base/random.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { OutgoingSnapshot, PeerAddress, PeerEvents, PeerLinks } from '../../protocol/interfaces/peer-links.ts';
-import type { MemberHash, PeerStats, RttHistory } from '../../protocol/messages.ts';
+import type { MemberHash, PeerCall, PeerStats, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
+import { updateCommandFor } from '../../state/members/moved.ts';
 import { removeGradually } from '../../storage/fs/remove-gradually.ts';
 import type { Refused } from '../tls/refusal-log.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
+import { ADVERTISED_HEADER, PROCESS_HEADER, PROMISES_HEADER, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
 import type { Renew } from './renewals.ts';
+import { ReverseDialer } from './reverse/dialer.ts';
+import { mayReceiveInReverse, maySendInReverse } from './reverse/trust.ts';
 import { PeerRoster, type RosterOptions } from './roster.ts';
 import { COMPACTION_HASH, callPeer, HASH } from './rpcs.ts';
 import { recentRttMetrics } from './rtt-stats.ts';
-import { type PeerServerPorts, SNAPSHOT_PATH, servePeers } from './server.ts';
+import { type PeerServerPorts, SNAPSHOT_PATH, type StreamRequest, servePeers } from './server.ts';
 import { SnapshotReceiver } from './snapshots/receiver.ts';
 import { OutgoingTransfer } from './snapshots/sender.ts';
 import { PeerTraffic, type Traffic } from './traffic.ts';
@@ -43,6 +50,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly migrationKey?: (id: string) => string | null;
 	/** Defaults to true. */
 	readonly servesV2?: boolean;
+	/** Whether joining members should forward v2 writes by default. Defaults to false. */
+	readonly forwardsV2?: boolean;
 	/** The store's quota, which determines the timeout for hashes. */
 	readonly quotaBytes?: number;
 }
@@ -79,11 +88,15 @@ export async function openPeerNetwork(options: PeerNetworkOptions): Promise<Peer
 			renew: options.renew ?? null,
 			migrationKey: options.migrationKey,
 			servesV2: options.servesV2 ?? true,
-			stream: (from, channel, socket, head) => links.accept(from, channel, socket, head),
+			forwardsV2: options.forwardsV2 ?? false,
+			streamHeaders: links.streamHeaders,
+			conflictOf: (request) => links.conflictOf(request),
+			stream: (request, head) => links.accept(request, head),
 			snapshot: (from, request, response) => void receiver.receive(from, request, response),
 			dispatch: (work) => options.executor.run(() => work(links.events)),
 		};
 		const listener = await listenPeers({ ...options, refused: (refused) => links.noteRefusal(refused) }, servePeers(ports));
+		links.serve = (socket) => listener.serve(socket as Socket);
 		const close = async (): Promise<void> => {
 			receiver.close();
 			links.close();
@@ -102,13 +115,20 @@ const UNKNOWN_MEMBER = '0';
 /** How long stats() keeps reporting a TLS rejection. Members redial at least once per second, so a persistent problem stays visible. */
 const REFUSAL_MILLISECONDS = 15_000;
 const REFUSAL_CHARACTERS_MAX = 300;
+/** A member that no peer has dialed by this check reports whether its peer URLs have changed. */
+const MOVED_AT_CHECK = 3;
 
 class UndiciPeerLinks implements PeerLinks {
 	readonly roster: PeerRoster;
+	/** Sent with both the request and the response of an upgrade. */
+	readonly streamHeaders: Readonly<Record<string, string>>;
+	/** Passes a reverse connection to the HTTP server, once that exists. */
+	serve: (socket: Duplex) => void = (socket) => socket.destroy();
 	readonly #options: PeerNetworkOptions;
 	readonly #peers = new Map<Slot, OutgoingPeer>();
+	readonly #reverseDialers = new Map<Slot, ReverseDialer>();
 	/** Keyed by sender and channel. A new connection replaces the old one, which is half-open or soon will be. */
-	readonly #inbound = new Map<string, { readonly from: Slot; readonly connection: PeerInbound }>();
+	readonly #inbound = new Map<string, { readonly from: Slot; readonly isReverse: boolean; readonly connection: PeerInbound }>();
 	/** Snapshot transfers in progress, by recipient. */
 	readonly #snapshots = new Map<Slot, OutgoingTransfer>();
 	/** The transfer whose file is still being written. The store writes one file at a time. */
@@ -127,10 +147,19 @@ class UndiciPeerLinks implements PeerLinks {
 	#isAwaitingConfirmation = false;
 	/** True once a peer has connected to this process. Until then, this member cannot be waiting for a response from another member. */
 	#wasConnected = false;
+	#checkCount = 0;
 	#isClosed = false;
 
 	constructor(options: PeerNetworkOptions) {
 		this.#options = options;
+		this.streamHeaders = {
+			[REPORTS_HEADER]: '1',
+			[PROMISES_HEADER]: '1',
+			[WITNESSES_HEADER]: '1',
+			[PROCESS_HEADER]: randomUUID(),
+			// The path of a Unix socket may contain characters that a header cannot.
+			[ADVERTISED_HEADER]: options.advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
+		};
 		this.#traffic = new PeerTraffic(options.selfId);
 		this.roster = new PeerRoster(
 			options,
@@ -229,12 +258,17 @@ class UndiciPeerLinks implements PeerLinks {
 
 	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void, isCompaction = false): void {
 		const { tls, executor, quotaBytes = 0 } = this.#options;
-		const pending = [...this.#peers.values()].map(async ({ address }) => {
-			const target = { urls: address.urls, headers: this.roster.headersTo(address), tls };
+		const pending = [...this.#peers.values()].map(async ({ address, route }) => {
+			const target = { urls: address.urls, headers: this.roster.headersTo(address), tls, ...route };
 			const hash = await callPeer(isCompaction ? COMPACTION_HASH : HASH, revision, target, hashTimeoutMilliseconds(quotaBytes));
 			return hash === null ? [] : [{ id: address.id, ...hash }];
 		});
 		void Promise.all(pending).then((hashes) => executor.run(() => this.#isClosed || done(hashes.flat())));
+	}
+
+	callInReverse(call: PeerCall, done: (body: string | null) => void): void {
+		const peer = [...this.#peers.values()].find(({ address }) => address.id === call.to);
+		void Promise.resolve(peer?.callInReverse(call) ?? null).then((body) => this.#options.executor.run(() => this.#isClosed || done(body)));
 	}
 
 	/** Records a TLS rejection. The reason is sanitized, because it may quote an untrusted certificate and is printed in terminals. */
@@ -273,8 +307,25 @@ class UndiciPeerLinks implements PeerLinks {
 		);
 	}
 
+	conflictOf(request: StreamRequest): string | null {
+		const peer = this.#peers.get(request.from);
+		const isEncrypted = 'encrypted' in request.socket;
+		if (request.isReverse && (peer === undefined || !maySendInReverse(peer.address.urls, isEncrypted, this.#options.tls?.settings ?? null))) {
+			return 'a reverse connection requires a verified client certificate';
+		}
+		return peer?.conflictOf(request) ?? null;
+	}
+
 	/** Takes over a verified incoming connection from a member. */
-	accept(from: Slot, channel: Channel, socket: Duplex, head: Uint8Array): void {
+	accept(request: StreamRequest, head: Uint8Array): void {
+		if (request.isReverse) {
+			must(this.#peers.get(request.from), 'the peer of a reverse connection').adoptReverse(request);
+		} else {
+			this.#receive(request, request.use, head);
+		}
+	}
+
+	#receive({ from, socket, isReverse }: Pick<StreamRequest, 'from' | 'socket' | 'isReverse'>, channel: Channel, head: Uint8Array): void {
 		const key = `${from}/${channel}`;
 		this.#wasConnected = true;
 		this.#inbound.get(key)?.connection.destroy();
@@ -290,7 +341,7 @@ class UndiciPeerLinks implements PeerLinks {
 				}
 			},
 		});
-		this.#inbound.set(key, { from, connection });
+		this.#inbound.set(key, { from, isReverse, connection });
 		if (this.#isClosed) {
 			connection.destroy();
 		} else {
@@ -353,6 +404,7 @@ class UndiciPeerLinks implements PeerLinks {
 		const known = this.#peers.get(member.slot);
 		if (known === undefined) {
 			this.#peers.set(member.slot, this.#openPeer(member));
+			this.#reverseDialers.set(member.slot, this.#openReverseDialer(member.slot));
 		} else {
 			known.address = member;
 		}
@@ -398,23 +450,47 @@ class UndiciPeerLinks implements PeerLinks {
 			random,
 			logger,
 			request: (address, path, attempt) => this.#request(address, path, attempt),
+			connected: () => this.#reverseDialers.get(member.slot)?.dialMissing(),
 			traffic: this.#traffic.of(member.id),
 			removed: () => this.#onRemovalConfirmed(),
 			notify: (report) => executor.run(() => this.#isClosed || report(this.events)),
 		});
 	}
 
+	#openReverseDialer(from: Slot): ReverseDialer {
+		const { listenUrls, tls } = this.#options;
+		return new ReverseDialer({
+			request: (path) => {
+				const peer = this.#peers.get(from);
+				const url = peer?.connection?.url ?? null;
+				if (url === null || peer?.connection?.headers[PROCESS_HEADER] === undefined) {
+					return null;
+				}
+				return mayReceiveInReverse(listenUrls, url, tls?.settings ?? null) ? { ...this.#request(peer.address, path, 0), url } : null;
+			},
+			inbound: (channel) => {
+				const inbound = this.#inbound.get(`${from}/${channel}`);
+				return inbound === undefined ? null : inbound.isReverse ? 'reverse' : 'direct';
+			},
+			receive: (channel, socket) => this.#receive({ from, socket, isReverse: true }, channel, EMPTY_BYTES),
+			serve: (socket) => this.serve(socket),
+		});
+	}
+
 	#request(member: PeerAddress, path: string, attempt: number): PeerRequest {
 		const url = must(member.urls[attempt % member.urls.length], `a peer URL of member ${member.id}`);
 		const { tls, timing } = this.#options;
-		const headers = this.roster.headersTo(member);
+		const headers = { ...this.roster.headersTo(member), ...this.streamHeaders };
 		return { url, path, headers, expected: this.roster.headersFrom(member), tls, timeoutMilliseconds: timing.dialMilliseconds };
 	}
 
 	#newTransfer(file: OutgoingSnapshot, member: PeerAddress): OutgoingTransfer {
 		const { timing, logger, snapshotBytesPerSecond: bytesPerSecond = 0 } = this.#options;
 		// The member's URLs can be updated during the transfer.
-		const request = (urlNumber: number): PeerRequest => this.#request(this.#peers.get(file.to)?.address ?? member, SNAPSHOT_PATH, urlNumber);
+		const request = (urlNumber: number): PeerRequest => {
+			const peer = this.#peers.get(file.to);
+			return { ...this.#request(peer?.address ?? member, SNAPSHOT_PATH, urlNumber), ...peer?.route };
+		};
 		const transfer = new OutgoingTransfer(file, member.id, { request, timing, bytesPerSecond, logger });
 		void this.#traffic.of(member.id).snapshot(transfer.result);
 		return transfer;
@@ -423,6 +499,8 @@ class UndiciPeerLinks implements PeerLinks {
 	#removePeer(slot: Slot, peer: OutgoingPeer): void {
 		peer.close();
 		this.#peers.delete(slot);
+		this.#reverseDialers.get(slot)?.close();
+		this.#reverseDialers.delete(slot);
 		this.#snapshots.get(slot)?.abort();
 		if (this.#prefix?.file.to === slot) {
 			this.cancelSnapshotPrefix();
@@ -440,6 +518,23 @@ class UndiciPeerLinks implements PeerLinks {
 		}
 		for (const { connection } of this.#inbound.values()) {
 			connection.check(this.#options.timing.silentChecksMax);
+		}
+		for (const dialer of this.#reverseDialers.values()) {
+			dialer.check();
+		}
+		if (this.#peers.size > 0 && ++this.#checkCount === MOVED_AT_CHECK) {
+			this.#maybeLogMove();
+		}
+	}
+
+	/** If a peer has dialed this member, the member list is right, and only the flag is outdated. */
+	#maybeLogMove(): void {
+		const { selfId, advertiseUrls, logger } = this.#options;
+		const self = this.roster.members.find(({ id }) => id === selfId);
+		const remedy = self === undefined ? null : updateCommandFor(self, advertiseUrls.join(','));
+		if (remedy !== null && [...this.#inbound.values()].every(({ isReverse }) => isReverse)) {
+			const message = 'no peer has dialed this member, and the member list has other peer URLs than it advertises; if it has moved, update the list';
+			logger.log('warn', message, { 'listed-peer-urls': self?.urls ?? [], remedy });
 		}
 	}
 }

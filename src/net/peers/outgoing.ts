@@ -1,16 +1,19 @@
 /** The two outgoing links to one member (control and bulk), with their RTT statistics. Reports disconnects and logs changes of link state. */
+
 import type { Random } from '../../base/random.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { PeerAddress, PeerEvents } from '../../protocol/interfaces/peer-links.ts';
-import type { LatencyStats, RttHistory } from '../../protocol/messages.ts';
+import type { LatencyStats, PeerCall, RttHistory } from '../../protocol/messages.ts';
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
-import type { PeerRequest } from './http-client.ts';
-import { PeerLink } from './link.ts';
+import { updateCommandFor } from '../../state/members/moved.ts';
+import { ConnectionPool, fetchText, type PeerRequest } from './http-client.ts';
+import { ADVERTISED_HEADER, type LinkConnection, PeerLink, PROCESS_HEADER } from './link.ts';
 import { LatencyMeter } from './meters.ts';
+import { ReverseSockets } from './reverse/sockets.ts';
 import { RttHistoryRecorder } from './rtt-history.ts';
 import { HourRtts, RecentRtts } from './rtt-stats.ts';
-import { STREAM_PATHS } from './server.ts';
+import { STREAM_PATHS, type StreamRequest } from './server.ts';
 import type { PeerTiming } from './timing.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -23,6 +26,8 @@ export interface OutgoingPeerPorts {
 	readonly removed: () => void;
 	/** Reports an event to the peer actor. All events but `linkDown` are for the control link only. */
 	readonly notify: (report: (events: PeerEvents) => void) => void;
+	/** Called when the control link comes up. */
+	readonly connected: () => void;
 	readonly traffic: Traffic;
 }
 
@@ -38,6 +43,8 @@ export class OutgoingPeer {
 	readonly #ports: OutgoingPeerPorts;
 	readonly #control: PeerLink;
 	readonly #bulk: PeerLink;
+	readonly #reverseSockets = new ReverseSockets();
+	readonly #reversePool = new ConnectionPool();
 	/** A lost connection is not reported again until one of the two links has reconnected. */
 	#isLossReported = false;
 	#losses = 0;
@@ -90,6 +97,55 @@ export class OutgoingPeer {
 		return this.#control.isUp;
 	}
 
+	get connection(): LinkConnection | null {
+		return this.#control.connection;
+	}
+
+	/** Returns why a connection from the peer must be rejected, or null. */
+	conflictOf({ isReverse, use, headers }: StreamRequest): string | null {
+		const [connected, asking] = [this.connection?.headers[PROCESS_HEADER], headers[PROCESS_HEADER]];
+		if (connected !== undefined && asking !== undefined && connected !== asking) {
+			// If the peer's machine has restarted, the probe ends the stale connection.
+			this.probe();
+			return `another process is connected as member ${this.address.id}: a copy of its data directory must not be started`;
+		}
+		const isNeeded = {
+			[CHANNEL.control]: this.#control.needsReverse,
+			[CHANNEL.bulk]: this.#control.isUp && this.#bulk.needsReverse,
+			http: this.#control.isReversed,
+		};
+		return !isReverse || isNeeded[use] ? null : 'no reverse connection is needed';
+	}
+
+	/** The request must be free of conflicts. */
+	adoptReverse({ use, socket, headers }: StreamRequest): void {
+		if (use === 'http') {
+			this.#reverseSockets.add(socket);
+		} else if (use === CHANNEL.bulk) {
+			this.#bulk.adoptReverse(socket, headers);
+		} else {
+			this.#control.adoptReverse(socket, headers);
+			const remedy = updateCommandFor(this.address, this.#advertised) ?? 'check the firewall and the peer URLs';
+			this.#log('warn', 'cannot dial a peer; using connections that the peer opens', use, { reason: this.#control.dialError ?? '', remedy });
+		}
+	}
+
+	/** The fields that make an HTTP request use a reverse connection, if the control link does. */
+	get route(): Pick<PeerRequest, 'takeSocket'> {
+		return this.#control.isReversed ? { takeSocket: () => this.#reverseSockets.take(this.#ports.timing.dialMilliseconds) } : {};
+	}
+
+	/** Returns the body of the response. Returns null if the call fails, or if the control link is not reversed. */
+	async callInReverse({ method, path, headers, body, keepsConnection, timeoutMilliseconds }: PeerCall): Promise<string | null> {
+		if (!this.#control.isReversed) {
+			return null;
+		}
+		const base = this.#ports.request(this.address, path, 0);
+		const request = { ...base, ...this.route, headers: { ...base.headers, ...headers }, timeoutMilliseconds };
+		const response = await (keepsConnection ? this.#reversePool.post(request, body) : fetchText(request, method, body));
+		return response.ok ? response.body : null;
+	}
+
 	/** Starts an extra RTT measurement, so that the statistics stay fresh while a client is polling them. */
 	probe(): void {
 		this.#control.probe();
@@ -105,6 +161,7 @@ export class OutgoingPeer {
 			unanswered: this.#control.unansweredMilliseconds,
 			isUp: this.#control.isUp,
 			lastError: this.#logged.get(CHANNEL.control) ?? null,
+			...(this.#control.isReversed ? { reverse: { dialError: this.#control.dialError ?? '', advertised: this.#advertised } } : {}),
 		};
 	}
 
@@ -116,6 +173,16 @@ export class OutgoingPeer {
 	close(): void {
 		this.#control.close();
 		this.#bulk.close();
+		this.#closeReverseRequests();
+	}
+
+	get #advertised(): string {
+		return String(this.connection?.headers[ADVERTISED_HEADER] ?? '');
+	}
+
+	#closeReverseRequests(): void {
+		this.#reverseSockets.clear();
+		this.#reversePool.close();
 	}
 
 	#openLink(channel: Channel): PeerLink {
@@ -155,6 +222,7 @@ export class OutgoingPeer {
 			// This message is copied from etcd, because start scripts take it as proof that the member still belongs to its cluster.
 			this.#log('info', 'established TCP streaming connection with remote peer', channel, { 'remote-peer-id': this.address.id });
 			this.#ports.notify((events) => events.linkUp(this.address.slot, features));
+			this.#ports.connected();
 		}
 	}
 
@@ -176,6 +244,7 @@ export class OutgoingPeer {
 		// If the host is unresponsive, the bulk connection is dead too. Drop it now, because it would not time out until its send buffer filled up.
 		if (channel === CHANNEL.control) {
 			this.#bulk.drop('the control connection was lost');
+			this.#closeReverseRequests();
 			this.#hour.noteLost(performance.now());
 		}
 		if (!this.#isLossReported) {

@@ -13,7 +13,7 @@ import type { PeerEvents } from '../../protocol/interfaces/peer-links.ts';
 import type { PeerHash, RttHistory, RttSeries } from '../../protocol/messages.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import { SLOT_MAX } from '../../state/members/storage.ts';
-import { type ConnectionPool, fetchText, type PeerTls } from './http-client.ts';
+import { type ConnectionPool, fetchText, type PeerRequest, type PeerTls } from './http-client.ts';
 
 export interface PeerRpc<Input, Output> {
 	readonly method: 'GET' | 'POST';
@@ -222,7 +222,7 @@ function readWitness(value: unknown): LeaseRequest['witness'] {
 	return { member: member as Slot, term: term as Term, match: isCount(match, 0) ? (match as Index) : null, confirmsTerm: confirmsTerm === true };
 }
 
-export interface RpcTarget {
+export interface RpcTarget extends Pick<PeerRequest, 'takeSocket'> {
 	/** Tried in order until one responds. */
 	readonly urls: readonly string[];
 	/** The headers that identify the sender and the recipient. */
@@ -236,12 +236,12 @@ export interface RpcTarget {
 export async function callPeer<Input, Output>(
 	{ method, path, keepsConnection, write, check }: PeerRpc<Input, Output>,
 	input: Input,
-	{ urls, headers, tls, connections }: RpcTarget,
+	{ urls, headers, connections, ...transport }: RpcTarget,
 	timeoutMilliseconds: number,
 ): Promise<Output | null> {
 	const { headers: more = {}, body = '' } = write(input);
 	for (const url of urls) {
-		const request = { url, path, headers: { ...headers, ...more }, expected: {}, tls, timeoutMilliseconds };
+		const request = { url, path, headers: { ...headers, ...more }, expected: {}, ...transport, timeoutMilliseconds };
 		const response = await (keepsConnection && connections !== undefined ? connections.post(request, body) : fetchText(request, method, body));
 		if (response.ok) {
 			return check(response.body, input);

@@ -3,7 +3,7 @@
  * Untrusted clients may be able to reach the port, so the sender is checked against the member list (roster.ts) before a request body is read.
  */
 
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Slot } from '../../base/brand.ts';
 import { canonicalAddress } from '../../base/ip-address.ts';
@@ -14,8 +14,8 @@ import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { readBounded } from '../http1/client.ts';
 import type { HttpService } from '../listeners/origin-guard.ts';
-import { PEER_PROTOCOL, PROMISES_HEADER, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
-import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER } from './members-page.ts';
+import { PEER_PROTOCOL } from './link.ts';
+import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER, V2_FORWARD_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
 import type { PeerRoster } from './roster.ts';
 import { type MemberFiles, PEER_RPCS, type PeerRpc } from './rpcs.ts';
@@ -24,22 +24,43 @@ export const STREAM_PATHS: Readonly<Record<Channel, string>> = {
 	[CHANNEL.control]: '/raft/stream/control',
 	[CHANNEL.bulk]: '/raft/stream/bulk',
 };
+/** What a reverse connection (reverse/dialer.ts) carries. */
+export type ReverseUse = Channel | 'http';
+export const REVERSE_PATHS: Readonly<Record<ReverseUse, string>> = {
+	[CHANNEL.control]: '/raft/reverse/control',
+	[CHANNEL.bulk]: '/raft/reverse/bulk',
+	http: '/raft/reverse/http',
+};
 export const SNAPSHOT_PATH = '/raft/snapshot';
 export const SNAPSHOT_PREFIX_PATH = '/raft/snapshot/prefix';
 export const SNAPSHOT_OFFSET_PATH = '/raft/snapshot/offset';
 const REQUEST_BYTES_MAX = 64 * 2 ** 10;
+
+type StreamKind = { readonly isReverse: false; readonly use: Channel } | { readonly isReverse: true; readonly use: ReverseUse };
+/** An upgrade request from a verified member. */
+export type StreamRequest = StreamKind & { readonly from: Slot; readonly headers: IncomingHttpHeaders; readonly socket: Duplex };
+
+const STREAM_KINDS = new Map<string, StreamKind>([
+	...Object.values(CHANNEL).map((use) => [STREAM_PATHS[use], { isReverse: false, use }] as const),
+	...[...Object.values(CHANNEL), 'http' as const].map((use) => [REVERSE_PATHS[use], { isReverse: true, use }] as const),
+]);
 
 export interface PeerServerPorts extends MemberFiles {
 	readonly roster: PeerRoster;
 	readonly logger: Logger;
 	/** The etcd API version that this member implements, such as 3.7.1. */
 	readonly versionText: string;
-	stream(from: Slot, channel: Channel, socket: Duplex, head: Uint8Array): void;
+	/** Describe this process in each upgrade response. */
+	readonly streamHeaders: Readonly<Record<string, string>>;
+	/** Returns why the stream cannot be used now, or null if it can. */
+	conflictOf(request: StreamRequest): string | null;
+	stream(request: StreamRequest, head: Uint8Array): void;
 	/** Handles an incoming snapshot or a query for its offset, and is responsible for sending the response. */
 	snapshot(from: Slot, request: IncomingMessage, response: ServerResponse): void;
 	/** Renews the certificates of other members. Null if this member has no CA. */
 	readonly renew: Renew | null;
 	readonly servesV2: boolean;
+	readonly forwardsV2: boolean;
 	/** Runs an RPC handler on the peer actor's executor. */
 	dispatch(work: (events: PeerEvents) => void): void;
 }
@@ -57,8 +78,8 @@ export function servePeers(ports: PeerServerPorts): HttpService {
 
 function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
 	socket.on('error', () => {});
-	const channel = channelOf(request);
-	if (channel === null) {
+	const kind = STREAM_KINDS.get(request.url ?? '');
+	if (kind === undefined) {
 		refuseUpgrade(ports, socket, 404, 'no such stream');
 		return;
 	}
@@ -72,21 +93,21 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		refuseUpgrade(ports, socket, check.status, check.reason);
 		return;
 	}
+	const stream = { ...kind, from: check.from, headers: request.headers, socket };
+	const conflict = ports.conflictOf(stream);
+	if (conflict !== null) {
+		refuseUpgrade(ports, socket, 409, conflict);
+		return;
+	}
 	const lines = [
 		'HTTP/1.1 101 Switching Protocols',
 		'Connection: Upgrade',
 		`Upgrade: ${PEER_PROTOCOL}`,
-		`${REPORTS_HEADER}: 1`,
-		`${PROMISES_HEADER}: 1`,
-		`${WITNESSES_HEADER}: 1`,
+		...Object.entries(ports.streamHeaders).map(([name, value]) => `${name}: ${value}`),
 		...ownHeaderLines(ports),
 	];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);
-	ports.stream(check.from, channel, socket, head);
-}
-
-function channelOf(request: IncomingMessage): Channel | null {
-	return Object.values(CHANNEL).find((channel) => STREAM_PATHS[channel] === request.url) ?? null;
+	ports.stream(stream, head);
 }
 
 function refuseUpgrade(ports: PeerServerPorts, socket: Duplex, status: number, reason: string): void {
@@ -104,7 +125,7 @@ export type PeerRoute = { readonly method: string | null; readonly path: string 
 	| { readonly callers: 'members'; readonly handle: MemberHandler }
 );
 
-/** Everything that the peer port serves, except for the upgrades in STREAM_PATHS. */
+/** Everything that the peer port serves, except for the upgrades in STREAM_PATHS and REVERSE_PATHS. */
 export const PEER_ROUTES: readonly PeerRoute[] = [
 	...PEER_RPCS.map((rpc) => rpcRoute(rpc as PeerRpc<unknown, unknown>)),
 	{ method: 'POST', path: SNAPSHOT_PATH, callers: 'members', handle: (ports, ...call) => ports.snapshot(...call) },
@@ -196,13 +217,16 @@ function serveProbe(_ports: PeerServerPorts, _request: IncomingMessage, response
 	respondText(response, `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
 }
 
-function serveMembers({ roster, servesV2 }: PeerServerPorts, request: IncomingMessage, response: ServerResponse): void {
+function serveMembers({ roster, servesV2, forwardsV2 }: PeerServerPorts, request: IncomingMessage, response: ServerResponse): void {
 	if (roster.clusterId === null) {
 		refuse(request, response, 503, 'this member does not know its cluster yet');
 		return;
 	}
 	if (!servesV2) {
 		response.setHeader(V2_DISABLED_HEADER, 'true');
+	}
+	if (forwardsV2) {
+		response.setHeader(V2_FORWARD_HEADER, 'true');
 	}
 	if (roster.restoredState !== undefined) {
 		response.setHeader(RESTORED_STATE_HEADER, roster.restoredState);

@@ -8,11 +8,12 @@ import type { ActorContext } from '../../runtime/threads/actor-thread.ts';
 import type { MemberRecord } from '../../state/members/record.ts';
 import type { LmdbReaders } from '../../storage/lmdb/reader-provider.ts';
 import { TlsMaterial } from '../tls/tls-material.ts';
-import { fetchVersion } from './fetch-version.ts';
+import { fetchVersion, parseVersionResponse } from './fetch-version.ts';
 import { ConnectionPool } from './http-client.ts';
 import { checkBeforeServing } from './initial-corrupt-check.ts';
+import { type CallInReverse, ReverseCalls } from './reverse/calls.ts';
 import type { PeerRpc } from './rpcs.ts';
-import { callPeer, identityHeaders, LEASES } from './rpcs.ts';
+import { callPeer, identityHeaders, LEASES, VERSIONS } from './rpcs.ts';
 
 /** Timeout for simple queries to another member, such as the leader's replication progress. */
 const PEER_QUERY_MILLISECONDS = 400;
@@ -26,14 +27,22 @@ const LEASES_MILLISECONDS = 2_000;
 type Peer = Pick<MemberRecord, 'id' | 'peerUrls'>;
 export type PeerClient = Awaited<ReturnType<typeof openPeerClient>>;
 
-export async function openPeerClient({ config, self: { clusterId, memberId: selfId } }: ActorContext<'api'>, logger: Logger) {
+export async function openPeerClient(
+	{ config, self: { clusterId, memberId: selfId } }: ActorContext<'api'>,
+	logger: Logger,
+	callInReverse: CallInReverse,
+) {
 	const tls = await TlsMaterial.openIfSecured(config.peerTls, logger);
 	const connections = new ConnectionPool();
+	const reverse = new ReverseCalls(callInReverse);
 	const targetOf = ({ id, peerUrls }: Peer) => ({ urls: peerUrls, headers: identityHeaders({ clusterId, selfId, to: id }), tls, connections });
 	const call = <Input, Output>(member: Peer, rpc: PeerRpc<Input, Output>, input: Input, milliseconds = PEER_QUERY_MILLISECONDS) =>
-		callPeer(rpc, input, targetOf(member), milliseconds);
+		reverse.call({ to: member.id, rpc, input, milliseconds }, () => callPeer(rpc, input, targetOf(member), milliseconds));
 	const actorPorts: Pick<ApiActorPorts, 'fetchVersion' | 'queryLeader'> = {
-		fetchVersion: (member, done) => void fetchVersion(targetOf(member), VERSION_MILLISECONDS).then(done),
+		fetchVersion: (member, done) => {
+			const call = { to: member.id, rpc: { ...VERSIONS, check: parseVersionResponse }, input: {}, milliseconds: VERSION_MILLISECONDS };
+			void reverse.call(call, () => fetchVersion(targetOf(member), VERSION_MILLISECONDS)).then(done);
+		},
 		queryLeader: (leader, request, done) => void call(leader, LEASES, request, LEASES_MILLISECONDS).then(done),
 	};
 	return { tls, call, actorPorts, close: () => connections.close() };

@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import type { DetailedPeerCertificate } from 'node:tls';
 import { canonicalAddress } from '../../base/ip-address.ts';
 import type { TlsSettings } from '../../config/settings/tls.ts';
+import { CHAIN_MAX } from '../trust/anchors.ts';
 
 /** DNS lookups through the system's resolver. */
 export interface Lookups {
@@ -17,8 +18,7 @@ export interface AlternativeNames {
 	readonly names: readonly string[];
 }
 
-const CHAIN_MAX = 16;
-const RSA_BITS_MIN = 2_048;
+export const NO_ALTERNATIVE_NAME = 'the certificate has no subject alternative name';
 /** Matches one entry of Node's `subjectAltName` string. Values with unusual characters are quoted as JSON. */
 const ENTRY = /(?:^|, )([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^",]*)/gy;
 
@@ -30,7 +30,7 @@ export function refusalOfChain(
 ): string | null {
 	const revokedOne = revoked.size === 0 ? null : findRevoked(chain, revoked);
 	if (revokedOne !== null) {
-		return `the certificate with serial number ${revokedOne} is revoked`;
+		return revokedMessage(revokedOne);
 	}
 	const { allowedNames, allowedHosts } = rules;
 	const commonNames = [chain.subject?.CN ?? []].flat();
@@ -44,36 +44,17 @@ export function refusalOfChain(
 	return null;
 }
 
-/** Returns why the chain fails OpenSSL's security level 2, or null if it passes. The signature algorithm of the root is not checked. */
-export function weaknessOf(chain: DetailedPeerCertificate): string | null {
-	let certificate = chain;
-	for (let depth = 0; depth < CHAIN_MAX; depth++) {
-		const parsed = new X509Certificate(certificate.raw);
-		const where = depth === 0 ? '' : `, in the certificate of ${certificate.subject.CN ?? 'its issuer'}`;
-		const { modulusLength } = parsed.publicKey.asymmetricKeyDetails ?? {};
-		if (modulusLength !== undefined && modulusLength < RSA_BITS_MIN) {
-			return `a key of ${modulusLength} bits is too short (at least ${RSA_BITS_MIN} are required)${where}`;
-		}
-		const issuer = certificate.issuerCertificate;
-		const isRoot = issuer === undefined || issuer === certificate || issuer.fingerprint256 === certificate.fingerprint256;
-		// Node before 24.9 does not report the algorithm.
-		const algorithm: string | undefined = parsed.signatureAlgorithm;
-		if (!isRoot && /sha1|md5/i.test(algorithm ?? '')) {
-			return `the signature algorithm ${algorithm} is too weak${where}`;
-		}
-		if (isRoot) {
-			return null;
-		}
-		certificate = issuer;
-	}
-	return null;
+/** As in etcd, every certificate that a client has sent counts, even one that is not needed for the chain. */
+export function refusalOfPresented(presented: readonly X509Certificate[], revoked: ReadonlySet<string>): string | null {
+	const serial = presented.map(({ serialNumber }) => normalizeSerial(serialNumber)).find((each) => revoked.has(each));
+	return serial === undefined ? null : revokedMessage(serial);
 }
 
 /** Returns null if the certificate matches the address that the peer connects from. Otherwise returns the reason for rejecting it. */
 export async function refusalOfAddress(certificate: X509Certificate, address: string, lookups: Lookups): Promise<string | null> {
 	const { addresses, names } = alternativeNames(certificate.subjectAltName ?? '');
 	if (addresses.length === 0 && names.length === 0) {
-		return 'the certificate has no subject alternative name';
+		return NO_ALTERNATIVE_NAME;
 	}
 	const unmapped = canonicalAddress(address);
 	if (certificate.checkIP(unmapped) !== undefined || (names.length > 0 && (await isAddressOf(unmapped, names, lookups)))) {
@@ -103,7 +84,7 @@ export function normalizeSerial(hex: string): string {
 }
 
 /** Only subject alternative names count, not the common name. */
-function isValidForHost(certificate: X509Certificate, host: string): boolean {
+export function isValidForHost(certificate: X509Certificate, host: string): boolean {
 	return isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) !== undefined : certificate.checkIP(host) !== undefined;
 }
 
@@ -129,4 +110,8 @@ function findRevoked(chain: DetailedPeerCertificate, revoked: ReadonlySet<string
 		at = next === at ? undefined : next;
 	}
 	return null;
+}
+
+function revokedMessage(serial: string): string {
+	return `the certificate with serial number ${serial} is revoked`;
 }

@@ -3,13 +3,16 @@
  * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in net/listeners/listener.ts.
  */
 
+import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { createServer, type DetailedPeerCertificate, type Server, type TLSSocket } from 'node:tls';
 import { canonicalAddress } from '../../base/ip-address.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { SYSTEM_LOOKUPS } from '../lookups.ts';
 import type { TlsAcceptor } from '../protocol-sniffer.ts';
-import { refusalOfAddress, refusalOfChain, weaknessOf } from './certificate-rules.ts';
+import { hasUnsupportedCurve, UNSUPPORTED_CURVE } from '../trust/curves.ts';
+import { keepPresentedChains, takePresentedChain } from '../trust/presented-chain.ts';
+import { refusalOfAddress, refusalOfChain, refusalOfPresented } from './certificate-rules.ts';
 import { RefusalLog, type Refused } from './refusal-log.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
 
@@ -37,6 +40,7 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
 	ERR_TLS_HANDSHAKE_TIMEOUT: `the TLS handshake timed out after ${HANDSHAKE_MILLISECONDS / 1_000} s`,
 };
 const CONNECTION_RESET = 'ECONNRESET';
+/** Node's code for the errors of OpenSSL that it has no name for, such as a short key. */
 const UNSPECIFIED_CODE = 'UNSPECIFIED';
 
 /** The returned server is not listening. `accept` may be called some time after the handshake, because DNS lookups may be needed. */
@@ -51,14 +55,7 @@ export function makeSecureServer(
 		ports.refused?.(refused);
 	};
 	let loaded = material.current();
-	const server = createServer({
-		...loaded.server,
-		ALPNProtocols: [...options.protocols],
-		requestCert: material.settings.requiresCertificate,
-		// The certificate is verified below, because Node would close a rejected connection without reporting why.
-		rejectUnauthorized: false,
-		handshakeTimeout: HANDSHAKE_MILLISECONDS,
-	});
+	const server = createTlsServer(material, loaded, options);
 	// Must run before Node's own listener, which starts the handshake.
 	server.prependListener('connection', (socket: Socket) => {
 		// Makes Node cache the address, which is otherwise unavailable after the connection closes.
@@ -83,15 +80,18 @@ export function makeSecureServer(
 			ports.accept(socket);
 			return;
 		}
+		const presented = takePresentedChain(socket);
 		const check = async (): Promise<void> => {
-			const refusal = await verifyClient(socket, material, loaded).catch((error) => `cannot read the client certificate: ${String(error)}`);
+			const refusal = await verifyClient(socket, presented, material, loaded).catch(
+				(error) => `cannot read the client certificate: ${String(error)}`,
+			);
 			if (refusal !== null) {
 				refuse(refusal);
 			} else if (!socket.destroyed) {
 				ports.accept(socket);
 			}
 		};
-		if (socket.getPeerX509Certificate() === undefined && options.acceptAnonymous !== undefined) {
+		if (presented.length === 0 && options.acceptAnonymous !== undefined) {
 			options.acceptAnonymous(socket, () => void check());
 		} else {
 			void check();
@@ -116,27 +116,48 @@ export function acceptorOf(server: Server, isTlsOnly: boolean): TlsAcceptor {
 	};
 }
 
-async function verifyClient(socket: TLSSocket, { settings }: TlsMaterial, { revoked }: LoadedTls): Promise<string | null> {
-	const certificate = socket.getPeerX509Certificate();
+function createTlsServer({ settings }: TlsMaterial, loaded: LoadedTls, { protocols }: SecureServerOptions): Server {
+	const server = createServer({
+		...loaded.server,
+		ALPNProtocols: [...protocols],
+		requestCert: settings.requiresCertificate,
+		// verifyClient decides, because Node would close a rejected connection without reporting why.
+		rejectUnauthorized: false,
+		handshakeTimeout: HANDSHAKE_MILLISECONDS,
+	});
+	if (settings.requiresCertificate && settings.crlFile !== '') {
+		keepPresentedChains(server);
+	}
+	return server;
+}
+
+async function verifyClient(
+	socket: TLSSocket,
+	presented: readonly X509Certificate[],
+	{ settings }: TlsMaterial,
+	{ revoked, anchors }: LoadedTls,
+): Promise<string | null> {
+	const [certificate] = presented;
 	if (certificate === undefined) {
 		return 'the client certificate is missing';
 	}
-	if (!socket.authorized) {
-		return `the client certificate was rejected: ${reasonOfRefusal(socket)}`;
+	if (hasUnsupportedCurve(certificate)) {
+		return `the client certificate was rejected: ${UNSUPPORTED_CURVE}`;
 	}
-	const refusal = refusalOfChain(socket.getPeerCertificate(true), settings, revoked);
+	const untrusted = socket.authorized ? null : anchors.refusalOf(presented, { usage: 'clientAuth', now: Date.now() });
+	if (untrusted !== null) {
+		const code = String(socket.authorizationError);
+		return `the client certificate was rejected: ${code === UNSPECIFIED_CODE ? untrusted : `${code} (${untrusted})`}`;
+	}
+	// Unless OpenSSL has found a root, Node's search for the issuers may never end, because two CAs may have signed each other.
+	const chain = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate;
+	const refusal = refusalOfPresented(presented, revoked) ?? refusalOfChain(chain, settings, revoked);
 	const { remoteAddress } = socket;
 	// Unix socket clients have no address.
 	if (refusal !== null || !settings.checksAddress || remoteAddress === undefined) {
 		return refusal;
 	}
 	return refusalOfAddress(certificate, remoteAddress, SYSTEM_LOOKUPS);
-}
-
-/** Node reports UNSPECIFIED when OpenSSL rejects a short key or a weak signature hash. In that case, inspect the chain to find the reason. */
-function reasonOfRefusal(socket: TLSSocket): string {
-	const code = String(socket.authorizationError);
-	return code === UNSPECIFIED_CODE ? (weaknessOf(socket.getPeerCertificate(true)) ?? code) : code;
 }
 
 function clientOf(socket: TLSSocket): { readonly remote: string; readonly serverName: string } {

@@ -19,8 +19,9 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { TrustAnchors } from '../trust/anchors.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
-import { refusalOfChain } from './certificate-rules.ts';
+import { NO_ALTERNATIVE_NAME, refusalOfChain } from './certificate-rules.ts';
 import { cleanPem, type PemBlock, readPem } from './lenient-pem.ts';
 
 export interface LoadedTls {
@@ -28,6 +29,8 @@ export interface LoadedTls {
 	readonly server: SecureContextOptions;
 	/** For dialing. */
 	readonly dial: SecureContext;
+	/** The certificates of the CA file. */
+	readonly anchors: TrustAnchors;
 	readonly revoked: ReadonlySet<string>;
 	/** The earliest expiry of our certificates, in Unix milliseconds. */
 	readonly notAfter: number;
@@ -153,6 +156,7 @@ function loadTls(settings: TlsSettings, readRevoked: ReadRevoked): LoadedTls {
 	return {
 		server,
 		dial,
+		anchors: new TrustAnchors(ca instanceof Buffer ? ca : []),
 		revoked,
 		notAfter: Math.min(...own.map(({ validTo }) => Date.parse(validTo))),
 		hasAlternativeNames: own[0]?.subjectAltName !== undefined,
@@ -249,7 +253,9 @@ function stampOfFile(path: string): string {
 }
 
 /** Must be rebuilt for each connection, because the TLS files may have changed. */
-type DialOptions = Pick<ConnectionOptions, 'secureContext' | 'rejectUnauthorized' | 'checkServerIdentity'>;
+type DialOptions = Pick<ConnectionOptions, 'secureContext' | 'rejectUnauthorized' | 'checkServerIdentity'> & {
+	readonly anchors: TrustAnchors | null;
+};
 
 /**
  * TLS options for dialing another member. This member presents its own certificate. The peer's certificate must be signed by a trusted CA, have an
@@ -257,9 +263,10 @@ type DialOptions = Pick<ConnectionOptions, 'secureContext' | 'rejectUnauthorized
  */
 export function dialOptions(material: TlsMaterial): DialOptions {
 	const { settings } = material;
-	const { dial, revoked } = material.current();
+	const { dial, revoked, anchors } = material.current();
 	return {
 		secureContext: dial,
+		anchors: settings.trustedCaFile === '' ? null : anchors,
 		// Self-signed certificates do not prove a member's identity, so they are not verified.
 		rejectUnauthorized: !settings.isSelfSigned,
 		checkServerIdentity: (host, certificate) => {
@@ -271,5 +278,5 @@ export function dialOptions(material: TlsMaterial): DialOptions {
 
 /** Requires a subject alternative name. Otherwise Node would fall back to matching the common name, which other TLS clients no longer do. */
 function checkHasSan({ subjectaltname }: PeerCertificate): string | null {
-	return subjectaltname === undefined ? 'the certificate has no subject alternative name' : null;
+	return subjectaltname === undefined ? NO_ALTERNATIVE_NAME : null;
 }

@@ -7,7 +7,7 @@ import tls, { type ConnectionOptions } from 'node:tls';
 
 /** The CA bundle paths of Debian/Alpine, Red Hat, SUSE and macOS/BSD, in that order. */
 const BUNDLES = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/ca-bundle.pem', '/etc/ssl/cert.pem'];
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 let loaded: readonly string[] | null = null;
 
@@ -35,7 +35,7 @@ function readCas(): readonly string[] {
 /** As in OpenSSL, an unreadable file is ignored. A handshake that needs one of its CAs fails with an unknown issuer error. */
 function certificatesIn(path: string | undefined): readonly string[] {
 	try {
-		return path === undefined ? [] : (readFileSync(path, 'latin1').match(CERTIFICATE) ?? []);
+		return path === undefined ? [] : (readFileSync(path, 'latin1').match(PEM_CERTIFICATE) ?? []);
 	} catch {
 		return [];
 	}

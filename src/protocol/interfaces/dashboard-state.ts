@@ -35,6 +35,8 @@ export interface LinkState {
 	readonly isUp: boolean;
 	/** Why the connection failed or was lost, or null if it is up. Members of version 0.1.0 do not report it. */
 	readonly lastError?: string | null;
+	/** Present if the peer cannot be dialed, and has opened the connection itself. `advertised` lists its peer URLs, separated by commas. */
+	readonly reverse?: { readonly dialError: string; readonly advertised: string };
 	/** Number of times since startup that contact with the peer was lost. */
 	readonly losses: number;
 }

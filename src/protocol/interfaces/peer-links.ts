@@ -7,7 +7,7 @@ import type { Index, Slot, Term } from '../../base/brand.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
 import type { MemberProgress } from '../../raft/member-progress.ts';
 import type { DiskState } from '../disk-messages.ts';
-import type { Channel, ClusterMember, MemberHash, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
+import type { Channel, ClusterMember, MemberHash, PeerCall, PeerHash, PeerStats, RttHistory, SnapshotReceived } from '../messages.ts';
 import type { LeaseRequest, LeaseResponse } from './leader-leases.ts';
 import type { ArrivingSnapshot } from './store-environment.ts';
 
@@ -74,6 +74,8 @@ export interface PeerLinks {
 	sendSnapshot(file: OutgoingSnapshot, done: (ok: boolean) => void): void;
 	/** Requests the store hashes of all other members, or their stored hashes of a compaction. Members that do not respond are left out of the result. */
 	fetchHashes(revision: number, done: (hashes: readonly MemberHash[]) => void, isCompaction?: boolean): void;
+	/** Calls a member that cannot be dialed, on a connection that it has opened. The result is null if there is none, or if the call fails. */
+	callInReverse(call: PeerCall, done: (body: string | null) => void): void;
 	/** Returns the current link statistics, and starts new RTT probes. */
 	stats(): PeerStats;
 	/** Returns the RTT history of the last hour and day. */

@@ -1,7 +1,6 @@
 /** Defines the gateway's flags, and derives its settings from them, including SRV discovery. */
 import { Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { connect } from 'node:tls';
 import { findEndpoints } from '../../admin/ctl/discover.ts';
 import { normalizeEndpoints, withHost } from '../../admin/ctl/endpoint-list.ts';
 import type { Flag } from '../../admin/ctl/flag.ts';
@@ -9,6 +8,7 @@ import type { FlagValues } from '../../admin/ctl/flag-values.ts';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { timerBound } from '../../base/timer-bound.ts';
+import { dialTls } from '../../net/trust/dial.ts';
 import { systemCas } from '../../net/trust/system-cas.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { formatAddress, type HostPort } from '../address.ts';
@@ -84,7 +84,7 @@ function readAuthorities(file: string): { readonly ca: Buffer | string[] } {
 
 function verifyCertificate({ host, port }: Target, options: { readonly ca: Buffer | string[]; readonly servername: string }): Promise<string | null> {
 	return new Promise((resolve) => {
-		const socket = connect({ host, port, ...options, timeout: HANDSHAKE_MILLISECONDS });
+		const socket = dialTls({ host, port, ...options, timeout: HANDSHAKE_MILLISECONDS });
 		const end = (refusal: string | null): void => {
 			socket.destroy();
 			resolve(refusal);

@@ -4,7 +4,7 @@
  */
 
 import { connect, isIP, type Socket } from 'node:net';
-import { type ConnectionOptions, connect as connectSecure } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { concatBytes } from '../../base/bytes.ts';
 import { SMALL_MESSAGE_BYTES_MAX } from '../../base/limits.ts';
 import { NumberMap } from '../../base/number-map.ts';
@@ -18,7 +18,7 @@ import { FLAG, FRAME, FRAME_BYTES_MAX, H2_ERROR, PREFACE, readUint31, SETTING, W
 import { HeaderAssembly } from '../../net/http2/header-assembly.ts';
 import { HpackDecoder } from '../../net/http2/hpack-decoder.ts';
 import { changeSettings, PEER_SETTINGS_DEFAULT } from '../../net/http2/peer-settings.ts';
-import { withSystemCas } from '../../net/trust/system-cas.ts';
+import { dialTls } from '../../net/trust/dial.ts';
 import { DETAILS_TRAILER } from '../../protocol/etcdpb/status-details.ts';
 import type { RpcCall } from '../../protocol/interfaces/rpc-engine.ts';
 import { type RangeMemory, WINDOW_BYTES_MAX, WINDOW_BYTES_MIN } from './range-memory.ts';
@@ -103,8 +103,8 @@ export class FastLink implements FrameSink {
 		const address = hostPortOf(endpoint);
 		this.#socket =
 			endpoint.protocol === 'https:'
-				? connectSecure({
-						...withSystemCas({ ...tls }),
+				? dialTls({
+						...tls,
 						...address,
 						...(isIP(address.host) === 0 ? { servername: address.host } : {}),
 						ALPNProtocols: ['h2'],

@@ -7,10 +7,14 @@ import { isatty } from 'node:tty';
 /** The standard descriptors that `nohup` redirects if they are terminals. On macOS, it leaves standard input alone. */
 const REDIRECTED_BY_NOHUP = process.platform === 'linux' ? [0, 1, 2] : [1, 2];
 const NO_DEBUGGER_FLAG = '--disable-sigusr1';
+/** A Go program ignores these. Node itself ignores SIGPIPE and SIGXFSZ. SIGPROF is left to V8, whose CPU profiler depends on it. */
+const IGNORED = ['SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGIO', 'SIGPWR'] as const;
 
 /** Every entry point must call this first. */
 export function ignoreSignals(): void {
-	process.on('SIGUSR1', () => {});
+	for (const signal of IGNORED) {
+		process.on(signal, () => {});
+	}
 	if (!isOnTerminal()) {
 		process.on('SIGHUP', () => {});
 	}

@@ -132,7 +132,7 @@ export class GatewayCall implements RpcCall, RpcStream {
 	end(status: number, message: string): void {
 		if (!this.#isOver) {
 			this.#finish(status);
-			this.#writer.end({ status, message });
+			this.#writer.end(this.#ports.caller.explain({ status, message }));
 		}
 	}
 

@@ -47,7 +47,8 @@ function gatewayRoutes({ services, pools }: GatewayPorts, options: GatewayOption
 				refuse(request, response, 501, GRPC.unimplemented, handler);
 			} else {
 				const exchange = { request, response, method, handler, encoding, pools, options };
-				authenticateLargeInput(request, handler, new GatewayPeer(request), (failure) => sinkOf(exchange).end(failure));
+				const peer = new GatewayPeer(request);
+				authenticateLargeInput(request, handler, peer, (failure) => sinkOf(exchange).end(peer.explain(failure)));
 				if (wantsEvents) {
 					openEvents(exchange, awaitRevision);
 				} else if (method.shape === 'bidi_stream') {

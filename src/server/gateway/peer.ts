@@ -1,13 +1,17 @@
 /** Presents a gateway client to the gRPC handlers as an `RpcPeer`, with HTTP headers as metadata. */
 
 import type { IncomingMessage } from 'node:http';
+import { CODES } from '../../base/error-codes.ts';
 import { timerBound } from '../../base/timer-bound.ts';
 import type { RpcPeer } from '../../protocol/interfaces/rpc-engine.ts';
 import { parseGrpcTimeout } from '../grpc/grpc-timeout.ts';
-import { addressOf } from '../http/connection-caller.ts';
+import { addressOf, commonNameOf, secureSocketOf } from '../http/connection-caller.ts';
+import type { Failure } from './failures.ts';
 
 const METADATA_PREFIX = 'grpc-metadata-';
 const HTTP_HEADER_PREFIX = 'grpcgateway-';
+/** etcd's text. APISIX searches the response body for it. */
+const NAME_IGNORED = 'CommonName of client sending a request against gateway will be ignored and not used as expected';
 
 export class GatewayPeer implements RpcPeer {
 	readonly connection: object;
@@ -43,6 +47,14 @@ export class GatewayPeer implements RpcPeer {
 		}
 		const milliseconds = parseGrpcTimeout(text);
 		return milliseconds === null ? 'malformed' : timerBound(milliseconds);
+	}
+
+	/** Adds advice for a client that sent a named certificate but no token. The error text stays, because clients log in when they receive it. */
+	explain(failure: Failure): Failure {
+		const secure = failure.message === CODES.user_empty.text ? secureSocketOf(this.connection) : null;
+		// A closed socket has no certificate.
+		const name = commonNameOf(secure?.getPeerCertificate() ?? {});
+		return name === null ? failure : { ...failure, message: `${failure.message}: ${NAME_IGNORED}` };
 	}
 
 	#header(name: string): string | null {

@@ -22,6 +22,8 @@ export interface ReportedCluster {
 	readonly members: readonly ReportedMember[];
 	/** True if the responding member does not serve the v2 API. Defaults to false. */
 	readonly isV2Disabled?: boolean;
+	/** True if the data of the cluster came from etcd, so that v2 writes are forwarded by default. */
+	readonly forwardsV2?: boolean;
 	/** Identifies the snapshot or backup from which the responding member's cluster was restored (restored-state.ts). */
 	readonly restoredState?: string;
 }

@@ -24,7 +24,7 @@ import { decodeIdentity, encodeIdentity, IDENTITY_FILE, type MemberIdentity } fr
 import { barrierWarnings, refuseMovedBarrier } from './restore-guard.ts';
 import { describeHolder } from './socket-lock.ts';
 import { ETCD_WAL_RECORD, readTakeoverRecord, TAKEOVER_FILE } from './takeover-record.ts';
-import { V2_DISABLED_FILE } from './v2-default.ts';
+import { V2_DISABLED_FILE, V2_FORWARD_FILE } from './v2-default.ts';
 import type { WalPlacement } from './wal-move.ts';
 
 export interface DataDirectoryOptions {
@@ -51,6 +51,7 @@ const OWN_FILES: ReadonlySet<string> = new Set([
 	TAKEOVER_FILE,
 	ETCD_WAL_RECORD,
 	V2_DISABLED_FILE,
+	V2_FORWARD_FILE,
 ]);
 /** For each data folder, the file that indicates data (null means any file). `log` needs a specific file, because it may also hold user files. */
 const DATA_FOLDERS: ReadonlyMap<string, string | null> = new Map([
@@ -284,7 +285,9 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Dir
 function isLeftOver(name: string): boolean {
 	return (
 		isTemporary(name) &&
-		[IDENTITY_FILE, FOUNDERS_FILE, JOINED_FILE, TAKEOVER_FILE, ETCD_WAL_RECORD, V2_DISABLED_FILE].some((file) => name.startsWith(`${file}.`))
+		[IDENTITY_FILE, FOUNDERS_FILE, JOINED_FILE, TAKEOVER_FILE, ETCD_WAL_RECORD, V2_DISABLED_FILE, V2_FORWARD_FILE].some((file) =>
+			name.startsWith(`${file}.`),
+		)
 	);
 }
 

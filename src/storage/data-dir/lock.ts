@@ -3,7 +3,7 @@
  * the file system. The kernel releases it on exit, so it is never stale. Node has no fcntl API, so Node's built-in SQLite takes the lock, by opening
  * a transaction on an empty file. A socket lock (socket-lock.ts) is also held, because older releases do not check the file lock.
  */
-import { existsSync, fchownSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FatalError } from '../../base/exit-codes.ts';
@@ -91,7 +91,7 @@ function lockFile(directory: string): DatabaseSync | null {
 	// Never open an existing file, because closing it would release all of this process's locks on it.
 	if (!existsSync(file)) {
 		// If this fails, either another process just created the file, or it cannot be created. SQLite reports the latter.
-		orNull(() => makeFile(directory, file, ''));
+		orNull(() => makeFile(file, ''));
 	}
 	let database: DatabaseSync | null = null;
 	try {
@@ -115,22 +115,15 @@ function writeHolder(directory: string, self: LockHolder): void {
 	const temporary = `${file}.tmp`;
 	try {
 		rmSync(temporary, { force: true });
-		makeFile(directory, temporary, `${JSON.stringify(self)}\n`);
+		makeFile(temporary, `${JSON.stringify(self)}\n`);
 		renameSync(temporary, file);
 	} catch {
 		rmSync(file, { force: true });
 	}
 }
 
-/** Creates the file and, if running as root, chowns it to the directory's owner, so that the owner can still lock and read it later. */
-function makeFile(directory: string, file: string, text: string): void {
-	withFile(file, 'wx', (descriptor) => {
-		writeFileSync(descriptor, text);
-		const { uid, gid } = statSync(directory);
-		if (uid !== 0 && process.getuid?.() === 0) {
-			fchownSync(descriptor, uid, gid);
-		}
-	});
+function makeFile(file: string, text: string): void {
+	withFile(file, 'wx', (descriptor) => writeFileSync(descriptor, text));
 }
 
 function readHolder(directory: string): LockHolder | null {

@@ -1,14 +1,21 @@
 /**
- * Determines whether a member serves the v2 API when --enable-v2 is not set. The API is served unless the data directory contains the file
- * `v2-disabled`. That file is written if v2 was disabled in the cluster that the member joined, or in the data that it imported.
+ * Marker files in the data directory, which change the defaults of two v2 options. A member inherits them from the cluster that it joins, and from
+ * the data that it imports.
+ *
+ *   v2-disabled   --enable-v2 defaults to false.
+ *   v2-forward    --v2-write-routing defaults to forward. The cluster's data came from etcd, whose clients do not expect redirects.
  */
 import { existsSync, rmSync } from 'node:fs';
 import { fsyncDirectory, replaceFile } from '../fs/durable-files.ts';
 import { heldPath } from '../fs/held-directories.ts';
 
 export const V2_DISABLED_FILE = 'v2-disabled';
+export const V2_FORWARD_FILE = 'v2-forward';
 
-const TEXT = 'While this file exists, the member serves the v2 API only if it is started with --enable-v2=true.\n';
+const TEXTS = {
+	[V2_DISABLED_FILE]: 'While this file exists, the member serves the v2 API only if it is started with --enable-v2=true.\n',
+	[V2_FORWARD_FILE]: 'While this file exists, the member redirects v2 writes only if it is started with --v2-write-routing=redirect.\n',
+};
 
 export function readV2Default(directory: string): boolean {
 	return !existsSync(heldPath(directory, V2_DISABLED_FILE));
@@ -16,9 +23,22 @@ export function readV2Default(directory: string): boolean {
 
 /** Must be called before the identity is written, so that a crash cannot leave a member without this setting. Durable on return. */
 export function writeV2Default(directory: string, isServed: boolean): void {
-	const file = heldPath(directory, V2_DISABLED_FILE);
-	if (!isServed) {
-		replaceFile(file, new TextEncoder().encode(TEXT));
+	setMarker(directory, V2_DISABLED_FILE, !isServed);
+}
+
+export function readV2Forwarding(directory: string): boolean {
+	return existsSync(heldPath(directory, V2_FORWARD_FILE));
+}
+
+/** Must be called before the identity is written, like `writeV2Default`. */
+export function writeV2Forwarding(directory: string, forwards: boolean): void {
+	setMarker(directory, V2_FORWARD_FILE, forwards);
+}
+
+function setMarker(directory: string, name: keyof typeof TEXTS, isPresent: boolean): void {
+	const file = heldPath(directory, name);
+	if (isPresent) {
+		replaceFile(file, new TextEncoder().encode(TEXTS[name]));
 	} else if (existsSync(file)) {
 		rmSync(file);
 		fsyncDirectory(heldPath(directory));

@@ -7,7 +7,7 @@ import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ExportSnapshotJob } from '../../protocol/offload-jobs.ts';
 import { readMainAt, readSubAt } from '../../state/mvcc/history.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
-import { readV2Default } from '../data-dir/v2-default.ts';
+import { readV2Default, readV2Forwarding } from '../data-dir/v2-default.ts';
 import { ExportProgress } from '../fs/export-progress.ts';
 import { headroomBytesAt } from '../fs/full-disk.ts';
 import { originalPath } from '../fs/held-directories.ts';
@@ -56,7 +56,8 @@ export function exportStore({ store, file, progress: memory }: Omit<ExportSnapsh
 				}
 			};
 			// `store` is a subdirectory of <data-dir>/store, so the data directory is two levels up.
-			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(path.resolve(originalPath(store), '..', '..')) };
+			const directory = path.resolve(originalPath(store), '..', '..');
+			const target = { path: file, isWanted, wrote, isV2Disabled: !readV2Default(directory), forwardsV2: readV2Forwarding(directory) };
 			// Until all compacted records are deleted (swept), the export needs a lookup per record. Lookups are faster in `pin` than in `view`.
 			const isSwept = state.sweptRevision === state.compactRevision;
 			inspect(isSwept ? view : pin);

@@ -42,15 +42,17 @@ export interface ExportFile {
 	readonly wrote?: (written: number, size: number) => void;
 	/** True if the v2 API is off by default on this member. A member restored from the file inherits that default. */
 	readonly isV2Disabled?: boolean;
+	/** If true, a member that imports the file forwards v2 writes by default. */
+	readonly forwardsV2?: boolean;
 }
 
 /** Returns the file's SHA-256 in hex. If canceled, removes the file and returns null. `eachHistory` overrides the default history scan. */
 export function exportSnapshot(
 	view: ReadView,
-	{ path, isWanted, wrote, isV2Disabled = false }: ExportFile,
+	{ path, isWanted, wrote, isV2Disabled = false, forwardsV2 = false }: ExportFile,
 	eachHistory = historyOf(view),
 ): string | null {
-	const source = { view, state: readStoreState(view), eachHistory, isWanted, isV2Disabled };
+	const source = { view, state: readStoreState(view), eachHistory, isWanted, isV2Disabled, forwardsV2 };
 	const metaPages = writeBuckets(source, new BboltFileWriter(null));
 	if (metaPages === null) {
 		return null;
@@ -87,6 +89,7 @@ interface Source {
 	readonly state: StoreState;
 	readonly eachHistory: EachHistory;
 	readonly isV2Disabled: boolean;
+	readonly forwardsV2: boolean;
 	readonly isWanted: () => boolean;
 }
 
@@ -144,7 +147,7 @@ function alarmRecords(view: ReadView): readonly Pair[] {
 }
 
 /** Omits storageVersion, so that etcd 3.4 through 3.7 can restore the file. Recent 3.4 releases (3.4.31+) panic if it is above 3.5. */
-function metaRecords({ view, state, isV2Disabled }: Source): readonly Pair[] {
+function metaRecords({ view, state, isV2Disabled, forwardsV2 }: Source): readonly Pair[] {
 	const members = list(view);
 	const ids = (learner: boolean): bigint[] => members.filter((each) => each.learner === learner).map(({ id }) => hexToId(id));
 	const compacted = encodeRevision({ main: state.compactRevision, sub: 0, tombstone: false });
@@ -155,6 +158,9 @@ function metaRecords({ view, state, isV2Disabled }: Source): readonly Pair[] {
 	];
 	if (isV2Disabled) {
 		records.push([ETCD_META.v2Disabled, EMPTY_BYTES]);
+	}
+	if (forwardsV2) {
+		records.push([ETCD_META.v2Forward, EMPTY_BYTES]);
 	}
 	if (state.compactRevision >= 0) {
 		records.push([ETCD_META.finishedCompact, compacted], [ETCD_META.scheduledCompact, compacted]);

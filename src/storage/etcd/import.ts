@@ -19,7 +19,7 @@ import { finishImport, importRecord, stateBeforeImport } from '../../state/mvcc/
 import { LEASES } from '../../state/mvcc/lease-tree.ts';
 import type { NewRecord } from '../../state/mvcc/record-append.ts';
 import { type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
-import { writeV2Default } from '../data-dir/v2-default.ts';
+import { writeV2Default, writeV2Forwarding } from '../data-dir/v2-default.ts';
 import { oncePerInterval } from '../fs/snapshot-progress.ts';
 import { openDaemonStore } from '../store/daemon-store.ts';
 import type { StoreDirectory } from '../store/directory.ts';
@@ -155,6 +155,7 @@ export function* importSnapshot(
 		progress,
 	);
 	writeV2Default(dataDirectory, mayServeV2(reader, auth));
+	writeV2Forwarding(dataDirectory, readClusterVersion(reader) !== null || find(reader, 'meta', ETCD_META.v2Forward) !== null);
 	beginLog(dataDirectory, {
 		after: BOOTSTRAP_ENTRY,
 		hardState: { term: BOOTSTRAP_ENTRY.term, vote: NO_MEMBER, commit: BOOTSTRAP_ENTRY.index },

@@ -10,6 +10,7 @@ import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { fsyncAsync, fsyncNow } from './fsync.ts';
 import { isDiskFull } from './full-disk.ts';
 import { heldPath } from './held-directories.ts';
+import { inheritDirectoryOwner, inheritOwner } from './owner.ts';
 
 export function errnoOf(error: unknown): string | null {
 	return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
@@ -46,6 +47,9 @@ export function fsyncDirectory(directory: string): void {
 export function withFile<T>(file: string, flags: string, work: (descriptor: number) => T): T {
 	const descriptor = fs.openSync(file, flags, 0o600);
 	try {
+		if (flags === 'wx') {
+			inheritOwner(file, descriptor);
+		}
 		return work(descriptor);
 	} finally {
 		fs.closeSync(descriptor);
@@ -89,6 +93,7 @@ export function createDirectory(directory: string): void {
 export function createScratchDirectory(directory: string): void {
 	for (const missing of missingDirectories(path.resolve(directory))) {
 		makeDirectory(missing);
+		inheritDirectoryOwner(missing);
 	}
 }
 
@@ -145,6 +150,7 @@ export async function writeTemporaryAsync(file: string, bytes: Uint8Array): Prom
 	const temporary = temporaryName(heldPath(file));
 	const handle = await fs.promises.open(temporary, 'wx', 0o600);
 	try {
+		inheritOwner(temporary, handle.fd);
 		await handle.writeFile(bytes);
 		await fsyncAsync(handle.fd);
 	} finally {

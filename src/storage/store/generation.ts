@@ -24,9 +24,11 @@ import {
 	removeMatching,
 	renameOver,
 	replaceFile,
+	withFile,
 	writeTemporaryAsync,
 } from '../fs/durable-files.ts';
 import { fdatasyncAsync, fdatasyncNow, isFsyncDisabled } from '../fs/fsync.ts';
+import { inheritDirectoryOwner } from '../fs/owner.ts';
 import { type LmdbEngine, openLmdbEngine } from '../lmdb/engine.ts';
 import { moveLockTableToMemory, removeLockTable } from '../lmdb/lock-table.ts';
 import { type MetaPage, readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
@@ -130,8 +132,12 @@ export class StoreGeneration {
 	static create(options: GenerationOptions): StoreGeneration {
 		const { directory } = options;
 		fs.mkdirSync(directory, { mode: 0o700 });
+		inheritDirectoryOwner(directory);
+		const dataFile = path.join(directory, DATA_FILE);
+		// Created here rather than by LMDB, because root may change the owner only of a file that is certain to be new.
+		withFile(dataFile, 'wx', () => {});
 		const engine = openEngine(options, false);
-		return new StoreGeneration(options, fs.openSync(path.join(directory, DATA_FILE), 'r+'), engine, null);
+		return new StoreGeneration(options, fs.openSync(dataFile, 'r+'), engine, null);
 	}
 
 	/** Opens the generation at its last checkpoint. Returns null if it has none. */

@@ -1,14 +1,20 @@
 #!/usr/bin/env escript
 %% Runs watches with eetcd, and prints the number of events that it received. The arguments are the port and the case.
+%% For TLS and auth, the CA, the certificate, the key, the user and the password follow.
 -mode(compile).
 
 -define(TIMEOUT_MS, 30000).
 
-main([Port, Case]) ->
+main([Port, Case | Security]) ->
     logger:set_primary_config(level, error),
     {ok, _} = application:ensure_all_started(eetcd),
-    {ok, _} = eetcd:open(store, ["127.0.0.1:" ++ Port]),
+    {ok, _} = open(["127.0.0.1:" ++ Port], Security),
     io:format("~b~n", [run(Case)]).
+
+open(Hosts, []) ->
+    eetcd:open(store, Hosts);
+open(Hosts, [Ca, Cert, Key, User, Password]) ->
+    eetcd:open(store, Hosts, [{name, User}, {password, Password}], tls, [{cacertfile, Ca}, {certfile, Cert}, {keyfile, Key}]).
 
 run("resumed") ->
     lists:sum([resume("erlang/" ++ integer_to_list(N)) || N <- lists:seq(1, 50)]);

@@ -1,4 +1,7 @@
-"""Runs one watch with etcd3gw, and prints the number of events that it received. The arguments are the port and the case."""
+"""Runs one watch with etcd3gw, and prints the number of events that it received.
+
+The arguments are the port and the case. For TLS, the CA, the certificate and the key follow.
+"""
 import queue
 import sys
 
@@ -6,8 +9,9 @@ import etcd3gw
 from etcd3gw.watch import Watcher
 
 TIMEOUT_SECONDS = 30
-port, case = sys.argv[1:]
-client = etcd3gw.client(host="127.0.0.1", port=int(port), api_path="/v3/")
+port, case, *files = sys.argv[1:]
+tls = dict(zip(("ca_cert", "cert_cert", "cert_key"), files), protocol="https") if files else {}
+client = etcd3gw.client(host="127.0.0.1", port=int(port), api_path="/v3/", **tls)
 prefix = case + "/"
 events = queue.Queue()
 

@@ -3,30 +3,23 @@
  * message. The Erlang client eetcd decodes one message for each DATA frame.
  */
 import assert from 'node:assert/strict';
-import { globSync } from 'node:fs';
 import { join } from 'node:path';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { usePair } from '../../clients/pair.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { type RunOptions, run } from '../../support/run.ts';
+import { installPython, PYTHON, unpackRabbitMq } from '../../support/installed-packages.ts';
+import { outputOf } from '../../support/run.ts';
 
 const HERE = import.meta.dirname;
-const INSTALLED = makeTempDirectory('framing-clients');
-const INSTALL = { cwd: INSTALLED, withinMs: 600_000 };
-
-async function outputOf(command: string, args: readonly string[], options: RunOptions): Promise<string> {
-	const { code, stdout, stderr } = await run(command, args, options);
-	assert.equal(code, 0, `${command}: ${stdout}${stderr}`);
-	return stdout.trim();
-}
+const PYTHONPATH = await installPython(join(HERE, 'requirements.txt'));
+const ERL_LIBS = join(await unpackRabbitMq(), 'plugins');
 
 function etcd3gw(args: readonly string[]): Promise<string> {
-	return outputOf('python3', [join(HERE, 'etcd3gw-watch.py'), ...args], { env: { PYTHONPATH: join(INSTALLED, 'python'), NO_PROXY: '127.0.0.1' } });
+	return outputOf(PYTHON, [join(HERE, 'etcd3gw-watch.py'), ...args], { env: { PYTHONPATH, NO_PROXY: '127.0.0.1' } });
 }
 
 function eetcd(args: readonly string[]): Promise<string> {
-	const [plugins = ''] = globSync(join(INSTALLED, 'usr/lib/rabbitmq/lib/*/plugins'));
-	return outputOf('escript', [join(HERE, 'eetcd-watch.escript'), ...args], { cwd: INSTALLED, env: { ERL_LIBS: plugins } });
+	return outputOf('escript', [join(HERE, 'eetcd-watch.escript'), ...args], { cwd: makeTempDirectory('eetcd'), env: { ERL_LIBS } });
 }
 
 const CASES = [
@@ -38,11 +31,6 @@ const CASES = [
 ];
 
 describe('framing: real clients', () => {
-	before(async () => {
-		await outputOf('python3', ['-m', 'pip', 'install', '--quiet', '--target', 'python', '-r', join(HERE, 'requirements.txt')], INSTALL);
-		// Debian has eetcd only as a part of RabbitMQ. The package is unpacked, because installing it would start its service.
-		await outputOf('sh', ['-c', 'apt-get download rabbitmq-server && dpkg-deb -x rabbitmq-server_*.deb .'], INSTALL);
-	});
 	const pair = usePair({ title: 'default', flags: {} });
 
 	for (const { client, name, events, title } of CASES) {

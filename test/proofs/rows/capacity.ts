@@ -1,5 +1,5 @@
 /** The long tests of the group `capacity`. */
-import { GO, HAPROXY } from '../../setup.ts';
+import { GO } from '../../setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const CAPACITY: ProveGroup = {
@@ -10,7 +10,7 @@ export const CAPACITY: ProveGroup = {
 				'stock clients with large transfers, bursts, idle connections and slow links get no error and no reconnection, and neither does a bystander, even beside slow or suspended bulk clients; prints their times as ratios to etcd 3.7. Needs root',
 			files: ['test/everyday/everyday.test.ts'],
 			environment: { QUORATE_DIST: '1' },
-			programs: [GO, HAPROXY],
+			programs: [GO],
 			release: { minutes: 18 },
 		},
 		'large-transfers': {

@@ -1,6 +1,15 @@
 /** The long tests of the group `compatibility`. */
-import { GO } from '../../setup.ts';
-import type { ProveGroup } from './row.ts';
+import { GO, type NeededProgram } from '../../setup.ts';
+import { type ProveGroup, withParts } from './row.ts';
+
+const APPLICATIONS = ['patroni', 'openstack', 'rabbitmq', 'coredns', 'vault', 'haproxy', 'nginx', 'traefik'];
+const RABBITMQ_LIBRARIES = ['eldap', 'inets', 'mnesia', 'os_mon', 'parsetools', 'runtime_tools', 'ssl', 'syntax_tools', 'tools', 'xmerl'];
+const PIP: NeededProgram = { program: '/usr/bin/python3', arguments: ['-m', 'pip', '--version'], package: 'python3-pip' };
+
+function erlangLibrary(name: string): NeededProgram {
+	const check = `halt(case application:load(${name}) of ok -> 0; _ -> 1 end)`;
+	return { program: 'erl', arguments: ['-noshell', '-eval', check], package: `erlang-${name.replace('_', '-')}` };
+}
 
 export const COMPATIBILITY: ProveGroup = {
 	proves: 'clients get the same responses as from etcd, and earlier releases work with this one',
@@ -58,11 +67,15 @@ export const COMPATIBILITY: ProveGroup = {
 			files: ['test/proofs/framing/real-clients.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			programs: [
-				{ program: 'python3', arguments: ['-m', 'pip', '--version'], package: 'python3-pip' },
-				{ program: 'erl', arguments: ['-noshell', '-eval', 'halt(case code:which(ssl) of non_existing -> 1; _ -> 0 end)'], package: 'erlang-ssl' },
-			],
+			programs: [PIP, erlangLibrary('ssl')],
 			release: { minutes: 0.6, placement: 'own' },
+		},
+		applications: {
+			shows: 'Patroni, tooz, RabbitMQ, CoreDNS, Vault, HAProxy, nginx and Traefik work on three members as on etcd, while the leader is killed',
+			...withParts(Object.fromEntries(APPLICATIONS.map((name) => [name, [`test/proofs/applications/${name}.test.ts`]]))),
+			environment: {},
+			programs: [GO, PIP, ...RABBITMQ_LIBRARIES.map(erlangLibrary)],
+			release: { minutes: 6, environment: { SYSTEMS: 'quorate' } },
 		},
 		'newer-etcd': {
 			shows: 'responses that differ from those of etcd 3.4 equal those of etcd 3.7.4',

@@ -1,4 +1,6 @@
 /** The long tests of the group `operations`. */
+
+import { GO } from '../../setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 const IP = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
@@ -23,6 +25,14 @@ export const OPERATIONS: ProveGroup = {
 			environment: { WRITERS: '64', PUTS: '1000', PUTS_PER_SECOND: '500' },
 			inBothPlacements: true,
 			release: { minutes: 2, placement: 'own', environment: { PUTS: '300' } },
+		},
+		'moved-machines': {
+			shows: 'as in etcd, members take part from new addresses and behind a one-way firewall, also with TLS, and a follower on a reverted disk exits',
+			files: ['test/proofs/moved-machines.test.ts'],
+			environment: {},
+			programs: [GO],
+			inBothPlacements: true,
+			release: { minutes: 3, placement: 'own' },
 		},
 		discovery: {
 			shows:

@@ -54,6 +54,15 @@ export const SECURITY: ProveGroup = {
 			environment: { ROUNDS: '3', PUTS: '1000' },
 			release: { minutes: 1, environment: { ROUNDS: '1' } },
 		},
+		certificates: {
+			shows:
+				'over 150 certificate shapes, most of them invalid, get the same result as from the latest etcd in every role, apart from the listed differences; config check explains each refusal',
+			files: ['test/proofs/certificates.test.ts', 'test/unit/net/tls/shapes.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 4, placement: 'own' },
+		},
 		tenants: {
 			shows:
 				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',

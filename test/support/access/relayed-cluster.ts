@@ -9,7 +9,7 @@ type Flags = Readonly<Record<string, string>>;
 /** The third member starts last, so it is a follower. */
 export async function startRelayedCluster(flags: Flags, flagsOfThird: Flags = {}) {
 	const directory = makeTempDirectory('relayed');
-	const [first, second, third] = (await makeAddresses(['m1', 'm2', 'm3'], directory)) as [MemberAddresses, MemberAddresses, MemberAddresses];
+	const [first, second, third] = (await makeAddresses(['m1', 'm2', 'm3'], directory, true)) as [MemberAddresses, MemberAddresses, MemberAddresses];
 	const relay = (await Relay.open(third.peerUrl)).unref();
 	const addresses = [first, second, { ...third, relayUrl: relay.url }];
 	const members = addresses.map((each) => {

@@ -7,7 +7,7 @@ import { Relay } from '../relay.ts';
 
 /** Returns once the joiner has given up waiting for a leader. */
 export async function startUnreachableJoiner(t: TestContext, options: Pick<ClusterOptions, 'wrap'> = {}) {
-	const cluster = await startCluster(2, { ...options, flags: { 'election-timeout': '2000' } });
+	const cluster = await startCluster(2, { ...options, hasRelays: true, flags: { 'election-timeout': '2000' } });
 	t.after(() => cluster.destroy());
 	const addresses = await cluster.address('m3');
 	const relay = await Relay.open(addresses.peerUrl);

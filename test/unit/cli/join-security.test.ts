@@ -65,7 +65,8 @@ function joining(theirs: Config, handed: Partial<JoinMaterial>, local: Flags = {
 
 /** Returns all settings that `doctor` compares. */
 async function compared(config: Config): Promise<unknown> {
-	return JSON.parse(JSON.stringify([comparedOptions(config), await securityFacts(config)], (name, value) => (name === 'file' ? undefined : value)));
+	const withoutPaths = (name: string, value: unknown): unknown => (name === 'file' || name === 'handshakeFailure' ? undefined : value);
+	return JSON.parse(JSON.stringify([comparedOptions(config), await securityFacts(config)], withoutPaths));
 }
 
 test('cli: join: the new member gets the revocation lists and all access rules of the responding member', async () => {

@@ -207,12 +207,36 @@ test('config: the numbers of workers can be set as api-workers and watch-workers
 });
 
 test('config: sizes: a flag, a variable and a file accept units', () => {
-	const sizes = { '8GiB': 2 ** 33, '8 gb': 8e9, '1.5MiB': 1_572_864, '4096B': 4096, '0xb': 11, '1_000': 1000, '-1': -1 };
+	const sizes = {
+		'8GiB': 2 ** 33,
+		'8Gi': 2 ** 33,
+		'512Mi': 2 ** 29,
+		'8 gb': 8e9,
+		'1.5MiB': 1_572_864,
+		'4096B': 4096,
+		'0xb': 11,
+		'1_000': 1000,
+		'-1': -1,
+	};
 	for (const [text, bytes] of Object.entries(sizes)) {
 		assert.equal(load([`--quota-backend-bytes=${text}`]).config?.quotaBackendBytes, bytes);
 		assert.equal(load([], { ETCD_QUOTA_BACKEND_BYTES: text }).config?.quotaBackendBytes, bytes);
 		assert.equal(load(['--config-file', 'f'], {}, `quota-backend-bytes: ${text}`).config?.quotaBackendBytes, bytes);
 	}
+});
+
+test('config: sizes: a rate is in MB/s unless it has a unit', () => {
+	for (const [text, rate] of Object.entries({ '100': 100, '100MB': 100, '1GB/s': 1000, '2Mi': 2.097152, '0MB': 0 })) {
+		assert.equal(load([`--snapshot-send-rate=${text}`]).config?.snapshotSendRate, rate);
+	}
+	for (const text of ['100M', '100B', '100/s', '-1']) {
+		refused(load([`--snapshot-send-rate=${text}`]), 1, /must be 0 or a rate/);
+	}
+});
+
+test('config: sizes: a memory budget below the minimum causes a warning', () => {
+	assert.match(JSON.stringify(load(['--memory-budget=512'])), /512 bytes is below the minimum of 8MiB/);
+	assert.doesNotMatch(JSON.stringify(load(['--memory-budget=512Mi'])), /below the minimum/);
 });
 
 test('config: sizes: an error names the units or the range', () => {

@@ -1,6 +1,7 @@
 import { ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Slot, Term } from '../../../src/base/brand.ts';
+import { FatalError } from '../../../src/base/exit-codes.ts';
 import type { Envelope, PeerMessage } from '../../../src/raft/message.ts';
 import { accepted, append, command, heartbeat, LoneMember } from '../../paper/lone-member.ts';
 import fc from '../../support/fast-check.ts';
@@ -125,7 +126,19 @@ function play(member: LoneMember, events: readonly Event[]): void {
 				member.step({ kind: 'applied', upTo, membership: null });
 			}
 		} else {
-			member.step({ kind: 'received', envelope: one.envelope });
+			receive(member, one.envelope);
+		}
+	}
+}
+
+/** The only message that may end a member is a heartbeat that shows a loss of acknowledged entries. */
+function receive(member: LoneMember, envelope: Envelope): void {
+	const showsLoss = envelope.message.kind === 'heartbeat' && envelope.message.commit > member.core.status().last;
+	try {
+		member.step({ kind: 'received', envelope });
+	} catch (error) {
+		if (!(showsLoss && error instanceof FatalError && error.reason === 'log_lost')) {
+			throw error;
 		}
 	}
 }

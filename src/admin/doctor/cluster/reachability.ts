@@ -60,7 +60,7 @@ function unreachable(member: MemberRow, failed: readonly FailedDial[], self: Mem
 		where: name,
 		what: `${name} responds to clients, but ${listOf(dials.map(({ from }) => from))} cannot reach its peer URL ${listOf(member.peerUrls)}`,
 		why: `${name} is running: do not start it again. ${errors.join(' ')}${refusalAt(member)}`,
-		remedy: connectionRemedy(member),
+		remedy: `${connectionRemedy(member)}. If ${name} has a new address, run: quorate ctl member update ${member.id} --peer-urls=URL`,
 	};
 }
 

@@ -6,6 +6,7 @@ import { titleOf } from '../../../clients/status/member-title.ts';
 import { quantileMs, type Scrape, totalOf } from '../../../clients/status/metric-lines.ts';
 import { placementOf } from '../../../clients/status/placement.ts';
 import type { Alert, ClusterState, MemberRow } from '../../../protocol/interfaces/dashboard-state.ts';
+import { updateCommandFor } from '../../../state/members/moved.ts';
 import { type Checked, checked, combined, type Finding, listOf, notChecked, PASSED, type Unchecked } from '../finding.ts';
 import { effectOfMismatch, UNREPORTED } from '../member/compared-options.ts';
 import type { MemberFacts } from '../member/facts.ts';
@@ -55,6 +56,7 @@ export function judgeCluster(state: ClusterState): readonly Finding[] {
 		...twoVoters(members),
 		...versions(members),
 		...brokenLinks(members, reached),
+		...reversedLinks(members),
 		...laggingMembers(members),
 		...addresses(members),
 		...zeroPriorities(state),
@@ -118,6 +120,29 @@ function* brokenLinks(members: readonly MemberRow[], reached: readonly MemberRow
 					remedy: connectionRemedy(to),
 				};
 			}
+		}
+	}
+}
+
+/** Finds members that take part only through connections that they open themselves. */
+function* reversedLinks(members: readonly MemberRow[]): Iterable<Finding> {
+	for (const to of members) {
+		const failed = members.flatMap((from) => {
+			const reverse = from.isStale ? undefined : from.state?.links.find(({ id }) => id === to.id)?.reverse;
+			return reverse === undefined ? [] : [{ from: titleOf(from), ...reverse }];
+		});
+		const [first] = failed;
+		if (first !== undefined) {
+			const name = titleOf(to);
+			const update = updateCommandFor({ id: to.id, urls: to.peerUrls }, first.advertised);
+			yield {
+				name: 'oneWay',
+				severity: 'warning',
+				where: name,
+				what: `${listOf(failed.map(({ from }) => from))} cannot reach ${name} at ${listOf(to.peerUrls)}`,
+				why: `${name} takes part through connections that it opens itself, but two such members cannot reach each other. Last error on ${first.from}: ${first.dialError}.${refusalAt(to)}`,
+				remedy: update === null ? connectionRemedy(to) : `${name} advertises another peer URL. If it has moved, run: ${update}`,
+			};
 		}
 	}
 }

@@ -8,8 +8,8 @@ import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
 import type { CertificateFacts } from './facts.ts';
 
-/** Extended key usage: TLS client. */
-const CLIENT_USAGE = '1.3.6.1.5.5.7.3.2';
+/** Extended key usages: TLS client, and any. */
+const CLIENT_USAGES = ['1.3.6.1.5.5.7.3.2', '2.5.29.37.0'];
 
 /** Skips unreadable files, which already prevent the member from starting. */
 export function certificateFacts({ clientTls, peerTls, advertiseClientUrls, initialAdvertisePeerUrls }: Config): readonly CertificateFacts[] {
@@ -48,7 +48,7 @@ function readCertificate(file: string, { use, isSelfSigned, hosts, dials }: Requ
 			notAfter: Date.parse(certificate.validTo),
 			isSelfSigned,
 			unnamedHosts: isSelfSigned ? [] : hosts.filter((host) => !namesHost(host)),
-			isForClients: !dials || usages === undefined || usages.includes(CLIENT_USAGE),
+			isForClients: !dials || usages === undefined || usages.some((usage) => CLIENT_USAGES.includes(usage)),
 		};
 	});
 }

@@ -42,6 +42,8 @@ export type PortSecurity =
 			readonly revocations: { readonly file: string; readonly count: number; readonly digest: string } | null;
 			/** The member's own certificate files that are on its revocation list. */
 			readonly revokedOwn: readonly string[];
+			/** Why a handshake with the member's own files fails, or null. Absent in earlier releases. */
+			readonly handshakeFailure?: string | null;
 	  }
 	| { readonly kind: 'unusable'; readonly problem: string };
 

@@ -31,9 +31,33 @@ export function judgeMember({ name, flushes: fsyncs, machine, certificates, secu
 	return [
 		...(fsyncs ? [] : [fsyncDisabledFinding(name)]),
 		...judgeMachine(name, machine),
-		...judgeCertificates(name, certificates, now),
-		...(security === undefined ? [] : judgeTlsFiles(name, security)),
+		...(security === undefined ? judgeCertificates(name, certificates, now) : judgeTls(name, { certificates, security }, now)),
 	];
+}
+
+export function judgeTls(
+	where: string,
+	{ certificates, security }: Required<Pick<MemberFacts, 'certificates' | 'security'>>,
+	now: number,
+): readonly Finding[] {
+	return [...judgeCertificates(where, certificates, now), ...judgeTlsFiles(where, security), ...judgeHandshakes(where, certificates, security, now)];
+}
+
+function* judgeHandshakes(where: string, certificates: readonly CertificateFacts[], security: SecurityFacts, now: number): Iterable<Finding> {
+	for (const use of ['client', 'peer'] as const) {
+		const port = security[use];
+		const hasOwnFinding = certificates.some((each) => each.use === use && (now < each.notBefore || each.notAfter <= now || !each.isForClients));
+		if (port?.kind === 'read' && port.handshakeFailure && port.revokedOwn.length === 0 && !hasOwnFinding) {
+			yield {
+				name: 'certificateRejected',
+				severity: 'warning',
+				where,
+				what: `A TLS handshake with the member's own files for the ${use} port fails`,
+				why: `${port.handshakeFailure}.`,
+				remedy: `reissue the certificate or correct the CA file, unless the ${use}s have other TLS settings that accept it; no restart is needed`,
+			};
+		}
+	}
 }
 
 export function* judgeTlsFiles(where: string, { client, peer }: SecurityFacts): Iterable<Finding> {

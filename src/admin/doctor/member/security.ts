@@ -7,6 +7,7 @@ import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
 import { normalizeSerial } from '../../../net/tls/certificate-rules.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
 import { TlsMaterial } from '../../../net/tls/tls-material.ts';
+import { tryHandshake } from '../../../net/tls/trial-handshake.ts';
 import { readTrust } from '../../../net/tls/trust-files.ts';
 import { SILENT } from '../../../protocol/interfaces/logger.ts';
 import { type PortSecurity, type SecurityFacts, UNREADABLE_KEY } from './facts.ts';
@@ -22,7 +23,8 @@ async function portSecurity(settings: TlsSettings): Promise<PortSecurity | null>
 		return null;
 	}
 	try {
-		const { revoked } = (await TlsMaterial.open(settings, SILENT)).current();
+		const material = await TlsMaterial.open(settings, SILENT);
+		const { revoked } = material.current();
 		const { authorities } = readTrust(settings);
 		const own = [settings.certFile, settings.dialCertFile].filter((file) => file !== '');
 		return {
@@ -30,6 +32,8 @@ async function portSecurity(settings: TlsSettings): Promise<PortSecurity | null>
 			authorities: authorities === null ? null : [...new Set(certificatesIn(Buffer.from(authorities)).map(describeAuthority))].sort(),
 			revocations: settings.crlFile === '' ? null : { file: settings.crlFile, count: revoked.size, digest: digestOf([...revoked].sort().join()) },
 			revokedOwn: own.filter((file) => certificatesIn(readFileSync(file)).some(({ serialNumber }) => revoked.has(normalizeSerial(serialNumber)))),
+			// certificates.ts checks the advertised hosts.
+			handshakeFailure: await tryHandshake(material, []),
 		};
 	} catch (error) {
 		return { kind: 'unusable', problem: reasonOf(error) };

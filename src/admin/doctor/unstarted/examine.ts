@@ -18,7 +18,7 @@ import { uncheckedSecurity } from '../cluster/security.ts';
 import { type Checked, checked, combined, type Diagnosis, type Finding, listOf, notChecked, PASSED } from '../finding.ts';
 import { judgeInstallation } from '../member/addon.ts';
 import { certificateFacts } from '../member/certificates.ts';
-import { fsyncDisabledFinding, judgeCertificates, judgeTlsFiles } from '../member/rules.ts';
+import { fsyncDisabledFinding, judgeTls } from '../member/rules.ts';
 import { securityFacts } from '../member/security.ts';
 import { examineDirectory } from './directory.ts';
 import { findingsOf } from './fatal-finding.ts';
@@ -114,7 +114,7 @@ async function examineSecurity(config: Config): Promise<Checked> {
 	const { name } = config;
 	const [certificates, security] = [certificateFacts(config), await securityFacts(config)];
 	return {
-		findings: [...judgeCertificates(name, certificates, Date.now()), ...judgeTlsFiles(name, security)],
+		findings: judgeTls(name, { certificates, security }, Date.now()),
 		unseen: uncheckedSecurity([{ name, certificates, security }]),
 	};
 }

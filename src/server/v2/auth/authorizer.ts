@@ -7,7 +7,7 @@
  * --v2-anonymous-access=false is also set, guests are rejected. Clients must then log in as v2 users, or as v3 users if v2 auth is disabled.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { TLSSocket } from 'node:tls';
+import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { EngineReader, ReadView } from '../../../base/engine.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import { ANONYMOUS, type Identity } from '../../../state/auth/identity.ts';
@@ -194,7 +194,8 @@ function mayDo(view: ReadView, user: Uint8Array, required: Requirement): boolean
 /** Returns the common names from the leaf upward. The listener has verified the chain (net/tls/secure-server.ts). */
 function commonNames(socket: TLSSocket): readonly Uint8Array[] {
 	const names: Uint8Array[] = [];
-	let certificate = socket.getPeerCertificate(true);
+	// As in the listener, Node may search for the issuers only if OpenSSL has found a root.
+	let certificate = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate;
 	for (let length = 0; length < CHAIN_MAX; length++) {
 		const name = commonNameOf(certificate);
 		if (name !== null) {

@@ -31,6 +31,8 @@ export const ETCD_META = {
 	term: 'term',
 	/** A quorate-specific key with an empty value. Present if the v2 API was off by default on the member that wrote the file. */
 	v2Disabled: 'quorate_v2_disabled',
+	/** Written only by quorate. If present, a member that imports the file forwards v2 writes by default. */
+	v2Forward: 'quorate_v2_forward',
 } as const;
 
 export interface EtcdRevision {

@@ -10,6 +10,7 @@ import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { asFatalFault, fsyncDirectory } from '../../fs/durable-files.ts';
 import { fdatasyncCall, fdatasyncNow } from '../../fs/fsync.ts';
 import { heldPath } from '../../fs/held-directories.ts';
+import { inheritOwner } from '../../fs/owner.ts';
 import { damaged } from '../damage.ts';
 import type { Segment, SegmentFiles } from '../segments/segment-files.ts';
 import { WalMeter } from './metrics.ts';
@@ -125,6 +126,7 @@ export class WalFiles implements SegmentFiles {
 
 	#begin(segment: Segment): Preparation {
 		this.#preparation = { segment, descriptor: fs.openSync(this.#temporaryOf(segment), 'wx+', 0o600), filled: 0, backlog: 0, isBusy: false };
+		inheritOwner(this.#temporaryOf(segment), this.#preparation.descriptor);
 		return this.#preparation;
 	}
 

@@ -43,6 +43,7 @@ function openActor() {
 		cancelSnapshotPrefix: () => prefixes.push('canceled'),
 		sendSnapshot: (file, done) => streams.push({ file, done }),
 		fetchHashes: (revision, done) => hashRequests.push({ revision, done }),
+		callInReverse: (_call, done) => done(null),
 		stats: () => STATS,
 		rttHistory: () => [],
 		discardSnapshot: (path) => calls.push(['discard', path]),

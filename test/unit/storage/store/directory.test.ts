@@ -323,3 +323,14 @@ it('store: checkpoint gate: a waiting checkpoint does not replace a later synchr
 	close(store);
 	assert.deepEqual(open().checkpointed, pointAt(2));
 });
+
+it('store: opening: a new generation rejects a symlink as its data file, whose target root would give away', (t) => {
+	const target = path.join(base, 'target');
+	fs.writeFileSync(target, '');
+	const { mkdirSync } = fs;
+	t.mock.method(fs, 'mkdirSync', (directory: string, options: fs.MakeDirectoryOptions) => {
+		mkdirSync(directory, options);
+		fs.symlinkSync(target, path.join(directory, 'data.mdb'));
+	});
+	assert.throws(() => open(), /EEXIST.*open/);
+});

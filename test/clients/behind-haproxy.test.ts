@@ -1,0 +1,6 @@
+/** Runs HAProxy in front of three members. `npm run prove -- applications` adds etcd as the control, and the other programs. */
+// Needs: etcdctl, haproxy
+import { HAPROXY } from '../proofs/applications/haproxy.ts';
+import { describeReverseProxy } from '../proofs/applications/reverse-proxy.ts';
+
+describeReverseProxy(HAPROXY, 'quorate');

@@ -1,0 +1,114 @@
+/** Two members of which only one can dial the other, and clones of a member. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { toIndex, toTerm } from '../../../../src/base/brand.ts';
+import { ReverseCalls } from '../../../../src/net/peers/reverse/calls.ts';
+import { mayReceiveInReverse, maySendInReverse } from '../../../../src/net/peers/reverse/trust.ts';
+import { DISK, PROGRESS } from '../../../../src/net/peers/rpcs.ts';
+import { CHANNEL } from '../../../../src/protocol/messages.ts';
+import { updateCommandFor } from '../../../../src/state/members/moved.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { addressOf, CLUSTER_ID, introduce, TestCluster, type TestMember, text, UNREACHABLE_URL } from './peer-harness.ts';
+
+const LIMIT = { timeout: 60_000 };
+const TIMING = { checkMilliseconds: 20, silentChecksMax: 1_000 };
+
+/** `a` has a wrong URL for `b`, and `b` reaches `a` through the proxy. */
+async function openOneWay(t: TestContext) {
+	const cluster = new TestCluster();
+	t.after(() => cluster.close());
+	const [a, b] = [await cluster.open(1, TIMING), await cluster.open(2, TIMING)];
+	const proxy = await cluster.openProxy(a.url);
+	for (const { network } of [a, b]) {
+		network.links.setMembers(CLUSTER_ID, [addressOf(a, proxy.url), addressOf(b, UNREACHABLE_URL)], []);
+	}
+	await a.ups.untilCount(1);
+	return { cluster, a, b, proxy };
+}
+
+async function assertDelivers(from: TestMember, to: TestMember): Promise<void> {
+	for (const [name, channel] of Object.entries(CHANNEL)) {
+		const hasArrived = (): boolean => {
+			from.network.links.send(to.slot, channel, false, Buffer.from(name));
+			from.network.links.flush();
+			return to.received.values.some(({ bytes }) => text(bytes) === name);
+		};
+		await eventually(hasArrived, { what: `a frame on the ${name} channel` });
+	}
+}
+
+const linkOf = ({ network }: TestMember) => network.links.stats().members[0];
+const untilDirect = (member: TestMember) =>
+	eventually(() => linkOf(member)?.isUp === true && linkOf(member)?.reverse === undefined, { what: 'a direct connection' });
+
+test('peer network: reverse: frames reach a member that cannot be dialed, also after a reset', LIMIT, async (t) => {
+	const { a, b, proxy } = await openOneWay(t);
+	proxy.cut();
+	await a.ups.untilCount(2);
+	await assertDelivers(a, b);
+	assert.deepEqual(a.ups.values[0], [b.slot, true]);
+});
+
+test('peer network: reverse: a snapshot reaches a member that cannot be dialed', LIMIT, async (t) => {
+	const { a, b } = await openOneWay(t);
+	const [path, content] = [join(a.directory, 'snapshot'), randomBytes(3 * 2 ** 20)];
+	writeFileSync(path, content);
+	const file = { to: b.slot, index: toIndex(5), term: toTerm(1), leaderTerm: toTerm(1), path };
+	assert.equal(await new Promise((done) => a.network.links.sendSnapshot(file, done)), true);
+	await b.snapshots.untilCount(1);
+	assert.ok(readFileSync(b.snapshots.values[0]?.path ?? '').equals(content), 'the received file equals the sent one');
+});
+
+test('peer network: reverse: concurrent RPCs succeed, and only the first tries a dial', LIMIT, async (t) => {
+	const { a, b } = await openOneWay(t);
+	const calls = new ReverseCalls((call, done) => a.network.links.callInReverse(call, done));
+	const dial = t.mock.fn(async () => null);
+	const call = { to: b.id, input: {}, milliseconds: LIMIT.timeout };
+	await calls.call({ ...call, rpc: DISK }, dial);
+	const both = () => [calls.call({ ...call, rpc: DISK }, dial), calls.call({ ...call, rpc: PROGRESS }, dial)];
+	const results = await Promise.all(Array.from({ length: 4 }, both).flat());
+	assert.deepEqual([results.includes(null), dial.mock.callCount()], [false, 1]);
+});
+
+for (const kind of ['direct', 'reverse']) {
+	test(`peer network: clones: a clone does not displace a ${kind} connection`, LIMIT, async (t) => {
+		const { cluster, a, b } = await openOneWay(t);
+		if (kind === 'direct') {
+			introduce(a, b);
+			await untilDirect(a);
+		}
+		const clone = await cluster.open(2, TIMING);
+		clone.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
+		await eventually(() => /^409 another process/.test(linkOf(clone)?.lastError ?? ''), { what: 'the rejection of the clone' });
+		await assertDelivers(a, b);
+		assert.deepEqual([b.downs.values, clone.ups.values, clone.received.values], [[], [], []]);
+	});
+}
+
+test('peer network: clones: the process at the listed URL displaces a clone that connected first', LIMIT, async (t) => {
+	const { cluster, a } = await openOneWay(t);
+	const original = await cluster.open(2, TIMING);
+	introduce(a, original);
+	await assertDelivers(a, original);
+	await assertDelivers(original, a);
+});
+
+test('peer network: reverse: a connection must be as well authenticated as the one that it replaces', () => {
+	const [https, http] = ['https://a:1', 'http://a:1'];
+	const mutual = { requiresCertificate: true, isSelfSigned: false };
+	assert.equal(maySendInReverse([https], true, mutual), true);
+	assert.equal(maySendInReverse([https], false, mutual), false);
+	assert.equal(maySendInReverse([https], true, { ...mutual, requiresCertificate: false }), false);
+	assert.equal(mayReceiveInReverse([https], https, mutual), true);
+	assert.equal(mayReceiveInReverse([https], http, mutual), false);
+	assert.equal(mayReceiveInReverse([https], https, { ...mutual, isSelfSigned: true }), false);
+});
+
+test('peer network: reverse: no update is advised for a listed URL, the default URL or shell syntax', () => {
+	for (const advertised of ['', 'http://a:1', 'http://localhost:2380', 'http://b:1;true']) {
+		assert.equal(updateCommandFor({ id: 'abc', urls: ['http://a:1'] }, advertised), null);
+	}
+});
