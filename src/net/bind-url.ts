@@ -3,7 +3,6 @@
 import dns from 'node:dns';
 import { lstatSync, rmSync } from 'node:fs';
 import net, { connect, createServer, isIPv6, type Server } from 'node:net';
-import { promisify } from 'node:util';
 import { FatalError } from '../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../base/limits.ts';
 
@@ -142,7 +141,7 @@ async function claim(options: BindOptions, address: Address, claimed: TcpAddress
 		return listen(options, address, server);
 	}
 	try {
-		const resolved = { ...address, host: (await promisify(dns.lookup)(address.host)).address };
+		const resolved = { ...address, host: await lookUp(address.host) };
 		// Linux reports a conflict only with a socket that listens.
 		if (!options.reusePort && claimed.some((other) => covers(other, resolved) || covers(resolved, other))) {
 			throw new Error('EADDRINUSE');
@@ -153,6 +152,11 @@ async function claim(options: BindOptions, address: Address, claimed: TcpAddress
 	} catch (cause) {
 		throw bindFailure(options, address, cause as NodeJS.ErrnoException);
 	}
+}
+
+/** Resolves a host in the same way as `listen`. `promisify` would return another type if a tracing agent has wrapped `dns.lookup`. */
+function lookUp(host: string): Promise<string> {
+	return new Promise((resolve, reject) => dns.lookup(host, (error, address) => (error ? reject(error) : resolve(address))));
 }
 
 /** True if a socket at the first address would receive the connections to `other`. */

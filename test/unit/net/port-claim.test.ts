@@ -1,5 +1,7 @@
+// Needs: linux
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -44,6 +46,16 @@ test('port claim: two options must not name the same port', async () => {
 		];
 		await assert.rejects(claimPorts(false, claims), { message: /^--second: .*EADDRINUSE/ });
 	}
+});
+
+test('port claim: two addresses may use the same port, also if dns.lookup is wrapped', async (t) => {
+	const { lookup } = dns;
+	dns.lookup = (...args) => lookup(...args);
+	t.after(() => {
+		dns.lookup = lookup;
+	});
+	const port = await freePort();
+	await assert.doesNotReject(claimPorts(false, [{ option: '--first', urls: [`http://127.0.0.1:${port}`, `http://127.0.0.2:${port}`] }]));
 });
 
 /** Creates socket files without a listener. */
