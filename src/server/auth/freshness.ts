@@ -39,6 +39,7 @@ export class AuthFreshness {
 	#isKnown = false;
 	/** True once the member has been without a leader for three election timeouts. */
 	#wasLeaderless = false;
+	#hasSeenLeader = false;
 	/** Linearizable reads are numbered from 1. These are the latest that has started, and the latest that has succeeded. */
 	#started = 0;
 	#succeeded = 0;
@@ -121,6 +122,7 @@ export class AuthFreshness {
 			});
 		}
 		if (!this.#isReading && this.#hasLeader) {
+			this.#hasSeenLeader = true;
 			this.#isReading = true;
 			this.#started += 1;
 			worker.awaitLinearizable((code) => this.#readEnded(code));
@@ -152,7 +154,10 @@ export class AuthFreshness {
 			}
 			this.#waiters.delete(waiter);
 			this.#waitingBytes -= waiter.bytes;
-			this.#maybeUseStoredRules();
+			// If there has been a leader, its absence at this instant may be an ordinary election, and does not mean that the quorum is lost.
+			if (!this.#hasSeenLeader || this.#wasLeaderless) {
+				this.#maybeUseStoredRules();
+			}
 			waiter.done();
 		}
 		if (this.#wasLeaderless) {
