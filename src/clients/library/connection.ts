@@ -452,7 +452,7 @@ function socketOf(endpoint: string, tls: ConnectionOptions): Pick<SecureClientSe
 
 function dialHttps({ hostname, port }: URL, tls: ConnectionOptions): TLSSocket {
 	const host = hostname.replace(/^\[(.*)\]$/, '$1');
-	const servername = tls.servername || (isIP(host) === 0 ? host : '');
+	const servername = tls.servername ?? (isIP(host) === 0 ? host : '');
 	return dialTls({ host, port: port === '' ? HTTPS_PORT : Number(port), ...tls, servername, ALPNProtocols: ['h2'] });
 }
 
