@@ -1,12 +1,9 @@
 /** A leaky bucket: a capped counter that decays at a constant rate, and so measures recent activity. Times are in milliseconds. */
-import { BoundedMap } from './bounded-map.ts';
 
 export interface BucketLimits {
 	readonly max: number;
 	readonly perSecond: number;
 }
-
-const ADDRESSES_MAX = 4_096;
 
 export class LeakyBucket {
 	readonly #max: number;
@@ -30,25 +27,5 @@ export class LeakyBucket {
 		this.#count = Math.min(this.#max, sum);
 		this.#at = now;
 		return sum <= this.#max;
-	}
-}
-
-/** A bucket for each of the most recently counted client addresses. It outlives connections, so reconnecting does not reset a count. */
-export class AddressBuckets {
-	readonly #limits: BucketLimits;
-	readonly #buckets = new BoundedMap<string, LeakyBucket>(ADDRESSES_MAX);
-
-	constructor(limits: BucketLimits) {
-		this.#limits = limits;
-	}
-
-	at(address: string, now: number): number {
-		return this.#buckets.get(address)?.at(now) ?? 0;
-	}
-
-	add(address: string, count: number, now: number): void {
-		const bucket = this.#buckets.get(address) ?? new LeakyBucket(this.#limits);
-		bucket.add(count, now);
-		this.#buckets.set(address, bucket);
 	}
 }

@@ -35,10 +35,14 @@ async function resolveMembership(configured: Configured): Promise<Configured> {
 	return mayJoin(configured) ? (await import('./join-by-token.ts')).resolveJoin(configured) : configured;
 }
 
-/** Selects the readable log format if standard error is a terminal and no logging option is set. Scripts that start `etcd` expect JSON even there. */
+/**
+ * Selects the readable log format if standard error is a terminal and no logging option is set. Scripts that start `etcd` expect JSON even there, and
+ * so does the log collector behind a container's terminal. By systemd's convention, the variable `container` marks a container.
+ */
 function withTerminalLog(configured: Configured): Configured {
 	const { config, settings } = configured;
-	if (programName() === 'etcd' || !isatty(STANDARD_ERROR) || settings.some(({ name }) => name in LOGGING_OPTIONS)) {
+	const expectsJson = programName() === 'etcd' || process.env['container'] !== undefined;
+	if (expectsJson || !isatty(STANDARD_ERROR) || settings.some(({ name }) => name in LOGGING_OPTIONS)) {
 		return configured;
 	}
 	return { ...configured, config: { ...config, logging: { ...config.logging, format: 'terminal' } } };

@@ -2,7 +2,7 @@
 
 import { FatalError } from '../base/exit-codes.ts';
 import type { Config } from '../config/config.ts';
-import { defaultApiWorkers, MAIN_PLACEMENT, type Machine, makePlacement, type PlacementGroups } from '../config/placement.ts';
+import { chosenPlacement, defaultApiWorkers, MAIN_PLACEMENT, type Machine, makePlacement, type PlacementGroups } from '../config/placement.ts';
 import { isSharedByWorkers } from '../net/bind-url.ts';
 import { cores, memoryBytes } from '../runtime/process-limits.ts';
 import { openActorPools } from '../runtime/threads/actor-pools.ts';
@@ -12,6 +12,8 @@ import type { ThreadPool } from '../runtime/threads/thread-pool.ts';
 export interface EarlyThreads {
 	/** Overrides for the configuration. The connection limits are totals for the whole member. */
 	readonly resolved: Pick<Config, 'apiLanes' | 'laneConnectionsMax' | 'laneAddressConnectionsMax'>;
+	/** Never `auto`. */
+	readonly placement: string;
 	readonly groups: PlacementGroups;
 	readonly pools: readonly Promise<ThreadPool>[];
 }
@@ -26,6 +28,7 @@ export function startThreads(config: Config): EarlyThreads {
 	}
 	return {
 		resolved,
+		placement: chosenPlacement(placement, machine),
 		groups: result.groups,
 		pools: placement === MAIN_PLACEMENT ? [Promise.resolve(openMainThread())] : openActorPools(result.groups),
 	};

@@ -5,12 +5,12 @@ import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
  * must import only code that old Node versions can run.
  */
 import { enableCompileCache } from './compile-cache.ts';
-import { expandHelpAndVersion, normalizeArguments, SHORT_NAMES } from './program-name.ts';
+import { expandHelpAndVersion, isCtlCommand, normalizeArguments } from './program-name.ts';
 
 ignoreSignals();
 normalizeArguments();
 expandHelpAndVersion();
-if (process.argv[2] === 'ctl' || process.argv[2] === 'etcdctl' || SHORT_NAMES.includes(process.argv[2] ?? '')) {
+if (isCtlCommand(process.argv.slice(2))) {
 	enableCompileCache('ctl');
 	void import('./ctl.ts');
 } else {

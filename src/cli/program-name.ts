@@ -7,9 +7,14 @@ import { fileURLToPath } from 'node:url';
 export const ETCD_PROGRAMS = ['etcd', 'etcdctl', 'etcdutl'] as const;
 export const PROXY_NAMES: readonly string[] = ['grpc-proxy', 'gateway'];
 /** The `quorate ctl` commands that have a short form, such as `quorate backup`. */
-export const SHORT_NAMES: readonly string[] = ['backup', 'du', 'member', 'migrate', 'mirror', 'tenant'];
+export const SHORT_NAMES: readonly string[] = ['backup', 'du', 'member', 'migrate', 'mirror', 'tenant', 'top'];
 
 export type ProgramName = (typeof ETCD_PROGRAMS)[number] | 'quorate';
+
+/** True for the arguments of `quorate ctl` and its short forms. Only `check latency` is not one of its checks. */
+export function isCtlCommand([first = '', second = '']: readonly string[]): boolean {
+	return first === 'check' ? ['perf', 'datascale'].includes(second) : ['ctl', 'etcdctl', ...SHORT_NAMES].includes(first);
+}
 
 /** Rewrites process.argv to `node LAUNCHER NAME ARGS...` if the name comes from a link to the launcher, or from a path as the first argument. */
 export function normalizeArguments(): void {

@@ -12,6 +12,7 @@ import { ETCD_API_VERSION, QUORATE_VERSION } from '../base/version.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveFields } from '../config/effective.ts';
 import type { Configured } from '../config/load.ts';
+import { sharedWorkerWarnings } from '../config/placement.ts';
 import type { LogSettings } from '../config/settings/log.ts';
 import { addressKey } from '../config/settings/roles.ts';
 import { claimPorts } from '../net/bind-url.ts';
@@ -50,7 +51,7 @@ const OTHER_FILES_LOGGED_MAX = 10;
 export async function serve(
 	{ config: given, settings, warnings }: Configured,
 	launcher: LauncherPipe | null,
-	{ resolved, groups, pools }: EarlyThreads,
+	{ resolved, placement, groups, pools }: EarlyThreads,
 ): Promise<void> {
 	const hasDataDir = settings.some((setting) => setting.name === 'data-dir' && setting.text !== '');
 	const configured = hasDataDir ? given : { ...given, dataDir: defaultDirectory(given.dataDir, given.name) };
@@ -103,15 +104,11 @@ export async function serve(
 		'local-member-id': self.memberId,
 		'cluster-id': self.clusterId,
 		seed: self.seed,
+		placement,
 		threads: groups.map((group) => group.map(addressKey).join('+')),
 	});
-	// This message is copied from etcd, because scripts search the log for it.
-	logger.log('info', 'starting an etcd server', {
-		'etcd-version': ETCD_API_VERSION,
-		'member-initialized': !directory.isNew,
-		...effectiveFields({ config, settings }),
-	});
-	logStartupWarnings(directory, warnings, logger);
+	logSettings({ config, settings }, directory, logger);
+	logStartupWarnings(directory, [...warnings, ...sharedWorkerWarnings(groups, placement)], logger);
 	await logCertificateWarnings(config, certificates, logger);
 	if (config.enablePprof) {
 		serveProfiles(['main']);
@@ -163,6 +160,15 @@ async function handleEtcdData(config: TakeoverConfig, directory: DataDirectory, 
 	if (directory.needsTakeover || directory.isFromEtcd) {
 		await (await import('./take-over.ts')).handleEtcdData(config, directory, logger);
 	}
+}
+
+function logSettings({ config, settings }: Pick<Configured, 'config' | 'settings'>, directory: DataDirectory, logger: Logger): void {
+	// This message is copied from etcd, because scripts search the log for it.
+	logger.log('info', 'starting an etcd server', {
+		'etcd-version': ETCD_API_VERSION,
+		'member-initialized': !directory.isNew,
+		...effectiveFields({ config, settings }),
+	});
 }
 
 function logStartupWarnings(directory: DataDirectory, warnings: readonly string[], logger: Logger): void {

@@ -62,10 +62,25 @@ function actorsOf(role: Role, { api, watch }: WorkerCounts): Address[] {
 	return Array.from({ length: count }, (_, workerId) => ({ role, workerId }));
 }
 
-function resolve(placement: string, { cores, memoryBytes }: Machine): string {
-	if (placement === 'auto') {
-		return cores >= OWN_CORES_MIN && memoryBytes >= OWN_BYTES_MIN ? OWN : SINGLE;
+/** Replaces `auto` with the placement that it selects. */
+export function chosenPlacement(placement: string, { cores, memoryBytes }: Machine): string {
+	if (placement !== 'auto') {
+		return placement;
 	}
+	return cores >= OWN_CORES_MIN && memoryBytes >= OWN_BYTES_MIN ? 'own' : 'single';
+}
+
+/** Returns a warning for each role that has several workers on one thread. */
+export function sharedWorkerWarnings(groups: PlacementGroups, placement: string): readonly string[] {
+	return (['api', 'watch'] as const).flatMap((role) => {
+		const count = Math.max(...groups.map((group) => group.filter((actor) => actor.role === role).length));
+		const warning = `--${role}-workers=${count} adds no threads, because these workers share one in the placement ${placement}: use --placement own`;
+		return count > 1 ? [warning] : [];
+	});
+}
+
+function resolve(given: string, machine: Machine): string {
+	const placement = chosenPlacement(given, machine);
 	return placement === 'own' ? OWN : placement === 'single' || placement === MAIN_PLACEMENT ? SINGLE : placement;
 }
 

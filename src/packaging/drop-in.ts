@@ -11,7 +11,7 @@ export const DROP_IN_REPOSITORY = 'localhost/quorate/etcd';
 /** The defaults of etcd's image. The user is root, because kubeadm sets no user, and only root can read the keys that kubeadm creates. */
 export const DROP_IN_CONFIG = {
 	User: '0',
-	Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
+	Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'container=oci'],
 	Cmd: ['/usr/local/bin/etcd'],
 	WorkingDir: '/var/lib/etcd',
 };

@@ -20,7 +20,7 @@ const LAYOUT = 'application/vnd.oci.image';
 /** The image sets no options in the environment, because they would conflict with the same options passed as flags. */
 const STANDARD_CONFIG = {
 	User: `${USER}:${USER}`,
-	Env: ['PATH=/usr/bin'],
+	Env: ['PATH=/usr/bin', 'container=oci'],
 	Entrypoint: ['/usr/bin/quorate'],
 	WorkingDir: '/var/lib/quorate',
 	Volumes: { '/var/lib/quorate': {} },

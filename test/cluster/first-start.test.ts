@@ -20,7 +20,7 @@ with contextlib.suppress(OSError):
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
-async function startOnTerminal(first) {
+async function startOnTerminal(first, variables = {}) {
 	const [{ clientUrl, peerUrl, dataDir }] = await makeAddresses(['m1'], makeTempDirectory('terminal'));
 	const urls = [
 		`--listen-client-urls=${clientUrl}`,
@@ -29,7 +29,7 @@ async function startOnTerminal(first) {
 		`--initial-advertise-peer-urls=${peerUrl}`,
 	];
 	const { command, args } = quorateCommand([...first, ...urls, `--data-dir=${dataDir}`], 'launcher');
-	const env = { ...PLACEMENT_ENVIRONMENT, ETCD_UNKNOWN: '1' };
+	const env = { ...PLACEMENT_ENVIRONMENT, ETCD_UNKNOWN: '1', container: undefined, ...variables };
 	const { code, stdout } = await run('python3', ['-c', ON_TERMINAL, command, ...args], { env, withinMs: 60_000 });
 	assert.equal(code, 0, stdout);
 	return { clientUrl, output: stdout };
@@ -38,6 +38,7 @@ async function startOnTerminal(first) {
 test('cluster: first start: a terminal shows a few lines, with the URLs and the warnings', async () => {
 	const { clientUrl, output } = await startOnTerminal([]);
 	assert.match(output, new RegExp(`ready to serve client requests\n +Clients: +${clientUrl}\n +Dashboard: ${clientUrl}/dashboard/\n`));
+	assert.match(output, /Placement: (single \(one thread|own \(\d+ threads)/);
 	assert.match(output, /WARN unrecognized environment variable ETCD_UNKNOWN/);
 	const lines = output.trim().split('\n');
 	assert.ok(lines.filter((line) => !line.includes('WARN')).length <= 8, output);
@@ -51,6 +52,16 @@ for (const first of ['--log-format=json', 'etcd']) {
 	});
 }
 
+test("cluster: first start: a container's terminal gets JSON", async () => {
+	assert.match((await startOnTerminal([], { container: 'oci' })).output, /"status":"SERVING"/);
+});
+
+test('cluster: first start: workers that share a thread get a warning', async () => {
+	const member = await startMember({ flags: { placement: 'raft+log+store+peer+api,watch', 'api-workers': '4', 'watch-workers': '2' } });
+	await member.stop();
+	assert.deepEqual(member.lines.join().match(/--[\w-]+=\d adds no threads/g), ['--api-workers=4 adds no threads']);
+});
+
 test('cluster: first start: several API workers repeat no warning', async () => {
 	const wrap = (command, args) => ({ command: 'sh', args: ['-c', 'ulimit -n 1024 && exec "$@"', 'sh', command, ...args] });
 	const member = await startMember({ flags: { 'api-workers': '2' }, wrap });
@@ -63,6 +74,8 @@ test('cluster: first start: several API workers repeat no warning', async () => 
 for (const [line, exitCode, expected] of [
 	['help', 0, /^Usage: quorate \[flags\].*cutover \| finish/s],
 	['help member add --peer-urls', 0, /Usage:\n +quorate ctl member add/],
+	['top --help', 0, /Usage:\n +quorate ctl top/],
+	['check perf --help', 0, /Usage:\n +quorate ctl check perf/],
 	['version', 0, /^quorate Version: /],
 	['doctr', 2, /unknown command doctr \(did you mean doctor\?\)/],
 	['member lsit', 0, /did you mean list\?/],

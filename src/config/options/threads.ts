@@ -26,7 +26,7 @@ export const THREAD_OPTIONS = {
 		min: 0,
 		max: 64,
 		default: 0,
-		help: 'Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux.',
+		help: 'Number of API workers, which serve clients. Also called --api-workers. Each has its own thread, unless --placement groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux.',
 	},
 	'watch-lanes': {
 		type: 'integer',
@@ -34,7 +34,7 @@ export const THREAD_OPTIONS = {
 		min: 1,
 		max: 64,
 		default: 1,
-		help: 'Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has its own thread, unless --placement groups watch with another actor.',
+		help: 'Number of watch workers, which match events to watchers. Also called --watch-workers. The API workers are divided among them. Each watch worker has its own thread, unless --placement groups watch with another actor.',
 	},
 	'memory-budget': {
 		type: 'integer',

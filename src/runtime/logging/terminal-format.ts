@@ -54,8 +54,12 @@ function isRoutine({ level, caller, msg, address }: Fields): boolean {
 
 function describe(message: string, fields: Fields): readonly string[] {
 	switch (message) {
-		case 'starting':
-			return [`starting quorate ${fields['version']} as member "${fields['name']}", with data in ${fields['data-dir']}`];
+		case 'starting': {
+			const { version, name, placement, threads } = fields;
+			const count = Array.isArray(threads) ? threads.length : 1;
+			const placed = `Placement: ${placement} (${count === 1 ? 'one thread for all actors' : `${count} threads for the actors`})`;
+			return [`starting quorate ${version} as member "${name}", with data in ${fields['data-dir']}`, placed];
+		}
 		case READY: {
 			const { clientUrls, dashboardUrl } = fields;
 			const dashboard = dashboardUrl === undefined ? [] : [`Dashboard: ${dashboardUrl}`];
