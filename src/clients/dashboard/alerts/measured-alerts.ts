@@ -24,6 +24,8 @@ const FAILURES: ReadonlySet<string> = new Set([
 	'DeadlineExceeded',
 ]);
 const CALL_MILLISECONDS = 150;
+/** Among fewer than a hundred calls, a single slow one would determine the p99. */
+const SLOW_CALLS_TOLERATED = 5;
 const FSYNC_WARNING_MILLISECONDS = 500;
 const FSYNC_CRITICAL_MILLISECONDS = 1_000;
 const COMMIT_MILLISECONDS = 250;
@@ -63,41 +65,73 @@ interface Span {
 	readonly last: Scrape;
 }
 
-function calls(member: MemberRow, { first, last }: Span): readonly Alert[] {
+/** The calls of one gRPC method in a span. */
+interface Calls {
+	readonly grpc_service: string;
+	readonly grpc_method: string;
+	readonly all: number;
+	readonly failed: number;
+}
+
+function calls(member: MemberRow, span: Span): readonly Alert[] {
 	const count = (isCounted: (code: string) => boolean): ReadonlyMap<string, number> =>
-		increases(first, last, 'grpc_server_handled_total', (labels) =>
+		increases(span.first, span.last, 'grpc_server_handled_total', (labels) =>
 			isCounted(labels['grpc_code'] ?? '') ? `${labels['grpc_service']}/${labels['grpc_method']}` : null,
 		);
 	const failed = count((code) => FAILURES.has(code));
-	const title = titleOf(member);
-	return [...count(() => true)].flatMap(([method, all]): readonly Alert[] => {
+	const methods = [...count(() => true)].flatMap(([method, all]): readonly Calls[] => {
 		const [grpc_service = '', grpc_method = ''] = method.split('/');
-		const found: Alert[] = [];
-		const share = all === 0 ? 0 : (failed.get(method) ?? 0) / all;
-		if (all >= CALLS_MIN && share > FAILED_WARNING) {
-			found.push({
-				name: 'etcdHighNumberOfFailedGRPCRequests',
-				severity: share > FAILED_CRITICAL ? 'critical' : 'warning',
-				member: member.id,
-				what: `gRPC requests are failing on ${title}`,
-				cause: `${(100 * share).toFixed(1)} % of ${method} requests failed. Typical causes are a missing leader, an exceeded storage quota or a slow quorum.`,
-				remedy: 'check the Load view for the affected methods, and the member log for the cause',
-			});
-		}
-		const which = { name: 'grpc_server_handling_seconds', labels: { grpc_service, grpc_method, grpc_type: 'unary' } };
-		const p99 = all < CALLS_MIN || grpc_method === 'Defragment' ? null : quantileMs([first, last], which, 0.99);
-		if (p99 !== null && p99 > CALL_MILLISECONDS) {
-			found.push({
-				name: 'etcdGRPCRequestsSlow',
-				severity: 'critical',
-				member: member.id,
-				what: `gRPC requests are slow on ${title}`,
-				cause: `The p99 latency of ${method} is ${showMs(p99)} ms.`,
-				remedy: member.state?.isShortOfCpu ? CPU_REMEDY : slowCallRemedy(grpc_method),
-			});
-		}
-		return found;
+		return all < CALLS_MIN ? [] : [{ grpc_service, grpc_method, all, failed: failed.get(method) ?? 0 }];
 	});
+	return [...failedCalls(member, methods), ...slowCalls(member, methods, span)];
+}
+
+/** Raises one alert for all affected methods, because they usually have one cause. */
+function failedCalls(member: MemberRow, methods: readonly Calls[]): readonly Alert[] {
+	const failing = methods.filter(({ all, failed }) => failed / all > FAILED_WARNING);
+	if (failing.length === 0) {
+		return [];
+	}
+	const shares = failing.map(
+		({ grpc_service, grpc_method, all, failed }) => `${((100 * failed) / all).toFixed(1)} % of ${grpc_service}/${grpc_method}`,
+	);
+	return [
+		{
+			name: 'etcdHighNumberOfFailedGRPCRequests',
+			severity: failing.some(({ all, failed }) => failed / all > FAILED_CRITICAL) ? 'critical' : 'warning',
+			member: member.id,
+			what: `gRPC requests are failing on ${titleOf(member)}`,
+			cause: `${shares.join(' and ')} requests failed. Typical causes are a missing leader, an exceeded storage quota or a slow quorum.`,
+			remedy: 'check the Load view for the affected methods, and the member log for the cause',
+		},
+	];
+}
+
+function slowCalls(member: MemberRow, methods: readonly Calls[], { first, last }: Span): readonly Alert[] {
+	const slow = methods.flatMap(({ grpc_service, grpc_method, all }) => {
+		const which = { name: 'grpc_server_handling_seconds', labels: { grpc_service, grpc_method, grpc_type: 'unary' } };
+		const quantile = (share: number): number => quantileMs([first, last], which, share) ?? 0;
+		const isSlow = grpc_method !== 'Defragment' && quantile(Math.min(0.99, 1 - SLOW_CALLS_TOLERATED / all)) > CALL_MILLISECONDS;
+		return isSlow ? [{ grpc_service, grpc_method, p99: quantile(0.99) }] : [];
+	});
+	const [slowest] = slow.sort((a, b) => b.p99 - a.p99);
+	if (slowest === undefined) {
+		return [];
+	}
+	return [
+		{
+			name: 'etcdGRPCRequestsSlow',
+			severity: 'critical',
+			member: member.id,
+			what: `gRPC requests are slow on ${titleOf(member)}`,
+			cause: slow.map(({ grpc_service, grpc_method, p99 }) => `The p99 latency of ${grpc_service}/${grpc_method} is ${showMs(p99)} ms.`).join(' '),
+			remedy: member.state?.isShortOfCpu ? CPU_REMEDY : slowCallRemedy(slowest.grpc_method),
+		},
+	];
+}
+
+function perSecond(counter: string, { first, last }: Span): number {
+	return (MILLISECONDS_PER_SECOND * (totalOf(last.samples, counter) - totalOf(first.samples, counter))) / (last.at - first.at);
 }
 
 function slowCallRemedy(method: string): string {
@@ -133,9 +167,8 @@ function disks(member: MemberRow, memberScrapes: readonly Scrape[]): readonly Al
 	return found;
 }
 
-function backgroundWrites(member: MemberRow, { first, last }: Span): readonly Alert[] {
-	const name = 'quorate_disk_write_back_behind_seconds_total';
-	const share = (MILLISECONDS_PER_SECOND * (totalOf(last.samples, name) - totalOf(first.samples, name))) / (last.at - first.at);
+function backgroundWrites(member: MemberRow, span: Span): readonly Alert[] {
+	const share = perSecond('quorate_disk_write_back_behind_seconds_total', span);
 	if (share <= BEHIND_SHARE) {
 		return [];
 	}
@@ -151,9 +184,8 @@ function backgroundWrites(member: MemberRow, { first, last }: Span): readonly Al
 	];
 }
 
-function proposals(member: MemberRow, { first, last }: Span): readonly Alert[] {
-	const name = 'etcd_server_proposals_failed_total';
-	const rate = (MILLISECONDS_PER_SECOND * (totalOf(last.samples, name) - totalOf(first.samples, name))) / (last.at - first.at);
+function proposals(member: MemberRow, span: Span): readonly Alert[] {
+	const rate = perSecond('etcd_server_proposals_failed_total', span);
 	if (rate <= FAILED_PROPOSALS_PER_SECOND) {
 		return [];
 	}

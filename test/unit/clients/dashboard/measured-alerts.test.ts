@@ -50,6 +50,22 @@ test('dashboard alerts: measured: slow unary requests raise an alert, and slow s
 	assert.deepEqual(found([], slow('bidi_stream')), []);
 });
 
+function slowCalls(method: string, slow: number) {
+	const labels = PUT.replace('Put', method);
+	return [
+		`grpc_server_handled_total{${labels},grpc_code="OK"} 30`,
+		...buckets('grpc_server_handling_seconds', labels, { '0.1': 30 - slow, '0.5': 30, '+Inf': 30 }),
+	];
+}
+
+test('dashboard alerts: measured: a single slow request raises no alert', () => {
+	assert.deepEqual(found([], slowCalls('Range', 1)), []);
+});
+
+test('dashboard alerts: measured: several slow methods raise one alert', () => {
+	assert.deepEqual(found([], [...slowCalls('Range', 10), ...slowCalls('Put', 10)]), ['etcdGRPCRequestsSlow critical']);
+});
+
 test('dashboard alerts: measured: slow fsyncs and commits count only within the observed window', () => {
 	const fsync = (bound: string) => buckets('etcd_disk_wal_fsync_duration_seconds', '', { [bound]: 90, '4': 100, '+Inf': 100 });
 	assert.deepEqual(found([], fsync('0.1')), ['etcdHighFsyncDurations critical']);
