@@ -84,6 +84,15 @@ test('helm: one pod down: deleting the StatefulSet in the foreground also ends a
 	assert.deepEqual(await deleteWith('kubectl delete statefulset quorate --cascade=foreground --wait=false'), [0, 'SIGKILL']);
 });
 
+test('helm: one pod down: skipReadinessCheck allows an upgrade that changes no pod', async () => {
+	const upgrade = 'helm upgrade quorate config/helm/quorate --reset-then-reuse-values';
+	const template = () => shell('kubectl get statefulset quorate --output jsonpath={.spec.template}');
+	const earlier = await template();
+	await assert.rejects(shell(upgrade), /not ready: quorate-0/);
+	await shell(`${upgrade} --set skipReadinessCheck=true`);
+	assert.equal(await template(), earlier);
+});
+
 test("helm: one pod down: the manual's commands apply a refused upgrade, and stop no other pod before that pod is ready", async () => {
 	const commands = blockWith(PAGE, 'OnDelete').trim().split('\n');
 	await assert.rejects(shell(commands.find((line) => line.startsWith('helm upgrade'))), /not ready: quorate-0/);

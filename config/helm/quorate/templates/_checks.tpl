@@ -66,7 +66,9 @@
   {{- if not (has $peerUrl ((first .spec.template.spec.containers).args | default list)) -}}
     {{- fail "tls.enabled and clusterDomain cannot change after the installation: install a new release, and copy the data" -}}
   {{- end -}}
-  {{- include "quorate.checkReadiness" (list $ .) -}}
+  {{- if not $.Values.skipReadinessCheck -}}
+    {{- include "quorate.checkReadiness" (list $ .) -}}
+  {{- end -}}
   {{- /* A chart up to 0.4.0 sets no POD_IP. Its pods do not wait for surplus members to leave before they restart. */ -}}
   {{- $isOld := not (contains "POD_IP" (toJson .spec.template)) -}}
   {{- if and $isOld (gt (int .spec.replicas) 0) (ne (int $.Values.replicaCount) (int .spec.replicas)) -}}
@@ -96,7 +98,7 @@ Kubernetes replaces the pods from the highest ordinal down, and waits for each o
       {{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
     {{- end -}}
     {{- if and $isReady $down -}}
-      {{- $advice := "Repair them first. If that needs this upgrade, see \"Upgrade while a pod is down\" in docs/how-to/helm-recovery.md" -}}
+      {{- $advice := "Repair them first. If that needs this upgrade, or if it changes no pod, see \"Upgrade while a pod is down\" in docs/how-to/helm-recovery.md" -}}
       {{- fail (printf "only %d of %d pods are ready, and the upgrade could stop another. These pods are not ready: %s. %s" $ready $replicas (join ", " $down) $advice) -}}
     {{- else if and (not $isReady) (lt $ordinal $wanted) -}}
       {{- $down = append $down $name -}}
