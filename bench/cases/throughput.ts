@@ -18,8 +18,11 @@ import {
 import { setUp } from '../harness/report.ts';
 import type { Sample } from '../harness/sample.ts';
 import { type Session, withoutErrors, withSessions } from '../harness/session.ts';
+import { withRunningTarget } from './running-target.ts';
 
 const CONNECTIONS_MAX = 100;
+/** What a store needs for a put besides its value. */
+const RECORD_BYTES = 150;
 const ALL_ROWS = keysOf(KEY_MODES).flatMap((mode) => [1, 10, 100, 1000].map((clients) => `${mode}@${clients}`));
 const ABOUT_ROWS = 'MODE@CLIENTS; put@1+watch adds a watcher of all keys';
 
@@ -45,14 +48,19 @@ export async function benchThroughput(args: readonly string[]): Promise<void> {
 	const { target, against, runs } = options;
 	const report = setUp('throughput', { ...options, noBuild: options.noBuild || target !== null });
 	const first = target === null ? { ...options, system: 'quorate' } : { ...options, system: 'target', endpoints: target };
-	await withSessions([first, ...against.map((system) => ({ ...options, system }))], async (systems) => {
-		for (const session of systems) {
-			await fill(session, options);
-		}
-		for (const row of options.rows) {
-			await report.alternate({ step: row.name, systems, runs }, (session) => measure(session, row, options));
-		}
-	});
+	const run = (prefix: string, stop?: AbortSignal): Promise<void> =>
+		withSessions([first, ...against.map((system) => ({ ...options, system }))], async (systems) => {
+			for (const session of systems) {
+				stop?.throwIfAborted();
+				stop?.addEventListener('abort', () => session.driver.close());
+				await fill(session, options, prefix);
+			}
+			for (const row of options.rows) {
+				await report.alternate({ step: row.name, systems, runs }, (session) => measure(session, row, options, prefix));
+			}
+		});
+	const burstPuts = options.keys + Math.max(...options.rows.map(({ clients }) => clients));
+	await (target === null ? run(PREFIX) : withRunningTarget({ endpoints: target, burstBytes: burstPuts * (options.valueBytes + RECORD_BYTES) }, run));
 	report.finish();
 }
 
@@ -75,17 +83,22 @@ export async function benchAuth(args: readonly string[]): Promise<void> {
 	report.finish();
 }
 
-async function fill(session: Session, { keys, valueBytes }: Values<typeof KEY_SPACE>): Promise<void> {
+async function fill(session: Session, { keys, valueBytes }: Values<typeof KEY_SPACE>, prefix = PREFIX): Promise<void> {
 	await session.connect(session.endpoints, 1);
-	await session.driver.run({ mode: 'fill', prefix: PREFIX, keys, valueBytes });
+	await session.driver.run({ mode: 'fill', prefix, keys, valueBytes });
 }
 
-async function measure(session: Session, { name, ...row }: ReturnType<typeof parseRow>, options: Values<typeof AUTH_OPTIONS>): Promise<Sample> {
+async function measure(
+	session: Session,
+	{ name, ...row }: ReturnType<typeof parseRow>,
+	options: Values<typeof AUTH_OPTIONS>,
+	prefix = PREFIX,
+): Promise<Sample> {
 	const { keys, valueBytes, warmup, seconds } = options;
 	const connections = Math.min(row.clients, options.connections || CONNECTIONS_MAX) + row.watchers;
 	// A single client uses the leader only if there is a connection to every member.
 	await session.connect(session.endpoints, row.clients === 1 ? Math.max(connections, session.endpoints.length) : connections);
-	return session.observe(name, { ...row, prefix: PREFIX, keys, valueBytes, warmup, seconds });
+	return session.observe(name, { ...row, prefix, keys, valueBytes, warmup, seconds });
 }
 
 /** Creates root, and the user `plain` with permissions on the load generator's keys. */

@@ -158,6 +158,12 @@ export class KvClient {
 		return (await this.#grpc.call(STATUS, {}, deadlineMs)).errors ?? [];
 	}
 
+	/** In bytes. The quota is 0 before etcd 3.6. */
+	async sizes(deadlineMs = DEADLINE_MS): Promise<Readonly<Record<'dbSizeInUse' | 'dbSizeQuota', number>>> {
+		const { dbSizeInUse, dbSizeQuota } = await this.#grpc.call(STATUS, {}, deadlineMs);
+		return { dbSizeInUse: toNumber(dbSizeInUse), dbSizeQuota: toNumber(dbSizeQuota) };
+	}
+
 	/** Revision 0 means the latest revision. */
 	async hashKv(revision = 0, deadlineMs = DEADLINE_MS): Promise<KvHash> {
 		const response = await this.#grpc.call(HASH_KV, { revision } as never, deadlineMs);
