@@ -128,6 +128,7 @@ const EXTENDED = [
 	'cluster/tenants',
 	'cluster/testing-library',
 	'cluster/threaded-starts',
+	'cluster/trial',
 	'cluster/tuning',
 	'cluster/v2-anonymous-access',
 	'cluster/v2-expiry',

@@ -11,7 +11,7 @@ import { terminalLines } from '../runtime/logging/terminal-format.ts';
 import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
-import { startChild } from './child.ts';
+import { MAIN_SCRIPT, startChild } from './child.ts';
 import { endProcess } from './fatal-exit.ts';
 import { onStopSignals } from './stop-signals.ts';
 
@@ -62,9 +62,7 @@ function main(argv: readonly string[]): void {
 }
 
 function startMember(node: string, folder: string, name: Name): ChildProcess {
-	const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
-	const script = fileURLToPath(new URL(`./main.${extension}`, import.meta.url));
-	const child = startChild({ node, script, argv: ['--config-file', configFile(folder, name)], output: 'pipe' });
+	const child = startChild({ node, script: MAIN_SCRIPT, argv: ['--config-file', configFile(folder, name)], output: 'pipe' });
 	child.on('error', (error) => endProcess('bad_config', `cannot start ${node}: ${error.message}`));
 	print(name, `started, pid ${child.pid}`);
 	for (const output of [child.stdout, child.stderr]) {

@@ -13,6 +13,7 @@ export const COMMANDS: ReadonlyMap<string, () => Promise<Run>> = new Map<string,
 	['pki', async () => (await import('./pki.ts')).runPki],
 	['recover', async () => (await import('./recover.ts')).runRecover],
 	['test-cluster', async () => (await import('./test-cluster.ts')).runTestCluster],
+	['trial', async () => (await import('./trial/main.ts')).runTrial],
 	['upgrade', runCtl],
 ]);
 

@@ -94,17 +94,17 @@ export async function importFile(
 }
 
 function makeDirectory(
-	{ config, file, bumpRevision, withoutAuth }: Extract<ImportArguments, { kind: 'import' }>,
+	{ config, file, bumpRevision, withoutAuth, leaseSeconds = 0 }: Extract<ImportArguments, { kind: 'import' }>,
 	reader: BboltFileReader,
 	{ auth, records, revision, hash }: SnapshotStatus,
 ): Promise<number> {
 	const report = reporter('imported');
 	const compressesValues = config.valueCompression === 'zstd';
-	const stateOf = () => ({ source: `snapshot of revision ${revision} with hash ${hash.toString(16)}`, bumpRevision, withoutAuth });
+	const stateOf = () => ({ source: `snapshot of revision ${revision} with hash ${hash.toString(16)}`, bumpRevision, withoutAuth, leaseSeconds });
 	return bootstrapDirectory<number>(config, stateOf, (dataDirectory, founding) =>
 		withPathInErrors(file, () =>
 			runToCompletion(
-				importSnapshot(reader, { dataDirectory, founding, auth, bumpRevision, withV2Access: !withoutAuth, compressesValues }, (done) =>
+				importSnapshot(reader, { dataDirectory, founding, auth, bumpRevision, withV2Access: !withoutAuth, compressesValues, leaseSeconds }, (done) =>
 					report(done, records),
 				),
 			),

@@ -23,7 +23,7 @@ const HEARTBEATS_PER_ELECTION_MIN = 5;
 const REQUEST_BYTES_WARNED = 10 * 2 ** 20;
 const QUOTA_BYTES_WARNED = 32 * 2 ** 30;
 /** etcd's default. */
-const QUOTA_BYTES_DEFAULT = 2 * 2 ** 30;
+export const QUOTA_BYTES_DEFAULT = 2 * 2 ** 30;
 
 export interface CheckedConfig {
 	readonly config: Config;

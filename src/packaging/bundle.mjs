@@ -36,6 +36,7 @@ const ENTRIES = {
 	],
 	'src/cli/discovery': ['discover'],
 	'src/cli/etcdutl': ['main'],
+	'src/cli/trial': ['main'],
 	'src/packaging/lmdb-addon': ['main'],
 	'src/cli/statefulset': ['prepare'],
 	'src/admin/doctor': ['examination'],

@@ -24,6 +24,8 @@ export interface PairOptions {
 	readonly isSecure?: boolean;
 	/** If true, quorate reaches etcd through `relays`. */
 	readonly hasRelays?: boolean;
+	/** If false, only etcd is started. */
+	readonly hasQuorate?: boolean;
 	readonly etcdFlags?: Readonly<Record<string, string>>;
 	readonly flags?: Readonly<Record<string, string>>;
 }
@@ -126,6 +128,7 @@ export async function startPair({
 	count = 3,
 	isSecure = true,
 	hasRelays = false,
+	hasQuorate = true,
 	etcdFlags = {},
 	flags = {},
 }: PairOptions): Promise<MigrationPair> {
@@ -152,7 +155,11 @@ export async function startPair({
 			const args = spec.args.filter((arg) => !arg.startsWith('--enable-v2') || 'enable-v2' in etcdFlags);
 			return { ...spec, command, args, isReady: (line) => /serving (insecure )?client (requests|traffic)/.test(line) };
 		});
-		pair.quorate = await startSide('q', (addresses, initialCluster) => clusterSpec(addresses, { flags: { ...security, ...flags } }, initialCluster));
+		if (hasQuorate) {
+			pair.quorate = await startSide('q', (addresses, initialCluster) =>
+				clusterSpec(addresses, { flags: { ...security, ...flags } }, initialCluster),
+			);
+		}
 		pair.relays = hasRelays ? await Promise.all(pair.etcd.map(({ clientUrl }) => Relay.open(clientUrl))) : [];
 		if (isSecure) {
 			await enableAuth(pair.caller(pair.etcd[0], null));

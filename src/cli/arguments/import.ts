@@ -25,6 +25,8 @@ export type ImportArguments =
 			readonly withoutAuth: boolean;
 			/** The amount to add to the snapshot's revision. If it is above 0, all earlier revisions are marked as compacted. */
 			readonly bumpRevision: number;
+			/** If set, replaces the TTL of every lease. */
+			readonly leaseSeconds?: number;
 			readonly config: Config;
 	  }
 	| {
@@ -43,6 +45,7 @@ export interface ImportSources extends Sources {
 
 /** Keeps revisions within JavaScript's safe integers and within the six bytes in which they are stored. */
 export const BUMP_MAX = 2 ** 47;
+const LEASE_SECONDS_MAX = 365 * 24 * 3_600;
 const MEMBER_OPTIONS: readonly OptionName[] = [
 	'name',
 	'data-dir',
@@ -101,6 +104,13 @@ environment variables. A flag on the command line takes precedence.`,
 		},
 		{ name: 'without-auth', type: 'bool', help: 'Omit users and roles, and disable authentication. Any client can then read the imported keys.' },
 		{
+			name: 'lease-ttl',
+			type: 'uint',
+			range: [1, LEASE_SECONDS_MAX],
+			shownDefault: '',
+			help: 'Give every lease this TTL in seconds, so that no key expires while you inspect a copy. Do not use it for a cluster that clients will use.',
+		},
+		{
 			name: 'bump-revision',
 			type: 'uint',
 			default: '0',
@@ -142,12 +152,16 @@ export function readImportArguments(argv: readonly string[], sources = NO_SOURCE
 		if (config.backups === null || file !== undefined || skipHashCheck) {
 			return usageError(IMPORT, '--at and --at-revision require --from, and a point-in-time recovery takes neither a file nor --skip-hash-check');
 		}
+		if (flags.isGiven('lease-ttl')) {
+			return usageError(IMPORT, '--lease-ttl requires a snapshot or a backup, and does not apply to a point-in-time recovery');
+		}
 		return { kind: 'import_recovery_point', point, target: config.backups, ...shared };
 	}
 	if (file === undefined || args.length > 1) {
 		return usageError(IMPORT, `import requires one file, got ${args.length}`);
 	}
-	return { kind: 'import', file, skipHashCheck, ...shared };
+	const leases = flags.isGiven('lease-ttl') ? { leaseSeconds: Number(flags.integer('lease-ttl')) } : {};
+	return { kind: 'import', file, skipHashCheck, ...shared, ...leases };
 }
 
 function serverFlag(name: OptionName, help: string): CommandFlag {

@@ -8,14 +8,14 @@ import { join } from 'node:path';
 
 const PREFIX = 'quorate-testing-';
 
-export function makeFolder(parent: string = tmpdir()): string {
+export function makeFolder(parent: string = tmpdir(), prefix: string = PREFIX): string {
 	for (const name of readdirSync(parent)) {
-		const owner = name.startsWith(PREFIX) ? Number(name.slice(PREFIX.length).split('-')[0]) : 0;
+		const owner = name.startsWith(prefix) ? Number(name.slice(prefix.length).split('-')[0]) : 0;
 		if (owner > 0 && !isAlive(owner) && isOwn(join(parent, name))) {
 			removeFolder(join(parent, name));
 		}
 	}
-	return mkdtempSync(join(parent, `${PREFIX}${process.pid}-`));
+	return mkdtempSync(join(parent, `${prefix}${process.pid}-`));
 }
 
 export function removeFolder(folder: string): void {

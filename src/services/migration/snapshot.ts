@@ -8,6 +8,10 @@ import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
 import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
 import { createScratchDirectory } from '../../storage/fs/durable-files.ts';
 import { type Session, updateReport } from './session.ts';
+import type { SourceClient } from './source.ts';
+
+/** Called before each chunk is written. If it throws, the download ends. */
+export type DownloadProgress = (bytes: number, totalBytes: number) => void | Promise<void>;
 
 const SUFFIX = '.db';
 const DIGEST_BYTES = 32;
@@ -40,6 +44,28 @@ export async function withSnapshot<Result>(session: Session, use: (reader: Bbolt
 async function download(session: Session, path: string, isReported: boolean): Promise<void> {
 	const { source, signal, logger, isDiskShort } = session;
 	await source.head();
+	let loggedAt = performance.now();
+	await saveSnapshot(source, { path, signal }, async (bytes, totalBytes) => {
+		if (isDiskShort()) {
+			throw new Error("the leader is short of disk space for etcd's snapshot");
+		}
+		if (performance.now() - loggedAt >= PROGRESS_MILLISECONDS) {
+			loggedAt = performance.now();
+			logger.log('info', "migration: downloading etcd's snapshot", { bytes, 'remaining-bytes': totalBytes - bytes });
+			if (isReported) {
+				const [done, total] = [bytes, totalBytes].map((each) => (each / MEBIBYTE).toFixed(1));
+				await updateReport(session, { obstacles: [`downloading etcd's snapshot: ${done} of ${total} MiB`] });
+			}
+		}
+	});
+}
+
+/** Creates the file, and verifies its digest. */
+export async function saveSnapshot(
+	source: SourceClient,
+	{ path, signal }: { readonly path: string; readonly signal: AbortSignal },
+	progress: DownloadProgress,
+): Promise<void> {
 	const file = await open(path, 'wx', 0o600);
 	try {
 		const call = await source.stream('Maintenance/Snapshot', signal);
@@ -48,26 +74,15 @@ async function download(session: Session, path: string, isReported: boolean): Pr
 		const hash = createHash('sha256');
 		let tail = Buffer.alloc(0);
 		let bytes = 0;
-		let loggedAt = performance.now();
 		for await (const message of call.messages) {
-			if (isDiskShort()) {
-				throw new Error("the leader is short of disk space for etcd's snapshot");
-			}
 			const { blob, remaining_bytes: remaining } = pb.SnapshotResponse.decode(message);
+			bytes += blob.length;
+			await progress(bytes, bytes + remaining.toNumber());
 			await file.writeFile(blob);
 			// The stream ends with the digest of all earlier bytes.
 			const pending = Buffer.concat([tail, blob]);
 			hash.update(pending.subarray(0, -DIGEST_BYTES));
 			tail = pending.subarray(-DIGEST_BYTES);
-			bytes += blob.length;
-			if (performance.now() - loggedAt >= PROGRESS_MILLISECONDS) {
-				loggedAt = performance.now();
-				logger.log('info', "migration: downloading etcd's snapshot", { bytes, 'remaining-bytes': remaining.toNumber() });
-				if (isReported) {
-					const [done, total] = [bytes, bytes + remaining.toNumber()].map((each) => (each / MEBIBYTE).toFixed(1));
-					await updateReport(session, { obstacles: [`downloading etcd's snapshot: ${done} of ${total} MiB`] });
-				}
-			}
 		}
 		if (!hash.digest().equals(tail)) {
 			throw new Error("etcd's snapshot does not match its SHA-256");

@@ -9,14 +9,20 @@ export interface ImportedState {
 	readonly source: string;
 	readonly bumpRevision: number;
 	readonly withoutAuth: boolean;
+	readonly leaseSeconds?: number;
 }
 
 /** The description for an initial member that imported nothing. Such a member has the same Raft log as one that was restored. */
 export const NOT_RESTORED = 'an empty store';
 
 /** Members of different releases compare this text, so its format must not change. */
-export function describeRestoredState({ source, bumpRevision, withoutAuth }: ImportedState): string {
-	return [source, ...(bumpRevision > 0 ? [`--bump-revision ${bumpRevision}`] : []), ...(withoutAuth ? ['--without-auth'] : [])].join(', ');
+export function describeRestoredState({ source, bumpRevision, withoutAuth, leaseSeconds = 0 }: ImportedState): string {
+	return [
+		source,
+		...(bumpRevision > 0 ? [`--bump-revision ${bumpRevision}`] : []),
+		...(withoutAuth ? ['--without-auth'] : []),
+		...(leaseSeconds > 0 ? [`--lease-ttl ${leaseSeconds}`] : []),
+	].join(', ');
 }
 
 /** Allows only short, printable ASCII, because the text is sent in HTTP headers and shown in terminals. */

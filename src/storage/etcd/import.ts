@@ -109,7 +109,7 @@ export function* inspectSnapshot(reader: BboltFileReader, progress: Progress): S
 }
 
 /** Returns the revision of the store in the file. It exceeds that of the newest record in an empty store, and after a bump that no write has followed. */
-export function storeRevisionOf(reader: BboltFileReader, status: SnapshotStatus): number {
+export function storeRevisionOf(reader: BboltFileReader, status: Pick<SnapshotStatus, 'revision'>): number {
 	return Math.max(status.revision, initialState(reader).revision);
 }
 
@@ -130,12 +130,14 @@ export interface ImportOptions {
 	readonly withV2Access?: boolean;
 	/** Defaults to true. */
 	readonly compressesValues?: boolean;
+	/** If above 0, replaces the TTL of every lease. */
+	readonly leaseSeconds?: number;
 }
 
 /** Imports into a data directory that has no log or store. Returns the resulting revision. */
 export function* importSnapshot(
 	reader: BboltFileReader,
-	{ dataDirectory, founding, auth, bumpRevision = 0, withV2Access = true, compressesValues = true }: ImportOptions,
+	{ dataDirectory, founding, auth, bumpRevision = 0, withV2Access = true, compressesValues = true, leaseSeconds = 0 }: ImportOptions,
 	progress: Progress,
 ): Steps<number> {
 	const finish = (view: WriteView, state: StoreState): void => {
@@ -151,7 +153,7 @@ export function* importSnapshot(
 	};
 	const { revision } = yield* importStore(
 		reader,
-		{ dataDirectory, point: BOOTSTRAP_ENTRY, keepsRemaining: false, compressesValues, v2: { withAccess: withV2Access }, finish },
+		{ dataDirectory, point: BOOTSTRAP_ENTRY, keepsRemaining: false, leaseSeconds, compressesValues, v2: { withAccess: withV2Access }, finish },
 		progress,
 	);
 	writeV2Default(dataDirectory, mayServeV2(reader, auth));
@@ -179,7 +181,7 @@ export function readClusterVersion(reader: BboltFileReader): string | null {
 	return found === null ? null : Buffer.from(found.value).toString();
 }
 
-export interface StoreImport {
+export interface StoreImport extends Pick<ImportOptions, 'leaseSeconds'> {
 	readonly dataDirectory: string;
 	/** The last entry applied to the database. */
 	readonly point: AppliedPoint;
@@ -218,14 +220,17 @@ export function* importStore(reader: BboltFileReader, options: StoreImport, prog
 function* fillStore(
 	reader: BboltFileReader,
 	environment: StoreDirectory,
-	{ keepsRemaining, compressesValues }: StoreImport,
+	{ keepsRemaining, compressesValues, leaseSeconds = 0 }: StoreImport,
 	progress: Progress,
 ): Steps<StoreState> {
 	const { engine } = environment;
 	const compressor = compressesValues ? new ValueCompressor() : null;
 	const state = initialState(reader);
 	// Leases come first, because a key can only be attached to an existing lease.
-	yield* inBatches(environment, reader.entries('lease'), (view, entry) => LEASES.put(view, toLease(entry, keepsRemaining)));
+	yield* inBatches(environment, reader.entries('lease'), (view, entry) => {
+		const lease = toLease(entry, keepsRemaining);
+		LEASES.put(view, leaseSeconds > 0 ? { ...lease, ttl: leaseSeconds } : lease);
+	});
 	let previous: NewRecord | null = null;
 	let done = 0;
 	yield* inBatches(environment, reader.entries('key'), (view, entry) => {

@@ -18,6 +18,19 @@ export const MIGRATIONS: ProveGroup = {
 			programs: [GO],
 			release: { minutes: 1.5, environment: { ETCD_VERSIONS: 'Debian,3.7.4', PUTS: '1000' } },
 		},
+		trial: {
+			shows:
+				'a trial of etcd 3.4 and 3.7 (with 1 GB) under the Kubernetes mix, with TLS and auth, makes an equal copy with only the listed calls; faults and planted problems are reported, and leave nothing behind; bench --target deletes its keys. Needs root',
+			...withParts({
+				'trial-mix': ['test/proofs/trial.test.ts'],
+				'trial-faults': ['test/cluster/trial.test.ts'],
+				'bench-target': ['test/proofs/bench-target.test.ts'],
+			}),
+			environment: { ETCD_VERSIONS: 'Debian,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 7, placement: 'own' },
+		},
 		'snapshot-roundtrip': {
 			shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",
 			files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/import.test.ts'],
@@ -57,7 +70,7 @@ export const MIGRATIONS: ProveGroup = {
 		},
 		'migration-sources': {
 			shows:
-				'etcd clusters with a past (restores, upgrades, replaced members, the flags of k3s) are migrated through a mass deletion and a mass lease expiry',
+				'etcd clusters with a past (restores, upgrades, replaced members, the flags of k3s) are migrated through a mass deletion and a mass lease expiry: no request fails, and no lease ends early; reports the pauses, without a bound',
 			files: ['test/proofs/migration-sources.test.ts'],
 			environment: {},
 			inBothPlacements: true,

@@ -4,10 +4,9 @@ import { GRPC, isTemporary, RpcError } from '../../../clients/library/rpc-error.
 import type { quoratepb } from '../../../protocol/etcdpb/generated/messages.js';
 import { type Context, EXIT, Failure, noArguments } from '../command.ts';
 import { wantsJson } from '../extras/arguments.ts';
-import { readFlagFile, userOf } from '../global-flags.ts';
 import { type Method, MIGRATION } from '../methods.ts';
-import { promptPassword } from '../password.ts';
 import { type Session, textOfError } from '../session.ts';
+import { readSourceFlags } from './source-flags.ts';
 
 type Status = ReturnType<typeof quoratepb.MigrationStatusResponse.decode>;
 
@@ -38,31 +37,20 @@ const RETIREMENT = [
 export async function start(context: Context): Promise<void> {
 	const { flags, input, session, out } = context;
 	refuseArguments(context);
-	if (flags.texts('source').length === 0) {
-		throw new Failure(EXIT.badArguments, "--source is required: the client URLs of etcd's members, separated by commas");
-	}
-	const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) => readFlagFile(flags, `source-${name}`)?.toString() ?? '');
-	if ((cert === '') !== (key === '')) {
-		throw new Failure(EXIT.badArguments, '--source-cert and --source-key must be given together');
-	}
-	if (flags.text('source-user') === '' && flags.text('source-password') !== '') {
-		throw new Failure(EXIT.badArguments, '--source-password needs --source-user');
-	}
-	const user = await userOf({ user: flags.text('source-user'), password: flags.text('source-password') }, () =>
-		promptPassword('Source Password: ', input),
-	);
-	const credentials = { ca: ca ?? '', cert: cert ?? '', key: key ?? '', user: user?.name ?? '', password: user?.password ?? '' };
+	const { endpoints, credentials } = await readSourceFlags(flags, input);
 	const consent = { discard_v2: flags.isOn('discard-v2'), allow_auth_bypass: flags.isOn('allow-auth-bypass') };
-	await request(session, MIGRATION.start, { endpoints: [...flags.texts('source')], ...credentials, ...consent });
+	await request(session, MIGRATION.start, { endpoints: [...endpoints], ...credentials, ...consent });
 	// The load replaces this cluster's users with etcd's, so only etcd's user can poll from then on.
 	const own = await session.connection();
-	const asSource = user === null ? session : session.other(async () => ({ ...own, user }));
+	const user = { name: credentials.user, password: credentials.password };
+	const asSource = user.name === '' ? session : session.other(async () => ({ ...own, user }));
 	try {
 		const found = await poll(context, caughtUpCheck(), { sessions: [session, asSource], isLocal: false });
 		if (found.phase === 'aborted' || found.phase === 'failed') {
 			throw new Failure(EXIT.error, found.blockers.join('; '));
 		}
 		out.line(`Following etcd from revision ${found.revision}. Move the clients to this cluster, then run quorate migrate status.`);
+		context.warn('Writes and deletions sent to this cluster now change etcd. To evaluate quorate without that, use quorate trial.');
 	} finally {
 		await asSource.close();
 	}

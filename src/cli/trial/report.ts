@@ -1,0 +1,121 @@
+/** The result of a trial, and its text. With --json, the same object is printed, so its fields must remain backward compatible. */
+import { sizeText } from '../../admin/ctl/sizes.ts';
+import { showMs, showRate } from '../../clients/status/format.ts';
+import { wrap } from '../../config/help.ts';
+import type { Footprint } from './copy.ts';
+import type { Comparison } from './expected-keys.ts';
+import type { Latency, LiveWrites } from './measurements.ts';
+import { counted } from './progress.ts';
+
+export interface Findings {
+	readonly source: { readonly file: string } | Readonly<Record<'endpoint' | 'version' | 'role', string>>;
+	readonly placement: string;
+	/** At etcd's revision. */
+	readonly comparison: Comparison & { readonly revision: number };
+	readonly etcd: Footprint;
+	readonly quorate: Footprint;
+	/** Null for a snapshot file. */
+	readonly liveWrites: LiveWrites | null;
+	readonly latency: Latency;
+	readonly blockers: readonly string[];
+	readonly warnings: readonly string[];
+	readonly unchecked: readonly string[];
+}
+
+export interface Report extends Findings {
+	readonly verdict: keyof typeof NEXT_STEPS;
+	readonly notMeasured: readonly string[];
+	readonly nextStep: string;
+}
+
+const NEXT_STEPS = {
+	different: 'Do not migrate. The copy differs from the source: please report this output as a bug.',
+	blocked: 'Resolve the blockers, or plan for them as they describe. docs/how-to/trial.md explains each kind.',
+	behind: 'Repeat the trial on an idle machine with the disk and the cores that quorate would get (docs/how-to/sizing.md).',
+	ok: 'Migrate a staging cluster, in place (docs/how-to/from-etcd.md) or without downtime (docs/how-to/live-migration.md).',
+} as const;
+
+const NOT_MEASURED = [
+	"Replication: one local member's latency is not comparable with a cluster's.",
+	"Your clients' reads, watches, lease renewals and logins. etcd's memory includes them, and the copy's does not.",
+];
+const COLUMNS = 110;
+const LABEL_COLUMNS = 15;
+const FIGURE_COLUMNS = 10;
+const KEY_CHARACTERS_MAX = 80;
+
+export function reportOf(findings: Findings): Report {
+	const verdict = verdictOf(findings);
+	return { verdict, ...findings, notMeasured: NOT_MEASURED, nextStep: NEXT_STEPS[verdict] };
+}
+
+function verdictOf({ comparison, blockers, liveWrites }: Findings): Report['verdict'] {
+	if (comparison.differences > 0) {
+		return 'different';
+	}
+	if (blockers.length > 0) {
+		return 'blocked';
+	}
+	return liveWrites !== null && liveWrites.revisionsBehind > 0 ? 'behind' : 'ok';
+}
+
+export function textOf(report: Report): string {
+	const { source, etcd, quorate, blockers } = report;
+	const sizes = (field: keyof Footprint): readonly string[] => [etcd[field], quorate[field]].map((bytes) => (bytes === null ? '?' : sizeText(bytes)));
+	return [
+		item('Source', ['file' in source ? source.file : `etcd ${source.version} at ${source.endpoint} (${source.role})`]),
+		item('Copy', comparisonLines(report)),
+		item('Live writes', [liveWritesLine(report.liveWrites)]),
+		item('Write latency', [latencyLine(report)]),
+		'\n',
+		tableRow('', ['etcd', 'quorate']),
+		tableRow('Database file', sizes('fileBytes')),
+		tableRow('  in use', sizes('usedBytes')),
+		tableRow('Memory', [...sizes('memoryBytes'), '   without the page cache']),
+		'\n',
+		item('Blockers', blockers.length === 0 ? ['none found'] : blockers),
+		item('Warnings', report.warnings),
+		item('Not checked', report.unchecked),
+		item('Not measured', report.notMeasured),
+		item('Next step', [report.nextStep]),
+	].join('');
+}
+
+function comparisonLines({ comparison: { keys, differences, examples, revision } }: Report): readonly string[] {
+	const compared = `${counted('keys')(keys)} at revision ${revision}`;
+	if (differences === 0) {
+		return [`equal: ${compared}`];
+	}
+	return [
+		`DIFFERENT: ${differences} of ${compared}`,
+		...examples.map(({ key, kind }) => `${kind}: ${JSON.stringify(key.slice(0, KEY_CHARACTERS_MAX))}`),
+	];
+}
+
+function liveWritesLine(live: LiveWrites | null): string {
+	if (live === null) {
+		return 'none, because the source is a file';
+	}
+	const { seconds, revisions, revisionsBehind } = live;
+	const load = `${showRate(revisions / seconds)} per second for ${Math.round(seconds)} s`;
+	if (revisionsBehind > 0) {
+		return `FELL BEHIND by ${counted('revisions')(revisionsBehind)}, at ${load}`;
+	}
+	return revisions === 0 ? `none in ${Math.round(seconds)} s` : `kept up with ${load}`;
+}
+
+function latencyLine({ latency: { of, writes, medianMilliseconds, p99Milliseconds }, placement }: Report): string {
+	return `median ${showMs(medianMilliseconds)} ms, p99 ${showMs(p99Milliseconds)} ms (${counted(`${of} writes`)(writes)}, placement ${placement})`;
+}
+
+/** The texts can quote etcd's keys and responses, which must not control the terminal. */
+function item(label: string, texts: readonly string[]): string {
+	const bullet = texts.length > 1 ? '* ' : '';
+	const indent = ' '.repeat(LABEL_COLUMNS + bullet.length);
+	const wrapped = texts.map((text) => wrap(text.replace(/\p{Cc}/gu, '?'), indent, COLUMNS).slice(indent.length));
+	return wrapped.map((text, i) => `${(i === 0 ? label : '').padEnd(LABEL_COLUMNS)}${bullet}${text}`).join('');
+}
+
+function tableRow(label: string, cells: readonly string[]): string {
+	return `${label.padEnd(LABEL_COLUMNS)}${cells.map((cell) => cell.padStart(FIGURE_COLUMNS)).join('')}\n`;
+}

@@ -1,0 +1,122 @@
+/** The steps of a trial, for a running cluster and for a snapshot file. */
+import { statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { sizeText } from '../../admin/ctl/sizes.ts';
+import type { TrialArguments } from './arguments.ts';
+import { Backlog } from './backlog.ts';
+import { type ConfigurationCheck, sizeBlockers } from './blockers.ts';
+import { Copy, importCopy } from './copy.ts';
+import { diskWarnings, guardSpace, requireSpace } from './disk.ts';
+import type { Comparison, ExpectedKeys } from './expected-keys.ts';
+import { followWrites, LATENCY_WRITES_MIN, latencyOf, measureSyntheticWrites } from './measurements.ts';
+import { counted, type Progress } from './progress.ts';
+import { Replay } from './replay.ts';
+import type { Findings } from './report.ts';
+import { readSnapshot, type SnapshotContent } from './snapshot.ts';
+import type { TrialSource } from './source.ts';
+import type { Workspace } from './workspace.ts';
+
+export interface Trial {
+	readonly args: TrialArguments;
+	readonly configuration: ConfigurationCheck;
+	readonly workspace: Workspace;
+	readonly progress: Progress;
+	/** Ends the trial with the error of background work. */
+	readonly fail: (error: unknown) => void;
+}
+
+/** The copy may take this many times as long to catch up as its creation took. That suffices if it is a quarter faster than etcd's clients. */
+const CATCH_UP_FACTOR = 4;
+
+export async function tryCluster(source: TrialSource, trial: Trial): Promise<Findings> {
+	const { args, configuration, workspace, progress, fail } = trial;
+	const { endpoint, version, role, fileBytes, usedBytes } = source.member;
+	const warnings = prepareDisk({ downloadBytes: fileBytes, usedBytes }, trial);
+
+	// A watch that began after the import could find its revisions compacted.
+	const startedAt = performance.now();
+	const backlog = new Backlog(workspace.path);
+	backlog.fillFrom(await source.watch()).catch(fail);
+	const file = join(workspace.path, 'snapshot.db');
+	await source.saveSnapshot(file, progress.step(`Downloading a snapshot from ${endpoint} (${role})`, sizeText));
+	const { copy, expected, isAuthEnabled } = await createCopy(file, trial);
+	await rm(file);
+
+	const replay = new Replay({ backlog, copy, expected });
+	replay.failure.catch(fail);
+	const durations = { catchUpMillisecondsMax: CATCH_UP_FACTOR * (performance.now() - startedAt), milliseconds: args.milliseconds };
+	const liveWrites = await followWrites(durations, { source, copy, replay, progress });
+	await replay.stop();
+	const [status, metrics, quorate] = await Promise.all([source.status(), source.metrics(), copy.footprint()]);
+	const survey = await source.survey(isAuthEnabled);
+	source.close();
+
+	return {
+		source: { endpoint, version, role },
+		placement: copy.placement,
+		comparison: { ...(await compare(copy, expected, progress)), revision: replay.revision },
+		etcd: { fileBytes: status.fileBytes, usedBytes: status.usedBytes, memoryBytes: metrics.memoryBytes },
+		quorate,
+		liveWrites,
+		latency: replay.latency.count >= LATENCY_WRITES_MIN ? latencyOf('replayed', replay.latency) : await measureSyntheticWrites(copy),
+		blockers: [
+			...configuration.blockers,
+			...sizeBlockers({ largestBytes: expected.largestBytes, usedBytes: quorate.usedBytes, quotaBytes: metrics.quotaBytes }, configuration.config),
+			...status.errors.map((error) => `etcd reports: ${error.trim()}`),
+			...survey.obstacles.map((obstacle) => `for a live migration: ${obstacle}`),
+		],
+		warnings: [...warnings, ...configuration.warnings],
+		unchecked: [...configuration.unchecked, ...survey.unchecked],
+	};
+}
+
+export async function tryFile(file: string, trial: Trial): Promise<Findings> {
+	const { configuration, progress } = trial;
+	// The import explains what is wrong with a file that is missing.
+	const fileBytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+	const warnings = prepareDisk({ downloadBytes: 0, usedBytes: fileBytes }, trial);
+	const { copy, expected } = await createCopy(file, trial);
+	const quorate = await copy.footprint();
+	return {
+		source: { file },
+		placement: copy.placement,
+		comparison: { ...(await compare(copy, expected, progress)), revision: expected.snapshotRevision },
+		etcd: { fileBytes, usedBytes: null, memoryBytes: null },
+		quorate,
+		liveWrites: null,
+		latency: await measureSyntheticWrites(copy),
+		blockers: [
+			...configuration.blockers,
+			...sizeBlockers({ largestBytes: expected.largestBytes, usedBytes: quorate.usedBytes, quotaBytes: null }, configuration.config),
+		],
+		warnings: [...warnings, ...configuration.warnings],
+		unchecked: [...configuration.unchecked, "v2 keys, alarms and etcd's version, which need --source"],
+	};
+}
+
+/** Returns the warnings. They are also shown at once, while the user can still interrupt the trial. */
+function prepareDisk(sizes: Parameters<typeof requireSpace>[1], { args: { directory }, progress, fail }: Trial): readonly string[] {
+	requireSpace(directory, sizes);
+	guardSpace(directory).catch(fail);
+	const warnings = diskWarnings(directory);
+	for (const warning of warnings) {
+		progress.line(`Warning: ${warning}`);
+	}
+	return warnings;
+}
+
+async function createCopy(file: string, { args, workspace, progress, fail }: Trial): Promise<SnapshotContent & { readonly copy: Copy }> {
+	await importCopy(workspace, file, progress.step(`Importing the snapshot into ${workspace.path}`, counted('records')));
+	const content = await readSnapshot(file, progress.step("Computing the digests of etcd's keys", counted('records')));
+	const copy = new Copy(workspace, args.placement);
+	copy.failure.catch(fail);
+	await copy.ready;
+	return { ...content, copy };
+}
+
+function compare(copy: Copy, expected: ExpectedKeys, progress: Progress): Promise<Comparison> {
+	const advance = progress.step('Verifying the copy', counted('keys'));
+	const total = expected.size;
+	return expected.compare(copy.keys(), (keys) => advance(keys, total));
+}

@@ -1,0 +1,78 @@
+/**
+ * The private directory and the child processes of a trial. The directory has mode 0700, and becomes the working directory, because the path of a
+ * Unix socket must be short. If the trial is killed, its member exits, and the next trial in the same place removes the directory.
+ */
+import type { ChildProcess } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { must } from '../../base/assert.ts';
+import { orNull, reasonOf } from '../../base/reason.ts';
+import { makeFolder, removeFolder } from '../../clients/testing/folders.ts';
+import { MAIN_SCRIPT, startChild } from '../child.ts';
+
+export interface Child {
+	readonly pid: number;
+	/** Rejects with the child's last message, unless its exit code is 0. */
+	readonly ended: Promise<void>;
+}
+
+/** On one of etcd's machines, variables such as ETCD_CONFIG_FILE or ETCD_WAL_DIR would direct a child to etcd's own files. */
+const NOT_PASSED = /^(ETCD_|QUORATE_|NOTIFY_SOCKET$)/;
+/** Leftovers with this prefix are deleted, so it must not resemble a name that a user would choose. */
+const PREFIX = 'quorate-trial-tmp-pid';
+const OOM_SCORE_MAX = '1000';
+
+export class Workspace {
+	readonly path: string;
+	readonly #children = new Map<ChildProcess, Promise<void>>();
+
+	constructor(parent: string) {
+		try {
+			this.path = makeFolder(parent, PREFIX);
+		} catch (cause) {
+			throw new Error(`--dir=${parent}: must be a writable directory: ${reasonOf(cause)}`, { cause });
+		}
+		// This covers an unhandled error, and the loss of the launcher.
+		process.once('exit', () => {
+			this.#killChildren();
+			removeFolder(this.path);
+		});
+		process.chdir(this.path);
+		// If the machine runs out of memory, Linux must end the trial or its children, and not an etcd beside them.
+		orNull(() => writeFileSync('/proc/self/oom_score_adj', OOM_SCORE_MAX));
+	}
+
+	/** Runs quorate with these arguments, and passes on each line of its standard error. */
+	start(what: string, argv: readonly string[], onLine: (line: string) => void): Child {
+		const environment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !NOT_PASSED.test(name)));
+		const child = startChild({ node: process.execPath, script: MAIN_SCRIPT, argv, output: 'pipe', environment });
+		let lastLine = '';
+		child.stdout?.resume();
+		createInterface({ input: must(child.stderr, 'a pipe') }).on('line', (line) => {
+			lastLine = line.replace(/^quorate: /, '');
+			onLine(lastLine);
+		});
+		const ended = new Promise<void>((resolve, reject) => {
+			child.once('error', reject);
+			child.once('close', (code, signal) => {
+				const cause = signal === null ? `failed: ${lastLine}` : `was ended by ${signal}`;
+				return code === 0 ? resolve() : reject(new Error(`${what} ${cause}`));
+			});
+		});
+		this.#children.set(child, ended);
+		return { pid: child.pid ?? 0, ended };
+	}
+
+	async close(): Promise<void> {
+		this.#killChildren();
+		await Promise.allSettled(this.#children.values());
+		process.chdir('/');
+		removeFolder(this.path);
+	}
+
+	#killChildren(): void {
+		for (const child of this.#children.keys()) {
+			child.kill('SIGKILL');
+		}
+	}
+}
