@@ -40,6 +40,7 @@ interface CondaPackage {
 	readonly tests: string;
 }
 
+export const IP: NeededProgram = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
 export const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
 
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };

@@ -1,5 +1,5 @@
 /** Chooses where tests store their data. Most of `npm test` uses tmpfs, because fsyncs would otherwise take a sixth of its time. */
-import { existsSync, mkdirSync, readdirSync, statfsSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { freemem, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeFolder } from '../../src/clients/testing/folders.ts';
@@ -16,9 +16,9 @@ export function dataFolder(): string {
 	return process.env[DATA_FOLDER] ?? tmpdir();
 }
 
-/** The folder is removed when this process exits. Returns undefined if memory is short or /dev/shm is missing, and tests then use the disk. */
+/** The folder is removed when this process exits. Returns undefined if memory is short or /dev/shm is unusable, and tests then use the disk. */
 export function makeFolderInMemory(): string | undefined {
-	if (!existsSync(IN_MEMORY)) {
+	if (!existsSync(IN_MEMORY) || isNoExec()) {
 		return undefined;
 	}
 	removeLeftovers();
@@ -30,6 +30,19 @@ export function makeFolderInMemory(): string | undefined {
 	mkdirSync(folder);
 	process.once('exit', () => removeFolder(folder));
 	return folder;
+}
+
+/** Docker mounts /dev/shm with noexec, but tests run scripts and load libraries from their folders. The last mount hides the earlier ones. */
+function isNoExec(): boolean {
+	const mounts = readFileSync('/proc/mounts', 'utf8')
+		.split('\n')
+		.map((line) => line.split(' '));
+	return (
+		mounts
+			.findLast(([, path]) => path === IN_MEMORY)?.[3]
+			?.split(',')
+			.includes('noexec') === true
+	);
 }
 
 /** Removes the folders of runs that were killed, which would otherwise use memory until the next reboot. */

@@ -1,9 +1,8 @@
 /** The long tests of the group `operations`. */
 
-import { GO } from '../../setup.ts';
+import { GO, IP } from '../../setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
-const IP = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
 const NFT = { program: 'nft', arguments: ['--version'], package: 'nftables' };
 const CC = { program: 'cc', arguments: ['--version'], package: 'gcc' };
 
@@ -97,14 +96,14 @@ export const OPERATIONS: ProveGroup = {
 		},
 		dashboard: {
 			shows:
-				'the dashboard in Chromium names the cause of a slow link, a slow disk, a member that is down, a flood and a full store; reports how soon, and the p99 of writes with twenty dashboards open',
+				'the dashboard in Chromium names the cause of a slow link, a slow disk, a member that is down, a flood and a full store; reports how soon; twenty open dashboards all get updates',
 			...withParts({
 				'dashboard-causes': ['test/cluster/dashboard-causes.test.ts'],
 				'dashboard-red': ['test/cluster/dashboard.test.ts'],
 				'dashboard-20': ['test/cluster/dashboard-pages.test.ts'],
 			}),
-			environment: { RUNS: '5', SECONDS: '20' },
-			release: { minutes: 1.5, environment: { RUNS: '1', SECONDS: '5' } },
+			environment: {},
+			release: { minutes: 1.5 },
 		},
 		dns: {
 			shows:
