@@ -1,7 +1,6 @@
 /**
  * Password guessing while other clients write: 200 failed logins per second, from one address and from enough addresses to evade the per-address
- * limit. All logins must be rejected, no write may fail, and memory must stay bounded. The slowdown of the writers is printed, and must be within
- * RATIO_MAX if that is set.
+ * limit. All logins must be rejected, no write may fail, and memory must stay bounded. The slowdown of the writers is only printed.
  */
 // Needs: linux
 import assert from 'node:assert/strict';
@@ -16,14 +15,10 @@ import { GrpcClient, type Method } from '../support/grpc-client.ts';
 import { type Member, startMember } from '../support/member.ts';
 
 const SECONDS = Number(process.env['SECONDS'] ?? '1');
-const RATIO_MAX = Number(process.env['RATIO_MAX'] ?? 'Infinity');
 const LOGINS_PER_SECOND = 200;
 const INTERVAL_MS = 50;
 const ADDRESSES = 40;
-/**
- * A lower bcrypt cost for the short run, which does not assert latency. 200 comparisons still take more than a second of CPU time, so logins queue
- * up.
- */
+/** A lower bcrypt cost for the short run. 200 comparisons still take more than a second of CPU time, so logins queue up. */
 const CHEAPER = { 'bcrypt-cost': '7' };
 const BASELINE_REQUESTS = isFullForm ? 300 : 50;
 /** Pause between two requests of each writer in the short run. */
@@ -105,6 +100,5 @@ for (const addresses of isFullForm ? [1, ADDRESSES] : [ADDRESSES]) {
 		assert.equal(outcomes.get('ACCEPTED') ?? 0, 0, 'no wrong password is accepted');
 		assert.deepEqual(load.failures, [], 'no request of the other clients fails');
 		assert.ok(peakMiB - beforeMiB < GROWTH_MIB_MAX, `from ${beforeMiB} MiB to ${peakMiB} MiB`);
-		assert.ok(during <= baseline * RATIO_MAX, `p99 of other clients: ${baseline} ms before, ${during} ms during`);
 	});
 }

@@ -10,6 +10,7 @@ import { type Member, startMember } from '../support/member.ts';
 /** Duration of the measurement. `npm run prove -- idle-scraped` measures for a minute and asserts SHARE_MAX. */
 const SECONDS = Number(process.env['SECONDS'] ?? 3);
 const SHARE_MAX = process.env['SHARE_MAX'];
+const CPU_CLAIM = SHARE_MAX === undefined ? '' : `, and uses less than ${SHARE_MAX} % of a core`;
 const SETTLE_MS = SHARE_MAX === undefined ? 0 : 10_000;
 /** Field offsets in /proc/<pid>/stat, counted after the program name. */
 const USER_TICKS = 11;
@@ -29,7 +30,7 @@ async function scrape(member: Member): Promise<string> {
 	return response.text();
 }
 
-test('metrics: idle: a member scraped every second exposes the same series each time, and uses little CPU', async () => {
+test(`metrics: idle: a member scraped every second exposes the same series each time${CPU_CLAIM}`, async () => {
 	const member = await startMember();
 	try {
 		await eventually(async () => (await scrape(member)).includes('etcd_server_has_leader 1'), { what: 'a leader' });
@@ -43,7 +44,9 @@ test('metrics: idle: a member scraped every second exposes the same series each 
 		}
 		const share = (100 * (cpuSeconds(member) - before)) / ((performance.now() - began) / 1_000);
 		console.log(`figure: idle, scraped each second: ${share.toFixed(2)} % of a core over ${SECONDS} s`);
-		assert.ok(share < Number(SHARE_MAX ?? Number.POSITIVE_INFINITY), `${share.toFixed(2)} % of a core`);
+		if (SHARE_MAX !== undefined) {
+			assert.ok(share < Number(SHARE_MAX), `${share.toFixed(2)} % of a core`);
+		}
 	} finally {
 		await member.stop();
 		member.client.close();

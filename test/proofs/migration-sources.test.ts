@@ -10,7 +10,6 @@ import { Clients } from './migration-sources/clients.ts';
 import { DELETED_KEYS, expireLeases, fill, rangeOf } from './migration-sources/mass-changes.ts';
 import { defragment, live, replaceMember, restore, upgrade, useK3sFlags } from './migration-sources/past.ts';
 
-const EXTRA_PAUSE_MILLISECONDS_MAX = 2_000;
 const IDLE_LEASE_SECONDS = 600;
 const SELECTED = new RegExp(process.env['SOURCES'] ?? '');
 
@@ -93,9 +92,8 @@ async function migrate(state, isK3s: boolean): Promise<void> {
 /** The pauses depend on the free CPU of six members that share a machine, so they are not asserted. */
 function printPauses(name: string, { alone, migrating }): void {
 	for (const event of ['deletion', 'expiry', 'cutover']) {
-		const verdict = migrating[event] <= alone[event] + EXTRA_PAUSE_MILLISECONDS_MAX ? 'met' : 'MISSED';
 		const pauses = `${alone[event]} ms on etcd alone, ${migrating[event]} ms during the migration`;
-		console.log(`figure: etcd ${name}: longest pause at the ${event}: ${pauses}; target of ${EXTRA_PAUSE_MILLISECONDS_MAX} ms more: ${verdict}`);
+		console.log(`figure: etcd ${name}: longest pause at the ${event}: ${pauses}`);
 	}
 }
 

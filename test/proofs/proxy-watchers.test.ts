@@ -63,7 +63,7 @@ async function measure(proxy: ProxyProcess): Promise<Measured> {
 	}
 }
 
-fullTest("proxy: watchers: an event reaches all its watchers within a second, with less memory than etcd's proxy", async () => {
+fullTest("proxy: watchers: an event reaches all its watchers, with less memory than etcd's proxy", async () => {
 	buildDriver();
 	const member = await startMember();
 	const etcd = await buildEtcd();
