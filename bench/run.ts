@@ -9,17 +9,22 @@ import { benchWatches } from './cases/watch.ts';
 import { benchDisk } from './disk/command.ts';
 import { writeFigures } from './figures/page.ts';
 import { compareFiles } from './harness/compare.ts';
-import { benchLeaderLatency } from './latency/leader-latency.ts';
+import { benchLeaderLatency, benchRates } from './latency/leader-latency.ts';
 import { benchScale } from './scale/scale-command.ts';
 import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
+import { benchCases } from './leadership/command.ts';
+import { benchOverview } from './overview/overview.ts';
 
 const COMMANDS = [
 	{ name: 'suite', run: benchSuite, about: 'the figures of docs/reference/performance.md' },
 	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },
 	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit' },
-	{ name: 'leader-latency', run: benchLeaderLatency, about: 'latency at constant rates, slow links, failover' },
+	{ name: 'latency', run: benchOverview, about: 'requests at the leader and at a follower, and a failover, in three minutes' },
+	{ name: 'rates', run: benchRates, about: 'latency at constant rates and with slow links, in two hours' },
+	{ name: 'leadership', run: benchCases, about: 'failover, slow disks, leader placement and read replicas, against fixed bounds' },
+	{ name: 'leader-latency', run: benchLeaderLatency, about: 'an alias: latency without options, leadership with --cases, otherwise rates' },
 	{ name: 'targets', run: benchTargets, about: 'performance targets, most of them relative to etcd' },
 	{ name: 'jobs', run: benchJobs, about: 'lists, counts, snapshots and leases' },
 	{ name: 'watch', run: benchWatches, about: 'event delivery to many watchers' },

@@ -29,15 +29,19 @@ const ROWS = [
 export function headlineLines(overview: Overview): readonly string[] {
 	const systems = systemsOf(overview);
 	const rows = ROWS.flatMap((row) => {
-		const samples = overview.samples.filter(({ rtt, at, title }) => rtt === row.rtt && at === row.at && title === row.title);
-		const medians = systems.map((name) => {
-			const runs = samples.filter(({ system }) => system === name).map(({ milliseconds }) => milliseconds);
-			return showNumber(spread(runs).median);
-		});
-		return samples.length === 0 ? [] : [[row.label, ...medians]];
+		const medians = systems.map((system) => medianLatency(overview, { ...row, system }));
+		return medians.every(Number.isNaN) ? [] : [[row.label, ...medians.map(showNumber)]];
 	});
 	const names = systems.map((system) => (system === 'etcd' ? 'etcd 3.7' : `quorate, \`${system}\``));
 	return [...table(['Median, in milliseconds', ...names], rows), '', ...methodLines(overview)];
+}
+
+/** Returns NaN if the request was not measured. */
+export function medianLatency({ samples }: Overview, wanted: Readonly<Record<'at' | 'title' | 'system', string> & { rtt: number }>): number {
+	const runs = samples.filter(
+		({ rtt, at, title, system }) => rtt === wanted.rtt && at === wanted.at && title === wanted.title && system === wanted.system,
+	);
+	return runs.length === 0 ? Number.NaN : spread(runs.map(({ milliseconds }) => milliseconds)).median;
 }
 
 export function headlineChart(overview: Overview): string {

@@ -1,17 +1,19 @@
 /**
  * `npm run bench -- figures`: writes the tables of docs/reference/performance.md and the headline figures of the README between their markers, from
- * the recorded runs of the suite and of the overview. tidy/figures.test.ts checks that both files match those runs.
+ * the recorded runs in bench/results. tidy/figures.test.ts checks that both files match those runs.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { RESULTS, type Results } from '../suite/results.ts';
 import { headlineChart, headlineLines, OVERVIEW } from './headline.ts';
 import { caseSections, projectionTable, sourceLines, summaryLines } from './tables.ts';
+import { gainLines } from './gains.ts';
 
 export const PAGE = 'docs/reference/performance.md';
 const CHART = 'docs/images/latency.svg';
 const README = 'README.md';
 const BEGINNING = '<!-- figures, written by npm run bench -- figures -->';
 const HEADLINE = '<!-- headline, written by npm run bench -- figures -->';
+const GAINS = '<!-- gains and losses, written by npm run bench -- figures -->';
 const END = '<!-- end of figures -->';
 
 /** Returns the page with the recorded figures inserted. Throws if a marker is missing. */
@@ -26,18 +28,26 @@ export function withFigures(page: string, read: (path: string) => string): strin
 
 /** Returns the README with the figures of the recorded overview inserted. */
 export function withHeadline(readme: string, read: (path: string) => string): string {
-	const from = readme.indexOf(HEADLINE);
+	return withLines(readme, HEADLINE, headlineLines(JSON.parse(read(OVERVIEW))));
+}
+
+export function withGains(readme: string, read: (path: string) => string): string {
+	return withLines(readme, GAINS, gainLines(read));
+}
+
+function withLines(readme: string, mark: string, lines: readonly string[]): string {
+	const from = readme.indexOf(mark);
 	const to = readme.indexOf(END, from);
 	if (from < 0 || to < 0) {
-		throw new Error(`${README}: the marks ${HEADLINE} and ${END} are missing or out of order`);
+		throw new Error(`${README}: the marks ${mark} and ${END} are missing or out of order`);
 	}
-	return `${readme.slice(0, from)}${HEADLINE}\n${headlineLines(JSON.parse(read(OVERVIEW))).join('\n')}\n${readme.slice(to)}`;
+	return `${readme.slice(0, from)}${mark}\n${lines.join('\n')}\n${readme.slice(to)}`;
 }
 
 export function writeFigures(): void {
 	const read = (path: string): string => readFileSync(path, 'utf8');
 	writeFileSync(PAGE, withFigures(read(PAGE), read));
-	writeFileSync(README, withHeadline(read(README), read));
+	writeFileSync(README, withGains(withHeadline(read(README), read), read));
 	writeFileSync(CHART, headlineChart(JSON.parse(read(OVERVIEW))));
 }
 

@@ -100,11 +100,7 @@ function figuresOf({ load, during }: Step): readonly Figure[] {
 function stepRows(results: Results, each: Case, step: Step): readonly (readonly string[])[] {
 	const name = `${each.name}/${step.name}`;
 	const measured = figuresOf(step).filter((figure) => isMeasured(results, name, figure));
-	const rows = measured.map((figure) => {
-		const isInSummary = summaryOf(results).some((row) => row.step === name && row.figure === figure);
-		const cells = isInSummary ? ['see the [summary](#summary)', '', '', '', ''] : figureCells(results, name, figure);
-		return [FIGURES[figure].join(', '), ...cells];
-	});
+	const rows = measured.map((figure) => [FIGURES[figure].join(', '), ...figureCells(results, name, figure)]);
 	const samples = COMPARED.map((system) => samplesOf(results, { step: name, system }));
 	const busy = samples.map(busyCell);
 	if (step.during === undefined && busy.some((cell) => cell !== '')) {

@@ -1,4 +1,4 @@
-/** `npm run bench -- leader-latency`: latency at constant request rates in several scenarios, and the time to the first write after a leader's kill. */
+/** `npm run bench -- rates`: latency at constant request rates in several scenarios, and the time to the first write after a leader's kill. */
 import { KEY_MODES } from '../harness/loads.ts';
 import { parseOptions } from '../harness/options.ts';
 import { type Report, resultPath, setUp } from '../harness/report.ts';
@@ -18,20 +18,26 @@ interface Group {
 	readonly showProgress: (what: string) => void;
 }
 
-const USAGE = 'leader-latency [options]     without options: the overview. See also --overview --help, and --cases all --help.';
+const USAGE = 'rates [options]';
 /** A system that misses this latency limit at some rate is saturated, and is not run at higher rates. */
 const SATURATION_LIMIT_MS = 1_000;
 /** A short run needs enough requests for a p99. */
 const KNEE_RATE_MIN = 50;
 const KNEE_PRECISION = 1.1;
 
-export async function benchLeaderLatency(args: readonly string[]): Promise<void> {
+/** `leader-latency` selects one of three benchmarks by its options. */
+export function benchLeaderLatency(args: readonly string[]): Promise<void> {
 	if (args.length === 0 || args.includes('--overview')) {
 		return benchOverview(args);
 	}
 	if (args.some((arg) => /^--cases(=|$)/.test(arg))) {
 		return benchCases(args);
 	}
+	console.error('With these options, leader-latency runs the long benchmark "rates". The short one is "latency".');
+	return benchRates(args);
+}
+
+export async function benchRates(args: readonly string[]): Promise<void> {
 	const options = parseOptions(USAGE, OPTIONS, args.includes('--quick') ? [...QUICK.split(' '), ...args] : args);
 	const report = setUp('leader-latency', options, options.out && resultPath(options.out));
 	const sizes: readonly number[] = options.members;

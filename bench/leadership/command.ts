@@ -1,4 +1,4 @@
-/** `npm run bench -- leader-latency --cases`: runs the leadership cases, prints their figures and verdicts, and writes them to a JSON file. */
+/** `npm run bench -- leadership`: runs the leadership cases, prints their figures and verdicts, and writes them to a JSON file. */
 
 import { loadavg } from 'node:os';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
@@ -21,7 +21,7 @@ interface Result extends Report {
 const STALL_SAMPLE_MS = 50;
 const CASES: readonly Case[] = [...FAILOVER_CASES, FLAKY_CASE, ...DISK_CASES, ...PLACEMENT_CASES, REPLICA_CASE];
 
-const USAGE = `leader-latency --cases LIST [options]     etcd runs only in the cases that apply to it
+const USAGE = `leadership [options]     etcd runs only in the cases that apply to it
 ${CASES.map(({ name, about, seconds }) => `      ${name.padEnd(19)}${about}${seconds === undefined ? '' : ` (${seconds} s)`}`).join('\n')}`;
 
 const OPTIONS = {

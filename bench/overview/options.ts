@@ -1,9 +1,9 @@
-/** Command-line options of the overview, which is `npm run bench -- leader-latency` without arguments. */
+/** Command-line options of the overview, which is `npm run bench -- latency`. */
 import { atLeast, integer, keysOf, list, number, oneOf, parseOptions, SET_UP, timing, toggle, type Values } from '../harness/options.ts';
 import { REQUESTS } from './requests.ts';
 
 const OPTIONS = {
-	overview: toggle('needed with any other option'),
+	overview: toggle('selects this benchmark under the name leader-latency'),
 	systems: list(null, checkSystem, 'etcd, own, single or PLACEMENT@CHECKOUT; ratios are relative to the first (etcd if available, own, single)'),
 	members: integer(3, 3, 'cluster size'),
 	rtts: list('2,20', atLeast(0), 'between members, in milliseconds'),
@@ -17,7 +17,7 @@ const OPTIONS = {
 export type OverviewOptions = Values<typeof OPTIONS>;
 
 export function parseOverviewOptions(args: readonly string[]): OverviewOptions {
-	const options = parseOptions('leader-latency [--overview OPTIONS]', OPTIONS, args);
+	const options = parseOptions('latency [options]', OPTIONS, args);
 	if (options.slowDisk > 0 && (options.systems?.includes('etcd') ?? true)) {
 		throw new Error(`--slow-disk ${options.slowDisk} needs --systems without etcd, whose fsyncs cannot be delayed`);
 	}

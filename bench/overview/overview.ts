@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- leader-latency` without arguments: the latency of lone requests at the leader and at a follower, for several RTTs between the
+ * `npm run bench -- latency` without arguments: the latency of lone requests at the leader and at a follower, for several RTTs between the
  * members, and the pause at a failover. All systems run at the same time and are measured in turns.
  */
 import { isBuilt } from '../../test/support/built.ts';
@@ -25,7 +25,7 @@ export async function benchOverview(args: readonly string[]): Promise<void> {
 	console.log(`\n${describeOverview(samples, systems)}\n`);
 	console.log(`${options.members} members on this machine. --placement own gives each actor a thread, and single uses one thread in total.`);
 	if (options.systems === null && !systems.includes('etcd')) {
-		console.log('To build etcd and compare with it, run: npm run bench -- leader-latency --overview --systems etcd,own,single');
+		console.log('To build etcd and compare with it, run: npm run bench -- latency --systems etcd,own,single');
 	}
 	report.finish({ svg: drawOverview(samples, systems) });
 }

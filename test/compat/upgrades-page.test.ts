@@ -121,7 +121,7 @@ function stepsBackTo(release: Release, ctl: string): readonly string[] {
 		...MACHINES.map((machine) => `until ${waiting.replace('0.1:', `0.${machine}:`)} | grep -q ' 0$'; do sleep 0.3; done`),
 	];
 	const isPrerelease = release === '9ac9c4e';
-	const example = isPrerelease ? '97e76144' : '01220145';
+	const example = isPrerelease ? '97e76144' : '6b736ae3';
 	const install = blockWith(PAGE, `git checkout ${example}`).replace(example, release);
 	const dump = isPrerelease ? 'keys' : 'data';
 	return [

@@ -44,7 +44,7 @@ etcd's options keep their names, variables and, unless noted, defaults.
 ## Threads
 
 A member consists of components called actors: \`raft\`, \`log\`, \`store\`, \`peer\`, \`watch\` and \`api\`.
-\`--placement\` determines which actors share a thread. \`--api-lanes\` sets the number of \`api\` actors, or *API workers*,
+\`--placement\` determines which actors share a thread. \`--api-workers\` sets the number of \`api\` actors, or *API workers*,
 which serve clients. (Flags use the word "lane" for a worker.) By default, both options are derived from the available
 cores and memory, taking container limits into account.
 
@@ -65,14 +65,14 @@ most of the time is the bottleneck. \`npm run bench -- sweep\` compares the sett
 | Bottleneck | Typical cause | Remedy |
 |---|---|---|
 | The only thread, with \`--placement single\` | Any load on a small machine | Use a larger machine, or set \`--placement own\`. |
-| All API workers | TLS, reads, lists, JSON, many connections | Add cores, or raise \`--api-lanes\`. |
+| All API workers | TLS, reads, lists, JSON, many connections | Add cores, or raise \`--api-workers\`. |
 | One of several API workers | One busy connection, because a connection never moves to another worker | Open more connections in the client. |
-| \`watch\` | Many watchers or many events | Raise \`--watch-lanes\`, up to the number of API workers, or use \`quorate grpc-proxy\`. |
+| \`watch\` | Many watchers or many events | Raise \`--watch-workers\`, up to the number of API workers, or use \`quorate grpc-proxy\`. |
 | \`store\` | Many writes, large transactions | Use a faster CPU. No setting helps, because one thread applies all writes. |
 | \`log\` | Slow fsyncs | Use a faster disk, or more concurrent writers, which share each fsync. |
 | \`raft\`, \`peer\` | Many writes replicated to many members | Use a faster CPU, or fewer members. |
 | No thread is saturated, but requests fail with \`too many requests\` | More requests in flight than one API worker accepts | Raise \`--lane-requests-max\`. |
-| Memory | Each thread has its own heap | Lower \`--api-lanes\`, or set \`--placement single\`. |
+| Memory | Each thread has its own heap | Lower \`--api-workers\`, or set \`--placement single\`. |
 `;
 
 export function configurationPage(): string {

@@ -16,8 +16,12 @@ const SUBJECTS: readonly (readonly [string, RegExp])[] = [
 	['Leases', /lease/],
 	['v3 watches', /watch(?!ers$|_requests)|mvcc_events|pending_events|slow_watcher|mvcc_watcher/],
 	['v2 keys', /debugging_store_/],
-	['Store: keys, revisions, compaction, space', /mvcc|backend|quota|snap_|defrag|auth_revision|store_comparison|quorate_prefix_/],
-	['Client requests', /grpc|client_requests|request_duration|range_duration/],
+	[
+		'Store: keys, revisions, compaction, space',
+		/mvcc|backend|quota|snap_|defrag|auth_revision|store_comparison|quorate_(prefix|disk|storage|store)_/,
+	],
+	['Memory pools and overload', /^quorate_(memory_pool|overload)_/],
+	['Client requests', /grpc|read_stage|client_requests|request_duration|range_duration/],
 	['Threads and actors', /quorate_(thread|actor)_/],
 	['Health, versions, logs and certificates', /./],
 ];

@@ -48,9 +48,9 @@ test('bench: figures: a text without the markers is rejected', () => {
 	throws(() => withFigures('text', () => '{}'), /performance\.md: the marks/);
 });
 
-test('bench: figures: the summary names the commit, and its figures are not repeated', () => {
+test('bench: figures: the summary names the commit, and the cases repeat its figures', () => {
 	match(summaryLines(suiteResults(PUTS)).join('\n'), /commit abc.*\| 100 \| 160 \|/s);
-	doesNotMatch(caseSections(suiteResults(PUTS)).join('\n'), /160/);
+	match(caseSections(suiteResults(PUTS)).join('\n'), /160/);
 });
 
 test("bench: figures: the machine's load is shown where it was recorded", () => {
