@@ -1,4 +1,5 @@
 /** Runs the examples in README.md, docs/reference/api-v2.md and docs/reference/api-v3.md verbatim. */
+// Tier: extended
 // Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

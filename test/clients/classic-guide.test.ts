@@ -1,4 +1,5 @@
 /** Runs the commands of docs/tutorial/classic-guide.md (the etcd 2 guide) verbatim and in order. */
+// Tier: extended
 import { test } from 'node:test';
 import { followPage } from '../support/page-run.ts';
 import { stepsOf } from '../support/page-steps.ts';

@@ -2,6 +2,7 @@
  * Runs the code of docs/reference/client.md verbatim: each program, the three workers whose leader is killed, and the web page that shows a key live
  * (in Chromium).
  */
+// Tier: extended
 // Needs: chromium, etcdctl, linux
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';

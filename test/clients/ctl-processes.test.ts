@@ -1,6 +1,7 @@
 /**
  * Tests `quorate ctl` as a real process: commands that wait for changes or signals, run other commands, read interactive input or lose their server.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 /** Tests quorate under the names etcd, etcdctl and etcdutl, as real processes. Expected hashes come from Debian's etcd and etcdctl. */
+// Tier: extended
 // Needs: etcd, etcdctl, linux
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

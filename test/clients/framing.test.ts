@@ -2,6 +2,7 @@
  * Compares where quorate and etcd end HTTP chunks, WebSocket frames and DATA frames. The protocols allow any position, but some clients parse each chunk
  * or frame as one message. `npm run prove -- framing` runs such clients.
  */
+// Placement: own
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -2,6 +2,7 @@
  * Runs the procedures of docs/how-to/from-etcd.md, using the commands on that page and Debian's etcd. Each machine is simulated by a directory, which
  * stands for its /var/lib, and by local ports. Each procedure ends by comparing the data.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

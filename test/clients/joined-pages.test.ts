@@ -2,6 +2,7 @@
  * Runs the commands of docs/how-to/cluster.md, joined-members.md, certificates.md and recovery.md on a TLS cluster with members that joined by token.
  * After each procedure, every member must reject revoked certificates and the data must be unchanged.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

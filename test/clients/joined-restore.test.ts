@@ -3,6 +3,7 @@
  * target is a directory or a real S3 server, with or without encryption. The joined member is given the backup flags that `member add --join` lists
  * as not included.
  */
+// Tier: extended
 // Needs: linux, weed
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

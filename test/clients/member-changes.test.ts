@@ -2,6 +2,7 @@
  * Runs etcdctl's membership commands against a single member of quorate and of Debian's etcd. Apart from IDs and addresses, the output and exit codes
  * must be equal.
  */
+// Tier: extended
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

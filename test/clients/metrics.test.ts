@@ -2,6 +2,8 @@
  * Compares /metrics with Debian's etcd. Every etcd metric must exist with the same type, labels and buckets, unless it is listed as omitted with a
  * reason. After the same requests, the request counters must be equal. `npm run metrics:check` runs only this file.
  */
+// Tier: extended
+// Placement: own
 // Needs: etcd, linux
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';

@@ -2,6 +2,7 @@
  * Runs the commands of docs/how-to/cluster.md and docs/how-to/recovery.md verbatim: it starts three machines, rebuilds one, replaces one, and
  * restores a backup. Each machine is simulated by a directory and local ports.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

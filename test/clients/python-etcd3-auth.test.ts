@@ -2,6 +2,7 @@
  * Compares the output of Debian's python3-etcd3 on quorate and Debian's etcd with authentication enabled. The user is identified by a password, or by
  * the common name of a TLS client certificate. Also checks that the JSON gateway ignores the common name (CVE-2018-16886).
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';

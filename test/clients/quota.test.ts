@@ -2,6 +2,7 @@
  * Fills quorate and Debian's etcd up to the storage quota. Both must then accept the same requests, and reject the others with the same errors. They
  * free space differently (known-differences.md, `nospace-clears`), so the recovery is not compared: both only have to accept puts again.
  */
+// Tier: extended
 // Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,4 +1,5 @@
 /** Runs the recipes of docs/how-to/recipes.md and docs/how-to/recipes-locks.md verbatim. */
+// Tier: extended
 import { test } from 'node:test';
 import { useCluster } from '../support/cluster.ts';
 import { followPage } from '../support/page-run.ts';

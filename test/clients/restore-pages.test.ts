@@ -3,6 +3,7 @@
  * encryption. Each cluster is restored twice, from its latest backup and to a point in time (PITR), and clients must then see the same state as
  * before. A mirror of the cluster runs throughout. A short run uses two of the four targets, and writes more than 32 MiB only to the bucket.
  */
+// Tier: extended
 // Needs: linux, weed
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

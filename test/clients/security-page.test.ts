@@ -3,6 +3,7 @@
  * verbatim and in order in one shell, except that `quorate` comes from this checkout and the ports are replaced by free ones. A block that starts a
  * member runs in the background, after the previous member has stopped.
  */
+// Tier: extended
 // Needs: curl, etcdctl, linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Restores quorate's snapshots in Debian's etcd, and imports etcd's into quorate. All state that clients can read must be equal on both sides. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

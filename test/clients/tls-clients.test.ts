@@ -1,4 +1,5 @@
 /** Runs standard clients over TLS against quorate and Debian's etcd: curl, and etcdctl with both API versions, using the flags from the guide. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';

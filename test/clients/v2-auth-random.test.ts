@@ -3,6 +3,7 @@
  * five users, as a guest, or with a wrong password.
  * REQUESTS sets their number (2,000 in npm run prove -- v2-auth-random) and SEED the seed. Each request with a password costs etcd one bcrypt hash.
  */
+// Tier: extended
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

@@ -1,6 +1,7 @@
 /**
  * Compares v2 access control with Debian's etcd. etcdctl, curl and python3-etcd must get the same results on every route, for each kind of caller.
  */
+// Tier: extended
 import { describe, test } from 'node:test';
 import type { Member } from '../support/member.ts';
 import { configurations } from './configurations.ts';

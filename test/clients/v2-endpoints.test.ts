@@ -1,5 +1,6 @@
 /** Tests the v2 endpoints other than /v2/keys. Statuses, headers and JSON structure must match Debian's etcd, and the statistics must be accurate. */
 
+// Tier: extended
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

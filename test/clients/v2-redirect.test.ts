@@ -1,4 +1,5 @@
 /** Checks a promise of the classic guide on three quorate members: a v2 write works on any member, with curl -L and with etcdctl. */
+// Tier: extended
 // Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

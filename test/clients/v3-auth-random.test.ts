@@ -4,6 +4,7 @@
  * it is reported.
  * REQUESTS sets the number of steps (20,000 in npm run prove -- v3-auth-random), SEED the seed, and KILL_EVERY the number of steps between kills.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';

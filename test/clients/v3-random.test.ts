@@ -2,6 +2,7 @@
  * Sends seeded random v3 requests to quorate and Debian's etcd, and compares every response. A failing sequence is minimized on fresh servers before
  * it is reported. REQUESTS sets the number of requests (20,000 in npm run prove -- v3-random), and SEED the seed.
  */
+// Placement: own
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

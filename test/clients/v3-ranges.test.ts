@@ -2,6 +2,7 @@
  * Sends seeded random ranges over many keys, interleaved with writes, to quorate and Debian's etcd, and compares every response. REQUESTS sets the
  * number of requests (20,000 in npm run prove -- v3-ranges, half of them ranges), and SEED the seed.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';

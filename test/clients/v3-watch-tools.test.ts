@@ -2,6 +2,7 @@
  * Tests watches with real clients. It compares etcdctl watch with Debian's etcd, and runs the watchers of the npm package etcd3 through a compaction
  * and a kill of the member.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3, type IOptions, type Watcher } from 'etcd3';

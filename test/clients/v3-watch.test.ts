@@ -1,4 +1,5 @@
 /** Compares the Watch stream on quorate and Debian's etcd message by message: the responses, their order, their watch IDs and their revisions. */
+// Placement: own
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';

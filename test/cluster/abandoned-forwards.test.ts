@@ -1,4 +1,5 @@
 /** A follower cannot connect to the leader, but still receives its heartbeats. It must not deliver the writes that clients gave up on meanwhile. */
+// Tier: extended
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -2,6 +2,8 @@
  * Clients send writes to a leader that is cut off, give up, and go on through the new leader. When the partition heals, the old leader learns that the
  * writes were lost, and must not propose them again. All cases share one partition.
  */
+// Tier: extended
+// Placement: own
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -2,6 +2,8 @@
  * A change of users, roles or tenants is made at a follower, and then tested at the other members. Messages to that follower are delayed, so the others
  * are ahead of it if it waits for the leader's commit. Messages to the leader are delayed more, so the others are behind if it does not wait.
  */
+// Tier: extended
+// Placement: own
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,5 @@
 /** A joining member that must refuse every request attracts none, but its operator can still request its status. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startUnreachableJoiner } from '../support/access/unreachable-joiner.ts';

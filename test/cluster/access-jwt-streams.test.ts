@@ -1,4 +1,5 @@
 /** A JWT that is no longer valid gains nothing from an open stream or from a lagging member. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,6 @@
 /** A member that lags behind a change of permissions neither leaks what it applies later, nor refuses what the change has allowed. */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';

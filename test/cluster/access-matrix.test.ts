@@ -3,6 +3,7 @@
  * each state of the member. No planted key name, value or password hash may reach a caller without the right. Root's requests are the control: they
  * show that the probes find these secrets where they are served. The tests share one cluster, and take it through the states in order.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Every request is authenticated and authorized before it is charged or executed, and no method escapes the limits of a tenant. */
+// Placement: own
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

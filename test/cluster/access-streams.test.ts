@@ -1,4 +1,5 @@
 /** Watch and LeaseKeepAlive streams report a refusal in etcd's form, and after the responses to earlier requests. */
+// Placement: own
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import Long from 'long';

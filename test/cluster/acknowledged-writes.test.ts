@@ -2,6 +2,7 @@
  * The leader's local requests see a write that a follower has just acknowledged. Messages to the leader are delayed, so it learns of each commit well
  * after the follower. test/sim/acknowledged-writes.test.ts covers the other followers.
  */
+// Placement: own
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

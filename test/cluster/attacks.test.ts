@@ -4,6 +4,8 @@
  *
  * The clients' p99 latency is printed, but not asserted: a member does not promise low latency under an attack.
  */
+// Tier: extended
+// Placement: own
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

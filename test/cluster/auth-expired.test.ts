@@ -2,6 +2,7 @@
  * An expired token is rejected like an unknown one, whichever user it belonged to. Covers gRPC, the JSON gateway under all three version prefixes,
  * and the other HTTP routes. The expected results are the second column of the tables used by auth-matrix.test.ts and auth-routes.test.ts.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { GATEWAY_METHODS } from '../../src/server/gateway/methods.ts';

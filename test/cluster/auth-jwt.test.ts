@@ -3,6 +3,7 @@
  * public key verifies tokens but issues none. A token that has expired, or is not signed with the private key and the configured method, is rejected
  * with etcd's error message.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Password guessing while other clients write: 200 failed logins per second, from one address and from enough addresses to evade the per-address
  * limit. All logins must be rejected, no write may fail, and memory must stay bounded. The slowdown of the writers is only printed.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Passwords on a real member: setting them by hash, the login throttle on each protocol, and who may create the users of the v2 API. */
+// Placement: own
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,6 +4,8 @@
  * immediately on the member that acknowledged the revocation, and on the others once they have served a linearizable read. An open watch keeps
  * receiving events. The same cases run against etcd.
  */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';

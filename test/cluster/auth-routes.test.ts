@@ -3,6 +3,7 @@
  * callers as its RPC (test/support/auth-rows.ts). Each other route that exposes or changes the member's state must follow its own rule. The v2 API
  * has separate users; test/clients/v2-auth.test.ts compares its routes with etcd.
  */
+// Tier: extended
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

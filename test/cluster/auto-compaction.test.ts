@@ -2,6 +2,7 @@
  * Automatic compaction by a real leader, and automatic clearing of the NOSPACE alarm. Single-member tests cannot show the effect on the other
  * members.
  */
+// Tier: extended
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -2,6 +2,7 @@
  * Runs `quorate backup` against a member with auth and backup encryption enabled. Checks who is authorized, what works with and without a running
  * member, and that the file is in etcd's snapshot format. The backup target is a directory, or an S3 bucket in the full run.
  */
+// Tier: extended
 // Needs: weed
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Runs a member and the commands that read a backup target with --backup-s3-auth web-identity, against mocks of S3 and STS. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Restores a member with backups and a log archive to the point before an accidental delete, then checks what `latest`, `backup status` and
  * `--at-revision` refer to.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

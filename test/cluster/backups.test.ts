@@ -3,6 +3,7 @@
  * be restorable, and every gap of more than two intervals must have been logged. INTERVAL_MS, PERIODS and PERIODS_A_KILL lengthen the run (npm run
  * prove -- backups).
  */
+// Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

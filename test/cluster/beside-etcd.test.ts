@@ -2,6 +2,7 @@
  * Starts real etcd and quorate processes on each other's data directories and snapshots. Neither may serve wrong data or enable an API that the other
  * had disabled. ETCD_VERSIONS adds versions besides Debian's, which are built from their Go modules.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync, statSync } from 'node:fs';

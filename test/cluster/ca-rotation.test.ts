@@ -2,6 +2,7 @@
  * Manually rotates the CA of a TLS cluster under load, without a restart: trust both CAs, replace the certificates, then remove the old CA. Some
  * writers keep their connections and others open a new one for each write. No request may fail.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Tests a member that requires client certificates on both ports: which callers it serves, a TLS proxy in front of it, and certificate authentication
  * over HTTP. No CA file is configured, so the member uses the system's CAs as etcd does, here through SSL_CERT_FILE.
  */
+// Tier: extended
 // Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

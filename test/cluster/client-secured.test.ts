@@ -1,4 +1,5 @@
 /** Tests quorate/client against a member that requires authentication and client certificates. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Value compression in real members: what clients, peers and snapshots see, and when a member starts to compress. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

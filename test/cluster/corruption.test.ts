@@ -2,6 +2,7 @@
  * Alters a member's store while keeping all checksums valid. The leader's hash comparison must identify the member, and the initial corruption check
  * must prevent it from serving.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alterValue } from '../support/alter-store.ts';

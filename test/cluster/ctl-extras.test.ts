@@ -1,6 +1,7 @@
 /**
  * Tests the `quorate ctl` commands that etcdctl lacks. Each runs as a process against a real member, and against a real etcd where etcd supports it.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';

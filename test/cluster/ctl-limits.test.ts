@@ -1,4 +1,5 @@
 /** Tests `quorate ctl` with large, corrupt or unreachable data: make-mirror, snapshot status, and the exit codes of the status commands. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

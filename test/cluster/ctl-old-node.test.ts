@@ -1,4 +1,5 @@
 /** `quorate ctl` runs on the installed Node, which may be as old as 20.0. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startMember } from '../support/member.ts';

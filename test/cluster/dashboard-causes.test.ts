@@ -3,6 +3,7 @@
  * a follower by 80 ms and slows a disk to 50 ms. The full run (`npm run prove -- dashboard-causes`) injects each fault at every member, and adds a
  * member that is down, a flooding client and a full store.
  */
+// Tier: extended
 // Needs: linux
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
 /** Opens the dashboard in Chromium with only a client certificate, while auth is enabled. A page of another site must not be able to use it. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -2,6 +2,7 @@
  * Tests the dashboard of a three-member cluster in Debian's Chromium: the views, the key browser, a paused follower, an election and malicious key
  * names.
  */
+// Tier: extended
 // Needs: chromium
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
 /** `etcdctl defrag` on three members under load, after 80 % of the keys were deleted and compacted. The tests share the cluster and run in order. */
+// Tier: extended
+// Placement: own
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';

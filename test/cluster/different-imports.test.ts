@@ -1,4 +1,5 @@
 /** Founding members that imported different states have the same cluster ID and log position, but must never serve as one cluster. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Tests discovery with TLS, client certificates, passwords and an HTTP proxy, and v2 redirects over TLS. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { createServer, request as forward, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';

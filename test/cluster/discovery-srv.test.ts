@@ -1,4 +1,5 @@
 /** Members discover each other through the SRV records of a DNS server that the test runs. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { destroyMembers, makeMembers, memberNamesFrom, startExpectingFailure } from '../support/discovered-members.ts';

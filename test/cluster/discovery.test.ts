@@ -2,6 +2,7 @@
  * Members discover each other through a discovery URL. Exactly the first members to register form the cluster, even if the service fails in the
  * meantime.
  */
+// Tier: extended
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

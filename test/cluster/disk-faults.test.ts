@@ -3,6 +3,7 @@
  * documented exit code, and no acknowledged write may be missing after a restart. A slow disk may only add latency. The full run covers every kind of
  * failure and keeps the disk slow for longer.
  */
+// Tier: extended
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -2,6 +2,7 @@
  * Runs `quorate doctor` on clusters with common misconfigurations. It must report each of them, and nothing on a healthy cluster. Problems that
  * prevent a single member from starting are tested in test/unit/admin/doctor.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -3,6 +3,7 @@
  * proxy. Each round writes a burst while they read erratically, then lets them read freely. A watcher that does not reach the last revision has
  * stalled.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';

@@ -2,6 +2,7 @@
  * The short form of test/everyday: well-behaved clients of a member with 512 MiB get no error and no reconnection. It uses the etcd3 package and
  * `fetch`, because CI has no Go.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,6 @@
 /** Clients of the followers do not notice the loss of the leader. ROUNDS is the number of kills, and of pauses. */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';

@@ -2,6 +2,7 @@
  * A follower is down while more is written than the leader's log retains, then catches up from a snapshot while writes continue. WRITES is the number
  * of puts that it misses.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Two of three members are lost permanently. The third continues as a new cluster with all its data, and accepts new members. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';

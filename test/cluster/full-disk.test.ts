@@ -2,6 +2,8 @@
  * Runs a member on a small tmpfs (requires root). Requests must be rejected with NOSPACE before a disk write fails, and deletes must free the space
  * again. If the disk fills up anyway, the member exits with the documented code and can restart once there is free space.
  */
+// Tier: extended
+// Placement: own
 // Needs: linux
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

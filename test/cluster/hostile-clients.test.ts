@@ -2,6 +2,8 @@
  * Tests a real member against broken or malicious clients. Bad requests get etcd's error messages, and long keys work like any others. Silent,
  * half-open or garbage connections on either port use bounded memory while another client is served.
  */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';

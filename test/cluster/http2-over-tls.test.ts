@@ -1,4 +1,5 @@
 /** Over TLS, every client listener gives the same responses over HTTP/2 as over HTTP/1.1, and the client port also serves gRPC. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';

@@ -1,4 +1,5 @@
 /** Measures the CPU usage of an idle member whose metrics are scraped every second, the fastest usual Prometheus interval. */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

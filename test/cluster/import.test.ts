@@ -1,6 +1,7 @@
 /**
  * The founding members each import the same snapshot file. They must start as one cluster, and a member that joins later must receive all the data.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

@@ -1,4 +1,5 @@
 /** A new machine joins a TLS cluster with only an address and a join token. It needs neither a member list nor a certificate. */
+// Tier: extended
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -2,6 +2,8 @@
  * Repeatedly kills one loaded member with SIGKILL at random times (KILLS, default 2; SEED). No acknowledged write may be lost, and the store must
  * equal a replay of the whole log into an empty store.
  */
+// Tier: extended
+// Placement: own
 
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';

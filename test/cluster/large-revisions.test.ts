@@ -1,4 +1,5 @@
 /** A member streams the events of a large revision from its store, on every route. proofs/large-data.test.ts has the extreme sizes. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';

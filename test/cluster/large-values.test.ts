@@ -2,6 +2,7 @@
  * Concurrent reads and writes of values of hundreds of kilobytes. A member caches such values, encodes commands around them in place, and reads them
  * into reused buffers.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';

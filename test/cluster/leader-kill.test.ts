@@ -2,6 +2,7 @@
  * Repeatedly kills the leader of three members with SIGKILL under 64 writers, then kills all three at once. Every member's own store must contain
  * every acknowledged write, and the three stores must have the same hash. ROUNDS is the number of leader kills (20 in npm run prove).
  */
+// Placement: own
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Cluster, withCluster } from '../support/cluster.ts';

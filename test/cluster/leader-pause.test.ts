@@ -2,6 +2,7 @@
  * Pauses the leader with SIGSTOP for PAUSE_MS, so that it resumes as a stale leader. Reads sent in the meantime wait in its socket, and must not
  * return data older than what the new leader has acknowledged. No acknowledged write may be lost.
  */
+// Placement: own
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Cluster, withCluster } from '../support/cluster.ts';

@@ -1,4 +1,5 @@
 /** Leadership transfers among three members with different priorities. The tests share the cluster, and the last one removes a member. */
+// Tier: extended
 // Needs: etcdctl, gcc, linux
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';

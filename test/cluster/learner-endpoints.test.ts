@@ -1,4 +1,5 @@
 /** The first endpoint is a learner, as it can be while a machine is replaced. Every quorate client must fail over to the voter. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../../src/clients/library/node.ts';

@@ -3,6 +3,8 @@
  * expire, none early, and writes must continue. The duration and the write latency are printed. LEASES_ALONE, LEASES_SHARED and SECONDS set the size
  * (100,000, 20,000 and 120 in npm run prove).
  */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';

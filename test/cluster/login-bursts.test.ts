@@ -1,4 +1,5 @@
 /** A fleet of clients that starts at once waits for bcrypt, and no client is refused. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';

@@ -2,6 +2,7 @@
  * A smaller version of bench/cases/million-keys.ts for regular runs: many keys with several versions on one member. The data must survive a kill and a
  * compaction, ranges over all keys must be complete, and other requests must still be served. KEYS is the number of keys.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fillManyKeys, MANY_KEYS_RANGE, type ManyKeys, manyKey, manyValueHead } from '../support/many-keys.ts';

@@ -1,4 +1,5 @@
 /** The memory budget of a member whose container is resized. */
+// Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
 /** What blocks the cutover from a real etcd, what becomes of its leases afterward, and the messages for an operator's mistakes. */
+// Tier: extended
+// Placement: own
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

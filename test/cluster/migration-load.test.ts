@@ -1,4 +1,5 @@
 /** A whole migration under load on both sides, with TLS and auth. REQUESTS sets the requests per side in each stage. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';

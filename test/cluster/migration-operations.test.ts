@@ -1,4 +1,5 @@
 /** Backups, restores and membership changes of a quorate cluster during and after a migration. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Migrations from a real etcd that are refused, aborted or disturbed. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** One migration from a real etcd, step by step, with TLS and auth. Each test continues where the previous one ended. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

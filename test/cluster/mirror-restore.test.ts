@@ -2,6 +2,7 @@
  * Runs the commands of docs/how-to/mirror.md verbatim, except for the addresses, and checks what the page promises after a restore of either cluster.
  * Each test ends by comparing the keys and values of the two clusters.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Runs `quorate mirror` from quorate to etcd and back while the mirrors are killed. Every transaction must arrive atomically and in order. PUTS is
  * the number of transactions (default 40).
  */
+// Tier: extended
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

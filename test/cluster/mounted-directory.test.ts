@@ -1,4 +1,5 @@
 /** A member holds its directories open (storage/fs/held-directories.ts). That must work on the mounts of containers, and on a system without /proc. */
+// Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, renameSync } from 'node:fs';

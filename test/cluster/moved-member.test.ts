@@ -1,4 +1,5 @@
 /** Runs the restore procedure for etcd that replaces only `member` in the data directory, with each command that restores a snapshot. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -3,6 +3,7 @@
  * leader send but not receive. Packets are held rather than rejected, and arrive late when the network heals. ROUNDS is the number of times each kind
  * of partition is made.
  */
+// Placement: own
 // Needs: gcc, linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
 /** A client pauses in a large list, which pins its revision, while another client writes and compacts. */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

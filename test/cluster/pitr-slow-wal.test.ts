@@ -1,4 +1,5 @@
 /** Point-in-time recovery (PITR) from an archive whose member has slow or hanging WAL fsyncs. */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

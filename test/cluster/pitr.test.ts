@@ -3,6 +3,7 @@
  * result is compared with the hash that the running members reported then, and with the records of a member stopped at that point. The member that
  * archives the log is killed during the test.
  */
+// Placement: own
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

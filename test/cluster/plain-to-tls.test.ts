@@ -1,4 +1,5 @@
 /** Migrates a plaintext cluster to TLS one member at a time, while it keeps accepting writes (README, "A secured cluster"). */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';

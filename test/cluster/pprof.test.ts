@@ -1,4 +1,5 @@
 /** Profiles the threads of a member that runs with --enable-pprof. hostile-clients.test.ts checks that the routes do not exist without the flag. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startMember } from '../support/member.ts';

@@ -1,4 +1,5 @@
 /** Runs members under limits on threads, virtual memory and open files. A member must either work or name the limit. */
+// Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Runs Debian's Prometheus against three members. It must scrape their metrics, accept the rules in config/prometheus and every query of the Grafana
  * dashboard, and fire alerts when members are down.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Chains two gRPC proxies in front of a member. The member is restored while they cannot reach it, and is already past their revision when they
  * reconnect.
  */
+// Tier: extended
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,5 @@
 /** The watches of etcd's Go client (etcdctl) continue through the proxy after faults, and receive each event once. */
+// Tier: extended
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

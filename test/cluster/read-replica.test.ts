@@ -1,4 +1,5 @@
 /** Three voters and a read replica that joined with a token. The tests run in order, and the last ones stop voters and promote the replica. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { credentials, Client as GrpcClient } from '@grpc/grpc-js';

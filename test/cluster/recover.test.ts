@@ -2,6 +2,7 @@
  * Tests `quorate recover` after a quorum loss. Its report of lost writes must be correct, and the recovered cluster must work. CASES is the number of
  * random cases (default 1), and SEED the first seed.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

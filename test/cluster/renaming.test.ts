@@ -1,4 +1,5 @@
 /** Starts a member on an existing data directory with a different name, cluster token or member list than it was created with. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

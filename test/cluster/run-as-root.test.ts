@@ -1,4 +1,5 @@
 /** Starts a member as root on the data directory of another user. */
+// Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
 import { lchownSync, lstatSync, readdirSync } from 'node:fs';

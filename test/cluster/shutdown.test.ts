@@ -1,6 +1,8 @@
 /**
  * Tests graceful shutdown of real processes. On SIGTERM or SIGINT, a member transfers leadership, responds to pending requests, and loses no write.
  */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { constants } from 'node:os';
 import { test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Sends signals to each kind of long-running process. As under `nohup`, the processes have no terminal, except in the last test. */
+// Tier: extended
 // Needs: python3, etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,6 @@
 /** A client stops reading in the middle of a large response while the member does maintenance. The response must be right, or fail safely. */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, constants } from 'node:http2';

@@ -1,4 +1,6 @@
 /** A follower catches up from a snapshot although the transfer is interrupted, by a proxy that closes every connection early or by restarts. */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { statSync } from 'node:fs';

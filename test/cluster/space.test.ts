@@ -2,6 +2,8 @@
  * Compares the members' per-prefix usage counts with a full key scan: after random changes, a kill, a compaction, a restore, and a snapshot sent to a
  * member that was down. CHANGES is the number of changes.
  */
+// Tier: extended
+// Placement: own
 // Needs: etcdctl
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

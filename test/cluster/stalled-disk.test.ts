@@ -2,6 +2,7 @@
  * The leader's disk stops responding (support/disk-faults.c). The other members must continue, the leader's own clients must get errors, and it must
  * recover. proofs/one-bad-disk.test.ts tests this with real mounts, and also a nearly full disk.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

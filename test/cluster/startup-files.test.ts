@@ -1,4 +1,5 @@
 /** What a member does about the files of its own installation: the LMDB addon and the code cache. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, globSync, realpathSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,5 @@
 /** Pods with --statefulset manage their own membership. The tests share one cluster and run in order. Each leaves three voters. */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { existsSync, renameSync, rmSync } from 'node:fs';

@@ -1,4 +1,6 @@
 /** An operator moves a restored data directory into place while the member still runs. The member must keep to the directories that it opened. */
+// Tier: extended
+// Placement: own
 // Needs: linux
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

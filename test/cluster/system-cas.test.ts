@@ -1,4 +1,5 @@
 /** Without a configured CA, members, ctl, the proxy and the client library trust the system's CAs, here set through SSL_CERT_FILE. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { mustEtcdctl } from '../support/etcdctl.ts';

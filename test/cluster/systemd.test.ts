@@ -2,6 +2,7 @@
  * Tests sd_notify under a unit with Type=notify and no NotifyAccess=, like etcd's own unit. systemd then accepts notifications only from the process
  * that it started.
  */
+// Tier: extended
 // Needs: linux, python3
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -5,6 +5,8 @@
  * Also measures how a flooding client delays another client, as the number of puts executed between two of its own. Latencies would depend more on
  * the machine than on quorate.
  */
+// Tier: extended
+// Placement: own
 // Needs: linux
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';

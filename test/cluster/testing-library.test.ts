@@ -1,4 +1,5 @@
 /** Tests the guarantees that `quorate/testing` gives to the test suites that use it. */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

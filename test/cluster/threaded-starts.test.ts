@@ -1,4 +1,5 @@
 /** Starts fresh members with one thread per actor and four API workers, which all receive their first large values at the same time. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';

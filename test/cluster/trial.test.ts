@@ -1,4 +1,5 @@
 /** `quorate trial` against Debian's etcd: its report, its safety, and each way in which it can end. */
+// Tier: extended
 // Needs: etcd, etcdctl, linux
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';

@@ -3,6 +3,7 @@
  * same shorter timeout without an election, and a restarted member reads it from its store. The full run (`npm run prove -- tuning-calm`) then
  * watches for elections for 10 minutes.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '../../bench/harness/link-delay.ts';

@@ -3,6 +3,7 @@
  * --v2-anonymous-access=false, every route on every member is closed to them. In both cases, membership changes require v3's root, with any form of
  * credentials. Uses HTTP/1.1, as v2 clients do.
  */
+// Tier: extended
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

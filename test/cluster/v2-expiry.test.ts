@@ -2,6 +2,7 @@
  * Tests v2 TTLs on three members. They must survive a leader kill, a restart and a snapshot, and every member must have byte-identical events in the
  * same order.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Cluster, withCluster } from '../support/cluster.ts';

@@ -3,6 +3,7 @@
  * run prove -- v2-long-polls` uses 10,000, for which this process and the member each need as many file descriptors (`ulimit -Hn`; Node raises its
  * limit to the maximum).
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

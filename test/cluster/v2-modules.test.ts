@@ -3,6 +3,7 @@
  * There must be at most one holder within the TTL, and the index must increase from holder to holder. The short run takes a few seconds. `npm run
  * prove -- v2-modules` runs for two minutes with more clients.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { test } from 'node:test';

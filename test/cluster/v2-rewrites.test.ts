@@ -2,6 +2,7 @@
  * Many clients concurrently overwrite the same v2 keys with values of varying sizes, and the member is then restarted. ROUNDS and SECONDS set the
  * length.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';

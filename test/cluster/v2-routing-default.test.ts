@@ -1,4 +1,5 @@
 /** Tests that a follower forwards v2 writes by default where it stands in for etcd: under the name etcd, and with data that came from etcd. */
+// Tier: extended
 // Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

@@ -2,6 +2,8 @@
  * Streams v2 events from a follower while the follower is paused for hundreds of writes and the leader is killed. No event may be missed or
  * duplicated.
  */
+// Tier: extended
+// Placement: own
 import assert from 'node:assert/strict';
 import { type ClientRequest, request } from 'node:http';
 import { test } from 'node:test';

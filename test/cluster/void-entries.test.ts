@@ -2,6 +2,7 @@
  * A void entry holds a command that was bound to another term. Its proposer has sent the command again, so every tool that replays the log must skip
  * the entry. The tests append one to the WAL of a stopped member, because a real failover produces one only by chance.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

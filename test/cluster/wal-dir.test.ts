@@ -1,4 +1,5 @@
 /** Tests --wal-dir with real members, and with the commands that read a member's WAL. proofs/wal-dir.test.ts uses a separate file system. */
+// Tier: extended
 
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';

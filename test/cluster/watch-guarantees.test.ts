@@ -4,6 +4,7 @@
  * guarantees and the linearizability of the requests. ROUNDS is the number of clusters (6 in npm run prove -- watch-guarantees), and SEED seeds the
  * clients.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

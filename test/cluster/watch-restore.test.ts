@@ -1,4 +1,5 @@
 /** Tests watches of the client library and `quorate ctl` that resume on a restored cluster, or on an etcd that has compacted away a deletion. */
+// Tier: extended
 // Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Tests watch streams and locks on a real cluster that loses its leader or its quorum, or whose follower catches up from a snapshot. */
+// Placement: own
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';

@@ -1,4 +1,5 @@
 /** A burst of large writes waits for memory and for Raft, and no write is refused. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';

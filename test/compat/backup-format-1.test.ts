@@ -3,6 +3,7 @@
  * 6b736ae3, and still has their flags and metrics. Each commit's folder contains the data directories of a stopped and a killed member, a
  * snapshot, and a backup target with two backups and the log archive.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';

@@ -1,4 +1,5 @@
 /** Failover in a cluster with both earlier releases, which know neither placement reports nor retried proposals. ROUNDS is the number of kills. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { underLoad } from '../cluster/follower-load.ts';

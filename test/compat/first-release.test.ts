@@ -1,4 +1,5 @@
 /** Runs this build in one cluster with commit 9ac9c4e, which supports neither tenants nor backups. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QUORATE_VERSION } from '../../src/base/version.ts';

@@ -2,6 +2,7 @@
  * Rolling upgrade and downgrade between an earlier release (RELEASE) and this build, under load. Each version leads and sends snapshots to the
  * other. ROUNDS is the number of cycles, PUTS the number of puts between two steps, and PLACEMENTS the placements to test.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';

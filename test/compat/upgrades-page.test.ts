@@ -3,6 +3,7 @@
  * machine is a directory. Shell functions replace systemctl, git and npm: they stop and start a member, and select its release. ETCDCTL=real runs the
  * downgrade commands with etcdctl 3.7.4. The full form also returns from this build to each of the other releases.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

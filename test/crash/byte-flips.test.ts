@@ -1,4 +1,5 @@
 /** Flips one bit at a time in the files of a member that was shut down cleanly. Environment variables: FLIPS (default 2) and SEED. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, it } from 'node:test';

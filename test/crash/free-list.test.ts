@@ -2,6 +2,7 @@
  * Checks LMDB's free list under heavy writes with long-lived readers, by periodically walking all pages. Environment variables: COMMITS, WALK_EVERY
  * and SEED.
  */
+// Tier: extended
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';

@@ -3,6 +3,7 @@
  * restart, the store must hold everything that was acknowledged, and must equal a replay of the entries.
  * Environment variables: KILLS (default 2), POINTS=all for all kill points instead of a selection, and SEED.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import path from 'node:path';

@@ -1,4 +1,5 @@
 /** A large LMDB transaction spills its dirty pages to the file. That must bound its memory, and change nothing else. Variables: ROUNDS and SEED. */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync } from 'node:fs';

@@ -3,6 +3,7 @@
  * acknowledgments that clients receive. One member has slow WAL fsyncs, first as the leader and then as a follower. Crash images are then built from
  * the trace. Environment variables: PUTS in each of the two phases, STRIDE (1 builds an image after every disk operation), RESTARTS and SEED.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';

@@ -3,7 +3,6 @@ import { globSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { PROVE_ROWS } from '../prove-rows.ts';
-import { unmatchedPatterns } from '../tiers.ts';
 import { ROOT, readJson, sourceFiles } from './source-tree.ts';
 
 interface Tidy {
@@ -77,10 +76,6 @@ test('tidy: files: npm run prove covers every test that npm test omits', () => {
 	const leavesOut = EVERYTHING.filter(({ path, imports }) => path.endsWith('.test.ts') && imports.includes('test/support/full-form.ts'));
 	const lost = leavesOut.map(({ path }) => path).filter((path) => !proved.has(path));
 	assert.deepEqual([lost, globSync('test/proofs/*.test.ts', { cwd: ROOT }).filter((path) => !proved.has(path))], [[], []]);
-});
-
-test('tidy: files: every pattern in test/tiers.ts matches a test file', () => {
-	assert.deepEqual(unmatchedPatterns(), []);
 });
 
 test('tidy: packages: every dependency is used', () => {

@@ -5,6 +5,7 @@
  * load. `npm run prove -- client-soak` runs all languages. SECONDS sets the duration per language, MEMBERS the cluster size, and CLIENTS the programs
  * (see programs.ts). With QUORATE_TEST_SERVER=etcd they run against etcd, which also passes.
  */
+// Tier: extended
 // Needs: linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
  * Tests that directories and buckets, encrypted or not, implement the same contract (src/services/backups/target.ts). The bucket is on a real server.
  */
+// Tier: extended
 // Needs: weed
 import assert from 'node:assert/strict';
 import dns from 'node:dns';

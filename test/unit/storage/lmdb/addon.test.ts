@@ -1,4 +1,5 @@
 /** The fixes in the compiled LMDB addon. Each of the first three seeds fails if either fix to the free list is removed. */
+// Tier: extended
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
