@@ -10,11 +10,11 @@ import { benchDisk } from './disk/command.ts';
 import { writeFigures } from './figures/page.ts';
 import { compareFiles } from './harness/compare.ts';
 import { benchLeaderLatency, benchRates } from './latency/leader-latency.ts';
+import { benchCases } from './leadership/command.ts';
+import { benchOverview } from './overview/overview.ts';
 import { benchScale } from './scale/scale-command.ts';
 import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
-import { benchCases } from './leadership/command.ts';
-import { benchOverview } from './overview/overview.ts';
 
 const COMMANDS = [
 	{ name: 'suite', run: benchSuite, about: 'the figures of docs/reference/performance.md' },

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { Client, credentials } from '@grpc/grpc-js';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
-import { frame } from '../../test/support/grpc-client.ts';
-import { MANY_KEYS_RANGE } from '../../test/support/many-keys.ts';
-import { WatchStreamClient } from '../../test/support/watch-stream.ts';
+import { frame } from '../../test/support/clients/grpc-client.ts';
+import { WatchStreamClient } from '../../test/support/clients/watch-stream.ts';
+import { MANY_KEYS_RANGE } from '../../test/support/loads/many-keys.ts';
 
 const DEADLINE_MILLISECONDS = 120_000;
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;

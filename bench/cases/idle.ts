@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { makeTempDirectory } from '../../test/support/cleanup.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { Cluster } from '../harness/cluster.ts';
 import { DATA_ROOT, integer, number, parseOptions, text, toggle } from '../harness/options.ts';
-import { usageOf } from '../harness/processes.ts';
 import { showSpread, spread } from '../harness/results.ts';
 import { aligned, megabytesOf } from '../harness/sample.ts';
 

@@ -1,8 +1,8 @@
 /** `npm run bench -- jobs`: times bulk operations against the latest etcd, each from its first request to its last response. */
-import { fillManyKeys, manyKey } from '../../test/support/many-keys.ts';
+import { fillManyKeys, manyKey } from '../../test/support/loads/many-keys.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { LARGE_QUOTA, manyKeysOption } from '../harness/loads.ts';
 import { integer, keysOf, parseOptions, SET_UP, someOf, text } from '../harness/options.ts';
-import { usageOf } from '../harness/processes.ts';
 import { type Report, resultPath, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { type Session, secondsOf, withSessions } from '../harness/session.ts';

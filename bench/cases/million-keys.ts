@@ -1,11 +1,11 @@
 /** `npm run bench -- million-keys`: the memory, put latency, restarts and compaction of a member that holds a million keys in five versions. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../src/base/limits.ts';
-import { fillManyKeys, MANY_KEYS_RANGE } from '../../test/support/many-keys.ts';
+import { fillManyKeys, MANY_KEYS_RANGE } from '../../test/support/loads/many-keys.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { KEY_SPACE, LARGE_QUOTA, MANY_PREFIX, manyKeysOption } from '../harness/loads.ts';
 import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
 import { integer, number, parseOptions, SET_UP, type Values } from '../harness/options.ts';
-import { usageOf } from '../harness/processes.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';

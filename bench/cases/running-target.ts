@@ -1,7 +1,7 @@
 /** Protects a server that the benchmark has not started: the keys get a new prefix and are deleted afterward, and the store stays below its quota. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { KvClient } from '../../test/support/kv-client.ts';
+import { KvClient } from '../../test/support/clients/kv-client.ts';
 
 export interface TargetOptions {
 	/** As host:port. */

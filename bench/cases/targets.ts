@@ -1,8 +1,8 @@
 /** `npm run bench -- targets`: checks quorate's performance targets, most of them relative to the latest etcd. bench/README.md lists the cases. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { LeaseStorm } from '../../test/support/lease-storm.ts';
-import { fillManyKeys } from '../../test/support/many-keys.ts';
-import { withPages } from '../../test/support/page-readers.ts';
+import { LeaseStorm } from '../../test/support/loads/lease-storm.ts';
+import { fillManyKeys } from '../../test/support/loads/many-keys.ts';
+import { withPages } from '../../test/support/monitoring/page-readers.ts';
 import { LARGE_QUOTA, MANY_PREFIX, manyKeysOption, PREFIX } from '../harness/loads.ts';
 import { integer, keysOf, number, parseOptions, SET_UP, someOf, type Values } from '../harness/options.ts';
 import { type Report, resultPath, setUp } from '../harness/report.ts';

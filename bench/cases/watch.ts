@@ -1,9 +1,9 @@
 /** `npm run bench -- watch`: event delivery to thousands of watchers. Every run gets a new server, so that its memory grows only by the watchers. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Command } from '../harness/driver.ts';
+import type { Command } from '../../test/support/loads/driver.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { PREFIX } from '../harness/loads.ts';
 import { AGAINST, integer, keysOf, list, parseOptions, RANDOM_SEED, SET_UP, someOf, timing, type Values } from '../harness/options.ts';
-import { usageOf } from '../harness/processes.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { latenciesOf, megabytesOf } from '../harness/sample.ts';

@@ -2,9 +2,9 @@
 import { EventEmitter, once } from 'node:events';
 import { readFileSync, statfsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Command, DriverResult, TimedRequest } from '../harness/driver.ts';
+import type { Command, DriverResult, TimedRequest } from '../../test/support/loads/driver.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
-import { usageOf } from '../harness/processes.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { openSession, type Session } from '../harness/session.ts';

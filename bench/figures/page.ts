@@ -4,9 +4,9 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { RESULTS, type Results } from '../suite/results.ts';
+import { gainLines } from './gains.ts';
 import { headlineChart, headlineLines, OVERVIEW } from './headline.ts';
 import { caseSections, projectionTable, sourceLines, summaryLines } from './tables.ts';
-import { gainLines } from './gains.ts';
 
 export const PAGE = 'docs/reference/performance.md';
 const CHART = 'docs/images/latency.svg';

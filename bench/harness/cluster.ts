@@ -2,9 +2,9 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { eventually } from '../../test/support/eventually.ts';
-import { freePorts } from '../../test/support/free-ports.ts';
-import { type Link, seededRandom } from './link-delay.ts';
-import { type DelayStats, LinkProxy } from './link-proxy.ts';
+import { type DelayStats, LinkProxy } from '../../test/support/network/delayed-pipe.ts';
+import { freePorts } from '../../test/support/network/free-ports.ts';
+import { type Link, seededRandom } from '../../test/support/network/link-delay.ts';
 import { Member, type MemberOptions } from './member.ts';
 import { ownerOf } from './socket-owner.ts';
 

@@ -1,6 +1,6 @@
 /** Parses the names of the stock client's loads, such as put@1+watch, mix@full or mix@2000/s, and defines the data that each load needs. */
 
-import type { Command } from './driver.ts';
+import type { Command } from '../../test/support/loads/driver.ts';
 import { atLeast, integer, type Option, option } from './options.ts';
 
 export interface Load {

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { buildEtcd } from '../../test/support/etcd-from-go.ts';
-import { KvClient } from '../../test/support/kv-client.ts';
+import { KvClient } from '../../test/support/clients/kv-client.ts';
+import { buildEtcd } from '../../test/support/from-etcd/etcd-from-go.ts';
 import { Server, type TlsFiles, toArguments } from './server.ts';
 
 export const LAUNCHER = 'dist/src/cli/launcher.js';

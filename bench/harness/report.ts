@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { buildDriver } from './driver.ts';
+import { buildDriver } from '../../test/support/loads/driver.ts';
 import { describeMachine, type Machine } from './machine.ts';
 import type { SET_UP, Values } from './options.ts';
 import { Progress } from './progress.ts';

@@ -1,5 +1,5 @@
 /** Computes the figures of one load on one system, and formats them for a terminal. */
-import type { DriverResult, List } from './driver.ts';
+import type { DriverResult, List } from '../../test/support/loads/driver.ts';
 import type { ThreadUsage } from './threads.ts';
 
 /** The label and unit of each figure. CPU, wake-ups and bytes are per request, totaled over all members. Memory is that of the largest member. */

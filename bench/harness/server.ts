@@ -7,7 +7,7 @@ import { get as httpsGet } from 'node:https';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { trackChild } from '../../test/support/cleanup.ts';
-import { stopProcess } from '../../test/support/stop-process.ts';
+import { stopProcess } from '../../test/support/processes/stop-process.ts';
 
 /** File paths. The same certificate is used by clients, servers and peers. */
 export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;

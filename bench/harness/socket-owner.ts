@@ -1,7 +1,7 @@
 /** Finds the local process that owns a TCP socket, from /proc. The link proxy uses this to identify the member that dialed it. */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { withDescendants } from './processes.ts';
+import { withDescendants } from '../../test/support/processes/usage.ts';
 
 export interface SocketPorts {
 	readonly localPort: number;

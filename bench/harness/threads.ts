@@ -1,6 +1,6 @@
 /** Reads the CPU time and context switches of each thread of a server from /proc. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { withDescendants } from './processes.ts';
+import { withDescendants } from '../../test/support/processes/usage.ts';
 
 export interface ThreadUsage {
 	/** The index of the thread's member. The leader is 0. */

@@ -1,6 +1,6 @@
 /** Derives the figures of a run at a constant rate from its timed requests. Pure. */
 import { build, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
-import type { TimedRequest } from '../harness/driver.ts';
+import type { TimedRequest } from '../../test/support/loads/driver.ts';
 import type { Measurement } from '../harness/results.ts';
 
 export interface LatencyRun extends Measurement {

@@ -1,5 +1,5 @@
 /** The scenarios and options of the constant-rate benchmark. A scenario is a cluster size with an optional variant, such as `3` or `3-slow`. */
-import type { Link } from '../harness/link-delay.ts';
+import type { Link } from '../../test/support/network/link-delay.ts';
 import { KEY_MODES, KEY_SPACE } from '../harness/loads.ts';
 import {
 	AGAINST,

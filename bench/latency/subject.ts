@@ -1,12 +1,12 @@
 /** One system in one scenario of the constant-rate benchmark. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { fetchMetrics, figure } from '../../test/support/clients/metrics-text.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { fetchMetrics, figure } from '../../test/support/metrics-text.ts';
-import type { Command, TimedRequest } from '../harness/driver.ts';
-import { NO_DELAY } from '../harness/link-delay.ts';
+import type { Command, TimedRequest } from '../../test/support/loads/driver.ts';
+import { NO_DELAY } from '../../test/support/network/link-delay.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { PREFIX } from '../harness/loads.ts';
 import type { Member } from '../harness/member.ts';
-import { usageOf } from '../harness/processes.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { type Session, withSessions } from '../harness/session.ts';

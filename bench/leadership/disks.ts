@@ -1,7 +1,7 @@
 /** The cases in which the leader's disk is slow or frozen. */
 import { resolve } from 'node:path';
-import { LoopDisk } from '../../test/proofs/loop-disk.ts';
-import { DiskFaults } from '../../test/support/disk-faults.ts';
+import { DiskFaults } from '../../test/support/storage/disk-faults.ts';
+import { LoopDisk } from '../../test/support/storage/loop-disk.ts';
 import { atLeast, atMost, audit, merged, type Operation, pauses, type Report, type Span, writeP50 } from './evaluate.ts';
 import { loadFollowers, mixedLoad } from './failover.ts';
 import { type Case, type Context, type Evaluate, hold, now, withTrial } from './trial.ts';

@@ -1,8 +1,8 @@
 /** The cases in which the leader is repeatedly killed, paused or cut off, while the clients use the followers. */
 
 import { median } from '../../test/support/median.ts';
+import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
-import { NO_DELAY } from '../harness/link-delay.ts';
 import type { Member } from '../harness/member.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, now, TIMEOUT_SECONDS, type Trial, withTrial } from './trial.ts';

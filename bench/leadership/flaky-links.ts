@@ -1,5 +1,5 @@
 /** The case that counts elections while all members are healthy, but their links have delay, jitter, loss and connection resets. */
-import type { Link } from '../harness/link-delay.ts';
+import type { Link } from '../../test/support/network/link-delay.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, writeP50 } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, withTrial } from './trial.ts';
 

@@ -2,8 +2,8 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
+import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
-import { NO_DELAY } from '../harness/link-delay.ts';
 import type { Member } from '../harness/member.ts';
 import { atLeast, atMost, audit, merged, pauses, type Report, type Span, writeP50 } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, now, type Trial, withTrial } from './trial.ts';

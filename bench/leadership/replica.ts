@@ -1,6 +1,7 @@
 /** The case of a distant read replica: its effect on the voters' writes, and its watches and reads during failovers. */
+
+import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
-import { NO_DELAY } from '../harness/link-delay.ts';
 import { atLeast, atMost, audit, countOf, merged, writeP50, wrongWatchers } from './evaluate.ts';
 import { describeFailovers, type Failover, failOver, KILL } from './failover.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, type Trial, withTrial } from './trial.ts';

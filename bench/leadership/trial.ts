@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
+import type { Driver, Route } from '../../test/support/loads/driver.ts';
 import type { Cluster, Layout } from '../harness/cluster.ts';
-import type { Driver, Route } from '../harness/driver.ts';
 import type { Member } from '../harness/member.ts';
 import { type Session, withSession } from '../harness/session.ts';
 import type { Comparison, Recording, Report, Span } from './evaluate.ts';

@@ -2,8 +2,9 @@
  * `npm run bench -- latency` without arguments: the latency of lone requests at the leader and at a follower, for several RTTs between the
  * members, and the pause at a failover. All systems run at the same time and are measured in turns.
  */
-import { isBuilt } from '../../test/support/built.ts';
-import { isEtcdBuilt } from '../../test/support/etcd-from-go.ts';
+
+import { isEtcdBuilt } from '../../test/support/from-etcd/etcd-from-go.ts';
+import { isBuilt } from '../../test/support/processes/built.ts';
 import { Progress } from '../harness/progress.ts';
 import { setUp } from '../harness/report.ts';
 import { type OverviewOptions, parseOverviewOptions } from './options.ts';

@@ -1,5 +1,5 @@
 /** The requests that the overview measures, and the figures that it reports for each. */
-import type { Command, DriverResult } from '../harness/driver.ts';
+import type { Command, DriverResult } from '../../test/support/loads/driver.ts';
 import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../harness/loads.ts';
 
 export interface Request {

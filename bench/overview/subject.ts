@@ -1,8 +1,8 @@
 /** One system of the overview: a cluster whose RTT can change, and the stock Go client that measures it. */
 
 import { resolve } from 'node:path';
-import { DiskFaults } from '../../test/support/disk-faults.ts';
-import { NO_DELAY } from '../harness/link-delay.ts';
+import { NO_DELAY } from '../../test/support/network/link-delay.ts';
+import { DiskFaults } from '../../test/support/storage/disk-faults.ts';
 import type { Member } from '../harness/member.ts';
 import { openSession, type Session, withoutErrors } from '../harness/session.ts';
 import { pauses } from '../leadership/evaluate.ts';

@@ -2,9 +2,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { withDescendants } from '../../test/support/processes/usage.ts';
 import { parseLoad } from '../harness/loads.ts';
 import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
-import { withDescendants } from '../harness/processes.ts';
 import { type Session, withSessions } from '../harness/session.ts';
 import { hasCaughtUp } from './join.ts';
 import { SYSTEMS } from './member.ts';

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { Agent, request } from 'node:https';
 import { dirname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { installKubernetes } from '../../test/setup.ts';
+import { installKubernetes } from '../../test/runner/setup.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { Cluster } from '../harness/cluster.ts';
 import { certificates } from '../harness/session.ts';

@@ -3,8 +3,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../test/support/free-ports.ts';
-import { Driver } from '../harness/driver.ts';
+import { Driver } from '../../test/support/loads/driver.ts';
+import { freePorts } from '../../test/support/network/free-ports.ts';
 import type { Member } from '../harness/member.ts';
 import { spread } from '../harness/results.ts';
 import { secondsOf } from '../harness/session.ts';

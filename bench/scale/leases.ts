@@ -1,6 +1,6 @@
 /** The case `leases`: the highest rate of node lease updates that a new cluster serves within a latency limit. */
 
-import type { Command } from '../harness/driver.ts';
+import type { Command } from '../../test/support/loads/driver.ts';
 import { spread } from '../harness/results.ts';
 import { describeSample, type Sample } from '../harness/sample.ts';
 import { CONNECTIONS, openSession, type Session } from '../harness/session.ts';

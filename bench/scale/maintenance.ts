@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { usageOf } from '../harness/processes.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { secondsOf } from '../harness/session.ts';
 import type { LargeMember } from './member.ts';
 import type { Run } from './run.ts';

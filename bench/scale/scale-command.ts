@@ -1,6 +1,6 @@
 /** `npm run bench -- scale`: measures stores of many gigabytes of Kubernetes objects, and checks the figures against their bounds. */
 
-import { Driver } from '../harness/driver.ts';
+import { Driver } from '../../test/support/loads/driver.ts';
 import { integer, keysOf, number, parseOptions, SET_UP, someOf, text } from '../harness/options.ts';
 import { setUp } from '../harness/report.ts';
 import { measureCatchUp } from './catch-up.ts';

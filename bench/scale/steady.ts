@@ -1,6 +1,6 @@
 /** The case `steady`: the mix at half of the highest rate for a long time, with compactions as kube-apiserver requests them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { usageOf } from '../harness/processes.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import type { Run } from './run.ts';
 import type { Store } from './store.ts';
 

@@ -3,12 +3,12 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { freePorts } from '../../test/support/free-ports.ts';
+import type { Command } from '../../test/support/loads/driver.ts';
+import { freePorts } from '../../test/support/network/free-ports.ts';
+import { usageOf, withDescendants } from '../../test/support/processes/usage.ts';
 import { Cluster } from '../harness/cluster.ts';
-import type { Command } from '../harness/driver.ts';
 import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../harness/loads.ts';
 import { WAIT_SECONDS_MAX } from '../harness/member.ts';
-import { usageOf, withDescendants } from '../harness/processes.ts';
 import { describeSample, type Sample, showNumber } from '../harness/sample.ts';
 import { type Overlap, Session } from '../harness/session.ts';
 import { type DiskSpace, LargeMember, SYSTEMS, type SystemName } from './member.ts';

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { trackChild } from '../../test/support/cleanup.ts';
-import { freePorts } from '../../test/support/free-ports.ts';
+import { freePorts } from '../../test/support/network/free-ports.ts';
 import { hasCaughtUp, resetMembership } from './join.ts';
 import { LargeMember } from './member.ts';
 import type { Run } from './run.ts';

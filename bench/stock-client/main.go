@@ -1,6 +1,6 @@
 // A load generator that uses etcd's stock Go client. It reads one JSON command per line from stdin and responds to each
 // with a JSON line, so that it keeps its connections and its objects' revisions between loads. It prints "begin" and
-// "end" around the measured interval, and the line "stop" on stdin ends a load early. bench/harness/driver.ts drives it.
+// "end" around the measured interval, and the line "stop" on stdin ends a load early. test/support/loads/driver.ts drives it.
 package main
 
 import (

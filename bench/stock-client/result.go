@@ -13,7 +13,7 @@ type latency struct {
 	Max   float64 `json:"max"`
 }
 
-// result is read by bench/harness/driver.ts.
+// result is read by test/support/loads/driver.ts.
 type result struct {
 	Leader  string  `json:"leader"`
 	Seconds float64 `json:"seconds"`

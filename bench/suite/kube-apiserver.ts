@@ -1,7 +1,7 @@
 /** Starts a real kube-apiserver, and times its start on a store that holds the objects of the mix. */
 
 import { join } from 'node:path';
-import { freePorts } from '../../test/support/free-ports.ts';
+import { freePorts } from '../../test/support/network/free-ports.ts';
 import { Server, toArguments } from '../harness/server.ts';
 import { certificates, type Session } from '../harness/session.ts';
 

@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
-import { ETCD_VERSION } from '../../test/support/etcd-from-go.ts';
+import { ETCD_VERSION } from '../../test/support/from-etcd/etcd-from-go.ts';
 import { LAUNCHER } from '../harness/member.ts';
 import { integer, number, parseOptions, SEED, SET_UP, someOf, text, toggle } from '../harness/options.ts';
 import { setUp } from '../harness/report.ts';

@@ -8,7 +8,10 @@ export interface QualificationOptions {
 
 /** Returns the summary to print. Throws if the release must not proceed, which includes a check that could not run. */
 export function checkQualification({ root, allowsUnqualified }: QualificationOptions): string {
-	const { status, stdout, stderr, error } = spawnSync(process.execPath, ['test/prove.ts', 'release', '--check'], { cwd: root, encoding: 'utf8' });
+	const { status, stdout, stderr, error } = spawnSync(process.execPath, ['test/runner/prove.ts', 'release', '--check'], {
+		cwd: root,
+		encoding: 'utf8',
+	});
 	if (status === 0) {
 		return stdout;
 	}

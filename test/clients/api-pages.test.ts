@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { V2_ERRORS } from '../../src/state/v2/errors.ts';
-import { followPage } from '../support/page-run.ts';
-import { stepsWithMember } from '../support/page-steps.ts';
+import { followPage } from '../support/manual/page-run.ts';
+import { stepsWithMember } from '../support/manual/page-steps.ts';
 
 for (const page of ['README.md', 'docs/reference/api-v2.md', 'docs/reference/api-v3.md']) {
 	test(`clients: pages: ${page}: each example works and prints the documented output`, async () => {

@@ -6,7 +6,7 @@ import { Client, CompactedError, LeaseLostError } from '../../src/clients/librar
 import { Client as WebClient } from '../../src/clients/library/web.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 
 /** `name` is a key prefix that no other test uses. */
 type Program = (client: Client | WebClient, name: string) => Promise<void>;

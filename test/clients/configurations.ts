@@ -1,7 +1,7 @@
 /** The server configurations that the client suites run against: the default, one thread per actor, groups of actors, and several workers. */
 import { availableParallelism } from 'node:os';
-import { flagsFromEnvironment } from '../support/flags-from-environment.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { flagsFromEnvironment } from '../support/members/flags-from-environment.ts';
 
 export interface Configuration {
 	readonly title: string;

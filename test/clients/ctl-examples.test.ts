@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { buildEtcd, buildEtcdctl } from '../support/etcd-from-go.ts';
-import { type Member, startMember, startNewEtcd } from '../support/member.ts';
+import { buildEtcd, buildEtcdctl } from '../support/from-etcd/etcd-from-go.ts';
+import { type Member, startMember, startNewEtcd } from '../support/members/member.ts';
 import { ctlInProcess, type Program, play, programAt, type Transcript } from './ctl/transcript.ts';
 
 const RECORD = fileURLToPath(new URL('./ctl/etcdctl-3.7.json', import.meta.url));

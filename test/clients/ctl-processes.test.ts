@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
-import { freePort } from '../support/free-ports.ts';
-import { type Member, startMember } from '../support/member.ts';
-import { cleanEnvironment, type RunResult, run } from '../support/run.ts';
+import { type Member, startMember } from '../support/members/member.ts';
+import { freePort } from '../support/network/free-ports.ts';
+import { cleanEnvironment, type RunResult, run } from '../support/processes/run.ts';
 import { ctlInProcess } from './ctl/transcript.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { withCluster } from '../support/cluster.ts';
-import { saveSnapshot } from '../support/etcd-snapshot.ts';
-import { listMembers, mustEtcdctl } from '../support/etcdctl.ts';
-import { type Command, type Member, quorateCommand, startEtcd, startMember } from '../support/member.ts';
-import { type RunOptions, type RunResult, run } from '../support/run.ts';
+import { listMembers, mustEtcdctl } from '../support/clients/etcdctl.ts';
+import { saveSnapshot } from '../support/from-etcd/etcd-snapshot.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { type Command, type Member, quorateCommand, startEtcd, startMember } from '../support/members/member.ts';
+import { type RunOptions, type RunResult, run } from '../support/processes/run.ts';
 
 function quorate(argv: readonly string[], options: RunOptions = {}): Promise<RunResult> {
 	const { command, args } = quorateCommand(argv, 'launcher');

@@ -8,9 +8,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
-import { freePorts } from '../support/free-ports.ts';
-import { withFreshPorts } from '../support/member.ts';
-import { blockWith, runScript } from '../support/shell-pages.ts';
+import { blockWith, runScript } from '../support/manual/shell-pages.ts';
+import { withFreshPorts } from '../support/members/member.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 
 const PAGE = readFileSync(new URL('../../docs/how-to/from-etcd.md', import.meta.url), 'utf8');
 const MACHINES = [1, 2, 3] as const;

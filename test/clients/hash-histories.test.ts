@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { buildEtcd } from '../support/etcd-from-go.ts';
-import { type Member, startMember, startNewEtcd } from '../support/member.ts';
+import { buildEtcd } from '../support/from-etcd/etcd-from-go.ts';
+import { type Member, startMember, startNewEtcd } from '../support/members/member.ts';
 import { type HashHistory, playHistory } from './random-hashes.ts';
 
 const HISTORIES = Number(process.env['HISTORIES'] ?? 0);

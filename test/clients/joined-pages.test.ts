@@ -6,7 +6,7 @@
 // Needs: linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
 const joined = new Page('joined-members.md');

@@ -10,9 +10,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { generateX25519Identity } from 'age-encryption';
-import { REGION, startBucketServer } from '../support/bucket-server.ts';
+import { REGION, startBucketServer } from '../support/backups/bucket-server.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
 const joined = new Page('joined-members.md');

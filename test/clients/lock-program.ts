@@ -3,7 +3,7 @@ import { Client, type ClientReadableStream, credentials, type ServiceError } fro
 import { etcdserverpb as pb, v3electionpb, v3lockpb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../src/protocol/etcdpb/long-id.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 
 interface Codec<Request, Response> {
 	readonly path: string;

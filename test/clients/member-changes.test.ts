@@ -6,9 +6,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { DEAD_URL, DEAD_URL_2, DEAD_URL_3 } from '../support/dead-urls.ts';
-import { etcdctl } from '../support/etcdctl.ts';
-import type { Member } from '../support/member.ts';
+import { etcdctl } from '../support/clients/etcdctl.ts';
+import type { Member } from '../support/members/member.ts';
+import { DEAD_URL, DEAD_URL_2, DEAD_URL_3 } from '../support/network/dead-urls.ts';
 import { known, type Rule } from './known-differences.ts';
 import { usePair } from './pair.ts';
 

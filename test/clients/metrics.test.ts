@@ -7,11 +7,11 @@
 // Needs: etcd, linux
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { withCluster } from '../support/cluster.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
+import { type Family, fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { eventually } from '../support/eventually.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
-import { type Family, fetchMetrics, figure } from '../support/metrics-text.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import { known } from './known-differences.ts';
 import { ABSENT, DASHBOARD_METRICS, NEWER_METRICS } from './metric-names.ts';
 

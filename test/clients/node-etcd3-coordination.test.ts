@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Campaign, Etcd3, EtcdLockFailedError, STMConflictError, type Watcher } from 'etcd3';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { configurations } from './configurations.ts';
 import { known, type Rule } from './known-differences.ts';
 import { type Pair, usePair } from './pair.ts';

@@ -9,9 +9,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../support/free-ports.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { blockWith, runScript } from '../support/shell-pages.ts';
+import { blockWith, runScript } from '../support/manual/shell-pages.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 
 const DOCS = fileURLToPath(new URL('../../docs/how-to/', import.meta.url));
 const FOUNDERS = [1, 2, 3] as const;

@@ -3,7 +3,7 @@ import { after, before } from 'node:test';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import type { Configuration } from './configurations.ts';
 
 export interface Pair {
@@ -25,7 +25,7 @@ const shared = new Map<string, SharedPair>();
 
 /**
  * Call inside a describe(). Returns a getter for a pair that lives as long as the suite's tests. In a short run, the suites of one process share a
- * pair if they use the same configuration. test/file-groups.ts defines which files share a process.
+ * pair if they use the same configuration. test/runner/file-groups.ts defines which files share a process.
  */
 export function usePair(configuration: Configuration): () => Pair {
 	const key = isFullForm ? `${shared.size}` : JSON.stringify(configuration.flags);

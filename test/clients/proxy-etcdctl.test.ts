@@ -1,8 +1,8 @@
 /** Compares the output and exit codes of etcdctl through two proxies: quorate's in front of quorate, and etcd's in front of etcd. */
 // Tier: extended
 import { after, before, describe, test } from 'node:test';
-import type { Member } from '../support/member.ts';
-import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/proxies.ts';
+import type { Member } from '../support/members/member.ts';
+import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/members/proxies.ts';
 import { known, type Rule } from './known-differences.ts';
 import { type Pair, usePair } from './pair.ts';
 import { compare } from './transcript.ts';

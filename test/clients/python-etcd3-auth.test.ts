@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { removeTempDirectory } from '../support/cleanup.ts';
-import { freePort } from '../support/free-ports.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
-import { run } from '../support/run.ts';
-import { type CertificateFiles, TestPki } from '../support/test-pki.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
+import { freePort } from '../support/network/free-ports.ts';
+import { type CertificateFiles, TestPki } from '../support/network/test-pki.ts';
+import { run } from '../support/processes/run.ts';
 
 const PYTHON = '/usr/bin/python3';
 const PROGRAM = fileURLToPath(new URL('./python-etcd3-auth.py', import.meta.url));

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { Member } from '../support/member.ts';
-import { run } from '../support/run.ts';
+import type { Member } from '../support/members/member.ts';
+import { run } from '../support/processes/run.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 

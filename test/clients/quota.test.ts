@@ -8,9 +8,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { removeTempDirectory } from '../support/cleanup.ts';
+import { RpcError } from '../support/clients/grpc-client.ts';
 import { eventually } from '../support/eventually.ts';
-import { RpcError } from '../support/grpc-client.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import { known, type Rule } from './known-differences.ts';
 import { type Command, compare, record } from './transcript.ts';
 

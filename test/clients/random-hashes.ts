@@ -1,7 +1,8 @@
 /** Plays random histories of a keyspace on a server, and collects the HashKV results for their revisions. */
+
+import { RpcError } from '../support/clients/grpc-client.ts';
 import fc from '../support/fast-check.ts';
-import { RpcError } from '../support/grpc-client.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { deleteRange, put, txn } from '../unit/state/mvcc/arbitraries.ts';
 import { RPC, toJson, toWire } from '../unit/state/mvcc/kv-wire.ts';
 

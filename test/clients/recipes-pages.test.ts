@@ -1,9 +1,9 @@
 /** Runs the recipes of docs/how-to/recipes.md and docs/how-to/recipes-locks.md verbatim. */
 // Tier: extended
 import { test } from 'node:test';
-import { useCluster } from '../support/cluster.ts';
-import { followPage } from '../support/page-run.ts';
-import { stepsOf } from '../support/page-steps.ts';
+import { followPage } from '../support/manual/page-run.ts';
+import { stepsOf } from '../support/manual/page-steps.ts';
+import { useCluster } from '../support/members/cluster.ts';
 
 const cluster = useCluster(1);
 

@@ -6,9 +6,9 @@
 // Needs: linux
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { as, on, Page, runOnMachines } from '../support/page-machines.ts';
+import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
-const ALTER_STORE = new URL('../support/alter-store.ts', import.meta.url).href;
+const ALTER_STORE = new URL('../support/storage/alter-store.ts', import.meta.url).href;
 const cluster = new Page('cluster.md');
 const recovery = new Page('recovery.md');
 

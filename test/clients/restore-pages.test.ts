@@ -13,13 +13,13 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { readCoverage } from '../../src/services/backups/pitr/archiver-record.ts';
 import { createTarget } from '../../src/services/backups/targets/open.ts';
-import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, TARGETS, WITHIN_MS } from '../support/backup-site.ts';
-import { startBucketServer } from '../support/bucket-server.ts';
+import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, TARGETS, WITHIN_MS } from '../support/backups/backup-site.ts';
+import { startBucketServer } from '../support/backups/bucket-server.ts';
+import { KvClient } from '../support/clients/kv-client.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { KvClient } from '../support/kv-client.ts';
-import { type Member, PLACEMENT_ENVIRONMENT, startMember } from '../support/member.ts';
-import type { ServerProcess } from '../support/server-process.ts';
+import { type Member, PLACEMENT_ENVIRONMENT, startMember } from '../support/members/member.ts';
+import type { ServerProcess } from '../support/processes/server-process.ts';
 
 type Report = (text: string) => void;
 

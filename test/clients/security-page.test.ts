@@ -9,9 +9,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../support/free-ports.ts';
-import { withFreshPorts } from '../support/member.ts';
-import { runScript } from '../support/shell-pages.ts';
+import { runScript } from '../support/manual/shell-pages.ts';
+import { withFreshPorts } from '../support/members/member.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 
 const PAGES = ['security.md', 'certificates.md'].map((name) => fileURLToPath(new URL(`../../docs/how-to/${name}`, import.meta.url)));
 const PORTS = [2379, 2380, 2381];

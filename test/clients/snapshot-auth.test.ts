@@ -15,9 +15,9 @@ import { importSnapshot } from '../../src/storage/etcd/import.ts';
 import { EtcdSnapshotFile } from '../../src/storage/etcd/snapshot-file.ts';
 import { openDaemonStore } from '../../src/storage/store/daemon-store.ts';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
-import { mustEtcdctl } from '../support/etcdctl.ts';
-import { type Member, startEtcd } from '../support/member.ts';
-import { run } from '../support/run.ts';
+import { mustEtcdctl } from '../support/clients/etcdctl.ts';
+import { type Member, startEtcd } from '../support/members/member.ts';
+import { run } from '../support/processes/run.ts';
 
 const directory = makeTempDirectory('snapshot-auth');
 const members: Member[] = [];

@@ -7,12 +7,12 @@ import { after, afterEach, before, test } from 'node:test';
 import { readImportArguments } from '../../src/cli/arguments/import.ts';
 import { runImport as importHere } from '../../src/cli/import.ts';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
-import { contentOf, importSnapshot, restoreSnapshot, runImport, saveSnapshot, snapshotStatus } from '../support/etcd-snapshot.ts';
-import { mustEtcdctl } from '../support/etcdctl.ts';
+import { mustEtcdctl } from '../support/clients/etcdctl.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
+import { contentOf, importSnapshot, restoreSnapshot, runImport, saveSnapshot, snapshotStatus } from '../support/from-etcd/etcd-snapshot.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
-import { PutWorkload } from '../support/put-workload.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 
 const SNAPSHOT_UNUSABLE = 15;
 const BAD_FLAG = 2;

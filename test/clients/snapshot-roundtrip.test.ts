@@ -5,8 +5,8 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
-import { importSnapshot, restoreSnapshot, saveSnapshot, snapshotStatus } from '../support/etcd-snapshot.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { importSnapshot, restoreSnapshot, saveSnapshot, snapshotStatus } from '../support/from-etcd/etcd-snapshot.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 
 const KEYS = Number(process.env['KEYS'] ?? 1_000);
 const PUTS_PER_TXN = 100;

@@ -6,12 +6,12 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { freePort } from '../support/free-ports.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { type Member, quorateCommand, startEtcd, startMember } from '../support/member.ts';
-import { run } from '../support/run.ts';
-import { clientOf, endMembers, type SecureMember, startSecureMembers } from '../support/secure-members.ts';
-import { type CertificateFiles, TestPki } from '../support/test-pki.ts';
+import { type Member, quorateCommand, startEtcd, startMember } from '../support/members/member.ts';
+import { clientOf, endMembers, type SecureMember, startSecureMembers } from '../support/members/secure-members.ts';
+import { freePort } from '../support/network/free-ports.ts';
+import { type CertificateFiles, TestPki } from '../support/network/test-pki.ts';
+import { run } from '../support/processes/run.ts';
 
 let pki: TestPki;
 let client: CertificateFiles;

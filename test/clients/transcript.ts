@@ -1,7 +1,7 @@
 /** Runs a real client's commands against one system and records what a user would see, so that two systems can be compared as text. */
 import assert from 'node:assert/strict';
-import type { Member } from '../support/member.ts';
-import { runSequentially, type ShortCommand } from '../support/run-sequentially.ts';
+import type { Member } from '../support/members/member.ts';
+import { runSequentially, type ShortCommand } from '../support/processes/run-sequentially.ts';
 import type { Rule } from './known-differences.ts';
 import { known } from './known-differences.ts';
 import type { Pair } from './pair.ts';

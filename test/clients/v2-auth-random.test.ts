@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';

@@ -3,7 +3,7 @@
  */
 // Tier: extended
 import { describe, test } from 'node:test';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { configurations } from './configurations.ts';
 import { type Pair, usePair } from './pair.ts';
 import { type Command, compare, inOneCurl, LONG_TIMEOUTS } from './transcript.ts';

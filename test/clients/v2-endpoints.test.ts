@@ -4,10 +4,10 @@
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { withCluster } from '../support/cluster.ts';
-import { DEAD_URL } from '../support/dead-urls.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
+import { DEAD_URL } from '../support/network/dead-urls.ts';
 
 interface ResponseSummary {
 	readonly status: number;

@@ -1,5 +1,5 @@
 /** Makes v2 indexes relative to the start of a scenario, so that only their growth is compared. */
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { known, type Rule } from './known-differences.ts';
 
 export async function v2Index(member: Member): Promise<number> {

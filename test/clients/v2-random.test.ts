@@ -9,7 +9,7 @@ import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { type Difference, findDifference } from './random-v2/compare.ts';

@@ -3,10 +3,10 @@
 // Needs: curl, etcdctl
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Cluster, useCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { type RunResult, run } from '../support/run.ts';
+import { type Cluster, useCluster } from '../support/members/cluster.ts';
+import type { Member } from '../support/members/member.ts';
+import { type RunResult, run } from '../support/processes/run.ts';
 
 function curl(...args: readonly string[]): Promise<RunResult> {
 	return run('curl', ['-s', '-i', ...args]);

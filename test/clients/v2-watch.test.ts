@@ -2,11 +2,11 @@
 // Needs: curl, etcd, etcdctl
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { startProgram } from '../support/child-process.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { putPipelined } from '../support/pipelined-puts.ts';
-import { run } from '../support/run.ts';
+import { putPipelined } from '../support/loads/pipelined-puts.ts';
+import type { Member } from '../support/members/member.ts';
+import { startProgram } from '../support/processes/child-process.ts';
+import { run } from '../support/processes/run.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 import { normalise } from './transcript.ts';

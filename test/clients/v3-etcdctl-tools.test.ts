@@ -5,14 +5,14 @@
 // Needs: etcd, etcdctl
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { type Child, startProgram } from '../support/child-process.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
-import { etcdctl } from '../support/etcdctl.ts';
+import { etcdctl } from '../support/clients/etcdctl.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
 import { eventually } from '../support/eventually.ts';
 import { isFullForm } from '../support/full-form.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import { type Member, startMember } from '../support/member.ts';
-import { run } from '../support/run.ts';
+import { type Member, startMember } from '../support/members/member.ts';
+import { type Child, startProgram } from '../support/processes/child-process.ts';
+import { run } from '../support/processes/run.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 

@@ -9,7 +9,7 @@ import { describe, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { JsonSystem, toRandomJson } from './random-gateway/json-system.ts';

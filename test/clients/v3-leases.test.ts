@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
+import { RpcError } from '../support/clients/grpc-client.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
 import { eventually } from '../support/eventually.ts';
-import { RpcError } from '../support/grpc-client.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { configurations } from './configurations.ts';
 import { known, type Rule } from './known-differences.ts';
 import { type Pair, usePair } from './pair.ts';

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
-import { type Member, startEtcd, startMember } from '../support/member.ts';
+import { type Member, startEtcd, startMember } from '../support/members/member.ts';
 import { testSeed } from '../support/seed.ts';
 import { configurations } from './configurations.ts';
 import { type Difference, findDifference } from './random-v3/compare.ts';

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Etcd3, type IOptions, type Watcher } from 'etcd3';
-import { startProgram } from '../support/child-process.ts';
 import { removeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
-import { type Member, startMember } from '../support/member.ts';
+import { type Member, startMember } from '../support/members/member.ts';
+import { startProgram } from '../support/processes/child-process.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { longFromNumber } from '../../src/protocol/etcdpb/long-id.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
+import type { Member } from '../support/members/member.ts';
 import { configurations } from './configurations.ts';
 import { usePair } from './pair.ts';
 import { bytes, formatResponse, prefixEnd, WatchProgram } from './watch-program.ts';

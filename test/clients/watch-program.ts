@@ -3,8 +3,8 @@
  * compared.
  */
 import { Client, credentials } from '@grpc/grpc-js';
-import type { Member } from '../support/member.ts';
-import { type DecodedWatchResponse, WatchStreamClient } from '../support/watch-stream.ts';
+import { type DecodedWatchResponse, WatchStreamClient } from '../support/clients/watch-stream.ts';
+import type { Member } from '../support/members/member.ts';
 
 const BIG_MESSAGE = 64 * 2 ** 20;
 

@@ -10,10 +10,10 @@ import { after, before, describe, test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';
 import { OPTION_NAMES } from '../../src/config/options/table.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { runImport } from '../support/etcd-snapshot.ts';
-import { type Member, type MemberOptions, startMember } from '../support/member.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
-import { quorateCtl } from '../support/quorate-ctl.ts';
+import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
+import { quorateCtl } from '../support/clients/quorate-ctl.ts';
+import { runImport } from '../support/from-etcd/etcd-snapshot.ts';
+import { type Member, type MemberOptions, startMember } from '../support/members/member.ts';
 import { dumpMember, Samples } from './samples.ts';
 
 /** `first` and `last` are taken from the names of the two backups, and `logEnd` from the name of the last file of the log archive. */

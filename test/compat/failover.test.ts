@@ -2,12 +2,12 @@
 // Tier: extended
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { underLoad } from '../cluster/follower-load.ts';
-import { withCluster } from '../support/cluster.ts';
+import { underLoad } from '../cluster/consensus/follower-load.ts';
+import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
-import { Installations, makeLeader } from '../support/releases.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import type { Member } from '../support/members/member.ts';
+import { Installations, makeLeader } from '../support/members/releases.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 /** Members close the connections of a leader that stays paused for long enough. That is no decoding error. */

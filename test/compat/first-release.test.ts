@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QUORATE_VERSION } from '../../src/base/version.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { withCluster } from '../support/cluster.ts';
-import { quorateDoctor } from '../support/doctor.ts';
+import { quorateCtl } from '../support/clients/quorate-ctl.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { quorateCtl } from '../support/quorate-ctl.ts';
-import { Installations, makeLeader } from '../support/releases.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { quorateDoctor } from '../support/members/doctor.ts';
+import type { Member } from '../support/members/member.ts';
+import { Installations, makeLeader } from '../support/members/releases.ts';
 
 const SET = ['tenant', 'set', 'a', '--prefix', '/a/', '--max-keys', '1'];
 const TOO_LOW = 'etcdserver: cluster version is too low: changing tenants needs 0.1.0 or later on every member';

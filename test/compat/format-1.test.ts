@@ -9,9 +9,9 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { OPTION_NAMES } from '../../src/config/options/table.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { importSnapshot } from '../support/etcd-snapshot.ts';
-import { type Member, startMember } from '../support/member.ts';
-import { fetchMetrics } from '../support/metrics-text.ts';
+import { fetchMetrics } from '../support/clients/metrics-text.ts';
+import { importSnapshot } from '../support/from-etcd/etcd-snapshot.ts';
+import { type Member, startMember } from '../support/members/member.ts';
 import { dumpMember, Samples } from './samples.ts';
 
 const samples = new Samples('9ac9c4e');

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../src/base/random.ts';
-import { startMember } from '../support/member.ts';
-import { similarValue } from '../support/similar-values.ts';
+import { similarValue } from '../support/loads/similar-values.ts';
+import { startMember } from '../support/members/member.ts';
 import { Samples } from './samples.ts';
 
 const PUTS = 100;

@@ -6,14 +6,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROTOCOL_VERSION } from '../../src/base/version.ts';
-import { type Cluster, withCluster } from '../support/cluster.ts';
+import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
+import { quorateCtl } from '../support/clients/quorate-ctl.ts';
 import { eventually } from '../support/eventually.ts';
-import { lastEntryOf, untilLogCompacted } from '../support/log-start.ts';
-import type { Member } from '../support/member.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
-import { PutWorkload } from '../support/put-workload.ts';
-import { quorateCtl } from '../support/quorate-ctl.ts';
-import { Installations, makeLeader, type Release } from '../support/releases.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import { type Cluster, withCluster } from '../support/members/cluster.ts';
+import { lastEntryOf, untilLogCompacted } from '../support/members/log-start.ts';
+import type { Member } from '../support/members/member.ts';
+import { Installations, makeLeader, type Release } from '../support/members/releases.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const PUTS = Number(process.env['PUTS'] ?? 20);

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import type { Member } from '../support/member.ts';
-import { run } from '../support/run.ts';
+import type { Member } from '../support/members/member.ts';
+import { run } from '../support/processes/run.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 

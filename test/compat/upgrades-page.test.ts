@@ -8,12 +8,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { buildEtcdctl } from '../support/etcd-from-go.ts';
-import { freePorts } from '../support/free-ports.ts';
+import { buildEtcdctl } from '../support/from-etcd/etcd-from-go.ts';
 import { fullTest } from '../support/full-form.ts';
-import { withFreshPorts } from '../support/member.ts';
-import { type Release, releaseCommand, toShellCommand } from '../support/releases.ts';
-import { blockWith, runScript } from '../support/shell-pages.ts';
+import { blockWith, runScript } from '../support/manual/shell-pages.ts';
+import { withFreshPorts } from '../support/members/member.ts';
+import { type Release, releaseCommand, toShellCommand } from '../support/members/releases.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 
 const PAGE = readFileSync(new URL('../../docs/how-to/upgrades.md', import.meta.url), 'utf8');
 const MACHINES = [1, 2, 3] as const;

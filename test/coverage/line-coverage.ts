@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 
 export interface FileCoverage {
 	readonly file: string;

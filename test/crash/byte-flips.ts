@@ -10,8 +10,8 @@ import type { Index } from '../../src/base/brand.ts';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import type { SeededRandom } from '../../src/base/random.ts';
 import { openWal } from '../../src/storage/wal/files/open-wal.ts';
-import { type Member, startMember } from '../support/member.ts';
-import { type Ended, NotReadyError } from '../support/server-process.ts';
+import { type Member, startMember } from '../support/members/member.ts';
+import { type Ended, NotReadyError } from '../support/processes/server-process.ts';
 
 export interface Flip {
 	readonly file: string;

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type Ended, startScript } from '../support/child-process.ts';
 import { isFullForm } from '../support/full-form.ts';
+import { type Ended, startScript } from '../support/processes/child-process.ts';
 import { testSeed } from '../support/seed.ts';
-import { CRASHES_PER_ROUND, temporaryDirectory } from '../support/store-fixture.ts';
+import { CRASHES_PER_ROUND, temporaryDirectory } from '../support/storage/store-fixture.ts';
 
 const script = fileURLToPath(new URL('./checkpoint-images.ts', import.meta.url));
 const rounds = Number(process.env['ROUNDS'] ?? 2);

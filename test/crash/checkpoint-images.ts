@@ -10,8 +10,19 @@ import path from 'node:path';
 import { assert, must } from '../../src/base/assert.ts';
 import { SeededRandom } from '../../src/base/random.ts';
 import type { StoreDirectory } from '../../src/storage/store/directory.ts';
-import type * as Fixture from '../support/store-fixture.ts';
-import { CRASHES_PER_ROUND, digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, temporaryDirectory } from '../support/store-fixture.ts';
+import type * as Fixture from '../support/storage/store-fixture.ts';
+import {
+	CRASHES_PER_ROUND,
+	digest,
+	HISTORY,
+	key,
+	LATEST,
+	META,
+	number64,
+	openStore,
+	pointAt,
+	temporaryDirectory,
+} from '../support/storage/store-fixture.ts';
 import { type BugName, importWithBug } from './planted.ts';
 
 const PAGE = 4_096;
@@ -27,7 +38,7 @@ interface Durable {
 }
 
 const [seed, rounds, control] = [Number(process.argv[2] ?? 1), Number(process.argv[3] ?? 10), (process.argv[4] ?? null) as BugName | null];
-const open = control === null ? openStore : (await importWithBug<typeof Fixture>('test/support/store-fixture.ts', control)).openStore;
+const open = control === null ? openStore : (await importWithBug<typeof Fixture>('test/support/storage/store-fixture.ts', control)).openStore;
 const random = new SeededRandom(seed);
 const base = temporaryDirectory();
 

@@ -5,9 +5,9 @@ import { after, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/base/random.ts';
-import { startScript } from '../support/child-process.ts';
+import { startScript } from '../support/processes/child-process.ts';
 import { testSeed } from '../support/seed.ts';
-import { temporaryDirectory } from '../support/store-fixture.ts';
+import { temporaryDirectory } from '../support/storage/store-fixture.ts';
 
 const script = fileURLToPath(new URL('./child-kill.ts', import.meta.url));
 const kills = Number(process.env['KILLS'] ?? 3);

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { assert } from '../../src/base/assert.ts';
 import { SeededRandom } from '../../src/base/random.ts';
-import { digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, temporaryDirectory } from '../support/store-fixture.ts';
+import { digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, temporaryDirectory } from '../support/storage/store-fixture.ts';
 
 const directory = process.argv[2] ?? temporaryDirectory();
 const seed = Number(process.argv[3] ?? 1);

@@ -11,10 +11,10 @@ import { openDaemonStore } from '../../src/storage/store/daemon-store.ts';
 import { defragmentStore } from '../../src/storage/store/defragment.ts';
 import { openReadOnlyStore } from '../../src/storage/store/read-only-store.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { digestDirectory } from '../support/directory-digest.ts';
-import { mustEtcdctl } from '../support/etcdctl.ts';
-import { startMember } from '../support/member.ts';
-import { digestTrees } from '../support/tree-digest.ts';
+import { mustEtcdctl } from '../support/clients/etcdctl.ts';
+import { startMember } from '../support/members/member.ts';
+import { digestDirectory } from '../support/storage/directory-digest.ts';
+import { digestTrees } from '../support/storage/tree-digest.ts';
 
 const STEPS = ['mkdirSync', 'fsyncSync', 'fdatasyncSync', 'writeFileSync', 'renameSync', 'rmSync', 'unlinkSync'] as const;
 

@@ -18,7 +18,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "../support/resolve-alias.h"
+#include "../support/storage/resolve-alias.h"
 
 enum { WRITE = 1, TRUNCATE = 2, FSYNC_BEGIN = 3, FSYNC_END = 4, RENAME = 5, REMOVE = 6, WRITE_THROUGH = 7 };
 

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 import { testSeed } from '../support/seed.ts';
 import { FreeListLoad } from './free-list.ts';
 

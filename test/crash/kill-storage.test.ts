@@ -10,12 +10,12 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SeededRandom } from '../../src/base/random.ts';
-import { bundle } from '../support/bundle.ts';
-import { type Child, startScript } from '../support/child-process.ts';
 import { makeTempDirectory, removeTempDirectory, trackChild } from '../support/cleanup.ts';
-import { DiskFaults, type Fault } from '../support/disk-faults.ts';
 import { fullTest } from '../support/full-form.ts';
+import { bundle } from '../support/processes/bundle.ts';
+import { type Child, startScript } from '../support/processes/child-process.ts';
 import { testSeed } from '../support/seed.ts';
+import { DiskFaults, type Fault } from '../support/storage/disk-faults.ts';
 import { Replay } from './storage-replay.ts';
 
 const script = await bundle('test/crash/kill-storage.ts');

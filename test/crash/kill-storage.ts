@@ -31,9 +31,9 @@ import { checkLogFile } from '../../src/storage/wal/files/log-check.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import { reconcile } from '../../src/storage/wal/reconcile.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
-import { CountedSlice } from '../support/counted-slice.ts';
-import { STOPPED_CLOCK } from '../support/idle-ports.ts';
-import { NO_MAINTENANCE } from '../support/no-maintenance.ts';
+import { CountedSlice } from '../support/fakes/counted-slice.ts';
+import { STOPPED_CLOCK } from '../support/fakes/idle-ports.ts';
+import { NO_MAINTENANCE } from '../support/fakes/no-maintenance.ts';
 import { describeStore, entriesOf, Replay, SELF_ID, TERM } from './storage-replay.ts';
 
 const [directory, seed, entriesSeed] = [must(process.argv[2], 'DIRECTORY'), Number(process.argv[3]), Number(process.argv[4])];

@@ -15,7 +15,7 @@ import type { LmdbEngine } from '../../src/storage/lmdb/engine.ts';
 import { openDaemonStore } from '../../src/storage/store/daemon-store.ts';
 import type { StoreDirectory } from '../../src/storage/store/directory.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { stopProcess } from '../support/stop-process.ts';
+import { stopProcess } from '../support/processes/stop-process.ts';
 
 // Durability is irrelevant to these tests.
 disableFsync();

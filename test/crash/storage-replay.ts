@@ -20,8 +20,8 @@ import { ENTRY_KIND } from '../../src/raft/state.ts';
 import { ANONYMOUS } from '../../src/state/auth/identity.ts';
 import { encodeBootstrap } from '../../src/state/members/commands.ts';
 import { HashKv } from '../../src/state/mvcc/hash-kv.ts';
-import { STOPPED_CLOCK } from '../support/idle-ports.ts';
-import { MemoryEngine } from '../support/memory-engine.ts';
+import { STOPPED_CLOCK } from '../support/fakes/idle-ports.ts';
+import { MemoryEngine } from '../support/storage/memory-engine.ts';
 
 export const TERM = 1 as Term;
 export const SELF_ID = 'a1';

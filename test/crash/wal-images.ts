@@ -16,10 +16,10 @@ import { EngineLogStore } from '../../src/storage/wal/engine-log-store.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import type { LogBatch, LogStore } from '../../src/storage/wal/log-store.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
-import { batch, texts } from '../support/log-fixtures.ts';
-import { SMALL_WAL } from '../support/log-media.ts';
-import { MemoryEngine } from '../support/memory-engine.ts';
-import { WalDisk } from '../support/wal-disk.ts';
+import { batch, texts } from '../support/storage/log-fixtures.ts';
+import { SMALL_WAL } from '../support/storage/log-media.ts';
+import { MemoryEngine } from '../support/storage/memory-engine.ts';
+import { WalDisk } from '../support/storage/wal-disk.ts';
 
 const FLIPS = 6;
 

@@ -4,8 +4,8 @@ import { after, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/base/random.ts';
-import { startScript } from '../support/child-process.ts';
 import { makeTempDirectory, removeTempDirectory, trackChild } from '../support/cleanup.ts';
+import { startScript } from '../support/processes/child-process.ts';
 import { testSeed } from '../support/seed.ts';
 
 const script = fileURLToPath(new URL('./wal-kill.ts', import.meta.url));

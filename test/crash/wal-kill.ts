@@ -14,7 +14,7 @@ import { EngineLogStore } from '../../src/storage/wal/engine-log-store.ts';
 import { WalFiles } from '../../src/storage/wal/files/files.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import { WalLogStore } from '../../src/storage/wal/segments/wal-log-store.ts';
-import { batch, texts } from '../support/log-fixtures.ts';
+import { batch, texts } from '../support/storage/log-fixtures.ts';
 
 const KEPT = 400;
 const directory = process.argv[2] ?? '';

@@ -4,8 +4,8 @@ import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { buildDriver } from '../../bench/harness/driver.ts';
 import { trackChild } from '../support/cleanup.ts';
+import { buildDriver } from '../support/loads/driver.ts';
 
 /** The first `keys` keys under a prefix. Each value follows from the index of its key, and clients verify every value that they receive. */
 export interface Dataset {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { delay } from '../support/eventually.ts';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 import type { Case } from './cases.ts';
 import type { Load } from './clients.ts';
 import { awaitEmptyPools } from './pools.ts';

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
-import { freePort } from '../support/free-ports.ts';
+import { freePort } from '../support/network/free-ports.ts';
 
 /** Calls `work` with the URL of an HAProxy that forwards to the member. */
 export async function withHaproxy(memberUrl: string, work: (url: string) => Promise<unknown>): Promise<void> {

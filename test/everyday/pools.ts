@@ -1,7 +1,7 @@
 /** Checks that no reservation outlives the request that made it. */
 import assert from 'node:assert/strict';
+import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
 import { eventually } from '../support/eventually.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
 import { RELEASE, type Server, type Servers } from './servers.ts';
 
 const POOLS = ['input', 'output'];

@@ -1,6 +1,6 @@
 /** Draws combinations of a workload, a network, a route and a setup. Every value of every dimension occurs in the first twelve draws. */
 import assert from 'node:assert/strict';
-import { seededRandom } from '../../bench/harness/link-delay.ts';
+import { seededRandom } from '../support/network/link-delay.ts';
 import type { Case } from './cases.ts';
 import type { Dataset, Link, Load } from './clients.ts';
 import { bytesOf, MB, megabytes, scaled, smallKeys } from './scenarios.ts';

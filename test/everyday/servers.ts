@@ -1,15 +1,15 @@
 /** A cluster of quorate or etcd that consecutive cases share. It keeps its data when it restarts with another setup. */
 import assert from 'node:assert/strict';
-import { AuthClient } from '../support/auth-client.ts';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
-import { buildEtcd } from '../support/etcd-from-go.ts';
+import { AuthClient } from '../support/clients/auth-client.ts';
 import { eventually } from '../support/eventually.ts';
-import { freePorts } from '../support/free-ports.ts';
-import { type Command, clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../support/member.ts';
-import { MemoryGroup } from '../support/memory-group.ts';
-import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/proxies.ts';
-import { type Release, releaseCommand } from '../support/releases.ts';
-import { TestPki } from '../support/test-pki.ts';
+import { buildEtcd } from '../support/from-etcd/etcd-from-go.ts';
+import { type Command, clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../support/members/member.ts';
+import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/members/proxies.ts';
+import { type Release, releaseCommand } from '../support/members/releases.ts';
+import { freePorts } from '../support/network/free-ports.ts';
+import { TestPki } from '../support/network/test-pki.ts';
+import { MemoryGroup } from '../support/processes/memory-group.ts';
 
 export interface Setup {
 	/** The cgroup limit of each member. */

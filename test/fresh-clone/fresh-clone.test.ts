@@ -11,8 +11,8 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../support/free-ports.ts';
-import { scriptOfReadme } from '../support/readme-commands.ts';
+import { scriptOfReadme } from '../support/manual/readme-commands.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const READY = 'ready to serve client requests';

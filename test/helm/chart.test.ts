@@ -10,7 +10,7 @@ import { after, before, test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { loadConfig } from '../../src/config/load.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 import { CHART, ControlPlane } from './control-plane.ts';
 import { isolate } from './network.ts';
 

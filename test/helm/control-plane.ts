@@ -8,13 +8,13 @@ import { Agent, request } from 'node:https';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { installHelm, installKubectl, installKubernetes } from '../setup.ts';
+import { installHelm, installKubectl, installKubernetes } from '../runner/setup.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { eventually } from '../support/eventually.ts';
-import { freePorts } from '../support/free-ports.ts';
-import { type RunResult, run } from '../support/run.ts';
-import { ServerProcess } from '../support/server-process.ts';
-import { TestPki } from '../support/test-pki.ts';
+import { freePorts } from '../support/network/free-ports.ts';
+import { TestPki } from '../support/network/test-pki.ts';
+import { type RunResult, run } from '../support/processes/run.ts';
+import { ServerProcess } from '../support/processes/server-process.ts';
 import { NODE_ADDRESS } from './network.ts';
 
 export const CHART = fileURLToPath(new URL('../../config/helm/quorate', import.meta.url));

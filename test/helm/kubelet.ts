@@ -8,8 +8,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTempDirectory } from '../support/cleanup.ts';
 import { delay } from '../support/eventually.ts';
-import { PLACEMENT, quorateCommand } from '../support/member.ts';
-import { ServerProcess } from '../support/server-process.ts';
+import { PLACEMENT, quorateCommand } from '../support/members/member.ts';
+import { ServerProcess } from '../support/processes/server-process.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { NODE_ADDRESS } from './network.ts';
 

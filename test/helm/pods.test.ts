@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { eventually } from '../support/eventually.ts';
-import { blockWith } from '../support/shell-pages.ts';
+import { blockWith } from '../support/manual/shell-pages.ts';
 import { CHART, ControlPlane } from './control-plane.ts';
 import { addressOf, Kubelet } from './kubelet.ts';
 import { isolate } from './network.ts';

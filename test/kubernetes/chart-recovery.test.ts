@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';
-import { REGION, startBucketServer } from '../support/bucket-server.ts';
+import { REGION, startBucketServer } from '../support/backups/bucket-server.ts';
 import { delay } from '../support/eventually.ts';
 import { Cluster, forward, inSteps } from './cluster.ts';
 import { PLACEMENT, printed, Release, THREE } from './release.ts';

@@ -1,7 +1,7 @@
 /** Runs the pages on kubeadm on the control plane nodes of a cluster, while a client scales a Deployment. */
 import assert from 'node:assert/strict';
 import { delay } from '../support/eventually.ts';
-import { stepsOf } from '../support/page-steps.ts';
+import { stepsOf } from '../support/manual/page-steps.ts';
 import { type Cluster, programs, until } from './cluster.ts';
 import type { Node } from './node.ts';
 import { PAUSE_IMAGE, VERSIONS } from './programs.ts';

@@ -6,7 +6,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BRIDGE } from '../helm/network.ts';
 import { eventually } from '../support/eventually.ts';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 import { PAUSE_IMAGE, type Programs, ROOT } from './programs.ts';
 
 export type Family = 4 | 6;

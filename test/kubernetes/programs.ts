@@ -6,8 +6,8 @@ import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, syml
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installCoreDns, installHelm, installKubectl, installKubernetes } from '../setup.ts';
-import { buildEtcd, buildEtcdctl, buildRestoreTool } from '../support/etcd-from-go.ts';
+import { installCoreDns, installHelm, installKubectl, installKubernetes } from '../runner/setup.ts';
+import { buildEtcd, buildEtcdctl, buildRestoreTool } from '../support/from-etcd/etcd-from-go.ts';
 
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 export const PAUSE_IMAGE = 'registry.k8s.io/pause:3.10.1';

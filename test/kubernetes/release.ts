@@ -5,7 +5,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
 import { delay } from '../support/eventually.ts';
-import { blockWith } from '../support/shell-pages.ts';
+import { blockWith } from '../support/manual/shell-pages.ts';
 import { type Cluster, programs, until } from './cluster.ts';
 import type { Node } from './node.ts';
 import { ROOT } from './programs.ts';

@@ -11,7 +11,7 @@ import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse, parseAllDocuments } from 'yaml';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
-import { freePorts } from '../support/free-ports.ts';
+import { freePorts } from '../support/network/free-ports.ts';
 import { DebianRoot } from './debian-root.ts';
 import { ContainerHosts, type Host, stopContainer } from './hosts.ts';
 

@@ -5,9 +5,9 @@ import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { QUORATE_VERSION } from '../../src/base/version.ts';
 import { eventually } from '../support/eventually.ts';
-import { startMember } from '../support/member.ts';
-import { PutWorkload } from '../support/put-workload.ts';
-import { makeProject, shell } from '../support/user-shell.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import { startMember } from '../support/members/member.ts';
+import { makeProject, shell } from '../support/processes/user-shell.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PACKAGE = join(ROOT, 'packages', `quorate-${QUORATE_VERSION}`);

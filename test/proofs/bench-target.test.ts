@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from '../support/eventually.ts';
-import { startEtcd } from '../support/member.ts';
-import { ServerProcess } from '../support/server-process.ts';
+import { startEtcd } from '../support/members/member.ts';
+import { ServerProcess } from '../support/processes/server-process.ts';
 
 const KEY = 'bench/00000001';
 

@@ -29,15 +29,15 @@ import {
 	shapeNamed,
 } from '../support/certificates/shapes.ts';
 import { makeTempDirectory, trackChild } from '../support/cleanup.ts';
-import { buildEtcd, buildEtcdctl } from '../support/etcd-from-go.ts';
-import { type Command, clusterSpec, formatInitialCluster, Member, makeAddresses, quorateCommand } from '../support/member.ts';
-import { startProxy } from '../support/proxies.ts';
-import { ctlCommand, quorateCtl } from '../support/quorate-ctl.ts';
-import { releaseCommand } from '../support/releases.ts';
-import { cleanEnvironment, run } from '../support/run.ts';
-import { securityFlags, toHttps } from '../support/secure-members.ts';
-import type { ServerProcess } from '../support/server-process.ts';
-import { callTls } from '../support/tls-caller.ts';
+import { ctlCommand, quorateCtl } from '../support/clients/quorate-ctl.ts';
+import { callTls } from '../support/clients/tls-caller.ts';
+import { buildEtcd, buildEtcdctl } from '../support/from-etcd/etcd-from-go.ts';
+import { type Command, clusterSpec, formatInitialCluster, Member, makeAddresses, quorateCommand } from '../support/members/member.ts';
+import { startProxy } from '../support/members/proxies.ts';
+import { releaseCommand } from '../support/members/releases.ts';
+import { securityFlags, toHttps } from '../support/members/secure-members.ts';
+import { cleanEnvironment, run } from '../support/processes/run.ts';
+import type { ServerProcess } from '../support/processes/server-process.ts';
 
 /** Whether each of SHAPES was accepted. */
 type Verdicts = readonly boolean[];

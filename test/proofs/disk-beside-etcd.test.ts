@@ -4,13 +4,13 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Cluster } from '../support/cluster.ts';
-import { buildEtcd, ETCD_VERSION } from '../support/etcd-from-go.ts';
+import { KvClient } from '../support/clients/kv-client.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import { KvClient } from '../support/kv-client.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import type { Member } from '../support/member.ts';
-import { PutWorkload } from '../support/put-workload.ts';
+import { buildEtcd, ETCD_VERSION } from '../support/from-etcd/etcd-from-go.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import type { Cluster } from '../support/members/cluster.ts';
+import type { Member } from '../support/members/member.ts';
 import { type DiskOf, withDiskCluster } from './disk-cluster.ts';
 
 const RESTARTS = 2;

@@ -1,9 +1,17 @@
 /** Runs three members of quorate or etcd with default timeouts, each on its own loop mount. */
 import { join } from 'node:path';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { Cluster } from '../support/cluster.ts';
-import { clusterSpec, etcdSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses, withFreshPorts } from '../support/member.ts';
-import { LoopDisk } from './loop-disk.ts';
+import { Cluster } from '../support/members/cluster.ts';
+import {
+	clusterSpec,
+	etcdSpec,
+	formatInitialCluster,
+	Member,
+	type MemberAddresses,
+	makeAddresses,
+	withFreshPorts,
+} from '../support/members/member.ts';
+import { LoopDisk } from '../support/storage/loop-disk.ts';
 
 export interface DiskClusterOptions {
 	readonly flags: Readonly<Record<string, string>>;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
-import { startScript } from '../support/child-process.ts';
+import { startScript } from '../support/processes/child-process.ts';
 
 const MEMBER = fileURLToPath(new URL('../unit/runtime/threads/fixtures/failing-member.ts', import.meta.url));
 const GRACE_PERIOD_MS = 60_000;

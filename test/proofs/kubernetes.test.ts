@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withCluster } from '../support/cluster.ts';
 import { eventually } from '../support/eventually.ts';
-import { KubernetesApi, type Page } from '../support/kubernetes.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { KubernetesApi, type Page } from '../support/pods/kubernetes.ts';
 
 const OBJECTS = Number(process.env['OBJECTS'] ?? 300);
 const AT_ONCE = 20;

@@ -5,8 +5,8 @@ import { type TestContext, test } from 'node:test';
 import { WebSocket } from 'ws';
 import { Connection } from '../../src/clients/library/connection.ts';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
-import { startMember } from '../support/member.ts';
-import { startProxy } from '../support/proxies.ts';
+import { startMember } from '../support/members/member.ts';
+import { startProxy } from '../support/members/proxies.ts';
 
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l') };
 const JSON_REQUEST = { key: btoa('k'), range_end: btoa('l'), prev_kv: true };

@@ -5,15 +5,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
-import { type Cluster, withCluster } from '../support/cluster.ts';
-import { DEAD_URL } from '../support/dead-urls.ts';
-import { etcdctl, initialClusterOf, listMembers, mustEtcdctl } from '../support/etcdctl.ts';
+import { etcdctl, initialClusterOf, listMembers, mustEtcdctl } from '../support/clients/etcdctl.ts';
 import { eventually } from '../support/eventually.ts';
-import { startFaultyMembers } from '../support/faulty-members.ts';
 import { fullTest } from '../support/full-form.ts';
-import { formatInitialCluster, type Member } from '../support/member.ts';
-import { PutWorkload } from '../support/put-workload.ts';
-import { describeTally } from '../support/write-failures.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import { describeTally } from '../support/loads/write-failures.ts';
+import { type Cluster, withCluster } from '../support/members/cluster.ts';
+import { startFaultyMembers } from '../support/members/faulty-members.ts';
+import { formatInitialCluster, type Member } from '../support/members/member.ts';
+import { DEAD_URL } from '../support/network/dead-urls.ts';
 
 const WRITERS = Number(process.env['WRITERS'] ?? 16);
 const PUTS_BETWEEN = Number(process.env['PUTS'] ?? 150);

@@ -11,12 +11,12 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { etcdserverpb as pb } from '../../src/protocol/etcdpb/generated/messages.js';
 import { makeTempDirectory } from '../support/cleanup.ts';
+import { frame } from '../support/clients/grpc-client.ts';
+import { quorateCtl } from '../support/clients/quorate-ctl.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import { frame } from '../support/grpc-client.ts';
-import { fillManyKeys, MANY_KEYS_RANGE } from '../support/many-keys.ts';
-import { type Member, startMember } from '../support/member.ts';
-import { MemoryGroup } from '../support/memory-group.ts';
-import { quorateCtl } from '../support/quorate-ctl.ts';
+import { fillManyKeys, MANY_KEYS_RANGE } from '../support/loads/many-keys.ts';
+import { type Member, startMember } from '../support/members/member.ts';
+import { MemoryGroup } from '../support/processes/memory-group.ts';
 
 const MEBIBYTE = 2 ** 20;
 const VALUE_BYTES = 4_000;

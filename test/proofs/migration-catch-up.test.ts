@@ -1,9 +1,9 @@
 /** Migrations whose copy has much to catch up on: large revisions, a bumped revision, a slow download. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ETCD_VERSION } from '../support/etcd-from-go.ts';
 import { eventually } from '../support/eventually.ts';
-import { type MigrationPair, withPair } from '../support/migration-pair.ts';
+import { ETCD_VERSION } from '../support/from-etcd/etcd-from-go.ts';
+import { type MigrationPair, withPair } from '../support/from-etcd/migration-pair.ts';
 import { fill, rangeOf } from './migration-sources/mass-changes.ts';
 import { live, restore } from './migration-sources/past.ts';
 

@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { after, describe, test } from 'node:test';
 import { trackChild } from '../support/cleanup.ts';
-import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { type MigrationPair, startPair } from '../support/migration-pair.ts';
-import { cleanEnvironment } from '../support/run.ts';
+import { ETCD_VERSIONS } from '../support/from-etcd/etcd-from-go.ts';
+import { type MigrationPair, startPair } from '../support/from-etcd/migration-pair.ts';
+import type { Member } from '../support/members/member.ts';
+import { cleanEnvironment } from '../support/processes/run.ts';
 
 /** `detour` is the part of `checking` in which requests avoid the member that is hashed. It needs a source of more than 16 MiB. */
 const PHASES = ['loading', 'following', 'checking', 'fencing', 'sealing', 'detour'];

@@ -6,14 +6,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { after, test } from 'node:test';
-import { buildDriver } from '../../bench/harness/driver.ts';
-import { usageOf } from '../../bench/harness/processes.ts';
 import { trackChild } from '../support/cleanup.ts';
-import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';
+import { ETCD_VERSIONS } from '../support/from-etcd/etcd-from-go.ts';
+import { openClient } from '../support/from-etcd/migration-driver.ts';
+import { type MigrationPair, ROOT, withPair } from '../support/from-etcd/migration-pair.ts';
+import { buildDriver } from '../support/loads/driver.ts';
 import { median } from '../support/median.ts';
-import { openClient } from '../support/migration-driver.ts';
-import { type MigrationPair, ROOT, withPair } from '../support/migration-pair.ts';
+import { usageOf } from '../support/processes/usage.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 /** A saturated etcd is hashed only every 30 s or more. Shorter runs would leave that cost out. */

@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { buildRestoreTool, ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { eventually } from '../support/eventually.ts';
-import { type MigrationPair, startPair } from '../support/migration-pair.ts';
-import { killAll } from '../support/server-process.ts';
+import { buildRestoreTool, ETCD_VERSIONS } from '../support/from-etcd/etcd-from-go.ts';
+import { type MigrationPair, startPair } from '../support/from-etcd/migration-pair.ts';
+import { killAll } from '../support/processes/server-process.ts';
 import { ControlPlane, WITHIN_MS } from './migration-kubernetes/control-plane.ts';
 import { Page } from './migration-kubernetes/page.ts';
 

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { DEBIAN } from '../support/etcd-from-go.ts';
-import { type MigrationPair, ROOT, startPair } from '../support/migration-pair.ts';
+import { DEBIAN } from '../support/from-etcd/etcd-from-go.ts';
+import { type MigrationPair, ROOT, startPair } from '../support/from-etcd/migration-pair.ts';
 import { Clients } from './migration-sources/clients.ts';
 import { DELETED_KEYS, expireLeases, fill, rangeOf } from './migration-sources/mass-changes.ts';
 import { defragment, live, replaceMember, restore, upgrade, useK3sFlags } from './migration-sources/past.ts';

@@ -1,11 +1,11 @@
 /** Measures the pause of writes at the cutover for each size in MEGABYTES, with the stock Go client, TLS and auth. The results are printed as figures. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDriver } from '../../bench/harness/driver.ts';
-import { ETCD_VERSIONS } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';
-import { openClient } from '../support/migration-driver.ts';
-import { type MigrationPair, withPair } from '../support/migration-pair.ts';
+import { ETCD_VERSIONS } from '../support/from-etcd/etcd-from-go.ts';
+import { openClient } from '../support/from-etcd/migration-driver.ts';
+import { type MigrationPair, withPair } from '../support/from-etcd/migration-pair.ts';
+import { buildDriver } from '../support/loads/driver.ts';
 
 const MEGABYTES = (process.env['MEGABYTES'] ?? '10,1000').split(',').map(Number);
 const VALUE_BYTES = 5_000;

@@ -1,8 +1,8 @@
 /** Compares quorate with the current etcd where the client suites allow a difference from etcd 3.4 (clients/known-differences.md). */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { buildEtcd } from '../support/etcd-from-go.ts';
-import { type Member, startMember, startNewEtcd } from '../support/member.ts';
+import { buildEtcd } from '../support/from-etcd/etcd-from-go.ts';
+import { type Member, startMember, startNewEtcd } from '../support/members/member.ts';
 
 /** The entries `ids`, `raft-place` and `gateway-error-fields`. */
 const IGNORED_FIELDS = ['cluster_id', 'member_id', 'raft_term', 'error'];

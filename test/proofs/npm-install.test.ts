@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { before, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory, removeTempDirectory } from '../support/cleanup.ts';
-import { startMember } from '../support/member.ts';
-import { AS_USER, makeProject, shell } from '../support/user-shell.ts';
+import { startMember } from '../support/members/member.ts';
+import { AS_USER, makeProject, shell } from '../support/processes/user-shell.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const NPM_VERSIONS = ['10.9.11', '11.19.1'];

@@ -1,17 +1,17 @@
 /**
  * One member's disk is nearly full, or frozen with fsfreeze, under load. Writes through the other members must succeed, and its own clients must get
- * errors. It must not lead, and must recover automatically. Requires root, for real ext4 mounts. cluster/stalled-disk.test.ts is the short version
+ * errors. It must not lead, and must recover automatically. Requires root, for real ext4 mounts. cluster/storage/stalled-disk.test.ts is the short version
  * with injected faults.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CODES } from '../../src/base/error-codes.ts';
-import type { Cluster } from '../support/cluster.ts';
+import { RpcError } from '../support/clients/grpc-client.ts';
+import { LeaseClient } from '../support/clients/lease-client.ts';
 import { delay, eventually } from '../support/eventually.ts';
-import { RpcError } from '../support/grpc-client.ts';
-import { LeaseClient } from '../support/lease-client.ts';
-import type { Member } from '../support/member.ts';
-import { PutWorkload } from '../support/put-workload.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import type { Cluster } from '../support/members/cluster.ts';
+import type { Member } from '../support/members/member.ts';
 import { withDiskCluster } from './disk-cluster.ts';
 
 const FREE_BYTES = 200_000_000;

@@ -7,9 +7,9 @@ import { Clients, type Dataset, type Load, problemsOf, type Result } from '../ev
 import { awaitEmptyPools } from '../everyday/pools.ts';
 import { HALF_GIB, MEBIBYTE, Servers } from '../everyday/servers.ts';
 import { eventually } from '../support/eventually.ts';
-import { MemoryGroup } from '../support/memory-group.ts';
-import { type ProxyOptions, startProxy } from '../support/proxies.ts';
-import { Relay } from '../support/relay.ts';
+import { type ProxyOptions, startProxy } from '../support/members/proxies.ts';
+import { Relay } from '../support/network/relay.ts';
+import { MemoryGroup } from '../support/processes/memory-group.ts';
 
 type Connect = (load: Load) => Promise<Clients>;
 

@@ -3,13 +3,13 @@
  * the memory per watcher, compared with etcd's proxy in front of the same member.
  */
 import assert from 'node:assert/strict';
-import { buildDriver, Driver, type Latency } from '../../bench/harness/driver.ts';
-import { usageOf } from '../../bench/harness/processes.ts';
-import { buildEtcd } from '../support/etcd-from-go.ts';
 import { delay } from '../support/eventually.ts';
+import { buildEtcd } from '../support/from-etcd/etcd-from-go.ts';
 import { fullTest } from '../support/full-form.ts';
-import { startMember } from '../support/member.ts';
-import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/proxies.ts';
+import { buildDriver, Driver, type Latency } from '../support/loads/driver.ts';
+import { startMember } from '../support/members/member.ts';
+import { type ProxyProcess, startEtcdProxy, startProxy } from '../support/members/proxies.ts';
+import { usageOf } from '../support/processes/usage.ts';
 
 const WATCHERS = Number(process.env['WATCHERS'] ?? 100_000);
 const KEYS = 1_000;

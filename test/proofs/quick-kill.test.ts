@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withCluster } from '../support/cluster.ts';
 import { delay } from '../support/eventually.ts';
-import { PutWorkload } from '../support/put-workload.ts';
-import { killAll } from '../support/server-process.ts';
+import { PutWorkload } from '../support/loads/put-workload.ts';
+import { withCluster } from '../support/members/cluster.ts';
+import { killAll } from '../support/processes/server-process.ts';
 
 const KILLS = Number(process.env['ROUNDS'] ?? 5);
 const WITHIN_MS = 100;

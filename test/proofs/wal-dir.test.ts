@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { dumpMember, Samples } from '../compat/samples.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { digestDirectory } from '../support/directory-digest.ts';
-import { DiskFaults } from '../support/disk-faults.ts';
 import { eventually } from '../support/eventually.ts';
-import type { Member } from '../support/member.ts';
-import { assertRefused, attemptStart, type Directories, moveWal, startRelease, startWith } from '../support/wal-dir.ts';
-import { LoopDisk } from './loop-disk.ts';
+import type { Member } from '../support/members/member.ts';
+import { digestDirectory } from '../support/storage/directory-digest.ts';
+import { DiskFaults } from '../support/storage/disk-faults.ts';
+import { LoopDisk } from '../support/storage/loop-disk.ts';
+import { assertRefused, attemptStart, type Directories, moveWal, startRelease, startWith } from '../support/storage/wal-dir.ts';
 
 const STEPS_MAX = 100;
 const samples = new Samples('97e76144');

@@ -7,12 +7,12 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { type Cluster, type ClusterOptions, startCluster } from '../support/cluster.ts';
-import { runImport } from '../support/etcd-snapshot.ts';
+import { fetchMetrics, figure } from '../support/clients/metrics-text.ts';
+import { quorateCtl } from '../support/clients/quorate-ctl.ts';
 import { eventually } from '../support/eventually.ts';
-import { formatInitialCluster, type Member } from '../support/member.ts';
-import { fetchMetrics, figure } from '../support/metrics-text.ts';
-import { quorateCtl } from '../support/quorate-ctl.ts';
+import { runImport } from '../support/from-etcd/etcd-snapshot.ts';
+import { type Cluster, type ClusterOptions, startCluster } from '../support/members/cluster.ts';
+import { formatInitialCluster, type Member } from '../support/members/member.ts';
 
 const KEEP = 3;
 const HOURS = 8;

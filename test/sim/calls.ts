@@ -1,7 +1,7 @@
 /** Streaming gRPC calls of simulated clients. A call is opened at an API worker and dies with its process. Unary requests are in client.ts. */
 
 import type { RpcStream, RpcStreamEvents } from '../../src/protocol/interfaces/rpc-engine.ts';
-import { withStreamedMessages } from '../support/streamed-messages.ts';
+import { withStreamedMessages } from '../support/clients/streamed-messages.ts';
 import type { Process } from './process.ts';
 import type { Timeline } from './timeline.ts';
 

@@ -1,7 +1,7 @@
 /** Bundles the program of the simulator's child processes. A planted bug is patched in during bundling, so the product needs no switch for it. */
 import { readFileSync } from 'node:fs';
 import type { Plugin } from 'esbuild';
-import { bundle } from '../support/bundle.ts';
+import { bundle } from '../support/processes/bundle.ts';
 import type { PlantedBug } from './canaries/bug.ts';
 import { patchSource } from './canaries/patch.ts';
 

@@ -1,6 +1,6 @@
 /** An in-memory engine whose writes go through a hook, so that a simulated disk can record them. */
 import type { Engine, PinnedView, ReadView, WriteView } from '../../src/base/engine.ts';
-import type { MemoryEngine } from '../support/memory-engine.ts';
+import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 
 export class HookedEngine implements Engine {
 	readonly hasUncommitted = false;

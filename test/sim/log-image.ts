@@ -5,8 +5,8 @@
 import { must } from '../../src/base/assert.ts';
 import { LOG_TREE_NAMES } from '../../src/storage/wal/layout.ts';
 import type { Segment, SegmentFiles } from '../../src/storage/wal/segments/segment-files.ts';
-import { MemoryEngine } from '../support/memory-engine.ts';
-import { WalDisk } from '../support/wal-disk.ts';
+import { MemoryEngine } from '../support/storage/memory-engine.ts';
+import { WalDisk } from '../support/storage/wal-disk.ts';
 import type { Dice } from './dice.ts';
 
 interface Written {

@@ -4,7 +4,7 @@ import type { Address } from '../../src/config/settings/roles.ts';
 import type { LogFields, LogLevel } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
-import type { MemoryEngine } from '../support/memory-engine.ts';
+import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 import type { Identity } from './bootstrap.ts';
 import type { Dice } from './dice.ts';
 import type { LogDisk } from './log-disk.ts';

@@ -7,7 +7,7 @@ import type { Address } from '../../src/config/settings/roles.ts';
 import type { LogFields, LogLevel } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
-import type { MemoryEngine } from '../support/memory-engine.ts';
+import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 import { type Identity, peerUrl } from './bootstrap.ts';
 import type { Canary } from './canaries/canary.ts';
 import type { Dice } from './dice.ts';

@@ -9,7 +9,7 @@ import type { LogFields } from '../../src/protocol/interfaces/logger.ts';
 import type { AnyMessage } from '../../src/protocol/routes.ts';
 import type { Envelope } from '../../src/raft/message.ts';
 import type { LogContents } from '../../src/storage/wal/log-store.ts';
-import type { MemoryEngine } from '../support/memory-engine.ts';
+import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 import type { LogDisk } from './log-disk.ts';
 import type { StoreDisk } from './store-disk.ts';
 

@@ -5,7 +5,7 @@
 
 import { STORE_TREE_NAMES } from '../../src/base/store-trees.ts';
 import type { AppliedPoint } from '../../src/protocol/interfaces/store-environment.ts';
-import { MemoryEngine } from '../support/memory-engine.ts';
+import { MemoryEngine } from '../support/storage/memory-engine.ts';
 import type { Dice } from './dice.ts';
 
 export interface StoreImage {

@@ -9,8 +9,8 @@ import type { ReaderProvider } from '../../src/protocol/interfaces/reader-provid
 import type { AppliedPoint, CheckpointGate, StoreEnvironment } from '../../src/protocol/interfaces/store-environment.ts';
 import { checkStoreRecord } from '../../src/state/mvcc/check-record.ts';
 import { appliedPoint } from '../../src/state/mvcc/store-state.ts';
-import { DeferringEngine } from '../support/deferring-engine.ts';
-import type { MemoryEngine } from '../support/memory-engine.ts';
+import { DeferringEngine } from '../support/storage/deferring-engine.ts';
+import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 import type { Dice } from './dice.ts';
 import type { Mailbox } from './mailbox.ts';
 import type { Plan } from './plan.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheFolder } from './cache-folder.ts';
-import { outputOf } from './run.ts';
+import { outputOf } from './processes/run.ts';
 
 /** The system's interpreter, which every user may run. */
 export const PYTHON = '/usr/bin/python3';

@@ -84,7 +84,7 @@ test('tidy: documents: the npm package includes every file that README links to'
 });
 
 test('tidy: documents: the development page lists every package that the tests install', () => {
-	const packages = [...readProject('test/setup.ts').matchAll(/package: '([^']+)'/g)].map((match) => match[1] ?? '');
+	const packages = [...readProject('test/runner/setup.ts').matchAll(/package: '([^']+)'/g)].map((match) => match[1] ?? '');
 	const page = readProject('docs/internals/development.md');
 	assert.deepEqual(
 		packages.filter((name) => !page.includes(`\`${name}\``)),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { test } from 'node:test';
-import { PROVE_ROWS } from '../prove-rows.ts';
+import { PROVE_ROWS } from '../runner/prove-rows.ts';
 import { ROOT, readJson, sourceFiles } from './source-tree.ts';
 
 interface Tidy {

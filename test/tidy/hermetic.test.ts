@@ -1,8 +1,8 @@
 /** Checks that the test suites depend neither on chance nor on an undeclared operating system, and that they install nothing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { needsOf } from '../prerequisites.ts';
-import { SUITE_FILES } from '../tiers.ts';
+import { needsOf } from '../runner/prerequisites.ts';
+import { SUITE_FILES } from '../runner/tiers.ts';
 import { type SourceFile, sourceFiles } from './source-tree.ts';
 
 const FILES = new Map(sourceFiles('test').map((file) => [file.path, file]));
@@ -33,11 +33,13 @@ test('tidy: hermetic: fast-check is imported only by the file that seeds it', ()
 
 test('tidy: hermetic: the suites draw only port numbers without a seed', () => {
 	const unseeded = withImports(SUITES).filter(({ withoutComments }) => /\b(Math\.random|randomInt)\(/.test(withoutComments));
-	assert.deepEqual(pathsOf(unseeded), ['test/support/free-ports.ts']);
+	assert.deepEqual(pathsOf(unseeded), ['test/support/network/free-ports.ts']);
 });
 
 test('tidy: hermetic: neither the runner nor a suite imports an installer', () => {
-	const installers = withImports(['test/run.ts', ...SUITES]).filter(({ text }) => /import \{[^}]*\binstall[^}]*\} from '.*\/setup\.ts'/.test(text));
+	const installers = withImports(['test/runner/run.ts', ...SUITES]).filter(({ text }) =>
+		/import \{[^}]*\binstall[^}]*\} from '.*\/setup\.ts'/.test(text),
+	);
 	assert.deepEqual(pathsOf(installers), []);
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { makeTempDirectory } from '../support/cleanup.ts';
-import { run } from '../support/run.ts';
+import { run } from '../support/processes/run.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PROGRAM = `

@@ -9,9 +9,9 @@ import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
 import { longFromBigint, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import { READY } from '../../runtime/logging/serving-lines.ts';
 import { type Change, changeOf } from './change.ts';
+import { deferred } from './deferred.ts';
 import type { Advance } from './progress.ts';
 import type { Child, Workspace } from './workspace.ts';
-import { deferred } from './deferred.ts';
 
 /** A figure is null if it is unknown. */
 export interface Footprint {

@@ -13,12 +13,12 @@ import { usageError } from '../arguments/command-line.ts';
 import { endWithCode, printOrExit } from '../fatal-exit.ts';
 import { readTrialArguments, TRIAL, type TrialArguments } from './arguments.ts';
 import { checkConfiguration } from './blockers.ts';
+import { deferred } from './deferred.ts';
 import { Progress } from './progress.ts';
 import { type Findings, reportOf, textOf } from './report.ts';
 import { TrialSource } from './source.ts';
 import { type Trial, tryCluster, tryFile } from './steps.ts';
 import { Workspace } from './workspace.ts';
-import { deferred } from './deferred.ts';
 
 const EXIT_UNFINISHED = 1;
 const EXIT_PROBLEM = 3;

@@ -10,8 +10,8 @@ import { longFromBigint } from '../../protocol/etcdpb/long-id.ts';
 import type { Backlog } from './backlog.ts';
 import { bytesOf, type Change, nameOf } from './change.ts';
 import type { Copy } from './copy.ts';
-import type { ExpectedKeys } from './expected-keys.ts';
 import { deferred } from './deferred.ts';
+import type { ExpectedKeys } from './expected-keys.ts';
 
 export interface ReplayPorts {
 	readonly backlog: Pick<Backlog, 'take'>;

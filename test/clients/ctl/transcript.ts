@@ -2,7 +2,7 @@
  * Runs the examples with a CLI and records its output. Values that differ between any two clusters are masked, so that transcripts can be compared.
  */
 import { Readable, Writable } from 'node:stream';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 import { EXAMPLES, type Example } from './examples.ts';
 
 export interface ExampleResult {

@@ -2,7 +2,7 @@
  * Rewrites the responses of Debian's etcd that later versions have changed, so that quorate's responses can be compared exactly. The names in the
  * comments are entries in known-differences.md. test/proofs/access/refusals.test.ts compares the same refusals with the latest etcd itself.
  */
-import { READ_WRITE } from '../../support/auth-client.ts';
+import { READ_WRITE } from '../../support/clients/auth-client.ts';
 import { type AnyRequest, ROOT } from './steps.ts';
 
 const REFUSALS = [

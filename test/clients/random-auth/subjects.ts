@@ -1,9 +1,9 @@
 /** The systems under test: three quorate members, of which one may be down, and one etcd. Each run starts them fresh and removes them afterwards. */
 import assert from 'node:assert/strict';
 import { removeTempDirectory } from '../../support/cleanup.ts';
-import { type Cluster, startCluster } from '../../support/cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Member, startEtcd } from '../../support/member.ts';
+import { type Cluster, startCluster } from '../../support/members/cluster.ts';
+import { type Member, startEtcd } from '../../support/members/member.ts';
 import { Caller } from './caller.ts';
 
 const MEMBERS = 3;

@@ -4,7 +4,7 @@
  */
 import Long from 'long';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
-import { GrpcClient, RpcError } from '../../support/grpc-client.ts';
+import { GrpcClient, RpcError } from '../../support/clients/grpc-client.ts';
 import type { CompareRequest, Operation, Request, RevisionAt } from './requests.ts';
 
 const DEADLINE_MS = 10_000;

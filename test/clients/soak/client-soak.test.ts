@@ -10,9 +10,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type Cluster, withCluster } from '../../support/cluster.ts';
 import { isFullForm } from '../../support/full-form.ts';
-import { run } from '../../support/run.ts';
+import { type Cluster, withCluster } from '../../support/members/cluster.ts';
+import { run } from '../../support/processes/run.ts';
 import { CountingRelay } from './counting-relay.ts';
 import { PROGRAMS, type Program } from './programs.ts';
 

@@ -1,7 +1,7 @@
 /** Defines how the soak program of each language is built and run. Build output stays outside the tracked files. */
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 
 export interface Program {
 	readonly command: string;

@@ -9,7 +9,7 @@
  * It prints `done KEY` when it is ready for the next command, and `error KEY TEXT` for each error that the library reports.
  */
 import { createInterface } from 'node:readline';
-import { type Child, startProgram } from '../../support/child-process.ts';
+import { type Child, startProgram } from '../../support/processes/child-process.ts';
 import { waitingFor } from '../../support/waits.ts';
 import type { Program } from './programs.ts';
 

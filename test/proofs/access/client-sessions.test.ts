@@ -8,7 +8,7 @@ import { before, type TestContext, test } from 'node:test';
 import { type Program, SESSION_PROGRAMS } from '../../clients/soak/programs.ts';
 import { Session } from '../../clients/soak/session.ts';
 import { delay, eventually } from '../../support/eventually.ts';
-import { startProxy } from '../../support/proxies.ts';
+import { startProxy } from '../../support/members/proxies.ts';
 import { PASSWORD, SecuredCluster, type System, tokenFlags, USER } from './secured-cluster.ts';
 
 interface Scenario {

@@ -8,11 +8,11 @@ import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messa
 import { PROGRAMS, type Program } from '../../clients/soak/programs.ts';
 import { Session } from '../../clients/soak/session.ts';
 import { startUnreachableJoiner } from '../../support/access/unreachable-joiner.ts';
-import { AuthClient } from '../../support/auth-client.ts';
-import { startCluster } from '../../support/cluster.ts';
+import { AuthClient } from '../../support/clients/auth-client.ts';
 import { delay } from '../../support/eventually.ts';
-import { freePort } from '../../support/free-ports.ts';
-import { TestPki } from '../../support/test-pki.ts';
+import { startCluster } from '../../support/members/cluster.ts';
+import { freePort } from '../../support/network/free-ports.ts';
+import { TestPki } from '../../support/network/test-pki.ts';
 import { PASSWORD, releaseOptions, SecuredCluster, type System, tokenFlags, USER } from './secured-cluster.ts';
 
 const SECONDS = Number(process.env['SECONDS'] ?? 30);

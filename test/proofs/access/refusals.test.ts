@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
-import { RPC_ROWS } from '../../support/auth-rows.ts';
-import { WatchStreamClient } from '../../support/watch-stream.ts';
+import { RPC_ROWS } from '../../support/access/auth-rows.ts';
+import { WatchStreamClient } from '../../support/clients/watch-stream.ts';
 import { PASSWORD, SecuredCluster, type System, tokenFlags } from './secured-cluster.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { describe, test } from 'node:test';
-import { installCoreDns } from '../../setup.ts';
+import { installCoreDns } from '../../runner/setup.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
 import { type Deployment, SYSTEMS, USER, useDeployment } from './deployment.ts';
 
 const COREDNS = installCoreDns();

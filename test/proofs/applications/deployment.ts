@@ -6,15 +6,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { buildEtcd } from '../../support/etcd-from-go.ts';
-import { mustEtcdctl } from '../../support/etcdctl.ts';
+import { mustEtcdctl } from '../../support/clients/etcdctl.ts';
+import { KvClient } from '../../support/clients/kv-client.ts';
 import { eventually } from '../../support/eventually.ts';
-import { KvClient } from '../../support/kv-client.ts';
-import { type Command, etcdSpec, formatInitialCluster, Member, makeAddresses } from '../../support/member.ts';
-import { type Release, releaseCommand } from '../../support/releases.ts';
-import { endMembers, securityFlags, toHttps } from '../../support/secure-members.ts';
-import { ServerProcess, type ServerSpec } from '../../support/server-process.ts';
-import { type CertificateFiles, TestPki } from '../../support/test-pki.ts';
+import { buildEtcd } from '../../support/from-etcd/etcd-from-go.ts';
+import { type Command, etcdSpec, formatInitialCluster, Member, makeAddresses } from '../../support/members/member.ts';
+import { type Release, releaseCommand } from '../../support/members/releases.ts';
+import { endMembers, securityFlags, toHttps } from '../../support/members/secure-members.ts';
+import { type CertificateFiles, TestPki } from '../../support/network/test-pki.ts';
+import { ServerProcess, type ServerSpec } from '../../support/processes/server-process.ts';
 
 export type System = 'etcd' | 'quorate';
 

@@ -1,5 +1,5 @@
 /** Runs nginx with `grpc_pass` in front of the members. */
-import { installFromConda } from '../../setup.ts';
+import { installFromConda } from '../../runner/setup.ts';
 import { SYSTEMS } from './deployment.ts';
 import { describeReverseProxy, type ReverseProxy } from './reverse-proxy.ts';
 

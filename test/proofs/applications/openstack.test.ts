@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
-import { startProgram } from '../../support/child-process.ts';
 import { delay } from '../../support/eventually.ts';
 import { installPython, PYTHON } from '../../support/installed-packages.ts';
-import { outputOf, run } from '../../support/run.ts';
+import { startProgram } from '../../support/processes/child-process.ts';
+import { outputOf, run } from '../../support/processes/run.ts';
 import { SYSTEMS, useDeployment } from './deployment.ts';
 
 const HERE = import.meta.dirname;

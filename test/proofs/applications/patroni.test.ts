@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { chownSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
-import { installFromConda } from '../../setup.ts';
+import { installFromConda } from '../../runner/setup.ts';
 import { delay, eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
 import { installPython, PYTHON } from '../../support/installed-packages.ts';
-import { outputOf } from '../../support/run.ts';
-import type { ServerProcess } from '../../support/server-process.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import { outputOf } from '../../support/processes/run.ts';
+import type { ServerProcess } from '../../support/processes/server-process.ts';
 import { type Deployment, ROOT_LOGIN, SLOW_MS, SYSTEMS, USER, useDeployment } from './deployment.ts';
 
 interface Database {

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
 import { unpackRabbitMq } from '../../support/installed-packages.ts';
-import { outputOf } from '../../support/run.ts';
-import type { ServerProcess } from '../../support/server-process.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import { outputOf } from '../../support/processes/run.ts';
+import type { ServerProcess } from '../../support/processes/server-process.ts';
 import { type Deployment, SLOW_MS, SYSTEMS, USER, useDeployment } from './deployment.ts';
 
 const RABBITMQ_HOME = await unpackRabbitMq();

@@ -8,10 +8,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
-import type { Command } from '../../support/member.ts';
-import { outputOf } from '../../support/run.ts';
-import type { ServerProcess } from '../../support/server-process.ts';
+import type { Command } from '../../support/members/member.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import { outputOf } from '../../support/processes/run.ts';
+import type { ServerProcess } from '../../support/processes/server-process.ts';
 import { type Deployment, ROOT_LOGIN, type System, useDeployment } from './deployment.ts';
 
 export interface ReverseProxy {

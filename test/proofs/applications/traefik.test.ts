@@ -1,5 +1,5 @@
 /** Runs Traefik in front of the members. It stands in for Envoy, which neither Debian nor conda-forge provides. */
-import { installFromConda } from '../../setup.ts';
+import { installFromConda } from '../../runner/setup.ts';
 import { SYSTEMS } from './deployment.ts';
 import { describeReverseProxy, type ReverseProxy } from './reverse-proxy.ts';
 

@@ -1,10 +1,10 @@
 /** Runs two Vault servers with etcd storage in HA mode. The active server holds a lock with a lease, and the standby waits for that lock. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { installFromConda } from '../../setup.ts';
+import { installFromConda } from '../../runner/setup.ts';
 import { delay, eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
-import type { ServerProcess } from '../../support/server-process.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import type { ServerProcess } from '../../support/processes/server-process.ts';
 import { type Deployment, SLOW_MS, SYSTEMS, USER, useDeployment } from './deployment.ts';
 
 interface Vault {

@@ -8,7 +8,7 @@ import { describe, test } from 'node:test';
 import { usePair } from '../../clients/pair.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { installPython, PYTHON, unpackRabbitMq } from '../../support/installed-packages.ts';
-import { outputOf } from '../../support/run.ts';
+import { outputOf } from '../../support/processes/run.ts';
 
 const HERE = import.meta.dirname;
 const PYTHONPATH = await installPython(join(HERE, 'requirements.txt'));

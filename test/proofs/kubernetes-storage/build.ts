@@ -8,7 +8,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFil
 import { basename, join } from 'node:path';
 import { cacheFolder } from '../../support/cache-folder.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../support/cleanup.ts';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 
 const MODULE = 'k8s.io/apiserver';
 const INPUTS = ['go.mod', 'go.sum', 'external_server.go'];

@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTempDirectory, removeTempDirectory } from '../../support/cleanup.ts';
-import { freePort } from '../../support/free-ports.ts';
-import type { Command } from '../../support/member.ts';
-import { run } from '../../support/run.ts';
+import type { Command } from '../../support/members/member.ts';
+import { freePort } from '../../support/network/free-ports.ts';
+import { run } from '../../support/processes/run.ts';
 
 export interface PackageOptions {
 	/** The name of the run in progress lines. */

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { PLACEMENTS } from '../../prove-rows.ts';
-import { buildEtcd, ETCD_VERSION } from '../../support/etcd-from-go.ts';
-import { type Command, quorateCommand } from '../../support/member.ts';
+import { PLACEMENTS } from '../../runner/prove-rows.ts';
+import { buildEtcd, ETCD_VERSION } from '../../support/from-etcd/etcd-from-go.ts';
+import { type Command, quorateCommand } from '../../support/members/member.ts';
 import { buildStorageTests } from './build.ts';
 import { type PackageRun, runPackage } from './run-package.ts';
 

@@ -8,13 +8,13 @@ import { request } from 'node:https';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { installKubernetes } from '../../setup.ts';
+import { installKubernetes } from '../../runner/setup.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePort } from '../../support/free-ports.ts';
-import type { KubernetesEvent } from '../../support/kubernetes.ts';
-import { ServerProcess } from '../../support/server-process.ts';
-import type { CertificateFiles, TestPki } from '../../support/test-pki.ts';
+import { freePort } from '../../support/network/free-ports.ts';
+import type { CertificateFiles, TestPki } from '../../support/network/test-pki.ts';
+import type { KubernetesEvent } from '../../support/pods/kubernetes.ts';
+import { ServerProcess } from '../../support/processes/server-process.ts';
 
 export const WITHIN_MS = 300_000;
 const HOST = '127.0.0.1';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { type Member, quorateCommand } from '../../support/member.ts';
-import type { MigrationPair } from '../../support/migration-pair.ts';
-import { type RunResult, run } from '../../support/run.ts';
-import { blockWith } from '../../support/shell-pages.ts';
+import type { MigrationPair } from '../../support/from-etcd/migration-pair.ts';
+import { blockWith } from '../../support/manual/shell-pages.ts';
+import { type Member, quorateCommand } from '../../support/members/member.ts';
+import { type RunResult, run } from '../../support/processes/run.ts';
 import { WITHIN_MS } from './control-plane.ts';
 
 const PAGE = readFileSync(new URL('../../../docs/how-to/live-migration.md', import.meta.url), 'utf8');

@@ -1,6 +1,6 @@
 /** Clients that write, read and renew a lease without a break, and record how long their requests take. */
 import assert from 'node:assert/strict';
-import type { EtcdCaller } from '../../support/etcd-caller.ts';
+import type { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { delay, eventually } from '../../support/eventually.ts';
 
 const LEASE_SECONDS = 10;

@@ -1,5 +1,5 @@
 /** Fills etcd with many keys, and then removes them all at once: by a deletion, or by the expiry of leases. */
-import type { EtcdCaller } from '../../support/etcd-caller.ts';
+import type { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { eventually } from '../../support/eventually.ts';
 
 export const DELETED_KEYS = Number(process.env['KEYS'] ?? 50_000);

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { buildEtcd, buildRestoreTool } from '../../support/etcd-from-go.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts } from '../../support/free-ports.ts';
-import { formatInitialCluster, Member, makeAddresses } from '../../support/member.ts';
-import { type MigrationPair, ROOT } from '../../support/migration-pair.ts';
-import { run } from '../../support/run.ts';
-import { toHttps } from '../../support/secure-members.ts';
+import { buildEtcd, buildRestoreTool } from '../../support/from-etcd/etcd-from-go.ts';
+import { type MigrationPair, ROOT } from '../../support/from-etcd/migration-pair.ts';
+import { formatInitialCluster, Member, makeAddresses } from '../../support/members/member.ts';
+import { toHttps } from '../../support/members/secure-members.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import { run } from '../../support/processes/run.ts';
 
 /** Overwrites, deletes and leases keys, and compacts at a deletion, which older releases remove and newer ones keep. */
 export async function live(pair: MigrationPair): Promise<void> {

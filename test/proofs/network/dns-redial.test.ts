@@ -1,12 +1,12 @@
 /** Members open new peer connections, and stop, while DNS is down. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { underLoad } from '../../cluster/follower-load.ts';
+import { underLoad } from '../../cluster/consensus/follower-load.ts';
 import { NODE_ADDRESS } from '../../helm/network.ts';
-import { DnsServer } from '../../support/dns-server.ts';
 import { eventually } from '../../support/eventually.ts';
-import { lastEntryOf, untilLogCompacted } from '../../support/log-start.ts';
-import { type Member, startMember } from '../../support/member.ts';
+import { lastEntryOf, untilLogCompacted } from '../../support/members/log-start.ts';
+import { type Member, startMember } from '../../support/members/member.ts';
+import { DnsServer } from '../../support/network/dns-server.ts';
 import { accessTo, allLinksUp, DOMAIN, failDns, isolateWithDns, linesOf, type NamedCluster, withNamedCluster } from './named-cluster.ts';
 import { resetPeers } from './resets.ts';
 

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { isolate } from '../../helm/network.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { Cluster } from '../../support/cluster.ts';
-import { freePorts } from '../../support/free-ports.ts';
-import { KvClient } from '../../support/kv-client.ts';
-import { type Command, clusterSpec, Member, makeAddresses, quorateCommand, startMember } from '../../support/member.ts';
-import { ServerProcess } from '../../support/server-process.ts';
-import { TestPki } from '../../support/test-pki.ts';
+import { KvClient } from '../../support/clients/kv-client.ts';
+import { Cluster } from '../../support/members/cluster.ts';
+import { type Command, clusterSpec, Member, makeAddresses, quorateCommand, startMember } from '../../support/members/member.ts';
+import { freePorts } from '../../support/network/free-ports.ts';
+import { TestPki } from '../../support/network/test-pki.ts';
+import { ServerProcess } from '../../support/processes/server-process.ts';
 
 isolate();
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { test } from 'node:test';
-import { underLoad } from '../../cluster/follower-load.ts';
+import { underLoad } from '../../cluster/consensus/follower-load.ts';
 import { delay } from '../../support/eventually.ts';
 import { accessTo, allLinksUp, isolateWithDns, linesOf, withNamedCluster } from './named-cluster.ts';
 import { resetPeers } from './resets.ts';

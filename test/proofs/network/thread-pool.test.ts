@@ -8,8 +8,8 @@ import { promisify } from 'node:util';
 import { lookupPeer } from '../../../src/net/lookups.ts';
 import { NODE_ADDRESS } from '../../helm/network.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { DnsServer } from '../../support/dns-server.ts';
 import { eventually } from '../../support/eventually.ts';
+import { DnsServer } from '../../support/network/dns-server.ts';
 import { isolateWithDns } from './named-cluster.ts';
 
 isolateWithDns();

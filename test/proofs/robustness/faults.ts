@@ -1,12 +1,12 @@
 /** The faults of the robustness test. Each function injects one fault under the running traffic, and returns when it has removed the fault. */
 import assert from 'node:assert/strict';
-import type { Cluster } from '../../support/cluster.ts';
-import { mustEtcdctl } from '../../support/etcdctl.ts';
+import { mustEtcdctl } from '../../support/clients/etcdctl.ts';
 import { delay, eventually } from '../../support/eventually.ts';
-import type { FaultyMembers } from '../../support/faulty-members.ts';
-import { lastEntryOf, untilLogCompacted } from '../../support/log-start.ts';
-import type { Member } from '../../support/member.ts';
-import { killAll } from '../../support/server-process.ts';
+import type { Cluster } from '../../support/members/cluster.ts';
+import type { FaultyMembers } from '../../support/members/faulty-members.ts';
+import { lastEntryOf, untilLogCompacted } from '../../support/members/log-start.ts';
+import type { Member } from '../../support/members/member.ts';
+import { killAll } from '../../support/processes/server-process.ts';
 
 /** Longer than the longest election timeout. */
 const FAULT_MS = 2_500;

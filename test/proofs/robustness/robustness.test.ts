@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../../src/base/random.ts';
-import { type Child, startProgram } from '../../support/child-process.ts';
-import { type FaultyMembers, startFaultyMembers } from '../../support/faulty-members.ts';
-import { Installations, type Release } from '../../support/releases.ts';
-import { run } from '../../support/run.ts';
+import { type FaultyMembers, startFaultyMembers } from '../../support/members/faulty-members.ts';
+import { Installations, type Release } from '../../support/members/releases.ts';
+import { type Child, startProgram } from '../../support/processes/child-process.ts';
+import { run } from '../../support/processes/run.ts';
 import { testSeed } from '../../support/seed.ts';
 import { FAULTS, snapshotsReceived, untilProgress } from './faults.ts';
 

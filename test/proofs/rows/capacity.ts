@@ -1,5 +1,5 @@
 /** The long tests of the group `capacity`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const CAPACITY: ProveGroup = {
@@ -37,34 +37,34 @@ export const CAPACITY: ProveGroup = {
 		},
 		'memory-limit': {
 			shows: 'a member with 100,000 keys in a 512 MiB container serves 100 clients for 5 minutes: it is not killed, and no request is lost',
-			files: ['test/cluster/memory-limit.test.ts'],
+			files: ['test/cluster/capacity/memory-limit.test.ts'],
 			environment: { KEYS: '100000', SECONDS: '300' },
 			release: { minutes: 1, environment: { SECONDS: '20' } },
 		},
 		'many-keys': {
 			shows: '500,000 versions of 100,000 keys: a single range returns all keys, also after a kill and after a compaction under load',
-			files: ['test/cluster/many-keys.test.ts'],
+			files: ['test/cluster/storage/many-keys.test.ts'],
 			environment: { KEYS: '100000' },
 			release: { minutes: 0.2 },
 		},
 		space: {
 			shows:
 				'a million random key changes across folders, with a kill, a compaction and a restore, then 200,000 more while one of three members is down and catches up by snapshot: key and byte counts per prefix always match a full scan',
-			files: ['test/cluster/space.test.ts', 'test/unit/state/usage/*.test.ts'],
+			files: ['test/cluster/storage/space.test.ts', 'test/unit/state/usage/*.test.ts'],
 			environment: { CHANGES: '1000000' },
 			release: { minutes: 0.8, environment: { CHANGES: '50000' } },
 		},
 		defragment: {
 			shows:
 				'800 MB on three members, 80 % deleted and compacted, then defrag under load and with kills: the file shrinks, and nothing fails or is lost',
-			files: ['test/cluster/defragment.test.ts'],
+			files: ['test/cluster/storage/defragment.test.ts'],
 			environment: { KEYS: '100000', KILLS: '5', PUTS_PER_SECOND: '1000' },
 			inBothPlacements: true,
 			release: { minutes: 1, placement: 'own', environment: { KEYS: '20000', KILLS: '2' } },
 		},
 		'v2-long-polls': {
 			shows: "10,000 long polls on one key: the time from a write until the last poll returns, and the member's memory per poll",
-			files: ['test/cluster/v2-long-polls.test.ts'],
+			files: ['test/cluster/api-v2/v2-long-polls.test.ts'],
 			environment: { POLLS: '10000', ROUNDS: '7' },
 			release: { minutes: 0.4 },
 		},
@@ -85,7 +85,7 @@ export const CAPACITY: ProveGroup = {
 		},
 		'idle-scraped': {
 			shows: 'an idle member whose metrics are scraped every second for a minute uses less than 2 % of a core',
-			files: ['test/cluster/idle-scraped.test.ts'],
+			files: ['test/cluster/monitoring/idle-scraped.test.ts'],
 			environment: { SECONDS: '60', SHARE_MAX: '2' },
 			release: { minutes: 1.1 },
 		},

@@ -1,5 +1,5 @@
 /** The long tests of the group `compatibility`. */
-import { GO, type NeededProgram } from '../../setup.ts';
+import { GO, type NeededProgram } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 const APPLICATIONS = ['patroni', 'openstack', 'rabbitmq', 'coredns', 'vault', 'haproxy', 'nginx', 'traefik'];
@@ -121,19 +121,19 @@ export const COMPATIBILITY: ProveGroup = {
 		},
 		'mixed-2b6cf482': {
 			shows: 'the same as mixed-versions, with commit 2b6cf482; an acknowledged change of users, roles or tenants is enforced by both releases',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/access-changes.test.ts'],
+			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '2b6cf482', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 1.5 },
 		},
 		'mixed-01220145': {
 			shows: 'the same as mixed-2b6cf482, with release 0.5.1',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/access-changes.test.ts'],
+			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '01220145', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 1.5 },
 		},
 		'mixed-6b736ae3': {
 			shows: 'the same as mixed-2b6cf482, with release 0.6.0',
-			files: ['test/compat/rolling.test.ts', 'test/cluster/access-changes.test.ts'],
+			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '6b736ae3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 1.5 },
 		},

@@ -1,5 +1,5 @@
 /** The long tests of the group `consistency`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 export const CONSISTENCY: ProveGroup = {
@@ -41,14 +41,14 @@ export const CONSISTENCY: ProveGroup = {
 		'watch-guarantees': {
 			shows:
 				'three members under kills, pauses, compaction and snapshots: validators confirm the eight watch guarantees on the recorded history, and requests are linearizable',
-			files: ['test/robustness/validators/*.test.ts', 'test/cluster/watch-guarantees.test.ts'],
+			files: ['test/robustness/validators/*.test.ts', 'test/cluster/api-v3/watch-guarantees.test.ts'],
 			environment: { ROUNDS: '6' },
 			inBothPlacements: true,
 			release: { minutes: 1, environment: { ROUNDS: '1' } },
 		},
 		'leader-kill': {
 			shows: 'three members, 64 writers; the leader is killed repeatedly, then all members at once: no acknowledged write is lost, and hashes match',
-			files: ['test/cluster/leader-kill.test.ts'],
+			files: ['test/cluster/consensus/leader-kill.test.ts'],
 			environment: { ROUNDS: '20', PUTS: '500', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
 			release: { minutes: 1, environment: { ROUNDS: '3' } },
@@ -64,8 +64,8 @@ export const CONSISTENCY: ProveGroup = {
 			shows:
 				'the leader is paused for 5 s, and partitioned from the others 20 times, in both directions or in one: no stale linearizable read, no lost write, and hashes match',
 			...withParts({
-				'leader-pause': ['test/cluster/leader-pause.test.ts'],
-				partitions: ['test/cluster/partitions.test.ts'],
+				'leader-pause': ['test/cluster/consensus/leader-pause.test.ts'],
+				partitions: ['test/cluster/consensus/partitions.test.ts'],
 			}),
 			environment: { PAUSE_MS: '5000', ROUNDS: '10', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
@@ -74,7 +74,7 @@ export const CONSISTENCY: ProveGroup = {
 		failover: {
 			shows:
 				'the leader is killed and paused ten times each, also with TLS and auth, and leaders of earlier releases are killed: no write, read or lease renewal through a follower fails, and no write is applied twice',
-			files: ['test/cluster/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/abandoned-writes.test.ts'],
+			files: ['test/cluster/consensus/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/consensus/abandoned-writes.test.ts'],
 			environment: { ROUNDS: '10' },
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '2' } },
@@ -82,7 +82,7 @@ export const CONSISTENCY: ProveGroup = {
 		'follower-snapshot': {
 			shows:
 				'a follower that misses 50,000 writes catches up by snapshot while writes continue, as do its watchers and the expiry times of its v2 keys',
-			files: ['test/cluster/follower-snapshot.test.ts', 'test/cluster/watch.test.ts', 'test/cluster/v2-expiry.test.ts'],
+			files: ['test/cluster/consensus/follower-snapshot.test.ts', 'test/cluster/api-v3/watch.test.ts', 'test/cluster/api-v2/v2-expiry.test.ts'],
 			environment: { WRITES: '50000' },
 			inBothPlacements: true,
 			release: { minutes: 0.7 },
@@ -90,21 +90,21 @@ export const CONSISTENCY: ProveGroup = {
 		'lease-expiry': {
 			shows:
 				'100,000 leases expire within one second on one member, and 20,000 on three members across a leader change: all expire, none early, and writes continue',
-			files: ['test/cluster/lease-expiry.test.ts'],
+			files: ['test/cluster/api-v3/lease-expiry.test.ts'],
 			environment: { LEASES_ALONE: '100000', LEASES_SHARED: '20000', SECONDS: '120' },
 			inBothPlacements: true,
 			release: { minutes: 1, placement: 'own', environment: { LEASES_ALONE: '20000', LEASES_SHARED: '4000', SECONDS: '24' } },
 		},
 		'client-watch': {
 			shows: 'quorate/client, in Node and in Chromium, watches 10,000 writes while members are killed: every event arrives once, in order',
-			files: ['test/cluster/client-watch.test.ts'],
+			files: ['test/cluster/tools/client-watch.test.ts'],
 			environment: { EVENTS: '10000', MEMBERS: '3', CHROMIUM: '1' },
 			release: { minutes: 0.5, environment: { EVENTS: '3000' } },
 		},
 		'v2-modules': {
 			shows:
 				'the lock and leader modules with clients that are killed, paused and disconnected: one holder at a time, and the index always increases',
-			files: ['test/cluster/v2-modules.test.ts'],
+			files: ['test/cluster/api-v2/v2-modules.test.ts'],
 			environment: { SECONDS: '120', WORKERS: '12' },
 			inBothPlacements: true,
 			release: { minutes: 0.5, placement: 'own', environment: { SECONDS: '20' } },

@@ -1,5 +1,5 @@
 /** The long tests of the group `durability`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const DURABILITY: ProveGroup = {
@@ -7,7 +7,7 @@ export const DURABILITY: ProveGroup = {
 	rows: {
 		'kill-member': {
 			shows: 'a member under load is killed at random times: no acknowledged write is lost, and its store matches a replay of its log',
-			files: ['test/cluster/kill-member.test.ts'],
+			files: ['test/cluster/consensus/kill-member.test.ts'],
 			environment: { KILLS: '100' },
 			inBothPlacements: true,
 			release: { minutes: 1, environment: { KILLS: '10' } },
@@ -72,14 +72,14 @@ export const DURABILITY: ProveGroup = {
 		'v2-rewrites': {
 			shows:
 				'100 rounds in which 16 clients write 20 v2 keys of 200 to 12,200 bytes for 5 s, followed by SIGTERM and a restart: the member always starts, with all values intact',
-			files: ['test/cluster/v2-rewrites.test.ts'],
+			files: ['test/cluster/api-v2/v2-rewrites.test.ts'],
 			environment: { ROUNDS: '100', SECONDS: '5' },
 			release: { minutes: 0.5, environment: { ROUNDS: '4' } },
 		},
 		'disk-faults': {
 			shows:
 				'a failing, full or slow disk: the first I/O error ends the member with its exit code, and no acknowledged write is lost; a slow disk only adds latency',
-			files: ['test/cluster/disk-faults.test.ts', 'test/cluster/full-disk.test.ts'],
+			files: ['test/cluster/storage/disk-faults.test.ts', 'test/cluster/storage/full-disk.test.ts'],
 			environment: {},
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own' },
@@ -102,14 +102,14 @@ export const DURABILITY: ProveGroup = {
 		'wal-dir': {
 			shows:
 				'--wal-dir on another file system: a new member, a member of 97e76144, kill -9 at every step of a move, and a missing or full disk leave the data whole, or a refusal that changes nothing',
-			files: ['test/proofs/wal-dir.test.ts', 'test/cluster/wal-dir.test.ts', 'test/crash/wal-move.test.ts'],
+			files: ['test/proofs/wal-dir.test.ts', 'test/cluster/storage/wal-dir.test.ts', 'test/crash/wal-move.test.ts'],
 			environment: { STRIDE: '1' },
 			inBothPlacements: true,
 			release: { minutes: 3, placement: 'own' },
 		},
 		corruption: {
 			shows: 'a member with an altered store is detected by the hash comparison, at a compaction, and before it serves',
-			files: ['test/cluster/corruption.test.ts'],
+			files: ['test/cluster/storage/corruption.test.ts'],
 			environment: {},
 			release: { minutes: 0.5 },
 		},

@@ -1,5 +1,5 @@
 /** The long tests of the group `endurance`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 export const ENDURANCE: ProveGroup = {
@@ -8,7 +8,7 @@ export const ENDURANCE: ProveGroup = {
 		'erratic-watchers': {
 			shows:
 				'watchers with random speeds, pauses and small windows run for an hour over gRPC, the gateway and the proxy, in both placements: none stalls or skips an event',
-			files: ['test/cluster/erratic-watchers.test.ts'],
+			files: ['test/cluster/api-v3/erratic-watchers.test.ts'],
 			environment: { SOAK_SECONDS: '3600', STEP_MS: '150' },
 			release: { minutes: 1, environment: { SOAK_SECONDS: '45' } },
 		},

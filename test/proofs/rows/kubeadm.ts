@@ -1,5 +1,5 @@
 /** The long tests of the group `kubeadm`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const KUBEADM: ProveGroup = {

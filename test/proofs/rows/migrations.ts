@@ -1,5 +1,5 @@
 /** The long tests of the group `migrations`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 const ETCD_VERSIONS = '3.4.34,3.5.37,3.6.18,3.7.4';
@@ -11,8 +11,8 @@ export const MIGRATIONS: ProveGroup = {
 			shows:
 				'quorate takes over the data of etcd 3.4 to 3.7 after a kill under load, and each etcd restores a snapshot of quorate: no acknowledged write is lost, and hashes match; etcd fails to start on a quorate data directory',
 			...withParts({
-				'take-over': ['test/cluster/take-over.test.ts'],
-				'etcd-restores': ['test/proofs/etcd-restores.test.ts', 'test/cluster/beside-etcd.test.ts'],
+				'take-over': ['test/cluster/from-etcd/take-over.test.ts'],
+				'etcd-restores': ['test/proofs/etcd-restores.test.ts', 'test/cluster/from-etcd/beside-etcd.test.ts'],
 			}),
 			environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
 			programs: [GO],
@@ -23,7 +23,7 @@ export const MIGRATIONS: ProveGroup = {
 				'a trial of etcd 3.4 and 3.7 (with 1 GB) under the Kubernetes mix, with TLS and auth, makes an equal copy with only the listed calls; faults and planted problems are reported, and leave nothing behind; bench --target deletes its keys. Needs root',
 			...withParts({
 				'trial-mix': ['test/proofs/trial.test.ts'],
-				'trial-faults': ['test/cluster/trial.test.ts'],
+				'trial-faults': ['test/cluster/from-etcd/trial.test.ts'],
 				'bench-target': ['test/proofs/bench-target.test.ts'],
 			}),
 			environment: { ETCD_VERSIONS: 'Debian,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
@@ -33,14 +33,14 @@ export const MIGRATIONS: ProveGroup = {
 		},
 		'snapshot-roundtrip': {
 			shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",
-			files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/import.test.ts'],
+			files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/restores/import.test.ts'],
 			environment: { KEYS: '1000000' },
 			release: { minutes: 0.5, environment: { KEYS: '200000' } },
 		},
 		migration: {
 			shows:
 				'etcd 3.4 to 3.7 are migrated with TLS and auth, step by step and under load on both sides: one linearizable history, and no failed request',
-			files: ['test/cluster/migration.test.ts', 'test/cluster/migration-load.test.ts'],
+			files: ['test/cluster/from-etcd/migration.test.ts', 'test/cluster/from-etcd/migration-load.test.ts'],
 			environment: { ETCD_VERSIONS, REQUESTS: '2000', MEGABYTES: '18' },
 			inBothPlacements: true,
 			programs: [GO],
@@ -48,7 +48,7 @@ export const MIGRATIONS: ProveGroup = {
 		},
 		'migration-cutover': {
 			shows: 'a cutover needs consent if etcd cannot be checked or loses its authorization; no lease ends early when etcd is then stopped or cut off',
-			files: ['test/cluster/migration-cutover.test.ts'],
+			files: ['test/cluster/from-etcd/migration-cutover.test.ts'],
 			environment: { ETCD_VERSIONS: '3.4.34,3.5.21,3.5.37,3.7.4' },
 			inBothPlacements: true,
 			programs: [GO],
@@ -60,8 +60,8 @@ export const MIGRATIONS: ProveGroup = {
 			files: [
 				'test/proofs/migration-faults.test.ts',
 				'test/proofs/migration-catch-up.test.ts',
-				'test/cluster/migration-recovery.test.ts',
-				'test/cluster/migration-operations.test.ts',
+				'test/cluster/from-etcd/migration-recovery.test.ts',
+				'test/cluster/from-etcd/migration-operations.test.ts',
 			],
 			environment: { ETCD_VERSIONS },
 			inBothPlacements: true,

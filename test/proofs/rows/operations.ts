@@ -1,6 +1,6 @@
 /** The long tests of the group `operations`. */
 
-import { GO, IP } from '../../setup.ts';
+import { GO, IP } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
 const NFT = { program: 'nft', arguments: ['--version'], package: 'nftables' };
@@ -12,7 +12,7 @@ export const OPERATIONS: ProveGroup = {
 		membership: {
 			shows:
 				"members, including the leader, are added, promoted, moved, removed and swapped under load: no acknowledged write is lost, and errors match etcd's",
-			files: ['test/cluster/membership.test.ts', 'test/proofs/member-swap.test.ts'],
+			files: ['test/cluster/members/membership.test.ts', 'test/proofs/member-swap.test.ts'],
 			environment: { WRITERS: '64', PUTS: '5000', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
 			release: { minutes: 1, placement: 'own', environment: { PUTS: '1000' } },
@@ -20,7 +20,7 @@ export const OPERATIONS: ProveGroup = {
 		'member-replace': {
 			shows:
 				'three members are replaced under load with one command each, even when machines are slow, are killed or return too early: no acknowledged write is lost; also joining with tokens and certificates',
-			files: ['test/proofs/member-replace.test.ts', 'test/cluster/join-token.test.ts'],
+			files: ['test/proofs/member-replace.test.ts', 'test/cluster/members/join-token.test.ts'],
 			environment: { WRITERS: '64', PUTS: '1000', PUTS_PER_SECOND: '500' },
 			inBothPlacements: true,
 			release: { minutes: 2, placement: 'own', environment: { PUTS: '300' } },
@@ -36,61 +36,61 @@ export const OPERATIONS: ProveGroup = {
 		discovery: {
 			shows:
 				'members discover each other with v2 and v3 tokens from quorate and from etcd, also when killed while waiting, and through TLS, passwords and a proxy',
-			files: ['test/cluster/discovery.test.ts', 'test/cluster/discovery-secured.test.ts'],
+			files: ['test/cluster/members/discovery.test.ts', 'test/cluster/members/discovery-secured.test.ts'],
 			environment: {},
 			release: { minutes: 0.7 },
 		},
 		statefulset: {
 			shows:
 				'pods with --statefulset, on a mock of the Kubernetes API: founding, scaling, stopping, lost volumes, a lost ConfigMap, recovery and restore',
-			files: ['test/cluster/statefulset.test.ts', 'test/proofs/hung-pod.test.ts'],
+			files: ['test/cluster/members/statefulset.test.ts', 'test/proofs/hung-pod.test.ts'],
 			environment: {},
 			inBothPlacements: true,
 			release: { minutes: 3, placement: 'own' },
 		},
 		'leader-priority': {
 			shows: 'leadership follows --leader-priority, stays after move-leader, and leaves a member that has a slow disk, stops or is removed',
-			files: ['test/cluster/leader-priority.test.ts'],
+			files: ['test/cluster/consensus/leader-priority.test.ts'],
 			environment: {},
 			inBothPlacements: true,
 			release: { minutes: 1, placement: 'own' },
 		},
 		'tuning-calm': {
 			shows: 'three members with --tuning=auto agree on a short election timeout on localhost, and hold no election for 10 minutes',
-			files: ['test/cluster/tuning.test.ts'],
+			files: ['test/cluster/consensus/tuning.test.ts'],
 			environment: { CALM_SECONDS: '600' },
 			release: { minutes: 0.8, environment: { CALM_SECONDS: '30' } },
 		},
 		'threaded-starts': {
 			shows: '200 starts with one thread per actor and four API workers, each followed immediately by large puts, gets and watches: no crash',
-			files: ['test/cluster/threaded-starts.test.ts'],
+			files: ['test/cluster/daemon/threaded-starts.test.ts'],
 			environment: { STARTS: '200' },
 			release: { minutes: 0.5, environment: { STARTS: '15' } },
 		},
 		shutdown: {
 			shows:
 				'on graceful shutdown, a member responds to pending requests, transfers leadership and loses nothing; a SIGINT that is delivered twice counts once',
-			files: ['test/cluster/shutdown.test.ts'],
+			files: ['test/cluster/daemon/shutdown.test.ts'],
 			environment: {},
 			inBothPlacements: true,
 			release: { minutes: 0.5 },
 		},
 		'bad-input': {
 			shows: 'invalid startup input is rejected in one line that names the option, the value and the rule, and no data is touched',
-			files: ['test/cluster/bad-input.test.ts'],
+			files: ['test/cluster/daemon/bad-input.test.ts'],
 			environment: {},
 			release: { minutes: 0.3 },
 		},
 		'unread-log': {
 			shows: 'a member whose log output is blocked (unread pipe, unread socket, full disk) still serves requests and shuts down',
-			files: ['test/cluster/unread-log.test.ts'],
+			files: ['test/cluster/daemon/unread-log.test.ts'],
 			environment: {},
 			release: { minutes: 0.3 },
 		},
 		doctor: {
 			shows:
 				'quorate doctor reports each of 25 planted mistakes, in running clusters and in members that do not start, and reports nothing for healthy clusters',
-			files: ['test/cluster/doctor.test.ts', 'test/unit/admin/doctor/*.test.ts'],
+			files: ['test/cluster/monitoring/doctor.test.ts', 'test/unit/admin/doctor/*.test.ts'],
 			environment: {},
 			release: { minutes: 1.5 },
 		},
@@ -98,9 +98,9 @@ export const OPERATIONS: ProveGroup = {
 			shows:
 				'the dashboard in Chromium names the cause of a slow link, a slow disk, a member that is down, a flood and a full store; reports how soon; twenty open dashboards all get updates',
 			...withParts({
-				'dashboard-causes': ['test/cluster/dashboard-causes.test.ts'],
-				'dashboard-red': ['test/cluster/dashboard.test.ts'],
-				'dashboard-20': ['test/cluster/dashboard-pages.test.ts'],
+				'dashboard-causes': ['test/cluster/monitoring/dashboard-causes.test.ts'],
+				'dashboard-red': ['test/cluster/monitoring/dashboard.test.ts'],
+				'dashboard-20': ['test/cluster/monitoring/dashboard-pages.test.ts'],
 			}),
 			environment: {},
 			release: { minutes: 1.5 },

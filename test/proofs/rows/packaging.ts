@@ -1,6 +1,6 @@
 /** The long tests of the group `packaging`. */
 
-import { IP } from '../../setup.ts';
+import { IP } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 const CROSS_COMPILER = { program: 'aarch64-linux-gnu-g++', arguments: ['--version'], package: 'g++-aarch64-linux-gnu' };
@@ -39,7 +39,7 @@ export const PACKAGING: ProveGroup = {
 		},
 		'testing-library': {
 			shows: 'quorate/testing: 100 consecutive three-member clusters leave no process, port or file behind; reports their time to ready',
-			files: ['test/cluster/testing-library.test.ts'],
+			files: ['test/cluster/tools/testing-library.test.ts'],
 			environment: { CLUSTERS: '100' },
 			release: { minutes: 0.4, environment: { CLUSTERS: '10' } },
 		},

@@ -7,14 +7,14 @@ export const RECOVERY: ProveGroup = {
 		backups: {
 			shows:
 				'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',
-			files: ['test/cluster/backup*.test.ts', 'test/unit/services/backups/*.test.ts'],
+			files: ['test/cluster/restores/backup*.test.ts', 'test/unit/services/backups/*.test.ts'],
 			environment: { INTERVAL_MS: '60000', PERIODS: '50', PERIODS_A_KILL: '5', SIZE_MIB: '4096' },
 			release: { minutes: 2, environment: { INTERVAL_MS: '3000', PERIODS: '6', PERIODS_A_KILL: '2' } },
 		},
 		moments: {
 			shows:
 				'PITR: 12 recovery points between backups, with the archiving member killed repeatedly, are restored by revision and by time: hashes match',
-			files: ['test/cluster/pitr*.test.ts'],
+			files: ['test/cluster/restores/pitr*.test.ts'],
 			environment: { ROUNDS: '12', WRITES: '500', INTERVAL: '5s' },
 			release: { minutes: 0.8, environment: { ROUNDS: '4' } },
 		},
@@ -37,7 +37,7 @@ export const RECOVERY: ProveGroup = {
 		recover: {
 			shows:
 				'20 random quorum losses in clusters of 3, 4 and 5 members, some of them stopped, killed or paused beforehand: data that quorate recover reports as complete is complete, and the new cluster works',
-			files: ['test/cluster/recover.test.ts', 'test/unit/admin/recovery/recovery.test.ts'],
+			files: ['test/cluster/restores/recover.test.ts', 'test/unit/admin/recovery/recovery.test.ts'],
 			environment: { CASES: '20' },
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own', environment: { CASES: '3' } },
@@ -45,7 +45,7 @@ export const RECOVERY: ProveGroup = {
 		mirror: {
 			shows:
 				'quorate mirror, from quorate to etcd and back, is killed repeatedly while transactions are written: all arrive atomically and in order; a second mirror takes over from a killed one',
-			files: ['test/cluster/mirror.test.ts'],
+			files: ['test/cluster/tools/mirror.test.ts'],
 			environment: { PUTS: '1000' },
 			release: { minutes: 0.5, environment: { PUTS: '300' } },
 		},

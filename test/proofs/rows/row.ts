@@ -1,5 +1,5 @@
 /** The form of a row in the table of long tests. */
-import type { NeededProgram } from '../../setup.ts';
+import type { NeededProgram } from '../../runner/setup.ts';
 
 export type Environment = Readonly<Record<string, string>>;
 type Parts = Readonly<Record<string, readonly string[]>>;

@@ -1,5 +1,5 @@
 /** The long tests of the group `security`. */
-import { GO } from '../../setup.ts';
+import { GO } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 export const SECURITY: ProveGroup = {
@@ -7,7 +7,7 @@ export const SECURITY: ProveGroup = {
 	rows: {
 		'access-matrix': {
 			shows: 'no method or route, on any listener and in any state of a member, reveals data to a caller without the right',
-			files: ['test/cluster/access-matrix.test.ts'],
+			files: ['test/cluster/security/access-matrix.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own' },
@@ -38,7 +38,7 @@ export const SECURITY: ProveGroup = {
 		'auth-logins': {
 			shows:
 				'200 failed logins per second for 30 s, from one address and from forty: all are rejected, and memory stays bounded; reports the p99 of writes',
-			files: ['test/cluster/auth-logins.test.ts'],
+			files: ['test/cluster/security/auth-logins.test.ts'],
 			environment: { SECONDS: '30' },
 			release: { minutes: 0.5, environment: { SECONDS: '10' } },
 		},
@@ -46,10 +46,10 @@ export const SECURITY: ProveGroup = {
 			shows:
 				'every listener rejects invalid connections and reports why; the CA of three members is rotated three times under load without a failed request; plaintext members migrate to TLS; members renew their certificates',
 			files: [
-				'test/cluster/tls.test.ts',
-				'test/cluster/ca-rotation.test.ts',
-				'test/cluster/plain-to-tls.test.ts',
-				'test/cluster/certificate-renewal.test.ts',
+				'test/cluster/encryption/tls.test.ts',
+				'test/cluster/encryption/ca-rotation.test.ts',
+				'test/cluster/encryption/plain-to-tls.test.ts',
+				'test/cluster/encryption/certificate-renewal.test.ts',
 			],
 			environment: { ROUNDS: '3', PUTS: '1000' },
 			release: { minutes: 1, environment: { ROUNDS: '1' } },
@@ -66,14 +66,14 @@ export const SECURITY: ProveGroup = {
 		tenants: {
 			shows:
 				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',
-			files: ['test/cluster/tenants.test.ts'],
+			files: ['test/cluster/security/tenants.test.ts'],
 			environment: { FLOODS: '5', PUTS: '200' },
 			release: { minutes: 1.5, environment: { PUTS: '40' } },
 		},
 		attacks: {
 			shows:
 				'each network attack runs for 60 s next to well-behaved clients: none of their requests fails, memory stays bounded, and the member serves large requests afterward',
-			files: ['test/cluster/attacks.test.ts', 'test/cluster/hostile-clients.test.ts'],
+			files: ['test/cluster/security/attacks.test.ts', 'test/cluster/security/hostile-clients.test.ts'],
 			environment: { ATTACK_SECONDS: '60' },
 			release: { minutes: 3, environment: { ATTACK_SECONDS: '3' } },
 		},

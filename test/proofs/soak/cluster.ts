@@ -1,8 +1,8 @@
 /** The cluster of the soak test: three members with --placement own, mutual TLS, auth, backups and the log archive. */
-import { EtcdCaller } from '../../support/etcd-caller.ts';
-import type { Member } from '../../support/member.ts';
-import { endMembers, startSecureMembers } from '../../support/secure-members.ts';
-import { TestPki } from '../../support/test-pki.ts';
+import { EtcdCaller } from '../../support/clients/etcd-caller.ts';
+import type { Member } from '../../support/members/member.ts';
+import { endMembers, startSecureMembers } from '../../support/members/secure-members.ts';
+import { TestPki } from '../../support/network/test-pki.ts';
 
 export interface SoakMember {
 	readonly member: Member;

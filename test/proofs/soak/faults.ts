@@ -1,8 +1,8 @@
 /** The faults of the soak test. They affect one member at a time, and never the first member. */
 import assert from 'node:assert/strict';
 import { delay, eventually } from '../../support/eventually.ts';
-import type { Member } from '../../support/member.ts';
-import { NotReadyError } from '../../support/server-process.ts';
+import type { Member } from '../../support/members/member.ts';
+import { NotReadyError } from '../../support/processes/server-process.ts';
 import { REGISTRY, type SoakMember } from './cluster.ts';
 
 /** Enough to receive a snapshot of the whole store on a busy machine. */

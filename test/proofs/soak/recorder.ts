@@ -1,9 +1,9 @@
 /** Sends the requests of kube-apiserver to the members that respond, retries those that fail, and records every attempt in a History. */
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
-import type { EtcdCaller } from '../../support/etcd-caller.ts';
+import type { EtcdCaller } from '../../support/clients/etcd-caller.ts';
+import { RpcError } from '../../support/clients/grpc-client.ts';
 import { delay } from '../../support/eventually.ts';
-import { RpcError } from '../../support/grpc-client.ts';
 import { type Change, digestOf, type History } from './history.ts';
 
 const DEADLINE_MS = 5_000;

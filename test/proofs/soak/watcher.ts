@@ -1,5 +1,5 @@
 /** Records all changes that one member reports. When its stream ends, the watcher resumes after the last revision that it received. */
-import type { EtcdCaller } from '../../support/etcd-caller.ts';
+import type { EtcdCaller } from '../../support/clients/etcd-caller.ts';
 import { delay } from '../../support/eventually.ts';
 import { REGISTRY } from './cluster.ts';
 import { type Change, digestOf } from './history.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { type Member, startMember } from '../../support/member.ts';
-import { run } from '../../support/run.ts';
+import { type Member, startMember } from '../../support/members/member.ts';
+import { run } from '../../support/processes/run.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** Ignored by git, so that later runs reuse the build. */

@@ -3,9 +3,9 @@
  * without a response keeps an unknown outcome. One additional client compacts.
  */
 import type { Random } from '../../../src/base/random.ts';
+import { GrpcClient, RpcError } from '../../support/clients/grpc-client.ts';
 import { delay } from '../../support/eventually.ts';
 import { isFullForm } from '../../support/full-form.ts';
-import { GrpcClient, RpcError } from '../../support/grpc-client.ts';
 import type { KvRequest, Operation, Outcome, PutRequest } from '../history.ts';
 import { bigRequest, drawRequest } from './draw-request.ts';
 import { methodOf, shorten } from './kv-codec.ts';

@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
-import type { Method } from '../../support/grpc-client.ts';
+import type { Method } from '../../support/clients/grpc-client.ts';
 import type { Kv, KvRequest, KvResult, Outcome } from '../history.ts';
 
 type Codec = { encode(message: never): { finish(): Uint8Array } };

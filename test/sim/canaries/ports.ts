@@ -1,7 +1,7 @@
 /** Bugs that the simulator's own ports inject, because they cannot be expressed as a patch to the product. */
 import type { Slot } from '../../../src/base/brand.ts';
 import { TREE } from '../../../src/base/store-trees.ts';
-import type { MemoryEngine } from '../../support/memory-engine.ts';
+import type { MemoryEngine } from '../../support/storage/memory-engine.ts';
 import type { Canary } from './canary.ts';
 import { PORT_BUGS } from './planted.ts';
 

@@ -8,7 +8,7 @@ import { TREE } from '../../../src/base/store-trees.ts';
 import { tunedElection } from '../../../src/state/members/tuning-record.ts';
 import { HashKv } from '../../../src/state/mvcc/hash-kv.ts';
 import { readStoreState } from '../../../src/state/mvcc/store-state.ts';
-import type { MemoryEngine } from '../../support/memory-engine.ts';
+import type { MemoryEngine } from '../../support/storage/memory-engine.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 

@@ -9,7 +9,7 @@ import type { Membership } from '../../../src/raft/state.ts';
 import type { MemberRecord } from '../../../src/state/members/record.ts';
 import { list, removedIds } from '../../../src/state/members/table.ts';
 import { readStoreState } from '../../../src/state/mvcc/store-state.ts';
-import type { MemoryEngine } from '../../support/memory-engine.ts';
+import type { MemoryEngine } from '../../support/storage/memory-engine.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 
 export interface KnownTable {

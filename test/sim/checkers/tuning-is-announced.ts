@@ -7,7 +7,7 @@
 import type { Address } from '../../../src/config/settings/roles.ts';
 import type { AnyMessage } from '../../../src/protocol/routes.ts';
 import { tunedElection } from '../../../src/state/members/tuning-record.ts';
-import type { MemoryEngine } from '../../support/memory-engine.ts';
+import type { MemoryEngine } from '../../support/storage/memory-engine.ts';
 import { NoopObserver, type ObservedMember } from '../observer.ts';
 import { verify } from '../verdict.ts';
 

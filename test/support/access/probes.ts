@@ -9,7 +9,7 @@ import { WebSocket } from 'ws';
 import * as messages from '../../../src/protocol/etcdpb/generated/messages.js';
 import { HTTP_RULES } from '../../../src/server/auth/rules.ts';
 import { RPCS } from '../../../src/server/rpc-table.ts';
-import { frame } from '../grpc-client.ts';
+import { frame } from '../clients/grpc-client.ts';
 
 /** Every planted key name and value contains this word. No request does. */
 export const SECRET = 'classified';

@@ -1,8 +1,8 @@
 /** A cluster whose third member receives all peer traffic through a relay, so that a test can hold it back. */
 import { makeTempDirectory } from '../cleanup.ts';
-import { Cluster } from '../cluster.ts';
-import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../member.ts';
-import { Relay } from '../relay.ts';
+import { Cluster } from '../members/cluster.ts';
+import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAddresses } from '../members/member.ts';
+import { Relay } from '../network/relay.ts';
 
 type Flags = Readonly<Record<string, string>>;
 

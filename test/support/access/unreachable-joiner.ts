@@ -1,9 +1,9 @@
 /** A cluster of two voters, and a third voter that has been added but receives no peer traffic, so that it never learns the users and roles. */
 import type { TestContext } from 'node:test';
-import { type ClusterOptions, startCluster } from '../cluster.ts';
 import { eventually } from '../eventually.ts';
-import { clusterSpec, formatInitialCluster, Member } from '../member.ts';
-import { Relay } from '../relay.ts';
+import { type ClusterOptions, startCluster } from '../members/cluster.ts';
+import { clusterSpec, formatInitialCluster, Member } from '../members/member.ts';
+import { Relay } from '../network/relay.ts';
 
 /** Returns once the joiner has given up waiting for a leader. */
 export async function startUnreachableJoiner(t: TestContext, options: Pick<ClusterOptions, 'wrap'> = {}) {

@@ -5,7 +5,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { moveToIdleClass, startScript } from '../idle-process.ts';
+import { moveToIdleClass, startScript } from '../processes/idle-process.ts';
 import type { AttackCommand, Report } from './attacker.ts';
 import type { SwarmStats } from './swarm.ts';
 

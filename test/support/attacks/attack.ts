@@ -1,7 +1,7 @@
 /** Describes an attack: a number of connections that each send an opening, and then more bytes at an interval. swarm.ts executes it. */
 
 export interface Attack {
-	/** The threat's number in test/cluster/advisories.test.ts. */
+	/** The threat's number in test/cluster/security/advisories.test.ts. */
 	readonly threat: string;
 	readonly listener: 'client' | 'peer' | 'tls';
 	/** The number of connections kept open. Connections that the server closes are reopened. */

@@ -1,7 +1,7 @@
 /** Well-behaved clients that run during an attack. Each alternately writes and reads its own key over its own connection, and records latencies. */
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
+import { RpcError } from '../clients/grpc-client.ts';
 import { isFullForm } from '../full-form.ts';
-import { RpcError } from '../grpc-client.ts';
 import { LeanGrpc } from './lean-grpc.ts';
 
 const CLIENTS = 4;

@@ -1,6 +1,6 @@
 /** Attacks with HTTP/2 frames and gRPC messages: floods, HPACK bombs, empty frames, unread responses, and thousands of watchers. */
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
-import { ACK, block, END_HEADERS, END_STREAM, field, frame, PREFACE, setting, TYPE, uint32 } from '../h2-bytes.ts';
+import { ACK, block, END_HEADERS, END_STREAM, field, frame, PREFACE, setting, TYPE, uint32 } from '../clients/h2-bytes.ts';
 import { type Attack, attack, repeat } from './attack.ts';
 
 const MEBIBYTE = 2 ** 20;

@@ -4,8 +4,8 @@
  */
 import { connect, type Socket } from 'node:net';
 import { HpackDecoder } from '../../../src/net/http2/hpack-decoder.ts';
-import { RpcError } from '../grpc-client.ts';
-import { ACK, block, END_HEADERS, END_STREAM, field, frame, PREFACE, setting, TYPE, uint32 } from '../h2-bytes.ts';
+import { RpcError } from '../clients/grpc-client.ts';
+import { ACK, block, END_HEADERS, END_STREAM, field, frame, PREFACE, setting, TYPE, uint32 } from '../clients/h2-bytes.ts';
 
 const UNAVAILABLE = 14;
 const DEADLINE_EXCEEDED = 4;

@@ -1,7 +1,7 @@
 /** Maps the path of each generated page to its generator. */
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { freePort } from '../../support/free-ports.ts';
-import { startMember } from '../../support/member.ts';
+import { startMember } from '../../support/members/member.ts';
+import { freePort } from '../../support/network/free-ports.ts';
 import { configurationPage } from './configuration-page.ts';
 import { errorsPage } from './errors-page.ts';
 import { methodsPage } from './methods-page.ts';

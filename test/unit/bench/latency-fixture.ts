@@ -1,6 +1,7 @@
 /** Synthetic results of the leader-latency benchmark, for tests of the code that reads them. */
-import type { TimedRequest } from '../../../bench/harness/driver.ts';
+
 import { distributionOf, type LatencyRun } from '../../../bench/latency/results.ts';
+import type { TimedRequest } from '../../support/loads/driver.ts';
 
 export const HEAD = {
 	kind: 'leader-latency',

@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { LinkDelay, seededRandom } from '../../../bench/harness/link-delay.ts';
+import { LinkDelay, seededRandom } from '../../support/network/link-delay.ts';
 
 test('bench: link: each direction takes half the RTT', () => {
 	const delay = new LinkDelay(() => ({ roundTrip: 50, jitter: 0, loss: 0 }), seededRandom(1));

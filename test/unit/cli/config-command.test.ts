@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { EVERY_SECTION, SAMPLE } from '../../support/etcd-config-files.ts';
-import { Member, makeAddresses, quorateCommand, withFreshPorts } from '../../support/member.ts';
-import { run } from '../../support/run.ts';
+import { EVERY_SECTION, SAMPLE } from '../../support/from-etcd/etcd-config-files.ts';
+import { Member, makeAddresses, quorateCommand, withFreshPorts } from '../../support/members/member.ts';
+import { run } from '../../support/processes/run.ts';
 
 function check(file: string): ReturnType<typeof run> {
 	const { command, args } = quorateCommand(['config', 'check', file]);

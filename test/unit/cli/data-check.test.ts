@@ -13,7 +13,7 @@ import { openDaemonStore } from '../../../src/storage/store/daemon-store.ts';
 import { scanStore } from '../../../src/storage/store/integrity-scan.ts';
 import { openWal } from '../../../src/storage/wal/files/open-wal.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../support/cleanup.ts';
-import { batch } from '../../support/log-fixtures.ts';
+import { batch } from '../../support/storage/log-fixtures.ts';
 
 const PAGE = 4_096;
 const base = makeTempDirectory('data-check');

@@ -16,8 +16,8 @@ import { readTrust } from '../../../src/net/tls/trust-files.ts';
 import { readJoined, writeJoined } from '../../../src/storage/data-dir/joined-file.ts';
 import { writeChecksummedFile } from '../../../src/storage/fs/checksummed-file.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { securityFlags } from '../../support/secure-members.ts';
-import { type CertificateFiles, TestPki } from '../../support/test-pki.ts';
+import { securityFlags } from '../../support/members/secure-members.ts';
+import { type CertificateFiles, TestPki } from '../../support/network/test-pki.ts';
 
 type Flags = Readonly<Record<string, string>>;
 

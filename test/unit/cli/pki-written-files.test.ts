@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { runPki } from '../../../src/cli/pki.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 
 const SAVED: Readonly<Record<string, (text: string) => Buffer>> = {
 	'with a byte order mark and CRLF': (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`),

@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { type PkiArguments, readPkiArguments } from '../../../src/cli/arguments/pki.ts';
 import { runPki } from '../../../src/cli/pki.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { quorateCommand } from '../../support/member.ts';
-import { type RunResult, run } from '../../support/run.ts';
+import { quorateCommand } from '../../support/members/member.ts';
+import { type RunResult, run } from '../../support/processes/run.ts';
 
 function refusal(argv: string): string {
 	const read = readPkiArguments(argv.split(' '));

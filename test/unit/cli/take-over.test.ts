@@ -1,4 +1,4 @@
-/** Takeover of synthetic etcd data directories, for cases that are rare or slow to produce with a real etcd (test/cluster/take-over.test.ts). */
+/** Takeover of synthetic etcd data directories, for cases that are rare or slow to produce with a real etcd (test/cluster/from-etcd/take-over.test.ts). */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,9 +14,9 @@ import { encodeUint64 } from '../../../src/storage/etcd/bbolt/etcd-schema.ts';
 import { WAL_RECORD } from '../../../src/storage/etcd/wal/wal-records.ts';
 import { openWal } from '../../../src/storage/wal/files/open-wal.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { digestDirectory } from '../../support/directory-digest.ts';
-import { ETCD_MEMBER, type EtcdFolderOptions, FIRST_ROWS, makeEtcdFolder, message, walEntry, walFile } from '../../support/etcd-folder.ts';
-import { readStoreContent } from '../../support/store-content.ts';
+import { ETCD_MEMBER, type EtcdFolderOptions, FIRST_ROWS, makeEtcdFolder, message, walEntry, walFile } from '../../support/from-etcd/etcd-folder.ts';
+import { digestDirectory } from '../../support/storage/directory-digest.ts';
+import { readStoreContent } from '../../support/storage/store-content.ts';
 
 const put = (index: number, key: string) => walEntry({ index, term: 1, data: message([4, message([1, key], [2, 'v'])]) });
 /** The database has applied entry 2, and the WAL ends at entry 3. */

@@ -6,7 +6,7 @@ import type { Config } from '../../../src/config/config.ts';
 import { effectiveFields } from '../../../src/config/effective.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { OPTION_NAMES, optionSpec } from '../../../src/config/options/table.ts';
-import { EVERY_SECTION, SAMPLE } from '../../support/etcd-config-files.ts';
+import { EVERY_SECTION, SAMPLE } from '../../support/from-etcd/etcd-config-files.ts';
 
 function read(text: string): { readonly config: Config; readonly warnings: readonly string[] } {
 	const loaded = loadConfig(['--config-file', 'f.yml'], {}, () => ({ ok: true, text }));

@@ -11,9 +11,9 @@ import { listenPeers } from '../../../src/net/peers/listen.ts';
 import { peerTiming } from '../../../src/net/peers/timing.ts';
 import { TlsMaterial } from '../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
+import { frame, PREFACE, TYPE } from '../../support/clients/h2-bytes.ts';
 import { eventually } from '../../support/eventually.ts';
-import { frame, PREFACE, TYPE } from '../../support/h2-bytes.ts';
-import { TestPki } from '../../support/test-pki.ts';
+import { TestPki } from '../../support/network/test-pki.ts';
 import { FrontEndHarness } from '../server/grpc/front-end-harness.ts';
 
 /** Requires no client certificate. */

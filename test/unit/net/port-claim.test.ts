@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { claimPorts } from '../../../src/net/bind-url.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { freePort } from '../../support/free-ports.ts';
+import { freePort } from '../../support/network/free-ports.ts';
 
 const SOCKETS = 30;
 

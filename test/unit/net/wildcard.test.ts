@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { bindUrls, claimPorts } from '../../../src/net/bind-url.ts';
-import { freePort } from '../../support/free-ports.ts';
+import { freePort } from '../../support/network/free-ports.ts';
 
 const OPTION = '--listen-client-urls';
 

@@ -4,16 +4,16 @@ import { appendFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { checkQualification } from '../../../src/packaging/release-qualification.ts';
-import { qualify } from '../../prove-release.ts';
-import { REPORT } from '../../prove-report.ts';
-import { PROVE_ROWS } from '../../prove-rows.ts';
+import { qualify } from '../../runner/prove-release.ts';
+import { REPORT } from '../../runner/prove-report.ts';
+import { PROVE_ROWS } from '../../runner/prove-rows.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
 async function makeRoot({ missing = '', failed = '' } = {}) {
 	const root = makeTempDirectory('qualification');
 	const version = '1.0.0';
 	mkdirSync(join(root, 'test'));
-	symlinkSync(resolve('test/prove.ts'), join(root, 'test/prove.ts'));
+	symlinkSync(resolve('test/runner/prove.ts'), join(root, 'test/runner/prove.ts'));
 	writeFileSync(join(root, 'package.json'), JSON.stringify({ version }));
 	const rows = Object.fromEntries(Object.entries(PROVE_ROWS).filter(([name]) => name !== missing));
 	const prove = async ({ name }) => ({ result: name === failed ? 'failed' : 'passed', commit: 'abc' });

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { qualify, summarize } from '../../prove-release.ts';
-import { readReport } from '../../prove-report.ts';
-import { PROVE_GROUPS, PROVE_ROWS } from '../../prove-rows.ts';
+import { qualify, summarize } from '../../runner/prove-release.ts';
+import { readReport } from '../../runner/prove-report.ts';
+import { PROVE_GROUPS, PROVE_ROWS } from '../../runner/prove-rows.ts';
+import { SUITE_FILES } from '../../runner/tiers.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { SUITE_FILES } from '../../tiers.ts';
 
 const rowOf = (minutes, ROUNDS = '2') => ({ environment: { ROUNDS: '20' }, inBothPlacements: true, release: { minutes, environment: { ROUNDS } } });
 

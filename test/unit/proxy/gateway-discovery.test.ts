@@ -9,8 +9,8 @@ import { createServer, type Server } from 'node:tls';
 import type { Logger } from '../../../src/protocol/interfaces/logger.ts';
 import { readArguments } from '../../../src/proxy/arguments.ts';
 import { GATEWAY_FLAGS, readGatewaySettings } from '../../../src/proxy/gateway/settings.ts';
-import { DnsServer } from '../../support/dns-server.ts';
-import { TestPki } from '../../support/test-pki.ts';
+import { DnsServer } from '../../support/network/dns-server.ts';
+import { TestPki } from '../../support/network/test-pki.ts';
 
 const DOMAIN = 'example.test';
 

@@ -1,7 +1,7 @@
 // Needs: namespaces
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 
 const SUBJECT = new URL('../../../src/runtime/kill-process.ts', import.meta.url).href;
 const IN_WORKER = `import('${SUBJECT}').then(({ killProcess }) => killProcess())`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { KvClient } from '../../support/kv-client.ts';
+import { KvClient } from '../../support/clients/kv-client.ts';
 
 test('support: grpc client: a call to a server that accepts and never reads ends at its deadline', async (t) => {
 	const server = createServer({ pauseOnConnect: true });

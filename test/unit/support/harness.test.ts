@@ -3,15 +3,15 @@
 // Needs: etcd
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { DEAD_URL } from '../../support/dead-urls.ts';
+import { RpcError } from '../../support/clients/grpc-client.ts';
+import { KvClient } from '../../support/clients/kv-client.ts';
 import { eventually } from '../../support/eventually.ts';
-import { RpcError } from '../../support/grpc-client.ts';
-import { KvClient } from '../../support/kv-client.ts';
-import { type Member, startEtcd } from '../../support/member.ts';
-import { PutWorkload } from '../../support/put-workload.ts';
-import { run } from '../../support/run.ts';
-import { runSequentially } from '../../support/run-sequentially.ts';
-import { NotReadyError, ServerProcess } from '../../support/server-process.ts';
+import { PutWorkload } from '../../support/loads/put-workload.ts';
+import { type Member, startEtcd } from '../../support/members/member.ts';
+import { DEAD_URL } from '../../support/network/dead-urls.ts';
+import { run } from '../../support/processes/run.ts';
+import { runSequentially } from '../../support/processes/run-sequentially.ts';
+import { NotReadyError, ServerProcess } from '../../support/processes/server-process.ts';
 
 let etcd: Member;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MaxRegister, toRegisterValue } from '../../support/max-register.ts';
+import { MaxRegister, toRegisterValue } from '../../support/loads/max-register.ts';
 
 test('max register: a read that overlaps a write may return either value', () => {
 	const register = new MaxRegister('r');

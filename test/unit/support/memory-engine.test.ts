@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { engineConformance } from '../../support/engine-conformance.ts';
-import { MemoryEngine } from '../../support/memory-engine.ts';
+import { engineConformance } from '../../support/storage/engine-conformance.ts';
+import { MemoryEngine } from '../../support/storage/memory-engine.ts';
 
 engineConformance('memory', () => new MemoryEngine(['one', 'two']));
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { followSteps } from '../../support/page-follow.ts';
-import type { PageStep } from '../../support/page-steps.ts';
+import { followSteps } from '../../support/manual/page-follow.ts';
+import type { PageStep } from '../../support/manual/page-steps.ts';
 
 const DEFAULT_STEP = { terminal: '', isInstall: false, isExample: false, isUnordered: false, section: '', location: 'page:1' };
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../../support/run.ts';
+import { run } from '../../support/processes/run.ts';
 
 const SCRIPT = `
 import fc from '${import.meta.resolve('../../support/fast-check.ts')}';

@@ -1,7 +1,7 @@
 /**
  * The WAL's interface to its segment files. Segments have a fixed size and are zero-filled before use, so that an fsync need not update file
  * metadata. All calls are synchronous except fsyncInBackground(). An I/O error throws a FatalError (disk_failed, disk_full), as do all later calls.
- * Implemented by storage/wal/files/files.ts, and in memory for tests (test/support/wal-disk.ts).
+ * Implemented by storage/wal/files/files.ts, and in memory for tests (test/support/storage/wal-disk.ts).
  */
 export interface Segment {
 	/** Assigned from 1 and never reused. */

@@ -11,8 +11,8 @@ import type { Propose } from '../../../../src/protocol/messages.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 type Posted = Routes['api']['raft' | 'store'];
 

@@ -4,7 +4,7 @@ import { LeaderLogger } from '../../../../src/actors/api/elections.ts';
 import type { Slot, Term } from '../../../../src/base/brand.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { putMember } from '../../../../src/state/members/storage.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const view = (leader: number, term: number) => ({ role: 'follower' as const, leader: leader as Slot, term: term as Term });
 

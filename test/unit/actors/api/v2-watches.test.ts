@@ -8,7 +8,7 @@ import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import type { V2Watch, V2WatchRequest } from '../../../../src/protocol/interfaces/v2-watches.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { encodeV2Request, V2_OPERATION } from '../../../../src/state/v2/request-codec.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const encoder = new TextEncoder();
 const NOTHING = new Uint8Array(0);

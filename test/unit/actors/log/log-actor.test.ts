@@ -9,10 +9,10 @@ import type { Append, PeerFrame } from '../../../../src/protocol/messages.ts';
 import { EngineLogStore } from '../../../../src/storage/wal/engine-log-store.ts';
 import { LOG_TREE_NAMES } from '../../../../src/storage/wal/layout.ts';
 import type { LogBatch } from '../../../../src/storage/wal/log-store.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
-import { batch, columns, newLogEngine } from '../../../support/log-fixtures.ts';
-import { WalMedium } from '../../../support/log-media.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
+import { batch, columns, newLogEngine } from '../../../support/storage/log-fixtures.ts';
+import { WalMedium } from '../../../support/storage/log-media.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 type Posted = readonly [to: string, message: { readonly kind: string } & Record<string, unknown>];
 

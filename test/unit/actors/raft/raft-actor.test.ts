@@ -14,7 +14,7 @@ import type { PeerMessage } from '../../../../src/raft/message.ts';
 import type { PlacementReport, TransferReason } from '../../../../src/raft/placement/report.ts';
 import { ENTRY_KIND, type Membership } from '../../../../src/raft/state.ts';
 import { append as appendRequest } from '../../../paper/lone-member.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { bySlot, report } from '../../raft/placement/reports.ts';
 
 type Posted = { [To in Target<'raft'>]: { readonly to: To; readonly message: Routes['raft'][To]; readonly workerId: number } }[Target<'raft'>];

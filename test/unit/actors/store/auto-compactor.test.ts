@@ -4,7 +4,7 @@ import { AutoCompactor, type AutoCompactorOptions } from '../../../../src/actors
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { decodeCompact } from '../../../../src/protocol/etcdpb/kv-codec.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
-import { FakeProposer } from '../../../support/fake-proposer.ts';
+import { FakeProposer } from '../../../support/fakes/fake-proposer.ts';
 
 /** A keyspace that grows by one revision per tick, starting at 1. Proposals settle immediately with `code`, or never if it is null. */
 class Subject {

@@ -6,7 +6,7 @@ import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/me
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
 import fc from '../../../support/fast-check.ts';
-import { digestTrees } from '../../../support/tree-digest.ts';
+import { digestTrees } from '../../../support/storage/tree-digest.ts';
 import { deleteRange, put, range, txn } from '../../state/mvcc/arbitraries.ts';
 import { toWire } from '../../state/mvcc/kv-wire.ts';
 import { command, requestId, StoreHarness } from './store-harness.ts';

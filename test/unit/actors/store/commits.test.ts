@@ -7,7 +7,7 @@ import { wakesReceiver } from '../../../../src/protocol/wake-ups.ts';
 import { readBody } from '../../../../src/state/mvcc/history.ts';
 import { decodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
 import { encodeTenant } from '../../../../src/state/tenants/tenant.ts';
-import { DeferringEngine } from '../../../support/deferring-engine.ts';
+import { DeferringEngine } from '../../../support/storage/deferring-engine.ts';
 import { bytes, text } from '../api/api-harness.ts';
 import { putBody, putCommand, requestId, StoreHarness } from './store-harness.ts';
 

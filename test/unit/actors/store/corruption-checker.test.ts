@@ -6,8 +6,8 @@ import type { RequestId, Term } from '../../../../src/base/brand.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { decodeAlarm } from '../../../../src/protocol/etcdpb/alarm-codec.ts';
 import type { PeerHash } from '../../../../src/protocol/messages.ts';
-import { CountedSlice } from '../../../support/counted-slice.ts';
-import { FakeProposer } from '../../../support/fake-proposer.ts';
+import { CountedSlice } from '../../../support/fakes/counted-slice.ts';
+import { FakeProposer } from '../../../support/fakes/fake-proposer.ts';
 import { putCommand, SELF, StoreHarness } from './store-harness.ts';
 
 const FIRST_TICKS = 5;

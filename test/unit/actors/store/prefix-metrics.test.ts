@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { prefixMetrics } from '../../../../src/actors/store/metrics.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { SpaceMap } from '../../../../src/state/usage/space-map.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 function mapWith(keys: readonly string[]): SpaceMap {
 	const map = new SpaceMap();

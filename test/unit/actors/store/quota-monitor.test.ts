@@ -5,8 +5,8 @@ import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { decodeAlarm } from '../../../../src/protocol/etcdpb/alarm-codec.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { ALARM, type Alarm, raiseAlarm } from '../../../../src/state/alarms/table.ts';
-import { FakeProposer } from '../../../support/fake-proposer.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { FakeProposer } from '../../../support/fakes/fake-proposer.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { TestEnvironment } from './store-harness.ts';
 
 const QUOTA_BYTES = 1_000;

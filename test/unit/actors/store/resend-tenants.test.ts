@@ -9,7 +9,7 @@ import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { encodePublish } from '../../../../src/state/members/commands.ts';
 import { encodeTenant } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant, listTenants } from '../../../../src/state/tenants/tenant-tree.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { SELF, SLOT, StoreHarness } from './store-harness.ts';
 
 const LIMITS = { bytes: null, keys: 3, leases: null, watches: null, requests: null };

@@ -8,7 +8,7 @@ import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/me
 import { RESPONSE_OUTLINED } from '../../../../src/protocol/outline-messages.ts';
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { BOOT, command, SELF, StoreHarness } from './store-harness.ts';
 
 const KEYS = ['a', 'b', 'c'].map((key) => Buffer.from(key));

@@ -16,9 +16,9 @@ import { ENTRY_KIND, type EntryKind } from '../../../../src/raft/state.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
 import { encodeBootstrap } from '../../../../src/state/members/commands.ts';
 import { appliedPoint } from '../../../../src/state/mvcc/store-state.ts';
-import { CountedSlice } from '../../../support/counted-slice.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
-import { NO_MAINTENANCE } from '../../../support/no-maintenance.ts';
+import { CountedSlice } from '../../../support/fakes/counted-slice.ts';
+import { NO_MAINTENANCE } from '../../../support/fakes/no-maintenance.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const SELF = 'a1';
 export const CLUSTER = 'c0ffee';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { StoreHasher } from '../../../../src/actors/store/hasher.ts';
 import { CODES } from '../../../../src/base/error-codes.ts';
 import { HashKv } from '../../../../src/state/mvcc/hash-kv.ts';
-import { CountedSlice } from '../../../support/counted-slice.ts';
+import { CountedSlice } from '../../../support/fakes/counted-slice.ts';
 import { putCommand, StoreHarness } from './store-harness.ts';
 
 const PUTS = 4_000;

@@ -7,8 +7,8 @@ import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { addDeadline } from '../../../../src/state/v2/deadlines.ts';
 import { encodeV2Sync } from '../../../../src/state/v2/expiry.ts';
 import { ROOT } from '../../../../src/state/v2/nodes.ts';
-import { FakeProposer } from '../../../support/fake-proposer.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { FakeProposer } from '../../../support/fakes/fake-proposer.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { TestEnvironment } from './store-harness.ts';
 
 const DEADLINE = 1_700_000_000_000;

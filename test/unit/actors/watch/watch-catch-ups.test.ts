@@ -7,7 +7,7 @@ import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { RecentHistory } from '../../../../src/state/watch/recent-history.ts';
 import { toWatchedKeys } from '../../../../src/state/watch/watched-keys.ts';
 import { Watcher, WatchStream } from '../../../../src/state/watch/watcher.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const LIVE_REVISION = 50;
 

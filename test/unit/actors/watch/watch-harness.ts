@@ -12,8 +12,8 @@ import { makeHeaderIds } from '../../../../src/protocol/etcdpb/response-header.t
 import type { Inbox, Routes } from '../../../../src/protocol/routes.ts';
 import type { WatchCreate, WatchPage, WatchResponses } from '../../../../src/protocol/watch-messages.ts';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { textOf } from '../../state/mvcc/model.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 

@@ -5,7 +5,7 @@ import { discoverEndpoints } from '../../../../src/admin/ctl/discover.ts';
 import type { FlagValues } from '../../../../src/admin/ctl/flag-values.ts';
 import { GLOBAL_FLAGS } from '../../../../src/admin/ctl/global-flags.ts';
 import { parse } from '../../../../src/admin/ctl/parse.ts';
-import { DnsServer } from '../../../support/dns-server.ts';
+import { DnsServer } from '../../../support/network/dns-server.ts';
 
 const ROOT = { name: 'ctl', short: '', sharedFlags: GLOBAL_FLAGS, load: async () => async () => {} };
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { quorateCtl } from '../../../support/quorate-ctl.ts';
+import { quorateCtl } from '../../../support/clients/quorate-ctl.ts';
 import { FrontEndHarness } from '../../server/grpc/front-end-harness.ts';
 
 test('ctl: snapshot save: a directory with the name of the partial file is kept', async (t) => {

@@ -5,7 +5,7 @@ import { type ClusterPorts, examineCluster } from '../../../../src/admin/doctor/
 import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import type { ClusterEvent, MemberRow } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { findAlerts } from '../../../../src/server/dashboard/alerts.ts';
-import { foundIn } from '../../../support/doctor.ts';
+import { foundIn } from '../../../support/members/doctor.ts';
 
 const NAMES = ['m1', 'm2', 'm3'];
 const urlOf = (name: string): string => `http://${name}.test:2379`;

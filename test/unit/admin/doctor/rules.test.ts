@@ -6,7 +6,7 @@ import { exitCodeOf } from '../../../../src/admin/doctor/finding.ts';
 import { diagnosisLines } from '../../../../src/admin/doctor/format.ts';
 import type { MachineFacts } from '../../../../src/admin/doctor/member/facts.ts';
 import { judgeCertificates, judgeMachine } from '../../../../src/admin/doctor/member/rules.ts';
-import { foundIn } from '../../../support/doctor.ts';
+import { foundIn } from '../../../support/members/doctor.ts';
 
 const GIBIBYTE = 2 ** 30;
 const NO_COLORS = { paint: (_colour: string, text: string) => text };

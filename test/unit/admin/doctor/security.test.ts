@@ -9,9 +9,9 @@ import { collectFacts } from '../../../../src/admin/doctor/member/collect.ts';
 import type { MemberFacts } from '../../../../src/admin/doctor/member/facts.ts';
 import { judgeTlsFiles } from '../../../../src/admin/doctor/member/rules.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { foundIn } from '../../../support/doctor.ts';
-import { securityFlags } from '../../../support/secure-members.ts';
-import { type CertificateFiles, TestPki } from '../../../support/test-pki.ts';
+import { foundIn } from '../../../support/members/doctor.ts';
+import { securityFlags } from '../../../support/members/secure-members.ts';
+import { type CertificateFiles, TestPki } from '../../../support/network/test-pki.ts';
 
 type Flags = Readonly<Record<string, string>>;
 

@@ -12,10 +12,10 @@ import { examineUnstarted } from '../../../../src/admin/doctor/unstarted/examine
 import { writeJoined } from '../../../../src/storage/data-dir/joined-file.ts';
 import { decodeIdentity, IDENTITY_FILE } from '../../../../src/storage/data-dir/member-identity.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { foundIn } from '../../../support/doctor.ts';
-import { freePorts } from '../../../support/free-ports.ts';
-import { run } from '../../../support/run.ts';
-import { TestPki } from '../../../support/test-pki.ts';
+import { foundIn } from '../../../support/members/doctor.ts';
+import { freePorts } from '../../../support/network/free-ports.ts';
+import { TestPki } from '../../../support/network/test-pki.ts';
+import { run } from '../../../support/processes/run.ts';
 
 /** The data directory of a member named m after a clean shutdown. */
 const STOPPED = fileURLToPath(new URL('../../../compat/9ac9c4e/stopped.tar.gz', import.meta.url));

@@ -1,4 +1,4 @@
-/** Tests `quorate upgrade --check` on data, options and members of other versions. test/cluster/doctor.test.ts tests it on a running cluster. */
+/** Tests `quorate upgrade --check` on data, options and members of other versions. test/cluster/monitoring/doctor.test.ts tests it on a running cluster. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,8 +9,8 @@ import { checkMemberUpgrade } from '../../../../src/admin/doctor/upgrade/member.
 import { compareVersions, judgePause, judgeVersions, upgradeSteps } from '../../../../src/admin/doctor/upgrade/rules.ts';
 import type { ClusterState } from '../../../../src/protocol/interfaces/dashboard-state.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { foundIn } from '../../../support/doctor.ts';
-import { run } from '../../../support/run.ts';
+import { foundIn } from '../../../support/members/doctor.ts';
+import { run } from '../../../support/processes/run.ts';
 
 const STOPPED = fileURLToPath(new URL('../../../compat/9ac9c4e/stopped.tar.gz', import.meta.url));
 

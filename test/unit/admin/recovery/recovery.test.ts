@@ -10,8 +10,8 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { hasEtcdBarrier } from '../../../../src/storage/data-dir/etcd-barrier.ts';
 import { openReadOnlyStore } from '../../../../src/storage/store/read-only-store.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { digestDirectory } from '../../../support/directory-digest.ts';
-import { makeMemberDirectory, type StoredMember } from '../../../support/lost-cluster.ts';
+import { makeMemberDirectory, type StoredMember } from '../../../support/members/lost-cluster.ts';
+import { digestDirectory } from '../../../support/storage/directory-digest.ts';
 
 const NOW = new Date(0);
 const base = makeTempDirectory('recovery');

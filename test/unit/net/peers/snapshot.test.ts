@@ -13,8 +13,8 @@ import { SnapshotReceiver } from '../../../../src/net/peers/snapshots/receiver.t
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../../src/protocol/interfaces/peer-links.ts';
 import { freeBytesAt } from '../../../../src/storage/fs/full-disk.ts';
-import { CuttingProxy } from '../../../support/cutting-proxy.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { CuttingProxy } from '../../../support/network/cutting-proxy.ts';
 import { addressOf, CLUSTER_ID, introduce, TestCluster, type TestMember } from './peer-harness.ts';
 
 const LIMIT = { timeout: 60_000 };

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
 import { alternativeNames, type Lookups, normalizeSerial, refusalOfAddress } from '../../../../src/net/tls/certificate-rules.ts';
-import { TestPki } from '../../../support/test-pki.ts';
+import { TestPki } from '../../../support/network/test-pki.ts';
 
 const NO_DNS: Lookups = { addressesOf: async () => [], namesOf: async () => [] };
 const DNS: Lookups = {

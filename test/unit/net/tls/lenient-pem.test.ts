@@ -12,8 +12,8 @@ import { makeSecureServer } from '../../../../src/net/tls/secure-server.ts';
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { openJwtSigner } from '../../../../src/server/transport/access/jwt-library.ts';
-import { run } from '../../../support/run.ts';
-import { type CertificateFiles, TestPki } from '../../../support/test-pki.ts';
+import { type CertificateFiles, TestPki } from '../../../support/network/test-pki.ts';
+import { run } from '../../../support/processes/run.ts';
 
 let pki: TestPki;
 let own: CertificateFiles;

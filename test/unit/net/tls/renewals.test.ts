@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { MemberRenewals, noteIssued, renew, renewSelfSigned, serialsOf } from '../../../../src/net/tls/authority.ts';
 import { issueCertificate, makeSelfSigned } from '../../../../src/net/tls/x509-library.ts';
-import { TestPki } from '../../../support/test-pki.ts';
+import { TestPki } from '../../../support/network/test-pki.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

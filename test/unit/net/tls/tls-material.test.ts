@@ -12,8 +12,8 @@ import { fetchText } from '../../../../src/net/peers/http-client.ts';
 import { RefusalLog } from '../../../../src/net/tls/refusal-log.ts';
 import { TlsMaterial, warnOfExpiry } from '../../../../src/net/tls/tls-material.ts';
 import type { Logger } from '../../../../src/protocol/interfaces/logger.ts';
-import { run } from '../../../support/run.ts';
-import { type CertificateFiles, type TestCertificate, TestPki } from '../../../support/test-pki.ts';
+import { type CertificateFiles, type TestCertificate, TestPki } from '../../../support/network/test-pki.ts';
+import { run } from '../../../support/processes/run.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

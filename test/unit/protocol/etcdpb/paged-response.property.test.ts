@@ -20,8 +20,8 @@ import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { type Operation, rangeOf } from '../../../../src/state/mvcc/operations.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
 import fc from '../../../support/fast-check.ts';
+import { similarValue } from '../../../support/loads/similar-values.ts';
 import { testSeed } from '../../../support/seed.ts';
-import { similarValue } from '../../../support/similar-values.ts';
 import { deleteRange, put, range, txn } from '../../state/mvcc/arbitraries.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Type } from 'protobufjs';
-import { ETCD_VERSION } from '../../../support/etcd-from-go.ts';
-import { requestTypes } from '../../../support/request-types.ts';
+import { requestTypes } from '../../../support/clients/request-types.ts';
+import { ETCD_VERSION } from '../../../support/from-etcd/etcd-from-go.ts';
 
 /** The etcd release whose .proto files were compared with quorate's. */
 const COMPARED_WITH = '3.7';

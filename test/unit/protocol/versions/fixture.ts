@@ -6,7 +6,7 @@ import { bootstrap, publish } from '../../../../src/state/members/table.ts';
 import { executeVersionCommand, recordOwnVersion } from '../../../../src/state/members/version-commands.ts';
 import { clusterVersions } from '../../../../src/state/members/versions.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const FOUNDING = {
 	clusterId: 'c',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.ts';
-import { openWorkerPair } from '../../../support/worker-pair.ts';
+import { openWorkerPair } from '../../../support/fakes/worker-pair.ts';
 
 test('shared: worker group: a query returns the result of each worker, its own first', async () => {
 	const [first, second] = openWorkerPair();

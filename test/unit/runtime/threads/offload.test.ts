@@ -9,8 +9,8 @@ import { PASSWORD_MATCH, PASSWORD_MISMATCH } from '../../../../src/protocol/offl
 import { OffloadPool } from '../../../../src/runtime/threads/offload.ts';
 import { ExportProgress } from '../../../../src/storage/fs/export-progress.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
-import { openBbolt } from '../../../support/bbolt-memory.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
+import { openBbolt } from '../../../support/from-etcd/bbolt-memory.ts';
 
 const EXPORTS_MAX = 16;
 const PASSWORDS_MAX = 64;

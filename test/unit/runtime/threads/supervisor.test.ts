@@ -7,7 +7,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { EXIT_CODES, type FatalReason } from '../../../../src/base/exit-codes.ts';
-import { type Ended, startScript } from '../../../support/child-process.ts';
+import { type Ended, startScript } from '../../../support/processes/child-process.ts';
 
 const MEMBER = fileURLToPath(new URL('./fixtures/failing-member.ts', import.meta.url));
 

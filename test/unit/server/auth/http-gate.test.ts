@@ -1,4 +1,4 @@
-/** How the HTTP gate audits a client that disconnects before the response. Admission is tested in test/cluster/auth-routes.test.ts. */
+/** How the HTTP gate audits a client that disconnects before the response. Admission is tested in test/cluster/security/auth-routes.test.ts. */
 import assert from 'node:assert/strict';
 import { createServer, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -7,8 +7,8 @@ import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { type SimpleTokenPorts, SimpleTokens } from '../../../../src/server/auth/simple-tokens.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { putToken } from '../../../../src/state/auth/token-tree.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
-import { openWorkerPair } from '../../../support/worker-pair.ts';
+import { openWorkerPair } from '../../../support/fakes/worker-pair.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const TTL_SECONDS = 16;
 const LETTERS = 'abcdefghijklmnop';

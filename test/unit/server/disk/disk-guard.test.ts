@@ -7,7 +7,7 @@ import type { LeaderView } from '../../../../src/protocol/interfaces/api-worker.
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { DiskGuard } from '../../../../src/server/disk/disk-guard.ts';
 import { bootstrap } from '../../../../src/state/members/table.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const HEALTHY: DiskState = { roomBytes: 2 ** 30, isSlow: false };
 const SHORT: DiskState = { roomBytes: -1, isSlow: false };

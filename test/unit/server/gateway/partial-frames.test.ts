@@ -8,8 +8,8 @@ import { type TestContext, test } from 'node:test';
 import { WebSocketServer } from 'ws';
 import { LinesSink } from '../../../../src/server/gateway/sinks.ts';
 import { WebSocketFrames } from '../../../../src/server/gateway/websocket-frames.ts';
+import { RawStream, WEBSOCKET } from '../../../support/clients/raw-stream.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { RawStream, WEBSOCKET } from '../../../support/raw-stream.ts';
 
 async function openWebSocket(t: TestContext) {
 	const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });

@@ -5,7 +5,7 @@ import { GATEWAY_METHODS } from '../../../../src/server/gateway/methods.ts';
 import { PiecewiseJson } from '../../../../src/server/gateway/piecewise-json.ts';
 import { ResponseWriter } from '../../../../src/server/gateway/response-writer.ts';
 import { messageToJson } from '../../../../src/server/gateway/to-json.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 
 const method = GATEWAY_METHODS.get('/v3/watch');
 const events = [1, 3_000_000, 0, 2_000_000].map((bytes) => ({ kv: { key: Buffer.from('k'), value: Buffer.alloc(bytes, 'v') } }));

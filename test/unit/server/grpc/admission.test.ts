@@ -9,7 +9,7 @@ import { kvMethods } from '../../../../src/server/grpc/kv-service.ts';
 import { OverloadGuard } from '../../../../src/server/overload/overload-guard.ts';
 import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
-import { STOPPED_CLOCK, unlimitedPools } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK, unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const GET = { key: Buffer.from('k') };

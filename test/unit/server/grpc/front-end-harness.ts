@@ -10,7 +10,7 @@ import { WorkerGroup } from '../../../../src/runtime/shared-limits/worker-group.
 import type { HttpRoute } from '../../../../src/server/http/router.ts';
 import { openWorkerAccess } from '../../../../src/server/transport/access/worker-access.ts';
 import { type FrontEnd, type FrontEndOptions, openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { CLUSTER_ID, MEMBER_IDS, MemoryWorker } from './memory-worker.ts';
 

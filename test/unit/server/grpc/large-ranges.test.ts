@@ -12,9 +12,9 @@ import { compactSlice } from '../../../../src/state/mvcc/compaction.ts';
 import { executeCompact, executePut } from '../../../../src/state/mvcc/execute.ts';
 import { LATEST } from '../../../../src/state/mvcc/latest-tree.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
+import { frame } from '../../../support/clients/grpc-client.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { frame } from '../../../support/grpc-client.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 const KEYS = 6_000;

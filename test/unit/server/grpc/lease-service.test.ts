@@ -4,8 +4,8 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { COMMAND_KIND } from '../../../../src/protocol/command.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
-import { RpcError } from '../../../support/grpc-client.ts';
-import { LeaseClient } from '../../../support/lease-client.ts';
+import { RpcError } from '../../../support/clients/grpc-client.ts';
+import { LeaseClient } from '../../../support/clients/lease-client.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 let harness: FrontEndHarness;

@@ -24,7 +24,7 @@ import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { currentRevision, readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const CLUSTER_ID = 'abc';
 export const MEMBER_IDS = ['1f', '2e', 'f000000000000003'] as const;

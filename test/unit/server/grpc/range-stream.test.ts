@@ -18,7 +18,7 @@ import { AuthTableCache } from '../../../../src/state/auth/auth-table.ts';
 import { ANONYMOUS } from '../../../../src/state/auth/identity.ts';
 import { writeMigration } from '../../../../src/state/migration/record.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const ALL = { key: Buffer.from('k'), range_end: Buffer.from('l'), serializable: true };

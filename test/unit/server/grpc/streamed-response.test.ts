@@ -13,7 +13,7 @@ import { SortMemory } from '../../../../src/server/grpc/sort-memory.ts';
 import { StreamedResponse } from '../../../../src/server/grpc/streamed-response.ts';
 import { ResponseQueue } from '../../../../src/server/memory/response-queue.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { STOPPED_CLOCK } from '../../../support/idle-ports.ts';
+import { STOPPED_CLOCK } from '../../../support/fakes/idle-ports.ts';
 import { MemoryWorker } from './memory-worker.ts';
 
 const MEBIBYTE = 2 ** 20;

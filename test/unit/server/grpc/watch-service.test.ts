@@ -5,8 +5,8 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { etcdserverpb as pb } from '../../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromNumber } from '../../../../src/protocol/etcdpb/long-id.ts';
 import type { Routes } from '../../../../src/protocol/routes.ts';
+import { WatchStreamClient } from '../../../support/clients/watch-stream.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { WatchStreamClient } from '../../../support/watch-stream.ts';
 import { FrontEndHarness } from './front-end-harness.ts';
 
 type Posted = Routes['api']['watch'];

@@ -10,8 +10,8 @@ import { ANONYMOUS, type Identity } from '../../../../src/state/auth/identity.ts
 import { LEASES } from '../../../../src/state/mvcc/lease-tree.ts';
 import { encodeTenant, type TenantLimits } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant } from '../../../../src/state/tenants/tenant-tree.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
-import { openWorkerPair } from '../../../support/worker-pair.ts';
+import { openWorkerPair } from '../../../support/fakes/worker-pair.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const NO_LIMITS = { bytes: null, keys: null, leases: null, watches: null, requests: null };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openTraces } from '../../../../src/server/tracing/open-telemetry.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { startTraceCollector } from '../../../support/trace-collector.ts';
+import { startTraceCollector } from '../../../support/monitoring/trace-collector.ts';
 
 const STATUS_COUNT = 17;
 

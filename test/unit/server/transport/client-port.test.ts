@@ -7,7 +7,7 @@ import { etcdserverpb } from '../../../../src/protocol/etcdpb/generated/messages
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { openClientListeners } from '../../../../src/server/transport/client-listener.ts';
 import { openApiFrontEnd } from '../../../../src/server/transport/front-end.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { FrontEndHarness, MAX_MESSAGE_BYTES, refusal, workerPorts } from '../grpc/front-end-harness.ts';
 import { MemoryWorker } from '../grpc/memory-worker.ts';
 import { changesOver } from '../member-changes-port.ts';

@@ -8,7 +8,7 @@ import type { RpcMethod, RpcStreamEvents } from '../../../../src/protocol/interf
 import { ClientHttp1 } from '../../../../src/server/transport/http1/http1-server.ts';
 import { H2RpcEngine } from '../../../../src/server/transport/http2/rpc-engine.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { closed, framed, openSession, openSocket, request, talk } from './client-raw.ts';
 
 const HOUR = 3_600_000;

@@ -6,7 +6,7 @@ import { writeState } from '../../../../src/state/v2/nodes.ts';
 import { removeTempDirectory } from '../../../support/cleanup.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { isFullForm } from '../../../support/full-form.ts';
-import { type Member, startEtcd } from '../../../support/member.ts';
+import { type Member, startEtcd } from '../../../support/members/member.ts';
 import { compareRandomRequests } from './compare-random.ts';
 import { fakeWorker, type Served, serveV2 } from './fake-worker.ts';
 

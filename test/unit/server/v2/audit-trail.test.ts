@@ -14,7 +14,7 @@ import { encodeV2AuthCommand, type V2AuthChange } from '../../../../src/state/v2
 import { executeV2Auth } from '../../../../src/state/v2/auth/execute.ts';
 import { decodeV2Response } from '../../../../src/state/v2/response-codec.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { type FakePasswords, fakeAuthorizer } from './fake-authorizer.ts';
 import { type FakeWorker, fakeWorker, type Served, serve } from './fake-worker.ts';

@@ -14,7 +14,7 @@ import { v2Route } from '../../../../src/server/v2/routes.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { list } from '../../../../src/state/members/table.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
 import { type FakeWorker, fakeWorker } from './fake-worker.ts';

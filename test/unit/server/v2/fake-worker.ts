@@ -19,8 +19,8 @@ import { bootstrap, list } from '../../../../src/state/members/table.ts';
 import { KeyCounts } from '../../../../src/state/mvcc/key-counts.ts';
 import { readStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { executeV2 } from '../../../../src/state/v2/execute.ts';
-import { unlimitedPools } from '../../../support/idle-ports.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { unlimitedPools } from '../../../support/fakes/idle-ports.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { changesOver } from '../member-changes-port.ts';
 import { fakeAuthorizer } from './fake-authorizer.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
 import { eventually } from '../../../support/eventually.ts';
-import { putPipelined } from '../../../support/pipelined-puts.ts';
+import { putPipelined } from '../../../support/loads/pipelined-puts.ts';
 import { type FakeWorker, fakeWorker, type Served, serveV2 } from './fake-worker.ts';
 
 const SLOWLY_READ = 16;

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { BackupTarget } from '../../../../src/services/backups/target.ts';
 import { openTarget } from '../../../../src/services/backups/targets/open.ts';
-import { type BucketMock, type BucketRule, refusal, startBucketMock } from '../../../support/bucket-mock.ts';
+import { type BucketMock, type BucketRule, refusal, startBucketMock } from '../../../support/backups/bucket-mock.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { quorateCommand } from '../../../support/member.ts';
-import { run } from '../../../support/run.ts';
-import { TestPki } from '../../../support/test-pki.ts';
+import { quorateCommand } from '../../../support/members/member.ts';
+import { TestPki } from '../../../support/network/test-pki.ts';
+import { run } from '../../../support/processes/run.ts';
 
 const PART = 16 * 2 ** 20;
 const ENVIRONMENT = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };

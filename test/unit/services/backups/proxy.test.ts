@@ -7,9 +7,9 @@ import { type AddressInfo, connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { mock, type TestContext, test } from 'node:test';
 import { createTarget } from '../../../../src/services/backups/targets/open.ts';
-import { startBucketMock } from '../../../support/bucket-mock.ts';
-import { SECRET_MARK, startCredentialsMock } from '../../../support/credentials-mock.ts';
-import { TestPki } from '../../../support/test-pki.ts';
+import { startBucketMock } from '../../../support/backups/bucket-mock.ts';
+import { SECRET_MARK, startCredentialsMock } from '../../../support/backups/credentials-mock.ts';
+import { TestPki } from '../../../support/network/test-pki.ts';
 
 const HOST = 'mock.test';
 const pki = await TestPki.make();

@@ -15,7 +15,7 @@ import { generateX25519Identity } from 'age-encryption';
 import type { BackupTargetSettings } from '../../../../src/config/settings/backups.ts';
 import type { BackupTarget } from '../../../../src/services/backups/target.ts';
 import { openTarget } from '../../../../src/services/backups/targets/open.ts';
-import { BUCKET_DOMAIN, REGION, startBucketServer } from '../../../support/bucket-server.ts';
+import { BUCKET_DOMAIN, REGION, startBucketServer } from '../../../support/backups/bucket-server.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
 
 const MIB = 2 ** 20;

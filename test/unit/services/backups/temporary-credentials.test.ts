@@ -10,8 +10,7 @@ import type { BackupTarget } from '../../../../src/services/backups/target.ts';
 import { requestCredentials } from '../../../../src/services/backups/targets/credential-service.ts';
 import { openTarget } from '../../../../src/services/backups/targets/open.ts';
 import { podIdentityService } from '../../../../src/services/backups/targets/pod-identity.ts';
-import { type BucketMock, type BucketRule, startBucketMock } from '../../../support/bucket-mock.ts';
-import { makeTempDirectory } from '../../../support/cleanup.ts';
+import { type BucketMock, type BucketRule, startBucketMock } from '../../../support/backups/bucket-mock.ts';
 import {
 	type CredentialsMock,
 	type CredentialsRule,
@@ -19,7 +18,8 @@ import {
 	ROLE,
 	SECRET_MARK,
 	startCredentialsMock,
-} from '../../../support/credentials-mock.ts';
+} from '../../../support/backups/credentials-mock.ts';
+import { makeTempDirectory } from '../../../support/cleanup.ts';
 
 type Auth = BackupTargetSettings['s3Auth'];
 

@@ -12,7 +12,7 @@ import { type AuthTable, AuthTableCache } from '../../../../src/state/auth/auth-
 import { type Identity, MEMBER_IDENTITY } from '../../../../src/state/auth/identity.ts';
 import { PERMISSION } from '../../../../src/state/auth/operations.ts';
 import { readStoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 export const ROOT_USER = 'root';
 /** A fake bcrypt hash in base64. The store does not inspect it. */

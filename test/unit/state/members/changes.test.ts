@@ -10,7 +10,7 @@ import { addedMemberId, memberId } from '../../../../src/state/members/member-id
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { bootstrap, list, membershipOf, removedIds } from '../../../../src/state/members/table.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const url = (id: string): string => `http://${id}:2380`;
 

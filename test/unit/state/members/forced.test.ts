@@ -5,7 +5,7 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { addMember, keepOnly } from '../../../../src/state/members/changes.ts';
 import { replaceMember } from '../../../../src/state/members/replacement.ts';
 import { list, membershipOf, removedIds } from '../../../../src/state/members/table.ts';
-import { bootstrappedEngine, url } from '../../../support/three-members.ts';
+import { bootstrappedEngine, url } from '../../../support/members/three-members.ts';
 
 test('members: forced: the survivor keeps its slot, and the others are permanently removed', () => {
 	const engine = bootstrappedEngine();

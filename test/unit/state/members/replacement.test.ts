@@ -8,8 +8,8 @@ import { addMember, promoteMember, removeMember, updateMember } from '../../../.
 import { leaveJoint, replaceMember } from '../../../../src/state/members/replacement.ts';
 import { list, membershipOf, publish, removedIds } from '../../../../src/state/members/table.ts';
 import fc from '../../../support/fast-check.ts';
-import type { MemoryEngine } from '../../../support/memory-engine.ts';
-import { bootstrappedEngine, url } from '../../../support/three-members.ts';
+import { bootstrappedEngine, url } from '../../../support/members/three-members.ts';
+import type { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 type Step = (view: WriteView, index: Index) => number | boolean;
 

@@ -7,7 +7,7 @@ import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { clusterIdOf, memberId } from '../../../../src/state/members/member-id.ts';
 import type { MemberRecord } from '../../../../src/state/members/record.ts';
 import { bootstrap, clusterId, list, membershipOf, publish } from '../../../../src/state/members/table.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const sha1 = (bytes: Uint8Array): Uint8Array => createHash('sha1').update(bytes).digest();
 

@@ -4,7 +4,7 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { encodeTune, executeTune, tunedElection } from '../../../../src/state/members/tuning-record.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const KEY = Buffer.from('tuning');
 

@@ -9,8 +9,8 @@ import { decompressPage, HISTORY_START } from '../../../../src/state/mvcc/compre
 import { ValueCompressor } from '../../../../src/state/mvcc/compression/value-compressor.ts';
 import { getHistory, toUncompressed } from '../../../../src/state/mvcc/history.ts';
 import { useNodeZstd } from '../../../../src/storage/fs/zstd.ts';
+import { similarValue } from '../../../support/loads/similar-values.ts';
 import { testSeed } from '../../../support/seed.ts';
-import { similarValue } from '../../../support/similar-values.ts';
 import { Subject } from './subject.ts';
 
 useNodeZstd();

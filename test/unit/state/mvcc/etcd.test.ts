@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import type { Operation } from '../../../../src/state/mvcc/operations.ts';
 import fc from '../../../support/fast-check.ts';
 import { isFullForm } from '../../../support/full-form.ts';
-import { type Member, startEtcd } from '../../../support/member.ts';
+import { type Member, startEtcd } from '../../../support/members/member.ts';
 import { testSeed } from '../../../support/seed.ts';
 import { deleteRange, put, range, TEST_KEY_LIMIT, txn } from './arbitraries.ts';
 import { normalize, RPC, responseOf, textOfCode, toJson, toWire } from './kv-wire.ts';

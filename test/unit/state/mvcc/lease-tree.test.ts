@@ -5,7 +5,7 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { STORE_TREE_NAMES, TREE } from '../../../../src/base/store-trees.ts';
 import { type LeaseRecord, LeaseTree } from '../../../../src/state/mvcc/lease-tree.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { key, TEST_KEY_LIMIT } from './arbitraries.ts';
 
 const IDS = [1n, -1n, 2n ** 63n - 1n, -(2n ** 63n), 255n];

@@ -13,7 +13,7 @@ import type { Operation, OperationResult, RangeOperation, RangeResult, Refusal }
 import { readRange } from '../../../../src/state/mvcc/range.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../../../src/state/mvcc/store-state.ts';
 import { decodeKeyValue } from '../../../../src/state/mvcc/stored-key-value.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { type ModelKv, type ModelResult, textOf } from './model.ts';
 
 export class Subject {

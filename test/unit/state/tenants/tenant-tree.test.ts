@@ -4,7 +4,7 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { STORE_TREE_NAMES } from '../../../../src/base/store-trees.ts';
 import { encodeTenant, encodeTenantName } from '../../../../src/state/tenants/tenant.ts';
 import { executeTenant, listTenants } from '../../../../src/state/tenants/tenant-tree.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 

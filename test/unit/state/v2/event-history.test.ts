@@ -10,7 +10,7 @@ import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { INDEX_AT_START, writeState } from '../../../../src/state/v2/nodes.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response } from '../../../../src/state/v2/response-codec.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const NOW = Date.UTC(2026, 0, 2);
 const FIRST = INDEX_AT_START + 1;

@@ -12,7 +12,7 @@ import { executeV2 } from '../../../../src/state/v2/execute.ts';
 import { encodeV2Sync, executeV2Sync, hasMoreExpired } from '../../../../src/state/v2/expiry.ts';
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { readV2Stats } from '../../../../src/state/v2/stats.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const NOW = Date.UTC(2026, 4, 5);
 const text = new TextEncoder();

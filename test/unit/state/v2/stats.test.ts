@@ -7,7 +7,7 @@ import { STATS_KEY } from '../../../../src/state/v2/layout.ts';
 import { refuse } from '../../../../src/state/v2/nodes.ts';
 import { V2_OPERATION, type V2Operation } from '../../../../src/state/v2/request-codec.ts';
 import { countExpiries, countMutation, readV2Stats } from '../../../../src/state/v2/stats.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 const NODE = { path: new Uint8Array(0), directory: true, value: null, modifiedIndex: 4, createdIndex: 4, expiration: 0 };
 const DONE = { ok: true, action: 'set', index: 4, node: NODE, prevNode: null, now: 1, refresh: false } as const;

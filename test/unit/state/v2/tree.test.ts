@@ -11,7 +11,7 @@ import { openLargeV2, openV2, V2Listing } from '../../../../src/state/v2/read.ts
 import { encodeV2Request, V2_OPERATION, type V2Request } from '../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response, encodeFailure } from '../../../../src/state/v2/response-codec.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { type NaiveRequest, NaiveTree } from './naive-tree.ts';
 
 const CONTEXT = { index: 7, term: 2 };

@@ -14,7 +14,7 @@ import { lockDirectory } from '../../../../src/storage/data-dir/lock.ts';
 import type { LockKind } from '../../../../src/storage/data-dir/socket-lock.ts';
 import { describeHolder } from '../../../../src/storage/data-dir/socket-lock.ts';
 import { trackChild } from '../../../support/cleanup.ts';
-import { stopProcess } from '../../../support/stop-process.ts';
+import { stopProcess } from '../../../support/processes/stop-process.ts';
 
 const KINDS: readonly LockKind[] = process.platform === 'linux' ? ['abstract', 'file'] : ['file'];
 const HERE: LockKind = process.platform === 'linux' ? 'abstract' : 'file';
@@ -37,7 +37,7 @@ function lock(path: string, name: string, kind = HERE) {
 
 /** Holds the lock in another process. If its socket kind differs from ours, only the file lock excludes us. A null `user` keeps the current user. */
 async function holdInOtherProcess(path: string, user: number | null = null, kind: LockKind = 'file') {
-	const script = fileURLToPath(new URL('../../../support/hold-data-directory.ts', import.meta.url));
+	const script = fileURLToPath(new URL('../../../support/processes/hold-data-directory.ts', import.meta.url));
 	const args = [script, path, 'apart', kind, user === null ? '' : String(user)];
 	const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
 	trackChild(child);

@@ -9,7 +9,7 @@ import { type DataDirectory, openDataDirectory } from '../../../../src/storage/d
 import { walDirectoryOf } from '../../../../src/storage/wal/files/location.ts';
 import { openWal } from '../../../../src/storage/wal/files/open-wal.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { digestDirectory } from '../../../support/directory-digest.ts';
+import { digestDirectory } from '../../../support/storage/directory-digest.ts';
 
 const SEGMENT = 'segment-1-4';
 const ETCD_WAL = '0000000000000000-0000000000000000.wal';

@@ -23,10 +23,10 @@ import { encodeRevision } from '../../../../src/storage/etcd/bbolt/etcd-schema.t
 import { exportSnapshot } from '../../../../src/storage/etcd/export.ts';
 import { importSnapshot, inspectSnapshot } from '../../../../src/storage/etcd/import.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
-import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../support/bbolt-memory.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../support/from-etcd/bbolt-memory.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 
 /** Few runs, because each import creates and fsyncs a data directory. */

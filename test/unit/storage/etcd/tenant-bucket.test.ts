@@ -11,8 +11,8 @@ import { executeTenant, listTenants } from '../../../../src/state/tenants/tenant
 import { exportSnapshot } from '../../../../src/storage/etcd/export.ts';
 import { importSnapshot, inspectSnapshot } from '../../../../src/storage/etcd/import.ts';
 import { openDaemonStore } from '../../../../src/storage/store/daemon-store.ts';
-import { openBbolt } from '../../../support/bbolt-memory.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
+import { openBbolt } from '../../../support/from-etcd/bbolt-memory.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 
 const MEMBER = { slot: 1 as Slot, id: 'a1', name: '', peerUrls: ['http://127.0.0.1:2380'], clientUrls: [], learner: false };

@@ -8,7 +8,7 @@ import { readNewerMetaPage } from '../../../../src/storage/lmdb/meta-page.ts';
 import { PAGE_BYTES } from '../../../../src/storage/lmdb/views.ts';
 import { walkPages } from '../../../../src/storage/lmdb/walk.ts';
 import { makeTempDirectory } from '../../../support/cleanup.ts';
-import { run } from '../../../support/run.ts';
+import { run } from '../../../support/processes/run.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 3);
 const CHURN = join(import.meta.dirname, 'churn.ts');

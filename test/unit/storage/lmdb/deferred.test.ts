@@ -6,7 +6,7 @@ import { after, afterEach, it } from 'node:test';
 import { must } from '../../../../src/base/assert.ts';
 import type { EngineReader } from '../../../../src/base/engine.ts';
 import { type LmdbEngine, openLmdbEngine, openLmdbReader } from '../../../../src/storage/lmdb/engine.ts';
-import { engineConformance } from '../../../support/engine-conformance.ts';
+import { engineConformance } from '../../../support/storage/engine-conformance.ts';
 
 const base = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-deferred-'));
 const opened: LmdbEngine[] = [];

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { storeMapBytes } from '../../../../src/base/limits.ts';
 import { type LmdbEngine, openLmdbEngine, openLmdbReader } from '../../../../src/storage/lmdb/engine.ts';
-import { engineConformance } from '../../../support/engine-conformance.ts';
+import { engineConformance } from '../../../support/storage/engine-conformance.ts';
 
 const base = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-engine-'));
 const opened: LmdbEngine[] = [];
@@ -148,7 +148,7 @@ it('lmdb: synced: the directory is fsynced after the files are created', (t) => 
 });
 
 it('lmdb: failure: a commit that the disk rejects is disk_failed, and no later write is attempted', { skip: process.platform === 'win32' }, () => {
-	const script = fileURLToPath(new URL('../../../support/engine-disk-limit.ts', import.meta.url));
+	const script = fileURLToPath(new URL('../../../support/storage/engine-disk-limit.ts', import.meta.url));
 	// Blocks are 512 or 1,024 bytes, so files are limited to at most 4 MiB.
 	const command = `ulimit -f 4096; exec "${process.execPath}" "${script}" "${path.join(base, 'limited')}"`;
 	const result = spawnSync('sh', ['-c', command], { encoding: 'utf8' });
@@ -218,7 +218,7 @@ it('lmdb: readers: a reader on the same thread sees each commit in its next read
 
 it('lmdb: readers: several threads see each commit in their next read, and closing them does not affect the writer', async () => {
 	const engine = openEngine();
-	const script = new URL('../../../support/engine-reader-thread.ts', import.meta.url);
+	const script = new URL('../../../support/storage/engine-reader-thread.ts', import.meta.url);
 	const workers = [0, 1, 2].map(() => new Worker(script, { workerData: { path: engine.path, mapBytes: 2 ** 28 } }));
 	const next = (worker: Worker): Promise<number> => new Promise((resolve) => worker.once('message', resolve));
 	await Promise.all(workers.map(next));

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { FatalError } from '../../../../src/base/exit-codes.ts';
 import { readCheckpoint } from '../../../../src/storage/store/checkpoint-file.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../support/cleanup.ts';
-import { digest, key, LATEST, number64, openStore, pointAt } from '../../../support/store-fixture.ts';
+import { digest, key, LATEST, number64, openStore, pointAt } from '../../../support/storage/store-fixture.ts';
 
 const COPY_BYTES = 8_192;
 let directory = '';

@@ -8,7 +8,7 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import type { AppliedPoint } from '../../../../src/protocol/interfaces/store-environment.ts';
 import type { StoreDirectory, StoreDirectoryOptions } from '../../../../src/storage/store/directory.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { digest, HISTORY, key, LATEST, openStore, pointAt, TestClock, temporaryDirectory } from '../../../support/store-fixture.ts';
+import { digest, HISTORY, key, LATEST, openStore, pointAt, TestClock, temporaryDirectory } from '../../../support/storage/store-fixture.ts';
 
 let base = '';
 const opened: StoreDirectory[] = [];

@@ -8,8 +8,8 @@ import { EngineCopy } from '../../../../src/base/engine-copy.ts';
 import type { AppliedPoint } from '../../../../src/protocol/interfaces/store-environment.ts';
 import type { StoreDirectory } from '../../../../src/storage/store/directory.ts';
 import fc from '../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
-import { digest, HISTORY, key, LATEST, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/store-fixture.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
+import { digest, HISTORY, key, LATEST, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/storage/store-fixture.ts';
 
 /** Each slice copies one batch. */
 const SLICE = { begin: () => {}, isSpent: () => true };

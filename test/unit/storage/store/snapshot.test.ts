@@ -13,7 +13,18 @@ import { decodeHeader } from '../../../../src/storage/store/snapshot-format.ts';
 import { SnapshotSpool } from '../../../../src/storage/store/snapshot-spool.ts';
 import { writeSnapshot } from '../../../../src/storage/store/snapshot-writer.ts';
 import { delay, eventually } from '../../../support/eventually.ts';
-import { digest, HISTORY, key, LATEST, META, number64, openStore, pointAt, TREES, temporaryDirectory } from '../../../support/store-fixture.ts';
+import {
+	digest,
+	HISTORY,
+	key,
+	LATEST,
+	META,
+	number64,
+	openStore,
+	pointAt,
+	TREES,
+	temporaryDirectory,
+} from '../../../support/storage/store-fixture.ts';
 
 let base = '';
 const opened: StoreDirectory[] = [];

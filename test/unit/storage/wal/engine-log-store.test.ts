@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
 import { entryKey, LOG_TREE } from '../../../../src/storage/wal/layout.ts';
-import { batch, newLogEngine, openLog, point, texts } from '../../../support/log-fixtures.ts';
+import { batch, newLogEngine, openLog, point, texts } from '../../../support/storage/log-fixtures.ts';
 
 function entriesStored(engine: ReturnType<typeof newLogEngine>): number {
 	let count = 0;

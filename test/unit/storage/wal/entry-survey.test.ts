@@ -5,8 +5,8 @@ import type { Index, Term } from '../../../../src/base/brand.ts';
 import { EngineLogStore } from '../../../../src/storage/wal/engine-log-store.ts';
 import { EntrySurvey } from '../../../../src/storage/wal/entry-survey.ts';
 import { indexOfKey, LOG_TREE, LOG_TREE_NAMES, verifyEntry } from '../../../../src/storage/wal/layout.ts';
-import { batch } from '../../../support/log-fixtures.ts';
-import { MemoryEngine } from '../../../support/memory-engine.ts';
+import { batch } from '../../../support/storage/log-fixtures.ts';
+import { MemoryEngine } from '../../../support/storage/memory-engine.ts';
 
 function surveyOf(engine: MemoryEngine): EntrySurvey {
 	const survey = new EntrySurvey();

@@ -5,8 +5,8 @@ import type { Index, Term } from '../../../../src/base/brand.ts';
 import type { LogStore } from '../../../../src/storage/wal/log-store.ts';
 import fc from '../../../support/fast-check.ts';
 import { isFullForm } from '../../../support/full-form.ts';
-import { batch, point, texts } from '../../../support/log-fixtures.ts';
-import { type LogMedium, MEDIA } from '../../../support/log-media.ts';
+import { batch, point, texts } from '../../../support/storage/log-fixtures.ts';
+import { type LogMedium, MEDIA } from '../../../support/storage/log-media.ts';
 
 /** The model of a log: the terms and labels of its entries after `before`. */
 interface Model {

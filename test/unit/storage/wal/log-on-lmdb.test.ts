@@ -9,7 +9,7 @@ import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Index } from '../../../../src/base/brand.ts';
 import { trackChild } from '../../../support/cleanup.ts';
-import { batch, openLmdbLog, point, texts } from '../../../support/log-fixtures.ts';
+import { batch, openLmdbLog, point, texts } from '../../../support/storage/log-fixtures.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'quorate-log-'));
 after(() => rmSync(base, { recursive: true, force: true }));
@@ -38,7 +38,7 @@ test('log: lmdb: appends, truncation, compaction and reset survive reopening', (
 
 test('log: lmdb: every completed append survives repeated SIGKILLs', async () => {
 	const directory = join(base, 'killed');
-	const script = fileURLToPath(new URL('../../../support/append-to-log.ts', import.meta.url));
+	const script = fileURLToPath(new URL('../../../support/storage/append-to-log.ts', import.meta.url));
 	for (let round = 0; round < 3; round++) {
 		const child = spawn(process.execPath, [script, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
 		trackChild(child);

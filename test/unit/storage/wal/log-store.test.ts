@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Index } from '../../../../src/base/brand.ts';
 import type { LogStore } from '../../../../src/storage/wal/log-store.ts';
-import { batch, point, texts } from '../../../support/log-fixtures.ts';
-import { MEDIA } from '../../../support/log-media.ts';
+import { batch, point, texts } from '../../../support/storage/log-fixtures.ts';
+import { MEDIA } from '../../../support/storage/log-media.ts';
 
 const BYTES_MAX = 2 ** 20;
 

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import type { Index, Term } from '../../../../src/base/brand.ts';
 import { ENTRY_KIND } from '../../../../src/raft/state.ts';
 import { encodeEntry, encodeMeta, entryKey, LOG_TREE, META, type MetaRow, metaKey } from '../../../../src/storage/wal/layout.ts';
-import { batch, newLogEngine, openLog, point } from '../../../support/log-fixtures.ts';
+import { batch, newLogEngine, openLog, point } from '../../../support/storage/log-fixtures.ts';
 
 /** Entries 3 to 6 after a compaction up to 2, with a mark. The compacted entries are still on disk. */
 function writtenLog() {

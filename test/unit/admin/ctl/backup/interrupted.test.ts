@@ -7,9 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory, trackChild } from '../../../../support/cleanup.ts';
+import { ctlCommand } from '../../../../support/clients/quorate-ctl.ts';
 import { eventually } from '../../../../support/eventually.ts';
-import { ctlCommand } from '../../../../support/quorate-ctl.ts';
-import { cleanEnvironment } from '../../../../support/run.ts';
+import { cleanEnvironment } from '../../../../support/processes/run.ts';
 
 test('ctl: backup: get: an interrupted download leaves no partial file', async (t) => {
 	// A member that sends the first bytes and then stalls.

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { BackupState } from '../../../../../src/protocol/interfaces/dashboard-state.ts';
-import { quorateCtl } from '../../../../support/quorate-ctl.ts';
+import { quorateCtl } from '../../../../support/clients/quorate-ctl.ts';
 
 const BEGAN = 1_000_000;
 

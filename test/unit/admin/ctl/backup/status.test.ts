@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { quorateCtl } from '../../../../support/quorate-ctl.ts';
+import { quorateCtl } from '../../../../support/clients/quorate-ctl.ts';
 
 async function statusOf(t: TestContext, changes: object) {
 	const newest = { name: 'newest', at: 1, bytes: 1, revision: 1 };

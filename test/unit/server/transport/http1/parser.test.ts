@@ -8,7 +8,7 @@ import { afterEach, test } from 'node:test';
 import { HTTP1_PIPELINED_MAX } from '../../../../../src/base/limits.ts';
 import type { UpgradeHandler } from '../../../../../src/server/gateway/websocket-bridge.ts';
 import { ClientHttp1 } from '../../../../../src/server/transport/http1/http1-server.ts';
-import { unlimitedPools } from '../../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../../support/fakes/idle-ports.ts';
 import { closed, openSocket } from '../client-raw.ts';
 
 const HOUR = 3_600_000;

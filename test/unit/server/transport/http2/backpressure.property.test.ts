@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { RpcStream, RpcStreamEvents } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
+import { WindowedConnection } from '../../../../support/clients/windowed-stream.ts';
 import { eventually } from '../../../../support/eventually.ts';
 import fc from '../../../../support/fast-check.ts';
 import { testSeed } from '../../../../support/seed.ts';
-import { WindowedConnection } from '../../../../support/windowed-stream.ts';
 import { openRawServer } from './raw-connection.ts';
 
 const SEED = testSeed();

@@ -6,7 +6,7 @@ import { FrameWriter } from '../../../../../src/net/http2/frame-writer.ts';
 import { ResponseEncoder } from '../../../../../src/net/http2/response-encoder.ts';
 import { H2HttpResponse } from '../../../../../src/server/transport/http2/http-response.ts';
 import { H2Response } from '../../../../../src/server/transport/http2/response.ts';
-import { TYPE } from '../../../../support/h2-bytes.ts';
+import { TYPE } from '../../../../support/clients/h2-bytes.ts';
 
 const OPEN_WINDOW = 2 ** 30;
 

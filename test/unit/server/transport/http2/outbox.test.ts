@@ -6,7 +6,7 @@ import { H2_SOCKET_BYTES_LIST, H2_SOCKET_BYTES_MAX } from '../../../../../src/ba
 import { FrameWriter } from '../../../../../src/net/http2/frame-writer.ts';
 import { H2Outbox } from '../../../../../src/server/transport/http2/outbox.ts';
 import { H2Response } from '../../../../../src/server/transport/http2/response.ts';
-import { unlimitedPools } from '../../../../support/idle-ports.ts';
+import { unlimitedPools } from '../../../../support/fakes/idle-ports.ts';
 
 function makeOutbox() {
 	const writes: number[] = [];

@@ -3,11 +3,11 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { RpcMethod } from '../../../../../src/protocol/interfaces/rpc-engine.ts';
 import { H2RpcEngine, type RpcEngineOptions } from '../../../../../src/server/transport/http2/rpc-engine.ts';
-import { ACK, block, END_HEADERS, END_STREAM, frame, PREFACE, TYPE, uint32 } from '../../../../support/h2-bytes.ts';
-import { unlimitedPools } from '../../../../support/idle-ports.ts';
+import { ACK, block, END_HEADERS, END_STREAM, frame, PREFACE, TYPE, uint32 } from '../../../../support/clients/h2-bytes.ts';
+import { unlimitedPools } from '../../../../support/fakes/idle-ports.ts';
 import { openSocket } from '../client-raw.ts';
 
-export { ACK, block, END_HEADERS, END_STREAM, field, frame, PADDED, PRIORITY, setting, TYPE, uint32 } from '../../../../support/h2-bytes.ts';
+export { ACK, block, END_HEADERS, END_STREAM, field, frame, PADDED, PRIORITY, setting, TYPE, uint32 } from '../../../../support/clients/h2-bytes.ts';
 
 const HOUR = 3_600_000;
 

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { HpackDecoder } from '../../../../../src/net/http2/hpack-decoder.ts';
 import { GrpcMessageReader } from '../../../../../src/server/transport/http2/grpc-message-reader.ts';
-import { frame } from '../../../../support/grpc-client.ts';
+import { frame } from '../../../../support/clients/grpc-client.ts';
 
 test('http2: retained input: the header decoder does not keep the chunk that it has decoded', async () => {
 	setFlagsFromString('--expose-gc');

@@ -10,7 +10,7 @@ import { disableFsync } from '../../../../../src/storage/fs/fsync.ts';
 import { WalFiles } from '../../../../../src/storage/wal/files/files.ts';
 import { WalLogStore } from '../../../../../src/storage/wal/segments/wal-log-store.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../../support/cleanup.ts';
-import { batch, openLmdbLog, point, texts } from '../../../../support/log-fixtures.ts';
+import { batch, openLmdbLog, point, texts } from '../../../../support/storage/log-fixtures.ts';
 
 disableFsync();
 const directory = makeTempDirectory('live-journal');

@@ -13,7 +13,7 @@ import { readState } from '../../../../../src/state/v2/nodes.ts';
 import { encodeV2Request, V2_OPERATION } from '../../../../../src/state/v2/request-codec.ts';
 import { decodeV2Response } from '../../../../../src/state/v2/response-codec.ts';
 import fc from '../../../../support/fast-check.ts';
-import { MemoryEngine } from '../../../../support/memory-engine.ts';
+import { MemoryEngine } from '../../../../support/storage/memory-engine.ts';
 
 const CONTEXT = { index: 9, term: 2 };
 const NOTHING = { read: null, write: null };

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FatalError } from '../../../../../src/base/exit-codes.ts';
 import { encodeMetaPage, PAGE_BYTES } from '../../../../../src/storage/etcd/bbolt/format.ts';
-import { openBbolt, readBbolt, writeBbolt } from '../../../../support/bbolt-memory.ts';
 import fc from '../../../../support/fast-check.ts';
+import { openBbolt, readBbolt, writeBbolt } from '../../../../support/from-etcd/bbolt-memory.ts';
 
 const RUNS = 400;
 const encoder = new TextEncoder();

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes } from '../../../../../src/base/bytes.ts';
 import { ELEMENT_BYTES, fnv64a, PAGE_BYTES, PAGE_HEADER_BYTES } from '../../../../../src/storage/etcd/bbolt/format.ts';
-import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../../support/bbolt-memory.ts';
 import fc from '../../../../support/fast-check.ts';
+import { openBbolt, type Pair, readBbolt, writeBbolt } from '../../../../support/from-etcd/bbolt-memory.ts';
 
 const encoder = new TextEncoder();
 const RUNS = 60;

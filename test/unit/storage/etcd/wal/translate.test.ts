@@ -6,7 +6,7 @@ import { decodeLeaseGrant } from '../../../../../src/protocol/etcdpb/lease-codec
 import { decodeAddMember, decodePublish } from '../../../../../src/state/members/commands.ts';
 import { decodeV2Request, V2_OPERATION } from '../../../../../src/state/v2/request-codec.ts';
 import { touchesOtherStores, translateEntry } from '../../../../../src/storage/etcd/wal/translate.ts';
-import { message } from '../../../../support/etcd-folder.ts';
+import { message } from '../../../../support/from-etcd/etcd-folder.ts';
 
 const SHARED = { minLeaseTtlSeconds: 2, learnersMax: 1 };
 const HEADER = [100, message([1, 7], [2, 'ann'], [3, 5])] as const;

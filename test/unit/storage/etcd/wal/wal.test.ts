@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EtcdWal } from '../../../../../src/storage/etcd/wal/wal.ts';
 import { WAL_RECORD } from '../../../../../src/storage/etcd/wal/wal-records.ts';
-import { FIRST_ROWS, message, type WalRow, walEntry, walFile } from '../../../../support/etcd-folder.ts';
+import { FIRST_ROWS, message, type WalRow, walEntry, walFile } from '../../../../support/from-etcd/etcd-folder.ts';
 
 const text = (data: string): Uint8Array => new TextEncoder().encode(data);
 const entry = (index: number, term: number, data = `${index}`): WalRow => walEntry({ index, term, data: text(data) });

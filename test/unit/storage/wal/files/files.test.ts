@@ -8,7 +8,7 @@ import { WalFiles, type WalSyscalls } from '../../../../../src/storage/wal/files
 import { openWal } from '../../../../../src/storage/wal/files/open-wal.ts';
 import type { Segment } from '../../../../../src/storage/wal/segments/segment-files.ts';
 import { makeTempDirectory, removeTempDirectory } from '../../../../support/cleanup.ts';
-import { batch, openLmdbLog, texts } from '../../../../support/log-fixtures.ts';
+import { batch, openLmdbLog, texts } from '../../../../support/storage/log-fixtures.ts';
 
 const base = makeTempDirectory('journal-files');
 after(() => removeTempDirectory(base));

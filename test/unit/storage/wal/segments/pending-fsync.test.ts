@@ -5,8 +5,8 @@ import { crc32 } from 'node:zlib';
 import type { Index } from '../../../../../src/base/brand.ts';
 import { EngineLogStore } from '../../../../../src/storage/wal/engine-log-store.ts';
 import type { WalLogStore } from '../../../../../src/storage/wal/segments/wal-log-store.ts';
-import { batch, texts } from '../../../../support/log-fixtures.ts';
-import { WalMedium } from '../../../../support/log-media.ts';
+import { batch, texts } from '../../../../support/storage/log-fixtures.ts';
+import { WalMedium } from '../../../../support/storage/log-media.ts';
 
 const BYTES_MAX = 2 ** 20;
 const IGNORED = (): void => {};

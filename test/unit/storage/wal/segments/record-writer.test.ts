@@ -5,7 +5,7 @@ import type { Index, Term } from '../../../../../src/base/brand.ts';
 import { isIntact, RECORD_KIND, readHeader } from '../../../../../src/storage/wal/segments/record.ts';
 import { RecordWriter } from '../../../../../src/storage/wal/segments/record-writer.ts';
 import fc from '../../../../support/fast-check.ts';
-import { batch } from '../../../../support/log-fixtures.ts';
+import { batch } from '../../../../support/storage/log-fixtures.ts';
 
 const SALT = 0x12345678;
 

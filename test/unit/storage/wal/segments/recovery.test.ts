@@ -6,9 +6,9 @@ import type { Index } from '../../../../../src/base/brand.ts';
 import type { LogStore } from '../../../../../src/storage/wal/log-store.ts';
 import { RECORD_HEADER_BYTES, RECORD_KIND, readHeader, sealRecord, spanOf } from '../../../../../src/storage/wal/segments/record.ts';
 import { importWithBug } from '../../../../crash/planted.ts';
-import { batch, texts } from '../../../../support/log-fixtures.ts';
-import type * as Media from '../../../../support/log-media.ts';
-import { SMALL_WAL, WalMedium } from '../../../../support/log-media.ts';
+import { batch, texts } from '../../../../support/storage/log-fixtures.ts';
+import type * as Media from '../../../../support/storage/log-media.ts';
+import { SMALL_WAL, WalMedium } from '../../../../support/storage/log-media.ts';
 
 function describe(log: LogStore): string {
 	const contents = log.contents();
@@ -127,7 +127,7 @@ test('WAL: recovery: only the checksum chain detects a record from a different h
 	const foreign = other.disk.segment(id).bytes.subarray(at, at + RECORD_HEADER_BYTES + length);
 	medium.disk.segment(id).bytes.set(foreign, at);
 	assert.throws(() => medium.open(), { reason: 'log_damaged', message: /record 3 must follow the record with checksum/ });
-	const planted = await importWithBug<typeof Media>('test/support/log-media.ts', 'no_chain');
+	const planted = await importWithBug<typeof Media>('test/support/storage/log-media.ts', 'no_chain');
 	const unchained = new planted.WalMedium({}, { engine: medium.engine.fork(), disk: medium.disk });
 	assert.match(texts(unchained.open().read(3 as Index, 4 as Index, 1))[0] ?? '', /^two /);
 });

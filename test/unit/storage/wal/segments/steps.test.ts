@@ -9,7 +9,7 @@ import { RECORD_HEADER_BYTES, RECORD_KIND } from '../../../../../src/storage/wal
 import { RecordWriter } from '../../../../../src/storage/wal/segments/record-writer.ts';
 import { decodeSteps, type WalStep } from '../../../../../src/storage/wal/segments/steps.ts';
 import fc from '../../../../support/fast-check.ts';
-import { batch, point } from '../../../../support/log-fixtures.ts';
+import { batch, point } from '../../../../support/storage/log-fixtures.ts';
 
 const number = fc.maxSafeNat().map((value) => value % 2 ** 47);
 const anyPoint = fc.option(fc.record({ index: number, term: number }).map(({ index, term }) => point(index, term)));

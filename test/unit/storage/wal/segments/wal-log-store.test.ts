@@ -6,9 +6,9 @@ import type { Index } from '../../../../../src/base/brand.ts';
 import { WAL_FULL_SEGMENTS_LEFT } from '../../../../../src/base/limits.ts';
 import { EngineLogStore } from '../../../../../src/storage/wal/engine-log-store.ts';
 import type { WalLogStore } from '../../../../../src/storage/wal/segments/wal-log-store.ts';
-import { batch, newLogEngine, openLog, point, texts } from '../../../../support/log-fixtures.ts';
-import { WalMedium } from '../../../../support/log-media.ts';
-import { WalDisk } from '../../../../support/wal-disk.ts';
+import { batch, newLogEngine, openLog, point, texts } from '../../../../support/storage/log-fixtures.ts';
+import { WalMedium } from '../../../../support/storage/log-media.ts';
+import { WalDisk } from '../../../../support/storage/wal-disk.ts';
 
 const BYTES_MAX = 2 ** 20;
 

@@ -1,0 +1,63 @@
+/** A JWT that is no longer valid gains nothing from an open stream or from a lagging member. */
+// Tier: extended
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
+import { startRelayedCluster } from '../../support/access/relayed-cluster.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { AuthClient } from '../../support/clients/auth-client.ts';
+import { eventually } from '../../support/eventually.ts';
+import { startMember } from '../../support/members/member.ts';
+
+const KEY = { key: Buffer.from('k') };
+
+function flagsOf(ttl: string) {
+	const key = join(makeTempDirectory('jwt'), 'key');
+	writeFileSync(key, 'a'.repeat(64));
+	return { 'auth-token': `jwt,sign-method=HS256,priv-key=${key},ttl=${ttl}`, 'bcrypt-cost': '4', 'election-timeout': '2000' };
+}
+
+test('jwt streams: an expired token creates no further watch', async (t) => {
+	const member = await startMember({ flags: flagsOf('5s') });
+	const client = new AuthClient(member.clientUrl);
+	t.after(() => Promise.all([client.close(), member.kill()]));
+	const token = await client.enable('password');
+	const stream = client.watch(token);
+	stream.create(KEY);
+	assert.equal((await stream.next()).canceled, false);
+	await eventually(async () => (await client.get('k', token)).status !== 0, { what: 'the token to expire' });
+	stream.create(KEY);
+	assert.match((await stream.next()).cancel_reason, /invalid auth token/);
+});
+
+test('jwt streams: an expired token renews no lease', async (t) => {
+	const member = await startMember({ flags: flagsOf('5s') });
+	const client = new AuthClient(member.clientUrl);
+	t.after(() => Promise.all([client.close(), member.kill()]));
+	const token = await client.enable('password');
+	const stream = client.keepAlive(token);
+	const renewal = pb.LeaseKeepAliveRequest.encode({ ID: 7 }).finish();
+	stream.sendBytes(renewal);
+	await stream.next();
+	await eventually(async () => (await client.get('k', token)).status !== 0, { what: 'the token to expire' });
+	stream.sendBytes(renewal);
+	await assert.rejects(stream.next(), /invalid auth token/);
+});
+
+test('jwt streams: a watch that is opened on a lagging member after a password change gets no event', async (t) => {
+	const { cluster, members, relay } = await startRelayedCluster(flagsOf('1h'));
+	const [current, , lagging] = members.map(({ clientUrl }) => new AuthClient(clientUrl));
+	t.after(() => Promise.all([current.close(), lagging.close(), cluster.destroy()]));
+	const token = await lagging.enable('password');
+	await current.get('barrier', token);
+	relay.cut();
+	await current.change('UserChangePassword', pb.AuthUserChangePasswordRequest.encode({ name: 'root', password: 'new' }).finish(), token);
+	const stream = lagging.watch(token);
+	stream.create(KEY);
+	assert.equal((await stream.next()).canceled, false);
+	await current.put('k', await current.login('root', 'new'));
+	relay.heal();
+	await assert.rejects(stream.next());
+});

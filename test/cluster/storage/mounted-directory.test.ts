@@ -1,0 +1,52 @@
+/** A member holds its directories open (storage/fs/held-directories.ts). That must work on the mounts of containers, and on a system without /proc. */
+// Tier: extended
+// Needs: root
+import assert from 'node:assert/strict';
+import { mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { type Member, startMember } from '../../support/members/member.ts';
+
+/** Each command runs in the member's private mount namespace. `$0` is the data directory. */
+const MOUNTS = {
+	'on a bind mount': 'mount --bind "$0" "$0"',
+	'on overlayfs': 'mkdir -p "$0.upper" "$0.work" && mount -t overlay overlay -o "lowerdir=$0,upperdir=$0.upper,workdir=$0.work" "$0"',
+	'without /proc': 'mount -t tmpfs empty /proc',
+};
+
+async function start(t: TestContext, dataDir: string, mount = 'true'): Promise<Member> {
+	const prefix = ['--mount', 'sh', '-c', `${mount} && exec "$@"`, dataDir];
+	const member = await startMember({ dataDir, wrap: (command, args) => ({ command: 'unshare', args: [...prefix, command, ...args] }) });
+	t.after(() => member.kill());
+	return member;
+}
+
+for (const [where, mount] of Object.entries(MOUNTS)) {
+	test(`cluster: mounted directory: ${where}, a killed member checks its data, defragments, and stops cleanly`, async (t) => {
+		const dataDir = join(makeTempDirectory('mounted'), 'data');
+		const first = await start(t, dataDir);
+		await first.client.put('k', 'v');
+		await first.kill();
+		const member = await start(t, dataDir, mount);
+		assert.equal((await fetch(`${member.clientUrl}/v3/maintenance/defragment`, { method: 'POST', body: '{}' })).status, 200);
+		assert.equal(await member.client.get('k'), 'v');
+		assert.equal((await member.stop()).code, 0);
+		assert.doesNotMatch(member.lines.join('\n'), /was moved or replaced|could not check/);
+	});
+}
+
+test('cluster: mounted directory: without /proc, a member exits before it checkpoints into a replaced directory', async (t) => {
+	const dataDir = join(makeTempDirectory('mounted'), 'data');
+	const generation = join(dataDir, 'store', '1');
+	const member = await start(t, dataDir, MOUNTS['without /proc']);
+	await member.client.put('k', 'v');
+	renameSync(dataDir, `${dataDir}.old`);
+	mkdirSync(generation, { recursive: true });
+	// The member may exit before it responds.
+	await member.client.put('later', '').catch(() => null);
+	assert.equal((await member.stop()).code, EXIT_CODES.disk_failed);
+	assert.equal(readdirSync(generation).includes('checkpoint'), false);
+	assert.equal(await (await start(t, `${dataDir}.old`)).client.get('k'), 'v');
+});

@@ -1,0 +1,112 @@
+/** Builds earlier releases from the git history with this checkout's packages, and switches the members of a cluster between releases. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, realpathSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { crc32 } from 'node:zlib';
+import { cacheFolder } from '../cache-folder.ts';
+import { makeTempDirectory } from '../cleanup.ts';
+import { etcdctl } from '../clients/etcdctl.ts';
+import { eventually } from '../eventually.ts';
+import { run } from '../processes/run.ts';
+import type { Cluster, ClusterOptions } from './cluster.ts';
+import { type Command, type Member, quorateCommand } from './member.ts';
+
+export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | 'current';
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
+const NODE = join(PACKAGES, '.bin', 'node');
+const BUILD_MS = 10 * 60_000;
+/** The last step compiles the LMDB addon only if this checkout's addon has other patches. */
+const BUILD_WITH_ADDON =
+	'node src/protocol/etcdpb/proto/generate.mjs && node src/packaging/bundle.mjs && cp -R "$0/dist/lmdb" dist && node dist/src/packaging/lmdb-addon/main.js';
+/** The steps of each release's `npm run build` that the server needs. */
+const BUILD_STEPS = {
+	'9ac9c4e': 'node src/rpc/proto/generate.mjs && tsc -p tsconfig.build.json --noCheck && node src/rpc/proto/copy-generated.mjs',
+	'97e76144': 'node src/rpc/proto/generate.mjs && node src/cli/bundle.mjs',
+	c930bd53: 'node src/protocol/etcdpb/proto/generate.mjs && node src/cli/bundle.mjs',
+	'2b6cf482': BUILD_WITH_ADDON,
+	'01220145': BUILD_WITH_ADDON,
+	'6b736ae3': BUILD_WITH_ADDON,
+} as const;
+
+/** Returns the command that runs a member of the release. The release is built once per checkout, in the temporary directory. */
+export async function releaseCommand(release: Release): Promise<Command> {
+	if (release === 'current') {
+		return quorateCommand([]);
+	}
+	const folder = cacheFolder(`release-${release}-${crc32(PACKAGES).toString(16)}`);
+	if (!existsSync(folder)) {
+		await build(release, folder);
+	}
+	return { command: NODE, args: [join(folder, 'dist', 'src', 'cli', 'main.js')] };
+}
+
+async function build(commit: keyof typeof BUILD_STEPS, folder: string): Promise<void> {
+	const work = mkdtempSync(`${folder}-`);
+	symlinkSync(PACKAGES, join(work, 'node_modules'));
+	const script = `set -e -o pipefail; PATH="$PWD/node_modules/.bin:$PATH"; git -C "$0" archive ${commit} | tar x --exclude=test --exclude=bench; ${BUILD_STEPS[commit]}`;
+	try {
+		const { code, stdout, stderr } = await run('bash', ['-c', script, ROOT], { cwd: work, withinMs: BUILD_MS });
+		assert.equal(code, 0, `failed to build commit ${commit}, which needs the full git history and not a shallow clone:\n${stdout}${stderr}`);
+		// Another test file may have built the same release in the meantime.
+		if (!existsSync(folder)) {
+			renameSync(work, folder);
+		}
+	} finally {
+		rmSync(work, { recursive: true, force: true });
+	}
+}
+
+export function toShellCommand({ command, args }: Command): string {
+	return [command, ...args].map((arg) => `'${arg}'`).join(' ');
+}
+
+/** Tracks the installed release of each member. A member runs the release that is installed when it starts. */
+export class Installations {
+	readonly #directory = makeTempDirectory('releases');
+
+	readonly #installed = new Map<string, Release>();
+
+	static async of(releases: Readonly<Record<string, Release>>): Promise<Installations> {
+		const installations = new Installations();
+		for (const [name, release] of Object.entries(releases)) {
+			await installations.install(name, release);
+		}
+		return installations;
+	}
+
+	/** Pass this as `ClusterOptions.wrap`. */
+	readonly wrap: NonNullable<ClusterOptions['wrap']> = (_command, args) => {
+		const flags = args.slice(args.findIndex((arg) => arg.startsWith('--name=')));
+		return { command: 'bash', args: [join(this.#directory, flags[0]?.replace('--name=', '') ?? ''), ...flags] };
+	};
+
+	async install(name: string, release: Release): Promise<void> {
+		this.#installed.set(name, release);
+		writeFileSync(join(this.#directory, name), `exec ${toShellCommand(await releaseCommand(release))} "$@"\n`);
+	}
+
+	/** Stops the member, which must have been running and must exit with code 0, and starts the other release on its data. */
+	async switchTo(member: Member, release: Release): Promise<void> {
+		assert.ok(member.isRunning, `${member.name} exited unexpectedly`);
+		const { code } = await member.stop();
+		// Release 9ac9c4e may fail harmlessly during shutdown. See docs/how-to/upgrades.md.
+		assert.ok(code === 0 || this.#installed.get(member.name) === '9ac9c4e', `${member.name} stopped with exit code ${code}`);
+		await this.install(member.name, release);
+		await member.start();
+	}
+}
+
+export async function makeLeader(cluster: Cluster, member: Member): Promise<void> {
+	const { memberId } = await member.client.status();
+	const move = async (): Promise<boolean> => {
+		const leader = await cluster.leader();
+		if (leader !== member) {
+			await etcdctl([leader.clientUrl], ['move-leader', memberId]);
+		}
+		return leader === member;
+	};
+	await eventually(move, { what: `${member.name} to become the leader`, everyMs: 100 });
+}
