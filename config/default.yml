@@ -529,13 +529,15 @@ placement: "auto"
 # request if the container has no limit. 0 means all cores that the process may use. From 0 to 4096 cores.
 cores: 0
 
-# Number of API workers, which serve clients. Each has its own thread, unless --placement groups api with another actor.
-# 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker if api shares a thread with
-# another actor. Connections are spread across workers only for TCP on Linux. From 0 to 64 workers.
+# Number of API workers, which serve clients. Also called --api-workers. Each has its own thread, unless --placement
+# groups api with another actor. 0 selects min(cores / 2, memory / 512 MiB, 8) workers, but at least one, or one worker
+# if api shares a thread with another actor. Connections are spread across workers only for TCP on Linux. From 0 to 64
+# workers.
 api-lanes: 0
 
-# Number of watch workers, which match events to watchers. The API workers are divided among them. Each watch worker has
-# its own thread, unless --placement groups watch with another actor. From 1 to 64 workers.
+# Number of watch workers, which match events to watchers. Also called --watch-workers. The API workers are divided
+# among them. Each watch worker has its own thread, unless --placement groups watch with another actor. From 1 to 64
+# workers.
 watch-lanes: 1
 
 # Memory for requests and responses in flight. When it is in use, further large requests and responses wait. 0 means a

@@ -2,9 +2,10 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { eventually } from '../../test/support/eventually.ts';
-import { type DelayStats, LinkProxy } from '../../test/support/network/delayed-pipe.ts';
+import type { DelayStats } from '../../test/support/network/delayed-pipe.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
 import { type Link, seededRandom } from '../../test/support/network/link-delay.ts';
+import { Relay } from '../../test/support/network/relay.ts';
 import { Member, type MemberOptions } from './member.ts';
 import { ownerOf } from './socket-owner.ts';
 
@@ -41,7 +42,7 @@ export class Cluster {
 	losses = 0;
 	readonly #directory: string | null;
 	/** One for each dialed member, with its links by the index of the dialing member. */
-	readonly #proxies: { readonly proxy: LinkProxy; readonly links: readonly (() => Link)[] }[] = [];
+	readonly #proxies: { readonly proxy: Relay; readonly links: readonly (() => Link)[] }[] = [];
 
 	static async start(options: ClusterOptions): Promise<Cluster> {
 		const { members: count = 1, link, dataRoot, seed = 1 } = options;
@@ -159,12 +160,12 @@ export class Cluster {
 		for (const [dialed, { options }] of this.members.entries()) {
 			const port = Number(new URL(options.peerUrl).port);
 			const links = this.members.map((_, dialing) => () => link([dialing, dialed]));
-			const linkTo = async (localPort: number): Promise<(() => Link) | null> => {
+			const linkOf = async (localPort: number): Promise<(() => Link) | null> => {
 				const pid = await ownerOf({ localPort, remotePort: port }, this.pids);
 				return links[this.members.findIndex(({ pids }) => pids[0] === pid)] ?? null;
 			};
-			const model = { random: seededRandom(seed + dialed), held: this.held, onLoss: () => this.losses++, linkTo };
-			this.#proxies.push({ proxy: await LinkProxy.open({ host, port, targetPort: options.peerPort, ...model }), links });
+			const model = { random: seededRandom(seed + dialed), stats: this.held, onLoss: () => this.losses++, linkOf };
+			this.#proxies.push({ proxy: await Relay.open(`http://${host}:${options.peerPort}`, { host, port, passesReverse: true, ...model }), links });
 		}
 	}
 }

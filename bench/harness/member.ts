@@ -6,7 +6,8 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { KvClient } from '../../test/support/clients/kv-client.ts';
 import { buildEtcd } from '../../test/support/from-etcd/etcd-from-go.ts';
-import { Server, type TlsFiles, toArguments } from './server.ts';
+import type { TlsFiles } from '../../test/support/loads/driver.ts';
+import { Server, toArguments } from './server.ts';
 
 export const LAUNCHER = 'dist/src/cli/launcher.js';
 export const WAIT_SECONDS_MAX = 7_200;

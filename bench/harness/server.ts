@@ -1,24 +1,17 @@
 /** A server process that writes its output to a file, so that the benchmark spends no CPU time on reading it. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { trackChild } from '../../test/support/cleanup.ts';
-import { stopProcess } from '../../test/support/processes/stop-process.ts';
-
-/** File paths. The same certificate is used by clients, servers and peers. */
-export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;
-
-const STOP_SECONDS = 10;
+import type { TlsFiles } from '../../test/support/loads/driver.ts';
+import { ServerProcess } from '../../test/support/processes/server-process.ts';
 
 export class Server {
 	readonly log: string;
 	/** The timeout of `until`. A large store needs a longer one. */
 	waitSeconds = 60;
-	#child: ChildProcess | null = null;
+	#process: ServerProcess | null = null;
 	/** Where the output of the current process begins. */
 	#logOffset = 0;
 
@@ -27,21 +20,22 @@ export class Server {
 	}
 
 	get isRunning(): boolean {
-		return this.#child?.exitCode === null && this.#child.signalCode === null;
+		return this.#process?.isRunning === true;
 	}
 
 	/** Empty if the server is not running. */
 	get pids(): readonly number[] {
-		return this.isRunning && this.#child?.pid !== undefined ? [this.#child.pid] : [];
+		return this.#process?.isRunning === true ? [this.#process.pid] : [];
 	}
 
 	spawn([command = '', ...args]: readonly string[], env: Readonly<Record<string, string>> = {}): void {
 		mkdirSync(dirname(this.log), { recursive: true });
 		const output = openSync(this.log, 'a');
 		this.#logOffset = fstatSync(output).size;
-		this.#child = spawn(command, args, { stdio: ['ignore', output, output], env: { ...process.env, ...env } });
+		const inherited = process.env as Record<string, string>;
+		this.#process = new ServerProcess({ name: this.log, command, args, env: { ...inherited, ...env }, isReady: () => false });
+		this.#process.launch(output);
 		closeSync(output);
-		trackChild(this.#child);
 	}
 
 	/** Polls while the server runs. An attempt that throws is repeated. */
@@ -71,21 +65,15 @@ export class Server {
 	}
 
 	pause(): void {
-		this.pids.forEach(stopProcess);
+		this.#process?.pause();
 	}
 
 	resume(): void {
-		this.#child?.kill('SIGCONT');
+		this.#process?.resume();
 	}
 
 	async stop(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
-		const child = this.#child;
-		if (child !== null && this.isRunning) {
-			const timer = setTimeout(() => child.kill('SIGKILL'), STOP_SECONDS * 1_000);
-			child.kill(signal);
-			await once(child, 'exit');
-			clearTimeout(timer);
-		}
+		await (signal === 'SIGTERM' ? this.#process?.stop() : this.#process?.kill());
 	}
 }
 

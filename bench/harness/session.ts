@@ -1,7 +1,7 @@
 /** A cluster of one system together with its load generator. It runs loads, and measures their cost on the servers. */
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { buildDriver, type Command, Driver, type DriverResult, type Mark } from '../../test/support/loads/driver.ts';
+import { buildDriver, type Command, Driver, type DriverResult, type Mark, type TlsFiles } from '../../test/support/loads/driver.ts';
 import { TestPki } from '../../test/support/network/test-pki.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
@@ -9,7 +9,6 @@ import { writtenBytes } from './disk-writes.ts';
 import { parseLoad } from './loads.ts';
 import { type Member, WAIT_SECONDS_MAX } from './member.ts';
 import { type Sample, toSample } from './sample.ts';
-import type { TlsFiles } from './server.ts';
 import { perRequest, readThreads, type Threads, type ThreadUsage } from './threads.ts';
 
 /** One connection for each API server of a highly available Kubernetes cluster. */

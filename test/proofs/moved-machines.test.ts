@@ -15,8 +15,8 @@ import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, makeAd
 import { makeLeader, releaseCommand } from '../support/members/releases.ts';
 import { endMembers, securityFlags, toHttps } from '../support/members/secure-members.ts';
 import { freePort } from '../support/network/free-ports.ts';
+import { Relay } from '../support/network/relay.ts';
 import { TestPki } from '../support/network/test-pki.ts';
-import { TestProxy } from '../unit/net/peers/peer-harness.ts';
 
 type Server = 'etcd' | 'quorate' | 'earlier';
 type Three<T> = readonly [T, T, T];
@@ -32,8 +32,8 @@ async function peerTlsFlags(): Promise<Record<string, string>> {
 async function startThree(t: TestContext, servers: Three<Server>, { hasTls = false, hasFirewall = false } = {}) {
 	const directory = makeTempDirectory('moved');
 	const withScheme = hasTls ? toHttps : (url: string) => url;
-	const firewall = await TestProxy.open('');
-	firewall.isFrozen = true;
+	const firewall = await Relay.open('');
+	firewall.dropsNew = true;
 	t.after(() => firewall.close());
 	const addresses = (await makeAddresses(['m1', 'm2', 'm3'], directory)).map((each, i) => {
 		return { ...each, peerUrl: withScheme(each.peerUrl), ...(hasFirewall && i === 2 ? { relayUrl: withScheme(firewall.url) } : {}) };

@@ -78,6 +78,14 @@ test('tidy: files: npm run prove covers every test that npm test omits', () => {
 	assert.deepEqual([lost, globSync('test/proofs/*.test.ts', { cwd: ROOT }).filter((path) => !proved.has(path))], [[], []]);
 });
 
+test('tidy: files: only the tests of the benchmarks import from bench', () => {
+	const importers = EVERYTHING.filter(({ imports }) => imports.some((path) => path.startsWith('bench/'))).map(({ path }) => path);
+	assert.deepEqual(
+		importers.filter((path) => !/^(bench\/|test\/unit\/bench\/|test\/tidy\/figures)/.test(path)),
+		[],
+	);
+});
+
 test('tidy: packages: every dependency is used', () => {
 	const { dependencies } = readJson<{ dependencies: Readonly<Record<string, string>> }>('package.json');
 	const imported = PRODUCT.flatMap((file) => [...file.imports]);

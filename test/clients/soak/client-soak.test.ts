@@ -12,8 +12,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isFullForm } from '../../support/full-form.ts';
 import { type Cluster, withCluster } from '../../support/members/cluster.ts';
+import { Relay } from '../../support/network/relay.ts';
 import { run } from '../../support/processes/run.ts';
-import { CountingRelay } from './counting-relay.ts';
 import { PROGRAMS, type Program } from './programs.ts';
 
 interface Load {
@@ -71,10 +71,10 @@ test(`clients: soak: ${CLIENTS.join(', ')} keep one connection each and no call 
 
 /** Runs one load with one client, and returns the problems found. */
 async function soak({ client, program, load, url }: { client: string; program: Program; load: Load; url: string }): Promise<readonly string[]> {
-	const relay = await CountingRelay.open(url);
+	const relay = await Relay.open(url);
 	const [kind, count] = load.args;
 	const seconds = SECONDS / LOADS.length;
-	const args = [...program.args, kind, relay.address, `${client}-${kind}-${count}`, String(seconds), String(count)];
+	const args = [...program.args, kind, new URL(relay.url).host, `${client}-${kind}-${count}`, String(seconds), String(count)];
 	const { code, stdout, stderr } = await run(program.command, args, { withinMs: seconds * 1000 + GRACE_MS });
 	relay.close();
 	const title = `${client}, ${load.name}`;

@@ -10,9 +10,9 @@ import { Etcd3, type IOptions } from 'etcd3';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import { delay, eventually } from '../../support/eventually.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
-import { LinkProxy } from '../../support/network/delayed-pipe.ts';
 import { freePort } from '../../support/network/free-ports.ts';
 import { NO_DELAY } from '../../support/network/link-delay.ts';
+import { Relay } from '../../support/network/relay.ts';
 import { MemoryGroup } from '../../support/processes/memory-group.ts';
 
 interface Network {
@@ -100,14 +100,8 @@ async function startAndFill(): Promise<void> {
 /** Runs `work` on all clients at once. Fails on an error or a reconnection. */
 async function withClients(network: Network, work: (client: Etcd3) => Promise<unknown>): Promise<void> {
 	const link = { ...NO_DELAY, roundTrip: network.rttMs, isCut: false };
-	const held = { parts: 0, milliseconds: 0 };
-	let connections = 0;
-	const linkTo = (): (() => typeof link) => {
-		connections++;
-		return () => link;
-	};
 	const port = await freePort();
-	const relay = await LinkProxy.open({ port, targetPort: Number(new URL(member.clientUrl).port), random: () => 0, held, linkTo });
+	const relay = await Relay.open(member.clientUrl, { port, linkOf: () => () => link });
 	const clients = Array.from({ length: network.clients }, () => connect(port));
 	try {
 		const outcomes = Promise.allSettled(clients.map(work));
@@ -118,7 +112,7 @@ async function withClients(network: Network, work: (client: Etcd3) => Promise<un
 			link.isCut = false;
 		}
 		const errors = (await outcomes).flatMap((outcome) => (outcome.status === 'rejected' ? String(outcome.reason) : []));
-		assert.deepEqual({ errors: [...new Set(errors)], connections }, { errors: [], connections: network.clients });
+		assert.deepEqual({ errors: [...new Set(errors)], connections: relay.opened }, { errors: [], connections: network.clients });
 	} finally {
 		for (const client of clients) {
 			client.close();

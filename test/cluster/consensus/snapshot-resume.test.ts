@@ -12,7 +12,7 @@ import { Cluster, withCluster } from '../../support/members/cluster.ts';
 import { untilLogCompacted } from '../../support/members/log-start.ts';
 import { clusterSpec, formatInitialCluster, Member, makeAddresses } from '../../support/members/member.ts';
 import { toHttps } from '../../support/members/secure-members.ts';
-import { CuttingProxy } from '../../support/network/cutting-proxy.ts';
+import { Relay } from '../../support/network/relay.ts';
 import { TestPki } from '../../support/network/test-pki.ts';
 
 const VALUES = 120;
@@ -37,7 +37,7 @@ for (const isSecure of [false, true]) {
 		const directory = makeTempDirectory('resume');
 		const scheme = (url: string): string => (isSecure ? toHttps(url) : url);
 		const direct = await makeAddresses(['m1', 'm2', 'm3'], directory);
-		const proxy = await CuttingProxy.open(direct[2]?.peerUrl ?? '', CONNECTION_BYTES);
+		const proxy = await Relay.open(direct[2]?.peerUrl ?? '', { bytesMax: CONNECTION_BYTES });
 		t.after(() => proxy.close());
 		const advertised = direct.map((each) => ({ ...each, peerUrl: scheme(each.name === 'm3' ? proxy.url : each.peerUrl) }));
 		const shared = { ...FLAGS, ...(isSecure ? await peerTlsFlags() : {}) };

@@ -13,9 +13,9 @@ import { fullTest, isFullForm } from '../../support/full-form.ts';
 import { Cluster, withCluster } from '../../support/members/cluster.ts';
 import { clusterSpec, Member, makeAddresses, withFreshPorts } from '../../support/members/member.ts';
 import { nextState } from '../../support/monitoring/dashboard-events.ts';
-import { LinkProxy } from '../../support/network/delayed-pipe.ts';
 import { freePorts } from '../../support/network/free-ports.ts';
 import { seededRandom } from '../../support/network/link-delay.ts';
+import { Relay } from '../../support/network/relay.ts';
 
 const CALM_SECONDS = Number(process.env['CALM_SECONDS'] ?? 1);
 /** Stalls on a busy machine rightly lengthen the timeout. The short run therefore starts from a long timeout, and only requires a shorter one. */
@@ -43,11 +43,10 @@ async function startWithSlowLinks(): Promise<Linked> {
 	const names = ['m1', 'm2', 'm3'];
 	const addresses = await makeAddresses(names, directory);
 	const ports = await freePorts(names.length);
-	const held = { parts: 0, milliseconds: 0 };
 	const proxies = await Promise.all(
 		addresses.map(({ peerUrl }, i) => {
 			const [port, targetPort] = [Number(new URL(peerUrl).port), ports[i] ?? 0];
-			return LinkProxy.open({ port, targetPort, random: seededRandom(i), held, linkTo: () => () => LINK });
+			return Relay.open(`http://127.0.0.1:${targetPort}`, { port, random: seededRandom(i), linkOf: () => () => LINK });
 		}),
 	);
 	const initialCluster = addresses.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');

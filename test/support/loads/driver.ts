@@ -7,7 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { TlsFiles } from '../../../bench/harness/server.ts';
+
+/** File paths. The same certificate is used by clients, servers and peers. */
+export type TlsFiles = Readonly<Record<'ca' | 'cert' | 'key', string>>;
 
 const SOURCE = join(import.meta.dirname, '../../../bench/stock-client');
 

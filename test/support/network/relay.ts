@@ -1,56 +1,80 @@
-/** A TCP relay that simulates a network partition: while it is cut, bytes stop in both directions and neither side gets an error. */
+/**
+ * The TCP relay of the tests and the benchmarks. It delays, partitions, closes and counts connections. In a partition, bytes stop in both directions,
+ * and neither side gets an error. Connection setup is not delayed.
+ */
+import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { DelayedPipe, type DelayStats } from './delayed-pipe.ts';
+import { type Link, LinkDelay, NO_DELAY } from './link-delay.ts';
+
+export interface RelayOptions {
+	/** Where the relay listens. The default is a free port of 127.0.0.1. */
+	readonly host?: string;
+	readonly port?: number;
+	/** Closes a connection once its client has sent more than this. */
+	readonly bytesMax?: number;
+	/** By default, reverse connections (src/net/peers/reverse) are rejected, because members would use them to bypass a direction that is cut. */
+	readonly passesReverse?: boolean;
+	/** Returns the link for a connection from this source port, or null to reject it. This replaces `delayMilliseconds`. */
+	readonly linkOf?: (sourcePort: number) => Promise<(() => Link) | null> | (() => Link);
+	/** For the jitter and the losses of the links. */
+	readonly random?: () => number;
+	readonly onLoss?: () => void;
+	readonly stats?: DelayStats;
+}
+
+interface Connection {
+	/** The first bytes that the client has sent. */
+	head: string;
+	readonly link: (() => Link) | undefined;
+	readonly sockets: readonly Socket[];
+	readonly requests: DelayedPipe;
+	readonly responses: DelayedPipe;
+}
 
 /** With TEST_RTT, the peer connections of test clusters pass through relays, which add this RTT in milliseconds to Raft's messages. */
 export const TEST_RTT = Number(process.env['TEST_RTT'] ?? 0);
-/** Relays reject reverse connections (src/net/peers/reverse), because members would use them to bypass a direction that a test has cut. */
 const REVERSE_UPGRADE = 'GET /raft/reverse/';
 
 export class Relay {
-	readonly #server: Server;
-	/** Both ends of each connection, with the first bytes that its client sent. */
-	readonly #sockets = new Map<Socket, { head: string }>();
-	readonly #upstreams = new WeakSet<Socket>();
-	#cut: RegExp | null = null;
-	#isRejecting = false;
+	/** The URL to which new connections are forwarded. */
+	target: string;
+	/** If true, new connections are accepted but never forwarded, as behind a firewall that drops packets. */
+	dropsNew = false;
 	/** The delay of bytes that travel to the server. */
 	delayMilliseconds = TEST_RTT / 2;
+	/** The numbers of all connections so far, and of those that exceeded `bytesMax`. */
+	opened = 0;
+	exceeded = 0;
+	readonly #options: RelayOptions;
+	readonly #server: Server;
+	readonly #sockets = new Set<Socket>();
+	readonly #connections = new Set<Connection>();
+	#cut: RegExp | null = null;
+	#isRejecting = false;
 
-	static async open(targetUrl: string): Promise<Relay> {
-		const { hostname, port } = new URL(targetUrl);
-		const relay = new Relay(hostname, Number(port));
-		await new Promise<void>((resolve) => relay.#server.listen(0, '127.0.0.1', resolve));
+	static async open(target: string, options: RelayOptions = {}): Promise<Relay> {
+		const relay = new Relay(target, options);
+		await once(relay.#server.listen(options.port ?? 0, options.host ?? '127.0.0.1'), 'listening');
 		return relay;
 	}
 
-	private constructor(host: string, port: number) {
-		this.#server = createServer({ noDelay: true }, (client) => {
-			const upstream = connect({ host, port, noDelay: true });
-			this.#upstreams.add(upstream);
-			const connection = { head: '' };
-			this.#sockets.set(client, connection).set(upstream, connection);
-			client.once('data', (bytes: Buffer) => {
-				connection.head = bytes.toString('latin1');
-				if (connection.head.startsWith(REVERSE_UPGRADE)) {
-					upstream.destroy();
-				}
-				this.#maybeCut(client);
-				this.#maybeCut(upstream);
-			});
-			this.#pipe(client, upstream, () => this.delayMilliseconds);
-			this.#pipe(upstream, client, () => 0);
-		});
+	private constructor(target: string, options: RelayOptions) {
+		this.target = target;
+		this.#options = options;
+		this.#server = createServer({ noDelay: true }, (client) => void this.#accept(client));
 	}
 
 	get url(): string {
-		return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+		const { address, port } = this.#server.address() as AddressInfo;
+		return `http://${address}:${port}`;
 	}
 
 	/** Cuts the connections whose first bytes match `head`. A new connection's first bytes still pass. By default, everything is cut. */
 	cut(head = /^/): void {
 		this.#cut = head;
-		for (const socket of this.#sockets.keys()) {
-			this.#maybeCut(socket);
+		for (const connection of this.#connections) {
+			this.#maybeCut(connection);
 		}
 	}
 
@@ -60,12 +84,17 @@ export class Relay {
 		this.cut(head);
 	}
 
+	/** Cuts the open connections, but not later ones. */
+	freeze(): void {
+		for (const connection of this.#connections) {
+			hold(connection, true);
+		}
+	}
+
 	/** Stops only the bytes that travel to the clients of the open connections. */
 	holdResponses(): void {
-		for (const socket of this.#sockets.keys()) {
-			if (this.#upstreams.has(socket)) {
-				socket.pause();
-			}
+		for (const { responses } of this.#connections) {
+			responses.hold(true);
 		}
 	}
 
@@ -73,9 +102,27 @@ export class Relay {
 	heal(): void {
 		this.#cut = null;
 		this.#isRejecting = false;
-		for (const socket of this.#sockets.keys()) {
-			socket.resume();
+		for (const connection of this.#connections) {
+			hold(connection, false);
 		}
+	}
+
+	/** Sends a TCP reset to both ends of each connection on this link, which `linkOf` returned. Returns the number of connections. */
+	reset(link: () => Link): number {
+		const connections = [...this.#connections].filter((connection) => connection.link === link);
+		for (const socket of connections.flatMap(({ sockets }) => sockets)) {
+			if (socket.readyState === 'open') {
+				socket.resetAndDestroy();
+			} else {
+				socket.destroy();
+			}
+		}
+		return connections.length;
+	}
+
+	/** Closes the open connections, but accepts new ones. */
+	disconnect(): void {
+		destroyAll(this.#sockets);
 	}
 
 	/** Lets the process exit without closing the relay. */
@@ -86,37 +133,85 @@ export class Relay {
 
 	close(): void {
 		this.#server.close();
-		for (const socket of this.#sockets.keys()) {
-			socket.destroy();
+		this.disconnect();
+	}
+
+	async #accept(client: Socket): Promise<void> {
+		this.opened++;
+		this.#track(client);
+		const link = await this.#options.linkOf?.(client.remotePort ?? 0);
+		if (link === null) {
+			client.destroy();
+		} else if (!client.destroyed && !this.dropsNew) {
+			this.#forward(client, link);
 		}
 	}
 
-	#pipe(from: Socket, to: Socket, delay: () => number): void {
-		from.on('data', (bytes: Buffer) => {
-			const milliseconds = delay();
-			if (milliseconds === 0) {
-				to.write(bytes);
-			} else {
-				setTimeout(() => to.destroyed || to.write(bytes), milliseconds);
+	#forward(client: Socket, link: (() => Link) | undefined): void {
+		const {
+			bytesMax = Number.POSITIVE_INFINITY,
+			passesReverse = false,
+			random = () => 0,
+			onLoss,
+			stats = { parts: 0, milliseconds: 0 },
+		} = this.#options;
+		const { hostname, port } = new URL(this.target);
+		const upstream = this.#track(connect({ host: hostname, port: Number(port), noDelay: true }));
+		// These listeners precede those of the pipes.
+		client.once('data', (bytes: Buffer) => {
+			connection.head = bytes.toString('latin1');
+			if (!passesReverse && connection.head.startsWith(REVERSE_UPGRADE)) {
+				destroyAll(connection.sockets);
+			}
+			this.#maybeCut(connection);
+		});
+		client.on('data', () => {
+			if (client.bytesRead > bytesMax && !client.destroyed) {
+				this.exceeded++;
+				client.destroy();
 			}
 		});
-		from.on('end', () => to.end());
-		from.on('error', () => to.destroy());
-		from.on('close', () => {
-			this.#sockets.delete(from);
-			to.destroy();
-		});
-		this.#maybeCut(from);
+		const delayOf = (milliseconds: () => number): LinkDelay =>
+			new LinkDelay(link ?? (() => ({ ...NO_DELAY, roundTrip: 2 * milliseconds() })), random, onLoss);
+		const connection: Connection = {
+			head: '',
+			link,
+			sockets: [client, upstream],
+			requests: new DelayedPipe({ from: client, to: upstream, delay: delayOf(() => this.delayMilliseconds), stats }),
+			responses: new DelayedPipe({ from: upstream, to: client, delay: delayOf(() => 0), stats }),
+		};
+		this.#connections.add(connection);
+		for (const socket of connection.sockets) {
+			socket.on('close', () => this.#connections.delete(connection));
+		}
+		this.#maybeCut(connection);
 	}
 
-	#maybeCut(socket: Socket): void {
-		if (this.#cut?.test(this.#sockets.get(socket)?.head ?? '') !== true) {
+	#track(socket: Socket): Socket {
+		this.#sockets.add(socket);
+		// 'close' follows every error.
+		return socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket));
+	}
+
+	#maybeCut(connection: Connection): void {
+		if (this.#cut?.test(connection.head) !== true) {
 			return;
 		}
 		if (this.#isRejecting) {
-			socket.destroy();
+			destroyAll(connection.sockets);
 		} else {
-			socket.pause();
+			hold(connection, true);
 		}
+	}
+}
+
+function hold({ requests, responses }: Connection, isHeld: boolean): void {
+	requests.hold(isHeld);
+	responses.hold(isHeld);
+}
+
+function destroyAll(sockets: Iterable<Socket>): void {
+	for (const socket of sockets) {
+		socket.destroy();
 	}
 }

@@ -81,12 +81,18 @@ export class ServerProcess {
 
 	/** Resolves when the server logs that it is ready. Rejects with NotReadyError if it exits first. */
 	async start(): Promise<void> {
+		this.launch();
+		await waitingFor(`${this.name} to be ready`, this.#untilReady(this.ended));
+	}
+
+	/** Does not wait for readiness. With a file descriptor as `output`, `lines` does not get the server's output. */
+	launch(output: number | 'pipe' = 'pipe'): void {
 		if (this.#child !== null) {
 			throw new Error(`${this.name} is already running`);
 		}
 		const { name, command, args, env } = this.spec;
 		this.#record(`--- ${name}: ${command} ${args.join(' ')}`);
-		const child = spawn(command, args, { env: cleanEnvironment(env), stdio: ['ignore', 'pipe', 'pipe'] });
+		const child = spawn(command, args, { env: cleanEnvironment(env), stdio: ['ignore', output, output] });
 		trackChild(child);
 		this.#child = child;
 		this.#isPaused = false;
@@ -104,9 +110,8 @@ export class ServerProcess {
 			});
 		});
 		for (const stream of [child.stdout, child.stderr]) {
-			stream.setEncoding('utf8').on('data', (text: string) => this.#onOutput(text));
+			stream?.setEncoding('utf8').on('data', (text: string) => this.#onOutput(text));
 		}
-		await waitingFor(`${name} to be ready`, this.#untilReady(this.#ended));
 	}
 
 	/** Kills the process as a crash would, and resolves once it has exited. */

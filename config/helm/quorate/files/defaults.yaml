@@ -3,6 +3,8 @@
 
 # The number of members: 1, 3 or 5. To scale, change it with `helm upgrade`.
 replicaCount: 3
+# Allows an upgrade while a pod is down. If that upgrade changes the pods, it can lose the quorum.
+skipReadinessCheck: false
 
 image:
   # No image is published. Push the image from `npm run package` to your registry, and set its name here.

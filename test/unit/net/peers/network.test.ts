@@ -7,7 +7,8 @@ import { openPeerNetwork } from '../../../../src/net/peers/network.ts';
 import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { CHANNEL } from '../../../../src/protocol/messages.ts';
-import { addressOf, CLUSTER_ID, introduce, Recorder, TestCluster, type TestMember, type TestProxy, text } from './peer-harness.ts';
+import type { Relay } from '../../../support/network/relay.ts';
+import { addressOf, CLUSTER_ID, introduce, Recorder, TestCluster, type TestMember, text } from './peer-harness.ts';
 
 const { control, bulk } = CHANNEL;
 const LIMIT = { timeout: 30_000 };
@@ -97,15 +98,15 @@ test('peer network: before the membership is known, no peer is dialed and all fr
 test('peer network: while a member is unreachable, a newer heartbeat replaces the older one', LIMIT, async () => {
 	const [a, b] = [await cluster.open(1), await cluster.open(2)];
 	const proxy = await cluster.openProxy(b.url);
-	proxy.isFrozen = true;
+	proxy.dropsNew = true;
 	a.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b, proxy.url)], []);
 	b.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
 	for (const message of ['beat 1', 'beat 2', 'beat 3']) {
 		a.network.links.send(b.slot, control, true, Buffer.from(message));
 	}
 	send(a, b, ['vote']);
-	proxy.isFrozen = false;
-	proxy.cut();
+	proxy.dropsNew = false;
+	proxy.disconnect();
 	await b.received.untilCount(2);
 	assert.deepEqual(receivedBy(b), ['1:beat 3', '1:vote']);
 });
@@ -316,7 +317,7 @@ test('peer network: a removed member does not wait forever for its store to appl
 /** Member `a` reaches member `b` through a proxy, and has measured the RTT over it. */
 async function connectThroughProxy(
 	timing: Partial<PeerTiming> = {},
-): Promise<{ readonly a: TestMember; readonly b: TestMember; readonly proxy: TestProxy }> {
+): Promise<{ readonly a: TestMember; readonly b: TestMember; readonly proxy: Relay }> {
 	const [a, b] = [await cluster.open(1, timing), await cluster.open(2)];
 	const proxy = await cluster.openProxy(b.url);
 	b.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
@@ -328,7 +329,7 @@ async function connectThroughProxy(
 test('peer network: a member whose redial gets no response is reported unreachable once, after the lost connection', LIMIT, async () => {
 	const { a, b, proxy } = await connectThroughProxy();
 	proxy.target = await cluster.openFakePeer('', (socket) => socket.destroy());
-	proxy.cut();
+	proxy.disconnect();
 	await a.unreachables.untilCount(1);
 	assert.deepEqual(a.downs.values, [b.slot]);
 	proxy.target = b.url;
@@ -338,7 +339,7 @@ test('peer network: a member whose redial gets no response is reported unreachab
 
 test('peer network: a connection reset does not make a member unreachable', LIMIT, async () => {
 	const { a, proxy } = await connectThroughProxy();
-	proxy.cut();
+	proxy.disconnect();
 	await a.downs.untilCount(1);
 	await a.measured.untilCount(a.measured.values.length + 1);
 	assert.deepEqual(a.unreachables.values, []);
@@ -348,7 +349,7 @@ test('peer network: redials that fail within the grace period do not make a memb
 	const { a, b, proxy } = await connectThroughProxy({ graceMilliseconds: HOUR });
 	const dials = new Recorder<unknown>();
 	proxy.target = await cluster.openFakePeer('', (socket) => dials.add(socket.destroy()));
-	proxy.cut();
+	proxy.disconnect();
 	await dials.untilCount(8);
 	proxy.target = b.url;
 	await a.measured.untilCount(a.measured.values.length + 1);
@@ -359,7 +360,7 @@ test('peer network: a member that rejects the redial is not unreachable', LIMIT,
 	const { a, b, proxy } = await connectThroughProxy();
 	const dials = new Recorder<unknown>();
 	proxy.target = await cluster.openFakePeer('HTTP/1.1 503 x\r\nContent-Length: 0\r\n\r\n', () => dials.add(null));
-	proxy.cut();
+	proxy.disconnect();
 	await dials.untilCount(4);
 	proxy.target = b.url;
 	await a.measured.untilCount(a.measured.values.length + 1);

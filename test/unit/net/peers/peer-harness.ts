@@ -1,8 +1,8 @@
-/** Peer networks on loopback for tests: ephemeral ports, recorders that can be waited on, a TCP proxy that can cut and freeze. */
+/** Peer networks on loopback for tests: ephemeral ports, recorders that can be waited on, and relays. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Index, Slot } from '../../../../src/base/brand.ts';
@@ -12,6 +12,7 @@ import { type PeerTiming, peerTiming } from '../../../../src/net/peers/timing.ts
 import type { LeaseRequest } from '../../../../src/protocol/interfaces/leader-leases.ts';
 import type { Logger } from '../../../../src/protocol/interfaces/logger.ts';
 import type { IncomingSnapshot, PeerAddress } from '../../../../src/protocol/interfaces/peer-links.ts';
+import { Relay } from '../../../support/network/relay.ts';
 
 export const CLUSTER_ID = 'c1a57e4';
 /** A peer URL that always refuses connections, because it names a regular file. */
@@ -74,7 +75,7 @@ export interface TestMember {
 export class TestCluster {
 	readonly members: TestMember[] = [];
 	readonly #directories: string[] = [];
-	readonly #proxies: TestProxy[] = [];
+	readonly #proxies: Relay[] = [];
 	readonly #fakePeers: HttpServer[] = [];
 	readonly #fakePeerSockets: Socket[] = [];
 
@@ -143,8 +144,8 @@ export class TestCluster {
 		return member;
 	}
 
-	async openProxy(target: string): Promise<TestProxy> {
-		const proxy = await TestProxy.open(target);
+	async openProxy(target: string): Promise<Relay> {
+		const proxy = await Relay.open(target, { passesReverse: true });
 		this.#proxies.push(proxy);
 		return proxy;
 	}
@@ -197,65 +198,4 @@ export function introduce(...members: readonly TestMember[]): void {
 
 export function text(bytes: Uint8Array): string {
 	return Buffer.from(bytes).toString('latin1');
-}
-
-/** A TCP proxy with a changeable target. It can close its connections, or freeze them so that no data passes. */
-export class TestProxy {
-	target: string;
-	/** If true, new connections are accepted but not forwarded. */
-	isFrozen = false;
-	readonly #server: Server;
-	readonly #sockets = new Set<Socket>();
-
-	private constructor(server: Server, target: string) {
-		this.#server = server;
-		this.target = target;
-		server.on('connection', (socket) => this.#pass(socket));
-	}
-
-	static open(target: string): Promise<TestProxy> {
-		const server = createServer();
-		return new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(new TestProxy(server, target))));
-	}
-
-	get url(): string {
-		return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
-	}
-
-	/** Stops forwarding on all existing connections, but keeps them open. New connections are unaffected. */
-	freeze(): void {
-		for (const socket of this.#sockets) {
-			socket.unpipe();
-			socket.pause();
-		}
-	}
-
-	cut(): void {
-		for (const socket of this.#sockets) {
-			socket.destroy();
-		}
-	}
-
-	close(): void {
-		this.cut();
-		this.#server.close();
-	}
-
-	#pass(inner: Socket): void {
-		this.#keep(inner);
-		if (this.isFrozen) {
-			return;
-		}
-		const outer = connect(Number(new URL(this.target).port), '127.0.0.1');
-		this.#keep(outer);
-		inner.pipe(outer).pipe(inner);
-		inner.on('close', () => outer.destroy());
-		outer.on('close', () => inner.destroy());
-	}
-
-	#keep(socket: Socket): void {
-		this.#sockets.add(socket);
-		socket.on('error', () => {});
-		socket.on('close', () => this.#sockets.delete(socket));
-	}
 }

@@ -46,7 +46,7 @@ const untilDirect = (member: TestMember) =>
 
 test('peer network: reverse: frames reach a member that cannot be dialed, also after a reset', LIMIT, async (t) => {
 	const { a, b, proxy } = await openOneWay(t);
-	proxy.cut();
+	proxy.disconnect();
 	await a.ups.untilCount(2);
 	await assertDelivers(a, b);
 	assert.deepEqual(a.ups.values[0], [b.slot, true]);

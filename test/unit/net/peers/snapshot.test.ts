@@ -14,7 +14,7 @@ import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import type { OutgoingSnapshot } from '../../../../src/protocol/interfaces/peer-links.ts';
 import { freeBytesAt } from '../../../../src/storage/fs/full-disk.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { CuttingProxy } from '../../../support/network/cutting-proxy.ts';
+import { Relay } from '../../../support/network/relay.ts';
 import { addressOf, CLUSTER_ID, introduce, TestCluster, type TestMember } from './peer-harness.ts';
 
 const LIMIT = { timeout: 60_000 };
@@ -247,7 +247,7 @@ function resumeByHand(to: TestMember, rest: Buffer, headers: Record<string, stri
 
 test('peer snapshot: resume: a file arrives intact although no connection can carry more than a tenth of it', LIMIT, async (t) => {
 	const [a, b] = await openPair();
-	const proxy = await CuttingProxy.open(b.url, 2_000_000);
+	const proxy = await Relay.open(b.url, { bytesMax: 2_000_000 });
 	t.after(() => proxy.close());
 	route(a, b, proxy.url);
 	const path = await spool(a, 20);
@@ -259,11 +259,11 @@ test('peer snapshot: resume: a file arrives intact although no connection can ca
 
 test('peer snapshot: resume: a transfer whose attempts gain nothing fails', LIMIT, async (t) => {
 	const [a, b] = await openPair();
-	const proxy = await CuttingProxy.open(b.url, 500);
+	const proxy = await Relay.open(b.url, { bytesMax: 500 });
 	t.after(() => proxy.close());
 	route(a, b, proxy.url);
 	assert.equal(await send(a, b, await spool(a, 1)), false);
-	assert.equal(proxy.cuts, 5);
+	assert.equal(proxy.exceeded, 5);
 });
 
 test('peer snapshot: resume: another ID, index, term, offset or size cannot continue a partial file', LIMIT, async () => {
@@ -362,7 +362,7 @@ test('peer snapshot: prefix: a file is sent as it grows, and reaches Raft only o
 
 test('peer snapshot: prefix: a broken prefix is resumed, not sent again', LIMIT, async (t) => {
 	const [a, b] = await openPair();
-	const proxy = await CuttingProxy.open(b.url, 3_000_000);
+	const proxy = await Relay.open(b.url, { bytesMax: 3_000_000 });
 	t.after(() => proxy.close());
 	route(a, b, proxy.url);
 	const path = await spool(a, 1);
