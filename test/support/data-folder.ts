@@ -1,5 +1,5 @@
 /** Chooses where tests store their data. Most of `npm test` uses tmpfs, because fsyncs would otherwise take a sixth of its time. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, statfsSync, writeFileSync } from 'node:fs';
 import { freemem, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeFolder } from '../../src/clients/testing/folders.ts';
@@ -18,7 +18,7 @@ export function dataFolder(): string {
 
 /** The folder is removed when this process exits. Returns undefined if memory is short or /dev/shm is unusable, and tests then use the disk. */
 export function makeFolderInMemory(): string | undefined {
-	if (!existsSync(IN_MEMORY) || isNoExec()) {
+	if (!existsSync(IN_MEMORY)) {
 		return undefined;
 	}
 	removeLeftovers();
@@ -29,20 +29,19 @@ export function makeFolderInMemory(): string | undefined {
 	const folder = join(IN_MEMORY, `${PREFIX}${process.pid}`);
 	mkdirSync(folder);
 	process.once('exit', () => removeFolder(folder));
-	return folder;
+	return allowsExecution(folder) ? folder : undefined;
 }
 
-/** Docker mounts /dev/shm with noexec, but tests run scripts and load libraries from their folders. The last mount hides the earlier ones. */
-function isNoExec(): boolean {
-	const mounts = readFileSync('/proc/mounts', 'utf8')
-		.split('\n')
-		.map((line) => line.split(' '));
-	return (
-		mounts
-			.findLast(([, path]) => path === IN_MEMORY)?.[3]
-			?.split(',')
-			.includes('noexec') === true
-	);
+/** Docker mounts /dev/shm with noexec, but tests run scripts and load libraries from their folders. */
+function allowsExecution(folder: string): boolean {
+	const probe = join(folder, 'probe');
+	writeFileSync(probe, '', { mode: 0o700 });
+	try {
+		accessSync(probe, constants.X_OK);
+		return true;
+	} catch {
+		return false;
+	}
 }
 
 /** Removes the folders of runs that were killed, which would otherwise use memory until the next reboot. */
