@@ -39,7 +39,7 @@ export class ProgressBar {
 		if (this.isShown && now - this.#drawnAt >= REDRAW_MILLISECONDS) {
 			this.#drawnAt = now;
 			const line = this.total <= 0 ? this.#show(done) : this.#lineAfter(now - this.#startedAt);
-			this.#stream.write(`${CLEAR_LINE}${truncateTo(line, (this.#stream.columns ?? DEFAULT_COLUMNS) - 1)}`);
+			this.#stream.write(`${CLEAR_LINE}${truncateTo(line, (this.#stream.columns || DEFAULT_COLUMNS) - 1)}`);
 		}
 	}
 

@@ -7,6 +7,7 @@ import { loadConfig } from '../../config/load.ts';
 import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
 import { tlsWarnings } from '../config-check.ts';
 import { REQUEST_BYTES_MAX } from './copy.ts';
+import type { LargestRequest } from './largest-request.ts';
 
 export interface ConfigurationCheck {
 	/** Null if etcd's flags were not given, or are invalid. */
@@ -17,7 +18,7 @@ export interface ConfigurationCheck {
 }
 
 export interface DataSizes {
-	readonly largestBytes: number;
+	readonly largest: LargestRequest;
 	/** Of the copy. */
 	readonly usedBytes: number;
 	/** From etcd's metrics. */
@@ -37,12 +38,17 @@ export async function checkConfiguration(etcdFlags: readonly string[]): Promise<
 	return { ...nothing, config: loaded.config, blockers: await tlsWarnings(loaded.config), warnings: loaded.warnings };
 }
 
-export function sizeBlockers({ largestBytes, usedBytes, quotaBytes }: DataSizes, config: Config | null): readonly string[] {
+export function sizeBlockers({ largest, usedBytes, quotaBytes }: DataSizes, config: Config | null): readonly string[] {
 	const blockers: string[] = [];
 	const requestBytesMax = config?.maxRequestBytes ?? LIMIT_OPTIONS['max-request-bytes'].default;
-	if (largestBytes > requestBytesMax) {
-		const remedy = largestBytes > REQUEST_BYTES_MAX ? `quorate supports at most ${sizeText(REQUEST_BYTES_MAX)}` : 'raise it for quorate';
-		blockers.push(`a key with its value has ${sizeText(largestBytes)}, but --max-request-bytes is ${sizeText(requestBytesMax)}: ${remedy}`);
+	if (largest.bytes > requestBytesMax) {
+		const remedy = largest.bytes > REQUEST_BYTES_MAX ? `quorate supports at most ${sizeText(REQUEST_BYTES_MAX)}` : 'raise it for quorate';
+		blockers.push(`a request has written ${sizeText(largest.bytes)}, but --max-request-bytes is ${sizeText(requestBytesMax)}: ${remedy}`);
+	}
+	// Nested transactions can exceed the limit. With etcd's own setting, quorate accepts them too.
+	const operationsMax = LIMIT_OPTIONS['max-txn-ops'].default;
+	if (config === null && largest.puts > operationsMax) {
+		blockers.push(`a transaction had ${largest.puts} puts, but --max-txn-ops is ${operationsMax}: give quorate the same value as etcd`);
 	}
 	const quota = quotaBytes ?? config?.quotaBackendBytes ?? QUOTA_BYTES_DEFAULT;
 	// A negative quota is disabled.

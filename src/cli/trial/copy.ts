@@ -29,7 +29,8 @@ const LISTENERS = [`--listen-client-urls=${CLIENT_URL}`, `--advertise-client-url
 const LIMITS = ['--quota-backend-bytes=-1', `--max-request-bytes=${REQUEST_BYTES_MAX}`];
 /** A watch shows no renewals, so the copy's leases must outlast the trial. When a lease ends in etcd, the deletions of its keys are replayed. */
 const LEASE_SECONDS = 30 * 24 * 3_600;
-const CALL_MILLISECONDS = 60_000;
+/** Long enough for the physical compaction of a large store. */
+const CALL_MILLISECONDS = 600_000;
 
 export function importCopy(workspace: Workspace, file: string, advance: Advance): Promise<void> {
 	const onLine = (line: string): void => {
@@ -85,8 +86,10 @@ export class Copy {
 	}
 
 	/** Does nothing if the copy has not reached the revision, or has already compacted it. */
-	async compact(revision: number): Promise<void> {
-		await this.#callIgnoring('mvcc: required revision', KV.compact, { revision: longFromNumber(revision) });
+	async compact(revision: number, { physical }: { readonly physical: boolean }): Promise<void> {
+		if (revision > 0) {
+			await this.#callIgnoring('mvcc: required revision', KV.compact, { revision: longFromNumber(revision), physical });
+		}
 	}
 
 	async *keys(): AsyncGenerator<readonly Change[]> {

@@ -5,7 +5,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { KeyValue } from '../../state/mvcc/stored-key-value.ts';
-import { bytesOf, type Change, nameOf } from './change.ts';
+import { type Change, nameOf } from './change.ts';
+import { LargestRequest } from './largest-request.ts';
 
 export interface Difference {
 	readonly key: string;
@@ -24,8 +25,7 @@ const DIGEST_BYTES = 6;
 const EXAMPLES_MAX = 3;
 
 export class ExpectedKeys {
-	/** The largest sum of a key's and a value's size, including the history. */
-	largestBytes = 0;
+	readonly largestRequest = new LargestRequest();
 	/** Until this is set, all changes belong to the snapshot. */
 	snapshotRevision = Number.POSITIVE_INFINITY;
 	readonly #digests = new Map<string, number>();
@@ -36,7 +36,7 @@ export class ExpectedKeys {
 
 	/** Must be called in the order of the revisions. */
 	apply(change: Change): void {
-		this.largestBytes = Math.max(this.largestBytes, bytesOf(change));
+		this.largestRequest.note(change);
 		if (change.isDeletion) {
 			this.#digests.delete(nameOf(change.key));
 		} else if (this.#digests.set(nameOf(change.key), this.#digestOf(change)).size > KEYS_MAX) {

@@ -34,13 +34,28 @@ export async function runTrial(argv: readonly string[]): Promise<void> {
 	checkLmdbAddon({ unsafeAllowUnpatchedLmdb: false });
 	const steps = async (trial: Trial): Promise<Findings> =>
 		typeof origin === 'string' ? tryFile(origin, trial) : tryCluster(await TrialSource.open(origin), trial);
+	// Progress lines may be lost, and `print` reports its own error.
+	for (const stream of [process.stdout, process.stderr]) {
+		stream.on('error', () => {});
+	}
 	try {
 		const report = reportOf(await inWorkspace(args, steps));
-		await new Promise((written) => process.stdout.write(args.isJson ? `${JSON.stringify(report)}\n` : `\n${textOf(report)}`, written));
+		await print(args.isJson ? `${JSON.stringify(report)}\n` : `\n${textOf(report)}`);
 		exitWith(report.verdict === 'ok' ? 0 : EXIT_PROBLEM);
 	} catch (error) {
-		endWithCode(error instanceof Failure ? error.exitCode : EXIT_UNFINISHED, `quorate: ${reasonOf(error)}`);
+		const exitCode = error instanceof Failure ? error.exitCode : EXIT_UNFINISHED;
+		if (exitCode === EXIT_SIGNAL_BASE + constants.signals.SIGHUP) {
+			// After an ordinary exit, a launcher would abort while it resets the closed terminal.
+			process.removeAllListeners('SIGHUP').kill(process.pid, 'SIGHUP');
+		}
+		endWithCode(exitCode, `quorate: ${reasonOf(error)}`);
 	}
+}
+
+function print(report: string): Promise<void> {
+	return new Promise((resolve, reject) => {
+		process.stdout.write(report, (error) => (error ? reject(new Error(`cannot print the report: ${error.message}`)) : resolve()));
+	});
 }
 
 /** Exits if a flag is invalid. */

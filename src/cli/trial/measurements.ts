@@ -76,9 +76,8 @@ function makeWait({ source, copy }: FollowPorts): Wait {
 			await pause(POLL_MILLISECONDS);
 			if (performance.now() - polledAt >= METRICS_MILLISECONDS) {
 				const { compactRevision } = await source.metrics();
-				if (compactRevision !== null && compactRevision > 0) {
-					await copy.compact(compactRevision);
-				}
+				// The last revision is left for the physical compaction that precedes the measurement of the sizes.
+				await copy.compact((compactRevision ?? 0) - 1, { physical: false });
 				polledAt = performance.now();
 			}
 		}

@@ -21,6 +21,7 @@ export interface ReplayPorts {
 
 const PENDING_MAX = 256;
 const PENDING_BYTES_MAX = 16 * MEBIBYTE;
+const LEASES = 1_000n;
 const GROUP_LIMITS = { changes: LIMIT_OPTIONS['max-txn-ops'].default, bytes: TRANSACTION_BYTES };
 
 export class Replay {
@@ -64,7 +65,7 @@ export class Replay {
 		for (;;) {
 			// The watch began before the snapshot.
 			const changes = (await backlog.take()).filter(({ modRevision }) => modRevision > expected.snapshotRevision);
-			for (const [revision, ofRevision] of byRevision(changes)) {
+			for (const [revision, ofRevision] of byRevision(changes.map(withSharedLease))) {
 				if (revision > this.#startedRevision + 1) {
 					throw new Error(`etcd's watch lacks revision ${this.#startedRevision + 1}: --source must name the members themselves, not a proxy`);
 				}
@@ -110,6 +111,11 @@ export class Replay {
 			this.#ports.expected.apply(change);
 		}
 	}
+}
+
+/** A watch does not show the end of a lease, so the copy would accumulate them. A fixed number of leases stands in for etcd's. */
+function withSharedLease(change: Change): Change {
+	return change.lease === 0n ? change : { ...change, lease: 1n + (BigInt.asUintN(64, change.lease) % LEASES) };
 }
 
 function byRevision(changes: readonly Change[]): ReadonlyMap<number, readonly Change[]> {

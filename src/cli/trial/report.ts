@@ -82,7 +82,7 @@ export function textOf(report: Report): string {
 }
 
 function comparisonLines({ comparison: { keys, differences, examples, revision } }: Report): readonly string[] {
-	const compared = `${counted('keys')(keys)} at revision ${revision}`;
+	const compared = `${counted(keys === 1 ? 'key' : 'keys')(keys)} at revision ${revision}`;
 	if (differences === 0) {
 		return [`equal: ${compared}`];
 	}

@@ -48,7 +48,9 @@ export async function tryCluster(source: TrialSource, trial: Trial): Promise<Fin
 	const durations = { catchUpMillisecondsMax: CATCH_UP_FACTOR * (performance.now() - startedAt), milliseconds: args.milliseconds };
 	const liveWrites = await followWrites(durations, { source, copy, replay, progress });
 	await replay.stop();
-	const [status, metrics, quorate] = await Promise.all([source.status(), source.metrics(), copy.footprint()]);
+	const [status, metrics] = await Promise.all([source.status(), source.metrics()]);
+	await copy.compact(Math.min(metrics.compactRevision ?? 0, replay.revision), { physical: true });
+	const quorate = await copy.footprint();
 	const survey = await source.survey(isAuthEnabled);
 	source.close();
 
@@ -62,7 +64,7 @@ export async function tryCluster(source: TrialSource, trial: Trial): Promise<Fin
 		latency: replay.latency.count >= LATENCY_WRITES_MIN ? latencyOf('replayed', replay.latency) : await measureSyntheticWrites(copy),
 		blockers: [
 			...configuration.blockers,
-			...sizeBlockers({ largestBytes: expected.largestBytes, usedBytes: quorate.usedBytes, quotaBytes: metrics.quotaBytes }, configuration.config),
+			...sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes: metrics.quotaBytes }, configuration.config),
 			...status.errors.map((error) => `etcd reports: ${error.trim()}`),
 			...survey.obstacles.map((obstacle) => `for a live migration: ${obstacle}`),
 		],
@@ -88,7 +90,7 @@ export async function tryFile(file: string, trial: Trial): Promise<Findings> {
 		latency: await measureSyntheticWrites(copy),
 		blockers: [
 			...configuration.blockers,
-			...sizeBlockers({ largestBytes: expected.largestBytes, usedBytes: quorate.usedBytes, quotaBytes: null }, configuration.config),
+			...sizeBlockers({ largest: expected.largestRequest, usedBytes: quorate.usedBytes, quotaBytes: null }, configuration.config),
 		],
 		warnings: [...warnings, ...configuration.warnings],
 		unchecked: [...configuration.unchecked, "v2 keys, alarms and etcd's version, which need --source"],

@@ -37,7 +37,7 @@ for (const isSecure of [false, true]) {
 		const directory = makeTempDirectory('resume');
 		const scheme = (url: string): string => (isSecure ? toHttps(url) : url);
 		const direct = await makeAddresses(['m1', 'm2', 'm3'], directory);
-		const proxy = await Relay.open(direct[2]?.peerUrl ?? '', { bytesMax: CONNECTION_BYTES });
+		const proxy = await Relay.open(direct[2]?.peerUrl ?? '', { bytesMax: CONNECTION_BYTES, passesReverse: true });
 		t.after(() => proxy.close());
 		const advertised = direct.map((each) => ({ ...each, peerUrl: scheme(each.name === 'm3' ? proxy.url : each.peerUrl) }));
 		const shared = { ...FLAGS, ...(isSecure ? await peerTlsFlags() : {}) };

@@ -46,7 +46,7 @@ async function startWithSlowLinks(): Promise<Linked> {
 	const proxies = await Promise.all(
 		addresses.map(({ peerUrl }, i) => {
 			const [port, targetPort] = [Number(new URL(peerUrl).port), ports[i] ?? 0];
-			return Relay.open(`http://127.0.0.1:${targetPort}`, { port, random: seededRandom(i), linkOf: () => () => LINK });
+			return Relay.open(`http://127.0.0.1:${targetPort}`, { port, passesReverse: true, random: seededRandom(i), linkOf: () => () => LINK });
 		}),
 	);
 	const initialCluster = addresses.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');

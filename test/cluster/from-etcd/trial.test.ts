@@ -2,6 +2,7 @@
 // Tier: extended
 // Needs: etcd, etcdctl, linux
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -103,6 +104,20 @@ for (const fault of ['kill', 'pause']) {
 	});
 }
 
+fullTest('trial: the size of the copy reflects a compaction just before the end', async (t) => {
+	const { caller, source } = await startSource(t);
+	for (let i = 0; i < 10; i++) {
+		await caller.put('a', randomBytes(1_000_000).toString('latin1'));
+	}
+	const revision = await caller.put('a', 'small');
+	const trial = await startTrial([source, '--duration=4s', '--json'], { step: REPLAYING });
+	const copied = () => quorateCtl('unix://client.sock', ['get', 'a'], { cwd: trial.workspace });
+	assert.match((await copied()).stdout, /small/);
+	await caller.call('KV/Compact', { revision });
+	const { usedBytes } = (await trial.finish(0)).report.quorate;
+	assert.ok(usedBytes < 2_000_000, `${usedBytes} bytes`);
+});
+
 fullTest('trial: a planted difference is reported with its key', async (t) => {
 	const trial = await startTrial([(await startSource(t)).source, '--duration=3s'], { step: REPLAYING });
 	trial.pause();
@@ -112,13 +127,16 @@ fullTest('trial: a planted difference is reported with its key', async (t) => {
 	assert.match((await trial.finish(3)).output, /DIFFERENT: 1 of 2 keys.*different: "a".*Do not migrate/s);
 });
 
-fullTest('trial: v2 keys, a large value and an unsupported flag are blockers', async (t) => {
-	const { etcd, caller, source } = await startSource(t, { 'max-request-bytes': '4000000' });
-	await caller.put('large', 'x'.repeat(3_000_000));
+fullTest('trial: v2 keys, a large transaction and an unsupported flag are blockers', async (t) => {
+	const { etcd, caller, source } = await startSource(t, { 'max-request-bytes': '4000000', 'max-txn-ops': '200' });
+	await caller.call('KV/Txn', { success: Array.from({ length: 200 }, (_, i) => ({ request_put: { key: `k${i}`, value: 'x'.repeat(15_000) } })) });
 	await fetch(`${etcd.clientUrl}/v2/keys/old?value=1`, { method: 'PUT' });
 	const { report } = await runTrial(3, [source, '--duration=1s', '--json', '--', '--experimental-enable-v2v3=/v2']);
 	assert.equal(report.verdict, 'blocked');
-	assert.match(report.blockers.join('\n'), /^.*enable-v2v3.*not supported.*\n.*3\.0 MB, but --max-request-bytes.*\n.*etcd has v2 keys.*$/);
+	assert.match(
+		report.blockers.join('\n'),
+		/^.*enable-v2v3.*not supported.*\n.*3\.0 MB, but --max-request-bytes.*\n.*200 puts.*\n.*etcd has v2 keys.*$/,
+	);
 });
 
 fullTest('trial: a snapshot file is copied, and a peer certificate from another CA is a blocker', async (t) => {
