@@ -2,7 +2,7 @@
  * Verifies a chain as etcd does, for which every certificate in a CA file is a trust anchor. This is the second verification, for chains that OpenSSL
  * has rejected. It starts from nothing and never consults OpenSSL's error code, because one error can hide another.
  */
-import { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import { orNull, reasonOf } from '../../base/reason.ts';
 import { type Certificate, readCertificate } from './certificate-fields.ts';
@@ -26,6 +26,12 @@ export class TrustAnchors {
 	/** The certificates are parsed on first use, which most deployments never reach. */
 	constructor(pem: SecureContextOptions['ca']) {
 		this.#pem = pem;
+	}
+
+	/** Equal for equal CA files. */
+	get digest(): string {
+		const files = [this.#pem ?? []].flat();
+		return files.reduce((hash, file) => hash.update(file), createHash('sha256')).digest('hex');
 	}
 
 	/** `presented` is what the other side has sent, starting with its own certificate. Returns the reason for rejecting it, or null. */

@@ -5,6 +5,7 @@ import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLS
 import { TrustAnchors } from './anchors.ts';
 import { hasUnsupportedCurve } from './curves.ts';
 import { takePresentedChain } from './presented-chain.ts';
+import { recentRefusal, rememberRefusal } from './recent-refusals.ts';
 import { withSystemCas } from './system-cas.ts';
 
 /** The part of a TLS socket's native handle from which Node reads the result of the chain verification. */
@@ -52,13 +53,23 @@ export function useAnchors(socket: TLSSocket, anchors: TrustAnchors | null, host
 		if (!error || socket.isSessionReused()) {
 			return;
 		}
-		const presented = takePresentedChain(socket);
-		const refusal = anchors.refusalOf(presented, { usage: 'serverAuth', now: Date.now() }) ?? refusalOfHost(presented[0], host);
-		// Node's check of the host name needs the certificates that were just taken.
-		socket.getPeerCertificate = () => legacyChainOf(presented);
+		const key = [socket.remoteAddress, socket.remotePort, host, anchors.digest, error.message].join();
+		const refusal = recentRefusal(key, socket) ?? verify(socket, anchors, { host, key });
 		handle.verifyError = () =>
 			refusal === null ? null : Object.assign(error, { message: `${error.message.replace(NODE_ADVICE, '')} (${refusal})` });
 	});
+}
+
+/** Returns the reason for rejecting the server, or null. */
+function verify(socket: TLSSocket, anchors: TrustAnchors, { host, key }: { readonly host: string | null; readonly key: string }): string | null {
+	const presented = takePresentedChain(socket);
+	// Node's check of the host name needs the certificates that were just taken.
+	socket.getPeerCertificate = () => legacyChainOf(presented);
+	const refusal = anchors.refusalOf(presented, { usage: 'serverAuth', now: Date.now() }) ?? refusalOfHost(presented[0], host);
+	if (refusal !== null) {
+		rememberRefusal(key, presented, refusal);
+	}
+	return refusal;
 }
 
 /** Node would also match the common name, which Go does not. */
