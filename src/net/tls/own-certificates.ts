@@ -1,9 +1,10 @@
 /** Implements --auto-tls and --peer-auto-tls: a self-signed certificate for the listen hosts, kept in the data directory until it expires. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { createScratchDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
 import { validFor } from './authority.ts';
 
 export interface OwnCertificateOptions {
@@ -13,9 +14,6 @@ export interface OwnCertificateOptions {
 	readonly urls: readonly string[];
 	readonly years: number;
 }
-
-const PRIVATE_FILE = 0o600;
-const PRIVATE_DIRECTORY = 0o700;
 
 /** Returns the paths of the certificate and its key. As in etcd, they are in fixtures/client or fixtures/peer. */
 export async function ensureOwnCertificate(options: OwnCertificateOptions): Promise<{ readonly certFile: string; readonly keyFile: string }> {
@@ -30,10 +28,9 @@ export async function ensureOwnCertificate(options: OwnCertificateOptions): Prom
 				purposes: ['server', 'client'],
 				...validFor(options.years),
 			});
-			mkdirSync(directory, { recursive: true, mode: PRIVATE_DIRECTORY });
-			rmSync(files.keyFile, { force: true });
-			writeFileSync(files.keyFile, made.key, { mode: PRIVATE_FILE });
-			writeFileSync(files.certFile, made.certificate, { mode: PRIVATE_FILE });
+			createScratchDirectory(directory);
+			replaceFile(files.keyFile, Buffer.from(made.key));
+			replaceFile(files.certFile, Buffer.from(made.certificate));
 		}
 	} catch (error) {
 		const why = reasonOf(error);

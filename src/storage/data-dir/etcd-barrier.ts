@@ -5,7 +5,7 @@
  */
 import { lstatSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fsyncDirectory, isSystemError } from '../fs/durable-files.ts';
+import { fsyncDirectory, isSystemError, withFile } from '../fs/durable-files.ts';
 import { TAKEOVER_FILE } from './takeover-record.ts';
 
 /** The folder in which etcd keeps its data. */
@@ -46,7 +46,7 @@ export function createEtcdBarrier(directory: string): string | null {
 		// Remove the stale takeover record. If it remained, release 0.1.0 would mistake the barrier for etcd's directory.
 		rmSync(join(directory, TAKEOVER_FILE), { force: true });
 		fsyncDirectory(directory);
-		writeFileSync(path, TEXT, { flag: 'wx', mode: 0o600 });
+		withFile(path, 'wx', (descriptor) => writeFileSync(descriptor, TEXT));
 		fsyncDirectory(directory);
 		return null;
 	} catch (error) {

@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { type ChecksummedFile, readChecksummedFile, writeChecksummedFile } from '../fs/checksummed-file.ts';
-import { replaceFile } from '../fs/durable-files.ts';
+import { createScratchDirectory, replaceFile } from '../fs/durable-files.ts';
 
 export interface Joined {
 	readonly options: Readonly<Record<string, string>>;
@@ -49,7 +49,7 @@ export function writeJoined(directory: string, joined: Joined, files: Partial<Re
 	mkdirSync(directory, { recursive: true, mode: PRIVATE_MODE });
 	for (const [name, content] of Object.entries(files ?? {})) {
 		const path = join(directory, JOINED_CERTIFICATES, name);
-		mkdirSync(join(directory, JOINED_CERTIFICATES), { recursive: true, mode: PRIVATE_MODE });
+		createScratchDirectory(join(directory, JOINED_CERTIFICATES));
 		replaceFile(path, Buffer.from(content));
 		if (name === JOINED_FILES.key) {
 			chmodSync(path, PRIVATE_FILE);

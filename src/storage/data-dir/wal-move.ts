@@ -13,6 +13,7 @@ import type { FatalError } from '../../base/exit-codes.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { readChecksummedFile, writeChecksummedFile } from '../fs/checksummed-file.ts';
 import { createDirectory, fsyncDirectory, fsyncFile, isSystemError, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
+import { inheritDirectoryOwner } from '../fs/owner.ts';
 import { copySegments, segmentBytesIn } from '../wal/files/copy.ts';
 import {
 	beforeRecovery,
@@ -172,6 +173,7 @@ export class WalPlacement {
 		const local = join(this.#dataDirectory, LOCAL_WAL);
 		const scratch = scratchOf(this.#dataDirectory);
 		mkdirSync(scratch, { mode: 0o700 });
+		inheritDirectoryOwner(scratch);
 		copySegments({ from: source.path, to: scratch });
 		this.#save({ ...this.#record, isSwitching: true });
 		rmSync(local, { recursive: true, force: true });

@@ -145,6 +145,13 @@ export function replaceFile(target: string, bytes: Uint8Array): void {
 	fsyncDirectory(path.dirname(file));
 }
 
+/** Creates an empty file, unless it exists. It never opens an existing file, because closing that would release this process's locks on it. */
+export function ensureFile(file: string): void {
+	if (fs.lstatSync(file, { throwIfNoEntry: false }) === undefined) {
+		withFile(file, 'wx', () => {});
+	}
+}
+
 /** The first half of replaceFile, on the thread pool. Returns the name of an fsynced temporary file, which the caller renames. */
 export async function writeTemporaryAsync(file: string, bytes: Uint8Array): Promise<string> {
 	const temporary = temporaryName(heldPath(file));

@@ -7,7 +7,7 @@
  * Losing a marker in a power failure is harmless, because the member checks its data at startup whenever clean-stop is missing.
  */
 import fs from 'node:fs';
-import { asDiskFault, fsyncDirectory, withFile } from './durable-files.ts';
+import { asDiskFault, ensureFile, fsyncDirectory } from './durable-files.ts';
 import { heldPath } from './held-directories.ts';
 
 export interface PreviousRun {
@@ -36,7 +36,7 @@ export function beginRun(directory: string): PreviousRun {
 /** Must be called only after the log and the store have been fsynced and closed. */
 export function markCleanStop(directory: string): void {
 	withMarks(directory, () => {
-		ensureMark(heldPath(directory, CLEAN_STOP));
+		ensureFile(heldPath(directory, CLEAN_STOP));
 		fsyncDirectory(heldPath(directory));
 	});
 }
@@ -49,7 +49,7 @@ export function hasCleanStop(directory: string): boolean {
 export function markScanNeeded(directory: string): void {
 	withMarks(directory, () => {
 		const file = heldPath(directory, SCAN_NEEDED);
-		ensureMark(file);
+		ensureFile(file);
 		fs.truncateSync(file, fs.statSync(file).size + 1);
 		fsyncDirectory(heldPath(directory));
 	});
@@ -64,11 +64,5 @@ function withMarks<T>(directory: string, work: () => T): T {
 		return work();
 	} catch (error) {
 		throw asDiskFault(error, `accessing a marker file in ${directory}`);
-	}
-}
-
-function ensureMark(file: string): void {
-	if (!fs.existsSync(file)) {
-		withFile(file, 'wx', () => {});
 	}
 }

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
 import { startMember } from '../../support/members/member.ts';
 
@@ -13,17 +14,31 @@ const NOBODY = 65_534;
 test("cluster: run as root: new files get the directory's owner, even if the member is killed", async (t) => {
 	const member = await startMember();
 	t.after(() => member.kill());
-	const paths = () => ['', ...readdirSync(member.dataDir, { recursive: true, encoding: 'utf8' })].map((name) => join(member.dataDir, name));
 	await member.stop();
-	for (const path of paths()) {
+	for (const path of pathsIn(member.dataDir)) {
 		lchownSync(path, NOBODY, NOBODY);
 	}
 	await member.start();
 	await member.client.put('key', 'value');
 	assert.equal((await quorateCtl(member.clientUrl, ['defrag', '--command-timeout=60s'])).code, 0);
 	await member.kill();
-	// The next start deletes these files without opening them.
-	const kept = paths().filter((path) => !/lock\.mdb$|\.tmp$/.test(path) && !lstatSync(path).isSocket());
-	const ownedByRoot = kept.filter((path) => lstatSync(path).uid !== NOBODY);
-	assert.deepEqual(ownedByRoot, []);
+	assert.deepEqual(ownedByRoot(member.dataDir), []);
 });
+
+test("cluster: run as root: the files of a first start get the directory's owner", async () => {
+	const dataDir = makeTempDirectory('owned');
+	lchownSync(dataDir, NOBODY, NOBODY);
+	const member = await startMember({ dataDir, flags: { 'auto-tls': 'true', 'peer-auto-tls': 'true' } });
+	await member.stop();
+	assert.deepEqual(ownedByRoot(dataDir), []);
+});
+
+function pathsIn(directory: string): readonly string[] {
+	return ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })].map((name) => join(directory, name));
+}
+
+/** Omits the files that the next start deletes without opening them. */
+function ownedByRoot(directory: string): readonly string[] {
+	const kept = pathsIn(directory).filter((path) => !/store\/.*lock\.mdb$|\.tmp$/.test(path) && !lstatSync(path).isSocket());
+	return kept.filter((path) => lstatSync(path).uid !== NOBODY);
+}

@@ -2,6 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import {
 	LOG_MAP_BYTES,
 	WAL_FIRST_SEGMENT_BYTES,
@@ -15,7 +16,7 @@ import {
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { type Logger, SILENT } from '../../../protocol/interfaces/logger.ts';
 import { crc32 } from '../../fs/crc32.ts';
-import { asFatalFault } from '../../fs/durable-files.ts';
+import { asFatalFault, ensureFile } from '../../fs/durable-files.ts';
 import { heldPath } from '../../fs/held-directories.ts';
 import { openLmdbEngine } from '../../lmdb/engine.ts';
 import { logAnomalies } from '../../lmdb/walk.ts';
@@ -47,7 +48,7 @@ export function openWal(
 	const directory = heldPath(dataDirectory, 'log');
 	const { survey, anomalies } = checkLogFile(directory);
 	logAnomalies(logger, directory, anomalies);
-	makePrivateDirectory(directory);
+	createLogFiles(directory);
 	const engine = openLmdbEngine({ path: directory, trees: LOG_TREE_NAMES, mode: 'synced', mapBytes: LOG_MAP_BYTES, damage: 'log_damaged' });
 	try {
 		const engineLog = new EngineLogStore(engine, crc32, survey);
@@ -93,9 +94,12 @@ export function walOptions(salt: number): WalOptions {
 }
 
 /** LMDB would create the directory world-accessible, and the enclosing data directory may not restrict access either. */
-function makePrivateDirectory(directory: string): void {
+function createLogFiles(directory: string): void {
 	try {
 		mkdirSync(directory, { recursive: true, mode: 0o700 });
+		// If LMDB created these as root, they would not get the directory's owner.
+		ensureFile(join(directory, 'data.mdb'));
+		ensureFile(join(directory, 'lock.mdb'));
 	} catch (error) {
 		throw asFatalFault(error, (fault) => `log: ${directory} cannot be created: ${String(fault)}`);
 	}
