@@ -26,7 +26,8 @@ export const MIGRATIONS: ProveGroup = {
 				'trial-faults': ['test/cluster/from-etcd/trial.test.ts'],
 				'bench-target': ['test/proofs/bench-target.test.ts'],
 			}),
-			environment: { ETCD_VERSIONS: 'Debian,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
+			// Debian's etcd 3.4.23 sends progress notifications ahead of events, which the mix's watchers reject.
+			environment: { ETCD_VERSIONS: '3.4.34,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 7, placement: 'own' },
