@@ -51,12 +51,10 @@ export function helpText(program: ServerName = 'quorate', { isComplete = true } 
        quorate recover DIR...           (recover from quorum loss: see quorate recover --help)
        quorate config check [FILE]      (print the effective settings and their sources)
        quorate member add | replace     (add or replace a member: see quorate member --help)
-       quorate backup status | now | list | verify | get
-                                        (manage scheduled backups: see quorate backup --help)
+       quorate backup COMMAND           (manage scheduled backups: see quorate backup --help)
        quorate du [PREFIX]              (space used per key prefix: see quorate du --help)
        quorate top                      (a live view of the cluster: see quorate top --help)
-       quorate tenant set | list | status | remove
-                                        (manage per-prefix limits: see quorate tenant --help)
+       quorate tenant COMMAND           (manage per-prefix limits: see quorate tenant --help)
        quorate mirror DESTINATION       (replicate to another cluster: see quorate mirror --help)
        quorate trial --source URL       (try it on a copy of your etcd: see quorate trial --help)
        quorate migrate start | status | cutover | finish | abort

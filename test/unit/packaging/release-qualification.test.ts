@@ -12,7 +12,7 @@ import { makeTempDirectory } from '../../support/cleanup.ts';
 async function makeRoot({ missing = '', failed = '' } = {}) {
 	const root = makeTempDirectory('qualification');
 	const version = '1.0.0';
-	mkdirSync(join(root, 'test'));
+	mkdirSync(join(root, 'test/runner'), { recursive: true });
 	symlinkSync(resolve('test/runner/prove.ts'), join(root, 'test/runner/prove.ts'));
 	writeFileSync(join(root, 'package.json'), JSON.stringify({ version }));
 	const rows = Object.fromEntries(Object.entries(PROVE_ROWS).filter(([name]) => name !== missing));
