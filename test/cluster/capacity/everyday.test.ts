@@ -100,13 +100,14 @@ async function startAndFill(): Promise<void> {
 /** Runs `work` on all clients at once. Fails on an error or a reconnection. */
 async function withClients(network: Network, work: (client: Etcd3) => Promise<unknown>): Promise<void> {
 	const link = { ...NO_DELAY, roundTrip: network.rttMs, isCut: false };
+	const stats = { parts: 0, milliseconds: 0 };
 	const port = await freePort();
-	const relay = await Relay.open(member.clientUrl, { port, linkOf: () => () => link });
+	const relay = await Relay.open(member.clientUrl, { port, stats, linkOf: () => () => link });
 	const clients = Array.from({ length: network.clients }, () => connect(port));
 	try {
 		const outcomes = Promise.allSettled(clients.map(work));
 		if (network.pauses === true) {
-			await eventually(() => held.parts > CHUNKS_BEFORE_PAUSE, { what: 'the transfer to start' });
+			await eventually(() => stats.parts > CHUNKS_BEFORE_PAUSE, { what: 'the transfer to start' });
 			link.isCut = true;
 			await delay(PAUSE_MS);
 			link.isCut = false;
