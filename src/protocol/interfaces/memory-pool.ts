@@ -1,5 +1,5 @@
 /**
- * A part of the memory budget that all API workers share (docs/internals/memory-pools.md). A member has two pools: one for requests and one for
+ * A part of the memory budget that all API workers share (docs/internals/large-responses.md). A member has two pools: one for requests and one for
  * responses. Each stream has an account, and the accounts of one connection form its *share*, which has a cap, a queue and a stall clock.
  * Implemented by runtime/shared-limits/memory-pool.ts, which lists the holders.
  */
