@@ -34,7 +34,7 @@ function metricOfEach(cluster: Cluster, name: string): Promise<readonly number[]
 
 interface Linked {
 	readonly cluster: Cluster;
-	readonly proxies: readonly LinkProxy[];
+	readonly proxies: readonly Relay[];
 }
 
 /** Starts three members, each of which its peers reach through a delaying proxy. */
