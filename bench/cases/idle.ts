@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { makeTempDirectory } from '../../test/support/cleanup.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
-import { Cluster } from '../harness/cluster.ts';
+import { BenchCluster } from '../harness/cluster.ts';
 import { DATA_ROOT, integer, number, parseOptions, text, toggle } from '../harness/options.ts';
 import { showSpread, spread } from '../harness/results.ts';
 import { aligned, megabytesOf } from '../harness/sample.ts';
@@ -50,12 +50,12 @@ export async function benchIdle(args: readonly string[]): Promise<void> {
 
 /** Returns the megabytes of each system. The members start one after another, and wait at the same time. */
 async function measureRound(systems: readonly string[], { seconds, dataRoot, caches }: Round): Promise<readonly number[]> {
-	const clusters: Cluster[] = [];
+	const clusters: BenchCluster[] = [];
 	const results: Promise<number>[] = [];
 	try {
 		for (const [i, system] of systems.entries()) {
 			const env = { NODE_COMPILE_CACHE: join(caches, String(i)) };
-			const cluster = await Cluster.start({ system, dataRoot, member: () => ({ env }) });
+			const cluster = await BenchCluster.start({ system, dataRoot, member: () => ({ env }) });
 			clusters.push(cluster);
 			results.push(pause(seconds * 1_000).then(() => megabytesOf(usageOf(cluster.pids).anonymousMiB)));
 		}
@@ -64,6 +64,6 @@ async function measureRound(systems: readonly string[], { seconds, dataRoot, cac
 		await Promise.all(clusters.map((cluster) => cluster.leader()));
 		return megabytes;
 	} finally {
-		await Promise.all(clusters.map((cluster) => cluster.stop()));
+		await Promise.all(clusters.map((cluster) => cluster.destroy()));
 	}
 }

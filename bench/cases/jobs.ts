@@ -83,7 +83,7 @@ export async function populate(session: Session, keys: number): Promise<Filled> 
 	await fill(session, keys);
 	const { revision } = await session.member.client.range(manyKey(0));
 	await fill(session, 100 * Math.ceil(keys / 1_000));
-	return { name: session.name, session, caller: new Caller(session.member.url), keys, revision };
+	return { name: session.name, session, caller: new Caller(session.member.clientUrl), keys, revision };
 }
 
 export async function measureJob(
@@ -111,7 +111,7 @@ export async function measureJob(
 }
 
 function fill({ member }: Session, keys: number): Promise<void> {
-	return fillManyKeys(member.url, { keys, versions: 1, valueBytes: VALUE_BYTES });
+	return fillManyKeys(member.clientUrl, { keys, versions: 1, valueBytes: VALUE_BYTES });
 }
 
 /** Reads consecutive pages, like a client that paginates a list. */

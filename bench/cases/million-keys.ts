@@ -4,7 +4,7 @@ import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../src/base/limits.ts';
 import { fillManyKeys, MANY_KEYS_RANGE } from '../../test/support/loads/many-keys.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { KEY_SPACE, LARGE_QUOTA, MANY_PREFIX, manyKeysOption } from '../harness/loads.ts';
-import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
+import { type BenchMember, WAIT_SECONDS_MAX } from '../harness/member.ts';
 import { integer, number, parseOptions, SET_UP, type Values } from '../harness/options.ts';
 import { type Report, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
@@ -40,7 +40,7 @@ async function measure(report: Report, options: Values<typeof OPTIONS>, { full, 
 	const record = (step: string, work: () => Promise<Measured>, runs = 1): Promise<void> =>
 		report.alternate({ step, systems: [full], runs }, async () => ({ figures: { ...(await work()).figures, ...memoryOf(member) } }));
 
-	await record('fill in txns of 100 puts', () => measureFill(member, keys * versions, () => fillManyKeys(member.url, options)));
+	await record('fill in txns of 100 puts', () => measureFill(member, keys * versions, () => fillManyKeys(member.clientUrl, options)));
 	await record('idle', () => pause(IDLE_MS, { figures: {} }));
 	for (const { driver } of [full, empty]) {
 		await driver.run({ mode: 'put', ...load, clients: 1 });
@@ -80,18 +80,18 @@ async function measure(report: Report, options: Values<typeof OPTIONS>, { full, 
 	}
 }
 
-export function memoryOf({ pids }: Member): Readonly<Record<'memory' | 'fileMemory', number>> {
+export function memoryOf({ pids }: BenchMember): Readonly<Record<'memory' | 'fileMemory', number>> {
 	const { anonymousMiB, fileMiB } = usageOf(pids);
 	return { memory: megabytesOf(anonymousMiB), fileMemory: megabytesOf(fileMiB) };
 }
 
-export async function measureFill({ pids }: Member, puts: number, fill: () => Promise<void>): Promise<Measured> {
+export async function measureFill({ pids }: BenchMember, puts: number, fill: () => Promise<void>): Promise<Measured> {
 	const before = usageOf(pids).cpuSeconds;
 	const throughput = puts / (await secondsOf(fill));
 	return { figures: { throughput, cpu: ((usageOf(pids).cpuSeconds - before) * 1e6) / puts } };
 }
 
-export async function measureRestart(member: Member, signal: 'SIGTERM' | 'SIGKILL'): Promise<Measured> {
-	await member.stop(signal);
+export async function measureRestart(member: BenchMember, signal: 'SIGTERM' | 'SIGKILL'): Promise<Measured> {
+	await (signal === 'SIGTERM' ? member.stop() : member.kill());
 	return { figures: { ready: await secondsOf(() => member.start()) } };
 }

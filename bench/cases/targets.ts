@@ -48,7 +48,7 @@ function starts({ report, runs, ...options }: Context): Promise<void> {
 		report.judge('idle memory, MiB', memoryOf(member).memory / megabytesOf(1), { atMost: 110 });
 		for (const keys of [0, FEW.keys]) {
 			const step = `restart with ${keys} keys`;
-			await fillManyKeys(member.url, { ...FEW, keys, versions: 1 });
+			await fillManyKeys(member.clientUrl, { ...FEW, keys, versions: 1 });
 			await report.alternate({ step, systems: ['quorate'], runs: 2 * runs }, () => measureRestart(member, 'SIGTERM'));
 			report.judgeMedian({ step, figure: 'ready', to: null }, { atMost: 0.5 });
 		}
@@ -60,7 +60,7 @@ async function writers(context: Context): Promise<void> {
 		(await session.observeDuring('put@1', { mode: 'put', ...FEW, clients: 1, warmup: 3 }, work)).sample;
 	const compaction = await onBoth(context, 'a writer during a compaction of 200,000 versions', context.runs, async (session) => {
 		const { member, driver } = session;
-		await fillManyKeys(member.url, { ...FEW, versions: 20 });
+		await fillManyKeys(member.clientUrl, { ...FEW, versions: 20 });
 		const revision = await member.revision();
 		// For about this many puts, V8's compiler threads dominate a single writer's p99, whatever else the member does.
 		await driver.run({ mode: 'put-each', ...FEW, keys: 20_000, clients: 1 });
@@ -69,7 +69,7 @@ async function writers(context: Context): Promise<void> {
 	context.report.judgeMedian({ step: compaction, figure: 'writeP99', to: 'etcd' }, { atMost: 1 });
 	const expiry = await onBoth(context, 'a writer while 20,000 leases expire together', 1, async (session) => {
 		const seconds = 30;
-		const storm = new LeaseStorm({ endpoints: [session.member.url], leases: 20_000, seconds, grantersAtOnce: 32 });
+		const storm = new LeaseStorm({ endpoints: [session.member.clientUrl], leases: 20_000, seconds, grantersAtOnce: 32 });
 		await Promise.all([storm.begin(), pause(1_000 * seconds)]);
 		return writeDuring(session, () => storm.untilExpired(600_000)).finally(() => storm.close());
 	});
@@ -79,7 +79,7 @@ async function writers(context: Context): Promise<void> {
 /** Alternates in many short runs, because the machine's noise is larger than the effect of the dashboards. */
 function dashboards({ report, runs, seconds, ...options }: Context): Promise<void> {
 	return withSession({ ...options, members: 3 }, async (session) => {
-		const [pages, urls] = [20, session.cluster.members.map(({ url }) => url)];
+		const [pages, urls] = [20, session.cluster.members.map(({ clientUrl }) => clientUrl)];
 		const step = `a writer with ${pages} dashboards open`;
 		const write = (load: string, seconds: number) => session.measure(load, { warmup: 0.3, seconds }).then(withoutErrors);
 		await withPages(pages, urls, () => write('put@100', 8).then(() => write('put@1', 20)));
@@ -99,7 +99,7 @@ async function listers(context: Context): Promise<void> {
 	const servers = ['quorate', 'etcd'].map((system) => ({ ...context, system, connections: small.clients }));
 	await withSessions(servers, async (sessions) => {
 		for (const { member, driver } of sessions) {
-			await fillManyKeys(member.url, { ...lists, versions: 1 });
+			await fillManyKeys(member.clientUrl, { ...lists, versions: 1 });
 			await driver.run({ ...small, mode: 'fill' });
 		}
 		const systems = sessions.flatMap((session) => [session.name, `${session.name} without lists`].map((name) => ({ name, session })));
@@ -115,10 +115,10 @@ async function listers(context: Context): Promise<void> {
 	report.judgeMedian({ step, figure: 'p99', to: 'etcd' }, { atMost: 1 });
 	report.judgeMedian({ step, figure: 'p99', to: 'quorate without lists' }, { atMost: 1.5 });
 	const large = await onBoth(context, '10 clients list 250 MB each', 1, async ({ member }) => {
-		await fillManyKeys(member.url, { keys: 250_000, versions: 1, valueBytes: 1_000 });
+		await fillManyKeys(member.clientUrl, { keys: 250_000, versions: 1, valueBytes: 1_000 });
 		const readings: number[] = [];
 		const timer = setInterval(() => readings.push(memoryOf(member).memory), 50);
-		await Promise.all(Array.from({ length: 10 }, () => new Caller(member.url).range({}))).finally(() => clearInterval(timer));
+		await Promise.all(Array.from({ length: 10 }, () => new Caller(member.clientUrl).range({}))).finally(() => clearInterval(timer));
 		return { figures: { memory: Math.max(...readings) } };
 	});
 	report.judgeMedian({ step: large, figure: 'memory', to: 'etcd' }, { atMost: 1 });
@@ -165,7 +165,7 @@ async function sizes(context: Context): Promise<void> {
 	report.judgeMedian({ step, figure: 'memory', to: 'etcd' }, { atMost: 0.5 });
 	report.judgeMedian({ step, figure: 'ready', to: null }, { atMost: 3 });
 	const byTxns = await onBoth(context, 'the same in txns of 100 puts', 1, ({ member }) =>
-		measureFill(member, keys * versions, () => fillManyKeys(member.url, { ...FEW, keys, versions })),
+		measureFill(member, keys * versions, () => fillManyKeys(member.clientUrl, { ...FEW, keys, versions })),
 	);
 	report.judgeMedian({ step: byTxns, figure: 'throughput', to: 'etcd' }, { atLeast: 1.25 });
 }

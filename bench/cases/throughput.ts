@@ -1,6 +1,6 @@
 /** `npm run bench` and `npm run bench -- auth`: puts and gets in a closed loop, compared with etcd or with access control enabled. */
 import { KEY_MODES, KEY_SPACE, PREFIX } from '../harness/loads.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import {
 	AGAINST,
 	atLeast,
@@ -102,7 +102,7 @@ async function measure(
 }
 
 /** Creates root, and the user `plain` with permissions on the load generator's keys. */
-async function enableAuth(member: Member): Promise<void> {
+async function enableAuth(member: BenchMember): Promise<void> {
 	await member.call('auth/role/add', { name: 'plain' });
 	await member.call('auth/role/grant', { name: 'plain', perm: { permType: 'READWRITE', key: btoa('/'), range_end: btoa(`${PREFIX}~`) } });
 	for (const name of ['root', 'plain']) {

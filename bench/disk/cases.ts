@@ -76,7 +76,7 @@ function compacting(pace: Pace, { seconds, cycles }: Cycles): Step {
 }
 
 async function describeState({ session: { member }, diskBytes, memory }: Subject): Promise<string> {
-	const metrics = await (await fetch(`${member.url}/metrics`)).text();
+	const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
 	const read = (name: string): number => Number(new RegExp(`^${name} (.+)$`, 'm').exec(metrics)?.[1]);
 	const used = Math.round(read('etcd_mvcc_db_total_size_in_use_in_bytes') / 1e6);
 	const sweeps = read('etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count');
@@ -84,7 +84,7 @@ async function describeState({ session: { member }, diskBytes, memory }: Subject
 }
 
 async function backup(subject: Subject): Promise<DiskRun> {
-	const caller = new Caller((await subject.session.cluster.leader()).url);
+	const caller = new Caller((await subject.session.cluster.leader()).clientUrl);
 	return subject.measure(LIGHT, () => caller.snapshot());
 }
 
@@ -97,14 +97,14 @@ function defragmentation(subject: Subject): Promise<DiskRun> {
 async function catchUp(subject: Subject): Promise<DiskRun> {
 	const { session } = subject;
 	const leader = await session.cluster.leader();
-	const follower = await session.cluster.aFollower();
+	const follower = await session.cluster.follower();
 	await session.connect(session.endpoints.filter((endpoint) => endpoint !== follower.endpoint));
 	await follower.stop();
 	await session.driver.run({ mode: 'put-each', prefix: '/missed/', keys: 30_000, valueBytes: 8, clients: FULL_LOAD_CLIENTS });
 	await pause(5_000);
 	const missed = await leader.revision();
 	const run = await subject.measure(LIGHT, async () => {
-		await follower.launch();
+		follower.launch();
 		await follower.until('caught up', async () => (await follower.revision()) > missed, 200);
 	});
 	await follower.untilLogged(subject.name.startsWith('etcd') ? 'applied snapshot' : 'installing a snapshot', 200);
@@ -117,8 +117,8 @@ async function nearQuota(subject: Subject): Promise<DiskRun> {
 	const { member } = subject.session;
 	const quotaBytes = Math.round(Number((await member.status()).dbSizeInUse) / 0.9);
 	await member.stop();
-	await member.launch([`--quota-backend-bytes=${quotaBytes}`]);
-	await member.untilHealthy(`${member.url}/health`, null);
+	member.launch([`--quota-backend-bytes=${quotaBytes}`]);
+	await member.untilHealthy();
 	await subject.session.connect();
 	return compacting(LIGHT, { seconds: 30, cycles: 3 })(subject);
 }
@@ -145,7 +145,7 @@ function restartAfterKill(pace: Pace, seconds: number): Step {
 	return async (subject) => {
 		const { member } = subject.session;
 		await subject.measure(pace, () => pause(1_000 * seconds));
-		await member.stop('SIGKILL');
+		await member.kill();
 		const ready = await secondsOf(() => member.start().then(() => member.put()));
 		await subject.session.connect();
 		return { figures: { ready } };
@@ -164,6 +164,6 @@ async function listAfterReboot(subject: Subject): Promise<DiskRun> {
 	const ready = await secondsOf(() => session.member.start());
 	await session.connect();
 	const pods = { key: Buffer.from('/registry/pods/'), range_end: Buffer.from('/registry/pods0') };
-	const list = await secondsOf(() => new Caller(session.member.url).range(pods));
+	const list = await secondsOf(() => new Caller(session.member.clientUrl).range(pods));
 	return { figures: { ready, list }, notes: [`${counted('reads')} device reads`] };
 }

@@ -4,7 +4,7 @@ import { readFileSync, statfsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command, DriverResult, TimedRequest } from '../../test/support/loads/driver.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
-import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
+import { type BenchMember, WAIT_SECONDS_MAX } from '../harness/member.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { openSession, type Session } from '../harness/session.ts';
@@ -60,7 +60,7 @@ export class Subject {
 	}
 
 	/** Runs the mix at full speed for this many revisions. */
-	async writeHistory(revisions: number, member: Member = this.session.member): Promise<void> {
+	async writeHistory(revisions: number, member: BenchMember = this.session.member): Promise<void> {
 		const goal = (await member.revision()) + revisions;
 		await this.#runDuring({ ...MIX, clients: AGING_CLIENTS }, async () => {
 			while ((await member.revision()) < goal) {

@@ -1,12 +1,12 @@
 /** A cluster of quorate or etcd with new data directories, and optionally with delaying proxies between its members. */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { eventually } from '../../test/support/eventually.ts';
+import { MemberSet } from '../../test/support/members/member-set.ts';
 import type { DelayStats } from '../../test/support/network/delayed-pipe.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
 import { type Link, seededRandom } from '../../test/support/network/link-delay.ts';
 import { Relay } from '../../test/support/network/relay.ts';
-import { Member, type MemberOptions } from './member.ts';
+import { BenchMember, type MemberOptions, programOf } from './member.ts';
 import { ownerOf } from './socket-owner.ts';
 
 /** Members are identified by their index. */
@@ -32,20 +32,19 @@ const OWN_HOST = `127.${1 + (process.pid >> 16)}.${(process.pid >> 8) & 255}.${p
 /** The address in the certificates. */
 const TLS_HOST = '127.0.0.1';
 const STATUS_DEADLINE_MS = 2_000;
-const ELECTION_WITHIN_MS = 60_000;
 
-export class Cluster {
-	readonly members: readonly Member[];
+export class BenchCluster extends MemberSet<BenchMember> {
 	/** How long the proxies have delayed bytes. */
 	readonly held: DelayStats = { parts: 0, milliseconds: 0 };
 	/** The number of packet losses that the proxies have modelled. */
 	losses = 0;
-	readonly #directory: string | null;
+	protected override readonly statusDeadlineMs = STATUS_DEADLINE_MS;
 	/** One for each dialed member, with its links by the index of the dialing member. */
 	readonly #proxies: { readonly proxy: Relay; readonly links: readonly (() => Link)[] }[] = [];
 
-	static async start(options: ClusterOptions): Promise<Cluster> {
+	static async start(options: ClusterOptions): Promise<BenchCluster> {
 		const { members: count = 1, link, dataRoot, seed = 1 } = options;
+		const program = await programOf(options.system);
 		mkdirSync(dataRoot, { recursive: true });
 		const root = mkdtempSync(resolve(dataRoot, 'cluster-'));
 		const [scheme, host] = options.tlsFiles ? ['https', TLS_HOST] : ['http', OWN_HOST];
@@ -58,9 +57,9 @@ export class Cluster {
 		const members = addresses.map((own, i) => {
 			const { flags = [], env = {}, cgroups = [], directory: parent = root } = options.member?.(i) ?? {};
 			const paths = { directory: join(root, own.name), dataDirectory: join(parent, own.name, 'data') };
-			return new Member({ ...options, ...own, ...paths, flags, env, cgroups, founders });
+			return new BenchMember({ ...options, ...own, ...paths, flags, env, cgroups, founders }, program);
 		});
-		const cluster = new Cluster(members, root);
+		const cluster = new BenchCluster(members, root);
 		try {
 			if (link !== undefined) {
 				await cluster.#openProxies(link, { host, seed });
@@ -68,16 +67,10 @@ export class Cluster {
 			await startAll(members.slice(0, founders.length));
 		} catch (error) {
 			// The directory is kept, because the error refers to a log in it.
-			await cluster.#shutDown();
+			await cluster.shutDown();
 			throw error;
 		}
 		return cluster;
-	}
-
-	/** `stop` removes the directory. */
-	constructor(members: readonly Member[], directory: string | null = null) {
-		this.members = members;
-		this.#directory = directory;
 	}
 
 	get endpoints(): readonly string[] {
@@ -88,27 +81,12 @@ export class Cluster {
 		return this.members.flatMap(({ pids }) => pids);
 	}
 
-	member(index: number): Member {
+	member(index: number): BenchMember {
 		const member = this.members[index];
 		if (member === undefined) {
 			throw new Error(`the cluster has no member ${index}`);
 		}
 		return member;
-	}
-
-	/** Returns the member that reports itself as leader in the highest term. */
-	leader(): Promise<Member> {
-		return eventually(() => this.#findLeader(null), { what: 'a leader', withinMs: ELECTION_WITHIN_MS });
-	}
-
-	/** Waits for a leader other than `former`. It sends no request to `former`, which may not respond. */
-	successor(former: Member, withinMs = ELECTION_WITHIN_MS): Promise<Member> {
-		return eventually(() => this.#findLeader(former), { what: `a successor of ${former.name}`, withinMs });
-	}
-
-	async aFollower(): Promise<Member> {
-		const leader = await this.leader();
-		return this.member(this.members.findIndex((member) => member !== leader && member.isRunning));
 	}
 
 	/** Resets the connections between two members, and returns their number. */
@@ -121,7 +99,7 @@ export class Cluster {
 	}
 
 	/** Restarts a killed member, and waits until it has caught up with the leader's index at the time of the restart. */
-	async restart(member: Member): Promise<void> {
+	async restart(member: BenchMember): Promise<void> {
 		await member.start();
 		const { raftIndex } = await (await this.leader()).client.status(STATUS_DEADLINE_MS);
 		await member.until('caught up', async () => (await member.client.status(STATUS_DEADLINE_MS)).raftIndex >= raftIndex, 50);
@@ -135,25 +113,11 @@ export class Cluster {
 		await startAll(this.members);
 	}
 
-	async stop(): Promise<void> {
-		await this.#shutDown();
-		if (this.#directory !== null) {
-			rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 });
-		}
-	}
-
-	async #shutDown(): Promise<void> {
-		await Promise.all(this.members.map((member) => member.stop('SIGKILL')));
+	protected override async shutDown(): Promise<void> {
+		await super.shutDown();
 		for (const { proxy } of this.#proxies) {
 			proxy.close();
 		}
-	}
-
-	async #findLeader(except: Member | null): Promise<Member | null> {
-		const running = this.members.filter((member) => member.isRunning && member !== except);
-		const statuses = await Promise.all(running.map(({ client }) => client.status(STATUS_DEADLINE_MS).catch(() => null)));
-		const term = Math.max(0, ...statuses.map((status) => status?.raftTerm ?? 0));
-		return running[statuses.findIndex((status) => status?.leader === status?.memberId && status?.raftTerm === term)] ?? null;
 	}
 
 	async #openProxies(link: NonNullable<Layout['link']>, { host, seed }: { readonly host: string; readonly seed: number }): Promise<void> {
@@ -170,9 +134,9 @@ export class Cluster {
 	}
 }
 
-async function startAll(members: readonly Member[]): Promise<void> {
+async function startAll(members: readonly BenchMember[]): Promise<void> {
 	for (const member of members) {
-		await member.launch();
+		member.launch();
 	}
-	await Promise.all(members.map((member) => member.untilHealthy(`${member.url}/health`, member.options.tlsFiles ?? null)));
+	await Promise.all(members.map((member) => member.untilHealthy()));
 }

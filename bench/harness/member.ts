@@ -1,13 +1,15 @@
-/** One member of quorate or etcd: its command line, and requests to its JSON gateway. */
+/** Extends the tests' member with the command line of a measured system, and with requests to its JSON gateway. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { KvClient } from '../../test/support/clients/kv-client.ts';
+import { must } from '../../src/base/assert.ts';
 import { buildEtcd } from '../../test/support/from-etcd/etcd-from-go.ts';
 import type { TlsFiles } from '../../test/support/loads/driver.ts';
-import { Server, toArguments } from './server.ts';
+import { flagsOf, formatInitialCluster, Member, type MemberAddresses } from '../../test/support/members/member.ts';
+import type { ServerSpec } from '../../test/support/processes/server-process.ts';
+import { untilHealthy } from './health.ts';
 
 export const LAUNCHER = 'dist/src/cli/launcher.js';
 export const WAIT_SECONDS_MAX = 7_200;
@@ -47,66 +49,39 @@ export interface Status {
 	readonly raftAppliedIndex: string;
 }
 
-export class Member extends Server {
+/** The command and the arguments that precede the server's flags. */
+type Program = readonly string[];
+
+export class BenchMember extends Member {
 	readonly options: MemberOptions;
-	readonly name: string;
 	/** The host:port of the client URL. */
 	readonly endpoint: string;
-	readonly url: string;
-	#client: KvClient | null = null;
 
-	constructor(options: MemberOptions) {
-		super(join(options.directory, 'log'));
+	constructor(options: MemberOptions, program: Program) {
+		const addresses = addressesOf(options);
+		super(specOf(options, addresses, program), addresses);
 		this.options = options;
-		this.name = options.name;
 		this.endpoint = `${options.host}:${options.clientPort}`;
-		this.url = `${options.tlsFiles ? 'https' : 'http'}://${this.endpoint}`;
 	}
 
-	/** A gRPC connection to the current process, for frequent polls. */
-	get client(): KvClient {
-		this.#client ??= new KvClient(this.url);
-		return this.#client;
+	/** The file with the output of all of the member's processes. */
+	get log(): string {
+		return must(this.spec.logFile, 'a log file');
 	}
 
-	async launch(extraFlags: readonly string[] = this.options.flags ?? []): Promise<void> {
-		const { system, name, directory, host, peerPort, peerUrl, founders, tlsFiles, cgroups = [] } = this.options;
-		const [program = '', ...systemFlags] = system.split(' ').filter((arg) => arg !== '');
-		const isFounder = founders.some((founder) => founder.name === name);
-		const flags = toArguments({
-			name,
-			'data-dir': this.options.dataDirectory ?? join(directory, 'data'),
-			'listen-client-urls': this.url,
-			'advertise-client-urls': this.url,
-			'listen-peer-urls': `${new URL(peerUrl).protocol}//${host}:${peerPort}`,
-			'initial-advertise-peer-urls': peerUrl,
-			'initial-cluster': (isFounder ? founders : [...founders, this.options]).map((each) => `${each.name}=${each.peerUrl}`).join(','),
-			'initial-cluster-state': isFounder ? 'new' : 'existing',
-			'quota-backend-bytes': this.options.quotaBytes ?? QUOTA_BYTES,
-		});
-		// The shell enters the cgroup before it becomes the server, so that all of the server's memory counts.
-		const wrapper = cgroups.flatMap((cgroup) => ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(cgroup, 'cgroup.procs')]);
-		const args = [...flags, ...(tlsFiles ? tlsFlags(tlsFiles) : []), ...extraFlags, ...systemFlags];
-		this.spawn([...wrapper, ...(await programOf(program)), ...args], this.options.env);
+	untilHealthy(): Promise<void> {
+		return untilHealthy(this, `${this.clientUrl}/health`, this.options.tlsFiles ?? null);
 	}
 
-	/** Launches the member, and waits until it logs that it is ready. */
-	async start(): Promise<void> {
-		await this.launch();
-		await this.untilLogged('ready to serve client requests', 10);
-	}
-
-	/** Keeps the data directory. */
-	override stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-		this.#client?.close();
-		this.#client = null;
-		return super.stop(signal);
+	/** Ignores the output of earlier processes. */
+	untilLogged(message: string, pollMs: number): Promise<void> {
+		return this.until(`logging "${message}"`, async () => this.readLog().includes(message), pollMs);
 	}
 
 	/** Does not use `fetch`, whose timeout is shorter than a large compaction. */
 	async call<Response>(path: string, body: object = {}): Promise<Response> {
 		const options = { method: 'POST', agent: false, signal: AbortSignal.timeout(WAIT_SECONDS_MAX * 1_000) };
-		const [response] = await once(request(`${this.url}/v3/${path}`, options).end(JSON.stringify(body)), 'response');
+		const [response] = await once(request(`${this.clientUrl}/v3/${path}`, options).end(JSON.stringify(body)), 'response');
 		const message = await text(response);
 		if (response.statusCode !== 200) {
 			throw new Error(`${path} on ${this.options.system}: ${message}`);
@@ -135,7 +110,40 @@ export class Member extends Server {
 	}
 }
 
-async function programOf(name: string): Promise<readonly string[]> {
+function addressesOf({ name, host, clientPort, peerPort, peerUrl, tlsFiles, directory, dataDirectory }: MemberOptions): MemberAddresses {
+	return {
+		name,
+		clientUrl: `${tlsFiles ? 'https' : 'http'}://${host}:${clientPort}`,
+		peerUrl: `${new URL(peerUrl).protocol}//${host}:${peerPort}`,
+		relayUrl: peerUrl,
+		dataDir: dataDirectory ?? join(directory, 'data'),
+	};
+}
+
+function specOf(options: MemberOptions, addresses: MemberAddresses, program: Program): ServerSpec {
+	const { system, name, directory, founders, tlsFiles, cgroups = [], quotaBytes = QUOTA_BYTES } = options;
+	const isFounder = founders.some((founder) => founder.name === name);
+	const flags = { 'initial-cluster-state': isFounder ? 'new' : 'existing', 'quota-backend-bytes': String(quotaBytes) };
+	const [command = '', ...args] = [
+		// The shell enters the cgroup before it becomes the server, so that all of the server's memory counts.
+		...cgroups.flatMap((cgroup) => ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(cgroup, 'cgroup.procs')]),
+		...program,
+		...flagsOf(addresses, { flags }, formatInitialCluster(isFounder ? founders : [...founders, options])),
+		...(tlsFiles ? tlsFlags(tlsFiles) : []),
+		...(options.flags ?? []),
+		...wordsOf(system).slice(1),
+	];
+	const env = { ...(process.env as Record<string, string>), ...options.env };
+	return { name, command, args, env, logFile: join(directory, 'log'), isReady: (line) => line.includes('ready to serve client requests') };
+}
+
+function wordsOf(system: string): readonly string[] {
+	return system.split(' ').filter((word) => word !== '');
+}
+
+/** Builds etcd on its first use. */
+export async function programOf(system: string): Promise<Program> {
+	const [name = ''] = wordsOf(system);
 	if (name === 'etcd') {
 		return [await buildEtcd()];
 	}

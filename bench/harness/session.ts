@@ -4,10 +4,10 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { buildDriver, type Command, Driver, type DriverResult, type Mark, type TlsFiles } from '../../test/support/loads/driver.ts';
 import { TestPki } from '../../test/support/network/test-pki.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
-import { Cluster, type ClusterOptions } from './cluster.ts';
+import { BenchCluster, type ClusterOptions } from './cluster.ts';
 import { writtenBytes } from './disk-writes.ts';
 import { parseLoad } from './loads.ts';
-import { type Member, WAIT_SECONDS_MAX } from './member.ts';
+import { type BenchMember, WAIT_SECONDS_MAX } from './member.ts';
 import { type Sample, toSample } from './sample.ts';
 import { perRequest, readThreads, type Threads, type ThreadUsage } from './threads.ts';
 
@@ -48,7 +48,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
 	const secured = { ...options, tlsFiles: options.hasTls ? await certificates() : null };
 	// A failed build must not leave a cluster running.
 	buildDriver();
-	const session = new Session(secured, options.endpoints === undefined ? await Cluster.start(secured) : new Cluster([]));
+	const session = new Session(secured, options.endpoints === undefined ? await BenchCluster.start(secured) : new BenchCluster([]));
 	try {
 		await session.connect();
 		return session;
@@ -100,7 +100,7 @@ export function certificates(): Promise<TlsFiles> {
 export class Session {
 	readonly options: SessionOptions;
 	readonly name: string;
-	readonly cluster: Cluster;
+	readonly cluster: BenchCluster;
 	readonly endpoints: readonly string[];
 	readonly driver: Driver;
 	/** The user of later connections, if access control is enabled. */
@@ -109,7 +109,7 @@ export class Session {
 	/** The members' process IDs, with the leader first. */
 	#pids: readonly number[] = [];
 
-	constructor(options: SessionOptions, cluster: Cluster) {
+	constructor(options: SessionOptions, cluster: BenchCluster) {
 		this.options = options;
 		this.name = options.name ?? options.system;
 		this.cluster = cluster;
@@ -118,7 +118,7 @@ export class Session {
 	}
 
 	/** The member of a cluster of one. */
-	get member(): Member {
+	get member(): BenchMember {
 		return this.cluster.member(0);
 	}
 
@@ -149,7 +149,7 @@ export class Session {
 
 	async close(): Promise<void> {
 		this.driver.close();
-		await this.cluster.stop();
+		await this.cluster.destroy();
 	}
 
 	async fill(load: string): Promise<void> {

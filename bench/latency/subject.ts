@@ -6,7 +6,7 @@ import type { Command, TimedRequest } from '../../test/support/loads/driver.ts';
 import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import { usageOf } from '../../test/support/processes/usage.ts';
 import { PREFIX } from '../harness/loads.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
 import { type Session, withSessions } from '../harness/session.ts';
@@ -30,7 +30,7 @@ export class Subject {
 	readonly #load: Omit<Command, 'mode'>;
 	/** The index of the member with the scenario's `slowLink`. */
 	#slow = -1;
-	#connected: Member | null = null;
+	#connected: BenchMember | null = null;
 
 	static withAll(scenario: Scenario, options: Options, use: (subjects: readonly Subject[]) => Promise<void>): Promise<void> {
 		const { members, link, slowLink } = scenario;
@@ -59,7 +59,7 @@ export class Subject {
 	async atRate(mode: Command['mode'], rate: number): Promise<Measured & { readonly timeline: readonly TimedRequest[] }> {
 		const { cluster, driver } = this.#session;
 		const leader = await this.#leader();
-		await this.#connect(this.#scenario.isAtFollower ? await cluster.aFollower() : leader);
+		await this.#connect(this.#scenario.isAtFollower ? await cluster.follower() : leader);
 		const [busy, before, began] = [await readBusy(leader.endpoint), usageOf(cluster.pids), now()];
 		const { timeline = [], ...result } = await driver.run({ ...this.#load, mode, rate, hasTimeline: true });
 		const [after, seconds] = [usageOf(cluster.pids), (now() - began) / 1_000];
@@ -86,7 +86,7 @@ export class Subject {
 		const kill = async (): Promise<number> => {
 			await pause(1_000 * (this.#load.warmup ?? 0) + BEFORE_KILL_MS);
 			const at = 1_000 * now();
-			await leader.stop('SIGKILL');
+			await leader.kill();
 			return at;
 		};
 		const [{ timeline = [], errors }, killedAt] = await Promise.all([driver.run({ ...this.#load, ...FAIL_OVER }), kill()]);
@@ -97,7 +97,7 @@ export class Subject {
 	async #prepare({ seconds }: Options): Promise<void> {
 		const { cluster, driver, options } = this.#session;
 		if (this.#scenario.isOneDown) {
-			await (await cluster.aFollower()).stop('SIGKILL');
+			await (await cluster.follower()).kill();
 		}
 		await this.#connect(await this.#leader());
 		await driver.run({ ...this.#load, mode: 'fill' });
@@ -114,7 +114,7 @@ export class Subject {
 	async #untilTuned(): Promise<void> {
 		let last = { timeout: Number.NaN, since: 0 };
 		const isStable = async (): Promise<boolean> => {
-			const timeout = figure(await fetchMetrics((await this.#leader()).url), 'quorate_tuning_election_timeout_seconds');
+			const timeout = figure(await fetchMetrics((await this.#leader()).clientUrl), 'quorate_tuning_election_timeout_seconds');
 			last = timeout === last.timeout ? last : { timeout, since: now() };
 			return now() - last.since >= TUNED_MS;
 		};
@@ -122,7 +122,7 @@ export class Subject {
 	}
 
 	/** Also makes sure that the slow member is not the leader. */
-	async #leader(): Promise<Member> {
+	async #leader(): Promise<BenchMember> {
 		const { cluster } = this.#session;
 		const leader = await cluster.leader();
 		if (this.#slow < 0 || cluster.members[this.#slow] === leader) {
@@ -131,7 +131,7 @@ export class Subject {
 		return leader;
 	}
 
-	async #connect(member: Member): Promise<void> {
+	async #connect(member: BenchMember): Promise<void> {
 		if (member !== this.#connected) {
 			this.#connected = member;
 			await this.#session.connect([member.endpoint]);

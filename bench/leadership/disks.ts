@@ -38,7 +38,7 @@ function measureSlowFsync(context: Context): Promise<Evaluate> {
 		}
 		const fault = faults[members.indexOf(leader)];
 		fault?.begin({ kind: 'delay', calls: ['flush'], argument: DELAY_MS });
-		const moved = cluster.successor(leader, context.seconds * 1_000).then(now, () => Number.POSITIVE_INFINITY);
+		const moved = cluster.successor(leader, { withinMs: context.seconds * 1_000 }).then(now, () => Number.POSITIVE_INFINITY);
 		const slow = await hold(context.seconds, context.showProgress);
 		const verdicts = [atLeast('delayed fsyncs', fault?.hits ?? 0, 1), atMost('ms until leadership moved', (await moved) - slow.lo, MOVED_WITHIN_MS)];
 		const recording = await trial.finish();

@@ -3,13 +3,13 @@
 import { median } from '../../test/support/median.ts';
 import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import { atLeast, atMost, audit, countOf, merged, pauses, type Recording, type Report, type Span } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, type Load, now, TIMEOUT_SECONDS, type Trial, withTrial } from './trial.ts';
 
 interface Fault {
-	begin(trial: Trial, leader: Member): Promise<void> | void;
-	end(trial: Trial, leader: Member): Promise<void>;
+	begin(trial: Trial, leader: BenchMember): unknown;
+	end(trial: Trial, leader: BenchMember): Promise<void>;
 }
 
 export interface Failover extends Span {
@@ -24,7 +24,7 @@ const ETCD_DRAIN_SECONDS = 0.3;
 const CUT = { ...NO_DELAY, isCut: true };
 
 export const KILL: Fault = {
-	begin: (_, leader) => leader.stop('SIGKILL'),
+	begin: (_, leader) => leader.kill(),
 	end: ({ cluster }, leader) => cluster.restart(leader),
 };
 
@@ -80,7 +80,7 @@ function measure(context: Context, fault: Fault, layout: Layout): Promise<Evalua
 	});
 }
 
-export function mixedLoad(members: readonly Member[]): readonly Load[] {
+export function mixedLoad(members: readonly BenchMember[]): readonly Load[] {
 	return [
 		{ kind: 'put', members, rate: 100 },
 		{ kind: 'get', members, rate: 30 },
@@ -88,7 +88,7 @@ export function mixedLoad(members: readonly Member[]): readonly Load[] {
 	];
 }
 
-export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: readonly Member[]) => readonly Load[]): Promise<Failover> {
+export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: readonly BenchMember[]) => readonly Load[]): Promise<Failover> {
 	const leader = await loadFollowers(trial, loadOf);
 	const { raftTerm } = await leader.client.status();
 	const lo = now();
@@ -101,7 +101,7 @@ export async function failOver(trial: Trial, fault: Fault, loadOf: (followers: r
 }
 
 /** Moves the load to the followers, and returns the leader once it has no requests left that a fault would break. */
-export async function loadFollowers(trial: Trial, loadOf: (followers: readonly Member[]) => readonly Load[]): Promise<Member> {
+export async function loadFollowers(trial: Trial, loadOf: (followers: readonly BenchMember[]) => readonly Load[]): Promise<BenchMember> {
 	const { cluster } = trial;
 	for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
 		const leader = await cluster.leader();

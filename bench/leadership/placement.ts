@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
 import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import type { Layout } from '../harness/cluster.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import { atLeast, atMost, audit, merged, pauses, type Report, type Span, writeP50 } from './evaluate.ts';
 import { type Case, type Context, type Evaluate, hold, now, type Trial, withTrial } from './trial.ts';
 
@@ -152,7 +152,7 @@ function measureRestarts(context: Context): Promise<Evaluate> {
 		const lo = now();
 		for (let round = 0; round < rounds; round++) {
 			context.showProgress(round / rounds);
-			await (round % 2 === 0 ? preferred.stop('SIGKILL') : preferred.stop());
+			await (round % 2 === 0 ? preferred.kill() : preferred.stop());
 			await preferred.start();
 			pids.add(preferred.pids[0] ?? 0);
 			await collectTermsLed(preferred, lo + (round + 1) * RESTART_EVERY_SECONDS * 1_000, terms);
@@ -167,7 +167,7 @@ function measureRestarts(context: Context): Promise<Evaluate> {
 }
 
 /** Polls the member instead of reading the logs, so that the count does not depend on what the members report about their transfers. */
-async function collectTermsLed({ client }: Member, until: number, terms: Set<number>): Promise<void> {
+async function collectTermsLed({ client }: BenchMember, until: number, terms: Set<number>): Promise<void> {
 	while (now() < until) {
 		await pause(POLL_MS);
 		const { leader, memberId, raftTerm } = await eventually(() => client.status(), { what: 'the status of the preferred member' });

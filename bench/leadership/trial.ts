@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { eventually } from '../../test/support/eventually.ts';
 import type { Driver, Route } from '../../test/support/loads/driver.ts';
-import type { Cluster, Layout } from '../harness/cluster.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchCluster, Layout } from '../harness/cluster.ts';
+import type { BenchMember } from '../harness/member.ts';
 import { type Session, withSession } from '../harness/session.ts';
 import type { Comparison, Recording, Report, Span } from './evaluate.ts';
 
@@ -37,7 +37,7 @@ export interface Case {
 
 export interface Load {
 	readonly kind: Route['kind'];
-	readonly members: readonly Member[];
+	readonly members: readonly BenchMember[];
 	readonly rate: number;
 }
 
@@ -53,7 +53,7 @@ export function withTrial<T>(context: Context, layout: Layout, work: (trial: Tri
 }
 
 export class Trial {
-	readonly cluster: Cluster;
+	readonly cluster: BenchCluster;
 	readonly #driver: Driver;
 
 	constructor({ cluster, driver }: Session) {
@@ -72,7 +72,7 @@ export class Trial {
 		await this.#driver.run({ mode: 'drain', seconds });
 	}
 
-	async watch({ endpoint }: Member, watchers: number): Promise<void> {
+	async watch({ endpoint }: BenchMember, watchers: number): Promise<void> {
 		await this.#driver.run({ mode: 'watch', endpoints: [endpoint], watchers });
 	}
 

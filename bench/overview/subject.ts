@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { NO_DELAY } from '../../test/support/network/link-delay.ts';
 import { DiskFaults } from '../../test/support/storage/disk-faults.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import { openSession, type Session, withoutErrors } from '../harness/session.ts';
 import { pauses } from '../leadership/evaluate.ts';
 import { failOver, KILL, mixedLoad } from '../leadership/failover.ts';
@@ -29,7 +29,7 @@ export class Subject {
 		const layout = { members, link: () => link, member: (i: number) => ({ env: faults[i]?.environment ?? {} }) };
 		const session = await openSession({ ...layout, system, dataRoot, connections: members });
 		const { cluster } = session;
-		faults[cluster.members.indexOf(await cluster.aFollower())]?.begin({ kind: 'delay', calls: ['flush'], argument: slowDisk });
+		faults[cluster.members.indexOf(await cluster.follower())]?.begin({ kind: 'delay', calls: ['flush'], argument: slowDisk });
 		return new Subject(system, options, { session, link });
 	}
 
@@ -58,7 +58,7 @@ export class Subject {
 			return this.#run(request, { rtt, at: 'all', members: this.session.cluster.members });
 		}
 		const atLeader = await this.#run(request, { rtt, at: 'leader', members: [await this.session.cluster.leader()] });
-		return [...atLeader, ...(await this.#run(request, { rtt, at: 'follower', members: [await this.session.cluster.aFollower()] }))];
+		return [...atLeader, ...(await this.#run(request, { rtt, at: 'follower', members: [await this.session.cluster.follower()] }))];
 	}
 
 	/** Kills the leader while clients write to the followers, and returns the longest time without an acknowledged put for each kill. */
@@ -80,7 +80,7 @@ export class Subject {
 		}));
 	}
 
-	async #run(request: Request, { rtt, at, members }: Pick<Sample, 'rtt' | 'at'> & { readonly members: readonly Member[] }): Promise<Sample[]> {
+	async #run(request: Request, { rtt, at, members }: Pick<Sample, 'rtt' | 'at'> & { readonly members: readonly BenchMember[] }): Promise<Sample[]> {
 		const endpoints = members.map(({ endpoint }) => endpoint);
 		await this.session.connect(endpoints, members.length);
 		const { seconds, mixRate } = this.#options;

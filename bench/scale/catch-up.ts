@@ -1,10 +1,10 @@
 /** The case `catch-up`: the time that the third voter of a cluster takes to catch up from a snapshot, while the other two serve writes. */
 
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { withDescendants } from '../../test/support/processes/usage.ts';
 import { parseLoad } from '../harness/loads.ts';
-import { type Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
+import { type BenchMember, WAIT_SECONDS_MAX } from '../harness/member.ts';
 import { type Session, withSessions } from '../harness/session.ts';
 import { hasCaughtUp } from './join.ts';
 import { SYSTEMS } from './member.ts';
@@ -63,22 +63,22 @@ async function timeCatchUp(run: Run, session: Session): Promise<void> {
 		return true;
 	});
 	const { sample, seconds } = await session.observeDuring(LOAD, { ...parseLoad(LOAD).command, warmup: 1 }, async () => {
-		await voter.launch();
+		voter.launch();
 		await voter.until('caught up', () => hasCaughtUp(voter, leader), POLL_MS);
 	});
-	if (!INSTALLED.test(readFileSync(voter.log, 'utf8'))) {
+	if (!INSTALLED.test(voter.readLog())) {
 		throw new Error(`the voter of ${session.name} caught up without a snapshot`);
 	}
 	run.record(`${session.name} third voter caught up, s`, seconds);
 	run.recordSample(`${session.name} write p99 during the catch-up, ms`, sample, 'writeP99');
-	await voter.stop('SIGKILL');
+	await voter.kill();
 	await leader.until('able to remove the voter', () => leader.call('cluster/member/remove', { ID: id }).then(() => true));
 	rmSync(voter.options.directory, { recursive: true, force: true });
 	await settle(session, leader);
 }
 
 /** Keeps one system's background work out of the next measurement. quorate frees the space of a sent snapshot gradually. */
-async function settle(session: Session, leader: Member): Promise<void> {
+async function settle(session: Session, leader: BenchMember): Promise<void> {
 	leader.waitSeconds = WAIT_SECONDS_MAX;
 	await leader.until('done with its deleted files', async () => !withDescendants(leader.pids).some(hasDeletedFile), POLL_MS);
 	await session.settle(SETTLE_POLLS_MAX);

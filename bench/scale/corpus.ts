@@ -8,7 +8,7 @@ import { dirname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { installKubernetes } from '../../test/runner/setup.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { Cluster } from '../harness/cluster.ts';
+import { BenchCluster } from '../harness/cluster.ts';
 import { certificates } from '../harness/session.ts';
 import { startKubeApiserver } from '../suite/kube-apiserver.ts';
 import { makePod } from './pods.ts';
@@ -42,17 +42,17 @@ export async function ensureCorpus(kubeApiserver: string | null): Promise<string
 		'disable-admission-plugins': 'ServiceAccount,NamespaceLifecycle,PodSecurity',
 		'encryption-provider-config': encryption,
 	};
-	const store = await Cluster.start({ system: 'etcd', dataRoot });
+	const store = await BenchCluster.start({ system: 'etcd', dataRoot });
 	try {
 		const { server, url } = await startKubeApiserver(program, { endpoints: store.endpoints, dataRoot, flags });
 		const agent = new Agent({ ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key), keepAlive: true });
-		await createObjects(sender(url, agent)).finally(() => server.stop('SIGKILL'));
+		await createObjects(sender(url, agent)).finally(() => server.kill());
 		const body = JSON.stringify({ key: btoa('/registry/'), range_end: btoa('/registry0') });
 		const response = await fetch(`http://${store.endpoints[0]}/v3/kv/range`, { method: 'POST', body });
 		writeFileSync(`${CORPUS}.new`, await response.text());
 		renameSync(`${CORPUS}.new`, CORPUS);
 	} finally {
-		await store.stop();
+		await store.destroy();
 	}
 	return CORPUS;
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Driver } from '../../test/support/loads/driver.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
-import type { Member } from '../harness/member.ts';
+import type { BenchMember } from '../harness/member.ts';
 import { spread } from '../harness/results.ts';
 import { secondsOf } from '../harness/session.ts';
 import { LargeMember } from './member.ts';
@@ -56,7 +56,7 @@ async function withLearner(run: Run, store: Store): Promise<void> {
 	const { system } = store.options;
 	const [clientPort = 0, peerPort = 0, proxyPort = 0] = await freePorts(3);
 	const addresses = { clientPort, peerPort, peerUrl: `http://127.0.0.1:${proxyPort}` };
-	const learner = new LargeMember({ ...member.options, name: 'learner', directory: `${member.options.directory}-learner`, ...addresses });
+	const learner = await LargeMember.create({ ...member.options, name: 'learner', directory: `${member.options.directory}-learner`, ...addresses });
 	const removeLearner = async (): Promise<void> => {
 		await learner.stop();
 		// Its log is kept, for the diagnosis of a slow join.
@@ -110,12 +110,12 @@ async function measureBaseline(run: Run, store: Store): Promise<void> {
 
 async function addLearner(member: LargeMember, learner: LargeMember): Promise<void> {
 	await member.call('cluster/member/add', { peerURLs: [learner.options.peerUrl], isLearner: true });
-	await learner.launch();
+	learner.launch();
 	await learner.until('caught up', () => hasCaughtUp(learner, member), POLL_MS);
 }
 
 /** Gives the learner 100 ms to reach the leader's applied index, because it is always slightly behind under load. */
-export async function hasCaughtUp(learner: Member, leader: Member): Promise<boolean> {
+export async function hasCaughtUp(learner: BenchMember, leader: BenchMember): Promise<boolean> {
 	await learner.status();
 	const target = Number((await leader.status()).raftAppliedIndex);
 	await sleep(100);

@@ -1,7 +1,7 @@
 /** A member with a large data directory that outlives the benchmark. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Member, WAIT_SECONDS_MAX } from '../harness/member.ts';
+import { BenchMember, type MemberOptions, programOf, WAIT_SECONDS_MAX } from '../harness/member.ts';
 import { secondsOf } from '../harness/session.ts';
 
 /** The values are in the notation of `load --system`. */
@@ -14,13 +14,17 @@ export interface DiskSpace {
 	readonly storeFile: number;
 }
 
-export class LargeMember extends Member {
+export class LargeMember extends BenchMember {
 	override waitSeconds = WAIT_SECONDS_MAX;
+
+	static async create(options: MemberOptions): Promise<LargeMember> {
+		return new LargeMember(options, await programOf(options.system));
+	}
 
 	/** Returns the seconds from the launch until a linearizable get and a put have succeeded. */
 	timeStart(extraFlags: readonly string[] = []): Promise<number> {
 		return secondsOf(async () => {
-			await this.launch(extraFlags);
+			this.launch(extraFlags);
 			await this.until('ready', async () => {
 				await this.call('kv/range', { key: btoa('/probe') });
 				await this.put();

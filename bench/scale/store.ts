@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { Command } from '../../test/support/loads/driver.ts';
 import { freePorts } from '../../test/support/network/free-ports.ts';
 import { usageOf, withDescendants } from '../../test/support/processes/usage.ts';
-import { Cluster } from '../harness/cluster.ts';
+import { BenchCluster } from '../harness/cluster.ts';
 import { FULL_LOAD_CLIENTS, PAGE_SIZE } from '../harness/loads.ts';
 import { WAIT_SECONDS_MAX } from '../harness/member.ts';
 import { describeSample, type Sample, showNumber } from '../harness/sample.ts';
@@ -48,7 +48,7 @@ export class Store {
 		const directory = resolve(options.dataRoot, `scale-${options.system}-${options.gigabytes}${options.cgroup === null ? '' : '-limited'}`);
 		const own = { name: 'filled', host: '127.0.0.1', clientPort, peerPort, peerUrl: `http://127.0.0.1:${peerPort}` };
 		const settings = { system: SYSTEMS[options.system], cgroups: options.cgroup === null ? [] : [options.cgroup], quotaBytes: QUOTA_BYTES };
-		return new Store(options, new LargeMember({ ...own, ...settings, directory, founders: [own] }));
+		return new Store(options, await LargeMember.create({ ...own, ...settings, directory, founders: [own] }));
 	}
 
 	private constructor(options: StoreOptions, member: LargeMember) {
@@ -168,7 +168,7 @@ export class Store {
 
 	async #connected(): Promise<Session> {
 		if (this.#session === null) {
-			this.#session = new Session(this.options, new Cluster([this.member]));
+			this.#session = new Session(this.options, new BenchCluster([this.member]));
 			await this.#session.connect();
 			await this.#session.driver.run({ mode: 'corpus', path: this.options.corpus });
 			await this.#session.driver.run({ mode: 'recover' });

@@ -29,7 +29,7 @@ async function timeVoter(member: LargeMember): Promise<number> {
 	const [clientPort = 0, peerPort = 0] = await freePorts(2);
 	const directory = `${member.options.directory}-voter`;
 	const peerUrl = `http://127.0.0.1:${peerPort}`;
-	const voter = new LargeMember({ ...member.options, name: 'voter', directory, clientPort, peerPort, peerUrl });
+	const voter = await LargeMember.create({ ...member.options, name: 'voter', directory, clientPort, peerPort, peerUrl });
 	rmSync(directory, { recursive: true, force: true });
 	await resetMembership(member);
 	await member.call('cluster/member/add', { peerURLs: [peerUrl] });
@@ -39,7 +39,7 @@ async function timeVoter(member: LargeMember): Promise<number> {
 	}
 	const began = performance.now();
 	try {
-		await voter.launch();
+		voter.launch();
 		await voter.until('caught up', () => hasCaughtUp(voter, member), POLL_MS);
 		return (performance.now() - began) / 1_000;
 	} finally {

@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { freePorts } from '../../test/support/network/free-ports.ts';
-import { Server, toArguments } from '../harness/server.ts';
+import { ServerProcess } from '../../test/support/processes/server-process.ts';
+import { untilHealthy } from '../harness/health.ts';
 import { certificates, type Session } from '../harness/session.ts';
 
 export interface KubeApiserverOptions {
@@ -14,7 +15,7 @@ export interface KubeApiserverOptions {
 }
 
 export interface KubeApiserver {
-	readonly server: Server;
+	readonly server: ServerProcess;
 	readonly url: string;
 	readonly readySeconds: number;
 }
@@ -22,7 +23,7 @@ export interface KubeApiserver {
 /** Returns the seconds until /readyz returns 200. With kubeadm's authorizers, that includes listing all pods. */
 export async function timeKubeApiserver(program: string, { endpoints, options }: Session): Promise<number> {
 	const { server, readySeconds } = await startKubeApiserver(program, { endpoints, dataRoot: options.dataRoot, flags: {} });
-	await server.stop('SIGKILL');
+	await server.kill();
 	return readySeconds;
 }
 
@@ -44,14 +45,16 @@ export async function startKubeApiserver(program: string, options: KubeApiserver
 		'authorization-mode': 'Node,RBAC',
 		...options.flags,
 	};
-	const server = new Server(join(options.dataRoot, 'kube-apiserver.log'));
+	const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+	const logFile = join(options.dataRoot, 'kube-apiserver.log');
+	const server = new ServerProcess({ name: 'kube-apiserver', command: program, args, env: {}, logFile, isReady: () => false });
 	const began = performance.now();
-	server.spawn([program, ...toArguments(flags)]);
+	server.launch();
 	try {
-		await server.untilHealthy(`https://127.0.0.1:${port}/readyz`, tls);
+		await untilHealthy(server, `https://127.0.0.1:${port}/readyz`, tls);
 		return { server, url: `https://127.0.0.1:${port}`, readySeconds: (performance.now() - began) / 1_000 };
 	} catch (error) {
-		await server.stop('SIGKILL');
+		await server.kill();
 		throw error;
 	}
 }

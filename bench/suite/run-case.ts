@@ -95,7 +95,7 @@ async function runStep(session: Session, step: Step, kubeApiserver: string | nul
 		return session.measure(
 			load,
 			{ warmup, seconds, timeout: FAIL_OVER_TIMEOUT_SECONDS },
-			() => void cluster.member(cluster.endpoints.indexOf(leader)).stop('SIGKILL'),
+			() => void cluster.member(cluster.endpoints.indexOf(leader)).kill(),
 		);
 	}
 	if (step.during === 'start-kube-apiserver' && kubeApiserver !== null) {

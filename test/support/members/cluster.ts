@@ -1,37 +1,31 @@
-/** A test cluster of real member processes. It finds the leader, compares the members' stores, and saves their logs when a test fails. */
+/** A test cluster of real member processes. It adds and removes members, compares their stores, and saves their logs when a test fails. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before } from 'node:test';
-import { makeTempDirectory, removeTempDirectory } from '../cleanup.ts';
-import type { MemberStatus } from '../clients/kv-client.ts';
+import { makeTempDirectory } from '../cleanup.ts';
 import { eventually } from '../eventually.ts';
-import { type Ended, killAll } from '../processes/server-process.ts';
+import type { Ended } from '../processes/server-process.ts';
 import { clusterSpec, formatInitialCluster, Member, type MemberAddresses, type MemberOptions, makeAddresses, withFreshPorts } from './member.ts';
+import { MemberSet } from './member-set.ts';
 
 export type ClusterOptions = Omit<MemberOptions, 'name' | 'dataDir'> & {
 	/** Puts a relay in front of the peer port of each founding member. */
 	readonly hasRelays?: boolean;
 };
 
-const STATUS_DEADLINE_MS = 500;
 const CATCH_UP_MS = 60_000;
 const HASH_DEADLINE_MS = 30_000;
 
-export class Cluster {
-	#members: readonly Member[];
+export class Cluster extends MemberSet<Member> {
 	readonly #options: ClusterOptions;
 	readonly #directory: string;
 
 	constructor(members: readonly Member[], options: ClusterOptions, directory: string) {
-		this.#members = members;
+		super(members, directory);
 		this.#options = options;
 		this.#directory = directory;
-	}
-
-	get members(): readonly Member[] {
-		return this.#members;
 	}
 
 	/** Allocates addresses for an additional member, without starting it or adding it to `members`. */
@@ -44,14 +38,14 @@ export class Cluster {
 	async join(addresses: MemberAddresses, initialCluster: string): Promise<Member> {
 		const flags = { ...this.#options.flags, 'initial-cluster-state': 'existing' };
 		const member = new Member(clusterSpec(addresses, { ...this.#options, flags }, initialCluster), addresses);
-		this.#members = [...this.#members, member];
+		this.members = [...this.members, member];
 		await member.start();
 		return member;
 	}
 
 	/** Starts a member that finds the cluster by itself, for example with a join token, and appends it to `members`. */
 	async adopt(member: Member): Promise<void> {
-		this.#members = [...this.#members, member];
+		this.members = [...this.members, member];
 		await member.start();
 	}
 
@@ -59,32 +53,8 @@ export class Cluster {
 	async leave(member: Member): Promise<Ended> {
 		const ended = await member.ended;
 		member.client.close();
-		this.#members = this.#members.filter((each) => each !== member);
+		this.members = this.members.filter((each) => each !== member);
 		return ended;
-	}
-
-	get awake(): readonly Member[] {
-		return this.members.filter((member) => member.isAwake);
-	}
-
-	/** Waits for an unpaused member that reports itself as leader in the highest term among the unpaused members, and returns it. */
-	leader(): Promise<Member> {
-		return eventually(
-			async () => {
-				const statuses = await Promise.all(this.awake.map(async (member) => ({ member, status: await statusOf(member) })));
-				const term = Math.max(0, ...statuses.map(({ status }) => status?.raftTerm ?? 0));
-				const leads = ({ status }: { status: MemberStatus | null }): boolean => status?.leader === status?.memberId && status?.raftTerm === term;
-				return statuses.find((entry) => entry.status !== null && leads(entry))?.member ?? null;
-			},
-			{ what: 'a leader', everyMs: 25 },
-		);
-	}
-
-	async follower(): Promise<Member> {
-		const leader = await this.leader();
-		const [follower] = this.awake.filter((member) => member !== leader);
-		assert.ok(follower !== undefined, 'no follower is running and unpaused');
-		return follower;
 	}
 
 	/** Waits until every member has reached the highest revision of any member, and asserts that all stores have the same hash at that revision. */
@@ -118,15 +88,6 @@ export class Cluster {
 
 	async startAll(): Promise<void> {
 		await Promise.all(this.members.map((member) => member.start()));
-	}
-
-	/** Kills all members and removes their data. */
-	async destroy(): Promise<void> {
-		for (const member of this.members) {
-			member.client.close();
-		}
-		await killAll(this.members.filter((member) => member.isRunning));
-		removeTempDirectory(this.#directory);
 	}
 
 	/** Writes each member's log to a new directory, and returns its path. */
@@ -194,12 +155,4 @@ export function useCluster(count: number, options: ClusterOptions = {}): () => C
 	});
 	after(() => cluster?.destroy());
 	return started;
-}
-
-async function statusOf(member: Member): Promise<MemberStatus | null> {
-	try {
-		return await member.client.status(STATUS_DEADLINE_MS);
-	} catch {
-		return null;
-	}
 }

@@ -165,7 +165,12 @@ function startSingle(options: MemberOptions, makeSpec: MakeSpec): Promise<Member
 	});
 }
 
-function flagsOf(addresses: MemberAddresses, options: MemberOptions, initialCluster: string, more: Readonly<Record<string, string>>): string[] {
+export function flagsOf(
+	addresses: MemberAddresses,
+	options: MemberOptions,
+	initialCluster: string,
+	more: Readonly<Record<string, string>> = {},
+): string[] {
 	const flags: Record<string, string> = {
 		name: addresses.name,
 		'data-dir': addresses.dataDir,

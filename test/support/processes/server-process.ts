@@ -1,7 +1,10 @@
 /** Controls a quorate or etcd server process: starts it and waits until it is ready, and kills, pauses, resumes, stops or restarts it. */
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync, fstatSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { trackChild } from '../cleanup.ts';
-import { eventually } from '../eventually.ts';
+import { delay, eventually } from '../eventually.ts';
 import { waitingFor } from '../waits.ts';
 import { cleanEnvironment } from './run.ts';
 import { stopProcess } from './stop-process.ts';
@@ -15,6 +18,8 @@ export interface ServerSpec {
 	isReady(line: string): boolean;
 	/** Defaults to a minute. */
 	readonly readyWithinMs?: number;
+	/** Receives the output instead of `lines`, so that a benchmark spends no CPU time on reading it. */
+	readonly logFile?: string;
 }
 
 export interface Ended {
@@ -34,6 +39,7 @@ export class NotReadyError extends Error {
 }
 
 const READY_WITHIN_MS = 60_000;
+const READY_POLL_MS = 10;
 const STOP_WITHIN_MS = 20_000;
 const LINES_MAX = 20_000;
 const TAIL_LINES = 30;
@@ -42,6 +48,10 @@ export class ServerProcess {
 	readonly spec: ServerSpec;
 	/** The output lines of all runs of the server, in order. The oldest are dropped when there are too many. */
 	readonly lines: string[] = [];
+	/** The timeout of `until`. A large store needs a longer one. */
+	waitSeconds = 60;
+	/** Where the output of the current process begins in the log file. */
+	#logOffset = 0;
 	#child: ChildProcess | null = null;
 	#ended: Promise<Ended> | null = null;
 	#unfinished = '';
@@ -65,6 +75,11 @@ export class ServerProcess {
 		return pid;
 	}
 
+	/** Empty if the server is not running. */
+	get pids(): readonly number[] {
+		return this.isRunning ? [this.pid] : [];
+	}
+
 	get isRunning(): boolean {
 		return this.#child !== null;
 	}
@@ -79,20 +94,29 @@ export class ServerProcess {
 		return this.#ended ?? Promise.reject(new Error(`${this.name} was never started`));
 	}
 
-	/** Resolves when the server logs that it is ready. Rejects with NotReadyError if it exits first. */
+	/** Resolves when the server logs that it is ready. Rejects if it exits first, with NotReadyError unless it has a log file. */
 	async start(): Promise<void> {
 		this.launch();
-		await waitingFor(`${this.name} to be ready`, this.#untilReady(this.ended));
+		if (this.spec.logFile === undefined) {
+			await waitingFor(`${this.name} to be ready`, this.#untilReady(this.ended));
+		} else {
+			await this.until('ready', async () => this.readLog().split('\n').some(this.spec.isReady), READY_POLL_MS);
+		}
 	}
 
-	/** Does not wait for readiness. With a file descriptor as `output`, `lines` does not get the server's output. */
-	launch(output: number | 'pipe' = 'pipe'): void {
+	/** Does not wait for readiness. `extraArgs` apply only to this process. */
+	launch(extraArgs: readonly string[] = []): void {
 		if (this.#child !== null) {
 			throw new Error(`${this.name} is already running`);
 		}
-		const { name, command, args, env } = this.spec;
+		const { name, command, env, logFile } = this.spec;
+		const args = [...this.spec.args, ...extraArgs];
+		const output = logFile === undefined ? 'pipe' : this.#openLog(logFile);
 		this.#record(`--- ${name}: ${command} ${args.join(' ')}`);
 		const child = spawn(command, args, { env: cleanEnvironment(env), stdio: ['ignore', output, output] });
+		if (output !== 'pipe') {
+			closeSync(output);
+		}
 		trackChild(child);
 		this.#child = child;
 		this.#isPaused = false;
@@ -124,7 +148,7 @@ export class ServerProcess {
 	async stop(): Promise<Ended> {
 		const child = this.#child;
 		if (child === null) {
-			return this.ended;
+			return this.#ended ?? { code: null, signal: null };
 		}
 		child.kill('SIGTERM');
 		const timer = setTimeout(() => {
@@ -158,8 +182,32 @@ export class ServerProcess {
 		await eventually(() => this.lines.some((line) => line.includes(text)), { what: `${this.name} to log ${JSON.stringify(text)}`, everyMs: 20 });
 	}
 
+	/** Polls while the server runs. An attempt that throws is repeated. */
+	async until(what: string, isDone: () => Promise<boolean>, pollMs = 25): Promise<void> {
+		const deadline = performance.now() + this.waitSeconds * 1_000;
+		while (!(await isDone().catch(() => false))) {
+			if (!this.isRunning || performance.now() > deadline) {
+				throw new Error(`${this.name} exited or timed out before it was ${what}. Its log: ${this.spec.logFile ?? this.tail()}`);
+			}
+			await delay(pollMs);
+		}
+	}
+
+	/** Returns what the most recently started process has written to the log file. */
+	readLog(): string {
+		assert.ok(this.spec.logFile !== undefined, `${this.name} has no log file`);
+		return readFileSync(this.spec.logFile).toString('utf8', this.#logOffset);
+	}
+
 	tail(lines = TAIL_LINES): string {
 		return this.lines.slice(-lines).join('\n');
+	}
+
+	#openLog(path: string): number {
+		mkdirSync(dirname(path), { recursive: true });
+		const descriptor = openSync(path, 'a');
+		this.#logOffset = fstatSync(descriptor).size;
+		return descriptor;
 	}
 
 	#untilReady(ended: Promise<Ended>): Promise<void> {
