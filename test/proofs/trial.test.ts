@@ -20,6 +20,11 @@ const VALUE_BYTES = 50_000;
 const RATE = 200;
 /** The share of the mix's requests that are writes. */
 const WRITE_SHARE = 0.85;
+/**
+ * etcd's compaction reads every value while it blocks writes. If the machine has evicted a large file from the page cache, etcd's clients time out
+ * even without a trial. The flag needs etcd 3.6 and root.
+ */
+const KEEP_IN_MEMORY = { 'memory-mlock': 'true' };
 
 async function tryUnderLoad(pair, driver: Driver, { megabytes, exitCode }) {
 	const leader = await pair.leaderOf(pair.etcd);
@@ -50,9 +55,10 @@ for (const version of ETCD_VERSIONS) {
 		let driver = null;
 		let result = null;
 		before(async () => {
-			pair = await startPair({ version, hasQuorate: false, etcdFlags: { 'election-timeout': '5000' } });
+			const megabytes = version === ETCD_VERSIONS.at(-1) ? MEGABYTES : 0;
+			pair = await startPair({ version, hasQuorate: false, etcdFlags: { 'election-timeout': '5000', ...(megabytes > 0 && KEEP_IN_MEMORY) } });
 			driver = await openClient(pair, [await pair.leaderOf(pair.etcd)]);
-			result = await tryUnderLoad(pair, driver, { megabytes: version === ETCD_VERSIONS.at(-1) ? MEGABYTES : 0, exitCode: blockers > 0 ? 3 : 0 });
+			result = await tryUnderLoad(pair, driver, { megabytes, exitCode: blockers > 0 ? 3 : 0 });
 		});
 		after(() => {
 			driver?.close();
