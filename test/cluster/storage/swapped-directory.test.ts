@@ -36,7 +36,12 @@ const SWAPS = [
 
 async function start(t: TestContext, directories: Directories, flags = {}): Promise<Member> {
 	const member = await startWith(directories, { flags });
-	t.after(() => member.kill());
+	t.after(async () => {
+		await member.kill();
+		if (!t.passed) {
+			console.log(member.tail());
+		}
+	});
 	return member;
 }
 
