@@ -43,9 +43,8 @@ export class Relay {
 	dropsNew = false;
 	/** The delay of bytes that travel to the server. */
 	delayMilliseconds = TEST_RTT / 2;
-	/** The numbers of all connections so far, and of those that exceeded `bytesMax`. */
+	/** The number of connections so far. */
 	opened = 0;
-	exceeded = 0;
 	readonly #options: RelayOptions;
 	readonly #server: Server;
 	readonly #sockets = new Set<Socket>();
@@ -166,8 +165,7 @@ export class Relay {
 			this.#maybeCut(connection);
 		});
 		client.on('data', () => {
-			if (client.bytesRead > bytesMax && !client.destroyed) {
-				this.exceeded++;
+			if (client.bytesRead > bytesMax) {
 				client.destroy();
 			}
 		});

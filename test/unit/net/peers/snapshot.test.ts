@@ -259,11 +259,13 @@ test('peer snapshot: resume: a file arrives intact although no connection can ca
 
 test('peer snapshot: resume: a transfer whose attempts gain nothing fails', LIMIT, async (t) => {
 	const [a, b] = await openPair();
-	const proxy = await Relay.open(b.url, { bytesMax: 500 });
+	const proxy = await Relay.open(b.url);
 	t.after(() => proxy.close());
+	// Queries for the offset pass, so the member counts as reachable.
+	proxy.reject(/^POST \/raft\/snapshot /);
 	route(a, b, proxy.url);
 	assert.equal(await send(a, b, await spool(a, 1)), false);
-	assert.equal(proxy.exceeded, 5);
+	assert.equal(a.lines.values.filter((line) => line === 'failed to send a snapshot').length, 5);
 });
 
 test('peer snapshot: resume: another ID, index, term, offset or size cannot continue a partial file', LIMIT, async () => {
