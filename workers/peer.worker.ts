@@ -15,6 +15,7 @@ import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
+import { isLeavingCluster, markAsClone } from '../src/storage/fs/clone-marker.ts';
 import { heldPath } from '../src/storage/fs/held-directories.ts';
 
 /**
@@ -32,7 +33,7 @@ function renewalsOf({ pkiDir, peerTls }: Config): Renew | null {
 	};
 }
 
-export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }) => {
+export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, executor }) => {
 	const logger = openJsonLogger(config.logLevel, 'peer', config.logging);
 	const network = await openPeerNetwork({
 		listenUrls: config.listenPeerUrls,
@@ -53,6 +54,11 @@ export const open: OpenActor<'peer'> = async ({ config, self, outbox, executor }
 		tls: await TlsMaterial.openIfSecured(config.peerTls, logger),
 		random: new SeededRandom(self.seed),
 		executor,
+		cloned: (witness) => {
+			if (!isLeavingCluster(config.dataDir, facts.applied)) {
+				throw markAsClone(config.dataDir, witness);
+			}
+		},
 		renew: renewalsOf(config),
 		migrationKey: (id) => new KeyFiles(config.dataDir).read(id),
 		logger,

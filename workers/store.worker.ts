@@ -11,6 +11,7 @@ import { processClock } from '../src/runtime/process-clock.ts';
 import { memoryBytes } from '../src/runtime/process-limits.ts';
 import { BackgroundBudget } from '../src/runtime/scheduling/background-budget.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
+import { appliedPoint } from '../src/state/mvcc/store-state.ts';
 import { disableFsync } from '../src/storage/fs/fsync.ts';
 import { withWalHeadroom } from '../src/storage/fs/full-disk.ts';
 import { hasFixedAddon } from '../src/storage/lmdb/library.ts';
@@ -33,6 +34,7 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 	const mapBytes = storeMapBytes(config.quotaBackendBytes);
 	const environment = openDaemonStore(config.dataDir, facts.isLogEmpty, ports, { mapBytes, defersCommits: true, locksInMemory });
 	void prefetch(join(environment.path, 'data.mdb'), PREFETCH_MEMORY_SHARE * memoryBytes());
+	const applied = environment.engine.read(appliedPoint).index;
 	const walDirectory = separateWalOf(config.dataDir)?.path ?? null;
 	const background = new BackgroundBudget(executor);
 	const actor = new StoreActor(
@@ -58,5 +60,5 @@ export const open: OpenActor<'store'> = async ({ config, self, facts, outbox, ex
 	};
 	const addon = gauge('quorate_lmdb_addon_patched', ADDON_HELP, hasFixedAddon() ? 1 : 0);
 	const metrics = () => [...actor.metrics(), ...environment.metrics(), addon];
-	return { actor, facts: { generation: environment.generation }, metrics, afterIteration: null, accept: null, stopAccepting: null, close };
+	return { actor, facts: { generation: environment.generation, applied }, metrics, afterIteration: null, accept: null, stopAccepting: null, close };
 };

@@ -63,6 +63,10 @@ export const EXIT_CODE_HELP: Readonly<Record<FatalReason, ExitCodeHelp>> = {
 		meaning: 'The discovery token already has all its members, or the token does not exist',
 		remedy: 'The log line gives the cause. To add a member to a running cluster, use `etcdctl member add`.',
 	},
+	member_cloned: {
+		meaning: 'The data directory has run at the same time as another copy of the same member',
+		remedy: `If the other copy is the right one, leave this one stopped. Otherwise, stop the other, move both data directories away, ${REPLACE}.`,
+	},
 	actor_died: { meaning: 'A thread exited unexpectedly', remedy: 'Restart the member, and report the failure.' },
 	assertion: { meaning: 'An assertion failed', remedy: REPORT },
 	unhandled: { meaning: 'An error was not handled', remedy: REPORT },

@@ -31,6 +31,8 @@ export const EXIT_CODES = {
 	snapshot_unusable: 15,
 	/** The discovery token does not exist, or the expected number of members has already registered with it. */
 	discovery_failed: 16,
+	/** The data directory has run at the same time as another copy of the same member. */
+	member_cloned: 17,
 	/** A thread exited unexpectedly. */
 	actor_died: 20,
 	assertion: 21,

@@ -33,6 +33,7 @@ import { type DataDirectory, openDataDirectory } from '../storage/data-dir/data-
 import { defaultDirectory } from '../storage/data-dir/default-directory.ts';
 import { identityWarnings } from '../storage/data-dir/member-identity.ts';
 import { readV2Default, readV2Forwarding, writeV2Default, writeV2Forwarding } from '../storage/data-dir/v2-default.ts';
+import { refuseClone } from '../storage/fs/clone-marker.ts';
 import { findMovedDirectory, requireInPlace } from '../storage/fs/held-directories.ts';
 import { DataGuard } from './data-guard.ts';
 import type { EarlyThreads } from './early-threads.ts';
@@ -227,7 +228,10 @@ function rotateLogs({ files: [file], rotation }: LogSettings, logger: Logger): v
 	}
 }
 
-async function refuseWrongMember(config: Config, { identity, isNew }: DataDirectory): Promise<void> {
+async function refuseWrongMember(config: Config, { path, identity, isNew }: DataDirectory): Promise<void> {
+	if (!config.forceNewCluster) {
+		refuseClone(path);
+	}
 	if (isNew) {
 		await checkOwnPeerUrls(config);
 	} else if (identity !== null && identity.name !== config.name) {

@@ -11,6 +11,8 @@ export interface Facts {
 	readonly isLogEmpty: boolean;
 	/** From the store actor: the number of the directory that holds the current store. */
 	readonly generation: number;
+	/** From the store actor: the index of the last entry that the store had applied when it opened. */
+	readonly applied: number;
 	/** From the main thread: a random key that all API workers use to hash the passwords in their shared cache. */
 	readonly passwordKey: string;
 }

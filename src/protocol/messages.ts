@@ -516,6 +516,8 @@ export interface LatencyStats {
 	readonly lastError: string | null;
 	/** Present if the peer cannot be dialed, and has opened the connection itself. `advertised` lists its peer URLs, separated by commas. */
 	readonly reverse?: { readonly dialError: string; readonly advertised: string };
+	/** Present if a clone of the peer was rejected in the last hour. `remote` is its address. */
+	readonly clone?: { readonly remote: string; readonly ageMilliseconds: number };
 }
 
 /** A time series of RTTs in milliseconds, one value per step, oldest first. The value is null if no probe was answered during the step. */

@@ -1,6 +1,6 @@
 /** Members that return at new addresses, sit behind a one-way firewall, or restart on a reverted disk. The latest etcd is the control. */
 import assert from 'node:assert/strict';
-import { cpSync, lstatSync, renameSync } from 'node:fs';
+import { renameSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { EXIT_CODES } from '../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../support/cleanup.ts';
@@ -8,6 +8,7 @@ import { mustEtcdctl } from '../support/clients/etcdctl.ts';
 import { LeaseClient } from '../support/clients/lease-client.ts';
 import { eventually } from '../support/eventually.ts';
 import { buildEtcd } from '../support/from-etcd/etcd-from-go.ts';
+import { copyDataDirectory } from '../support/members/clone.ts';
 import { Cluster } from '../support/members/cluster.ts';
 import { quorateDoctor } from '../support/members/doctor.ts';
 import { lastEntryOf, untilLogCompacted } from '../support/members/log-start.ts';
@@ -114,7 +115,7 @@ for (const server of ['etcd', 'quorate'] as const) {
 		const follower = await cluster.follower();
 		const { dataDir } = follower;
 		await follower.stop();
-		cpSync(dataDir, `${dataDir}.copy`, { recursive: true, filter: (path) => !lstatSync(path).isSocket() });
+		copyDataDirectory(follower, `${dataDir}.copy`);
 		await follower.start();
 		await assertServes(follower, follower, follower);
 		await follower.kill();

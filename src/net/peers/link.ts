@@ -5,7 +5,7 @@
  *   waiting --dial--> dialing --upgraded--> up --lost--> waiting
  *
  * While dials fail, the link can instead come up on a connection that the member has opened (reverse/dialer.ts). It then dials once per check, and
- * changes to the direct connection as soon as it gets one.
+ * changes to the direct connection as soon as it gets one to the same process.
  *
  * One write is in flight at a time. Frames that arrive in the meantime wait in the queue, where they can be replaced or dropped.
  */
@@ -19,6 +19,7 @@ import type { Random } from '../../base/random.ts';
 import { isExpiring, isWitnessMessage } from '../../protocol/peer-codec.ts';
 import { encodePeerFrame, PEER_FRAME_HEADER_BYTES, writeFrameHeader } from '../../protocol/peer-frame.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
+import { cloneRefusalFor, needsReverse, type ProcessId } from './admission.ts';
 import { dialUpgrade, type PeerRefusal, type PeerRequest, type UpgradeResult } from './http-client.ts';
 import { NO_DEADLINE, PeerQueue } from './queue.ts';
 import type { PeerTiming } from './timing.ts';
@@ -58,14 +59,21 @@ export interface PeerLinkOptions {
 	readonly request: (attempt: number) => PeerRequest;
 	/** Whether a probe timeout closes the connection. False for connections that carry bulk data, which can delay probes. */
 	readonly isSilenceFatal: boolean;
+	/** Returns why the process that a dial has reached must not be used, or null. */
+	readonly conflictOf: (headers: Headers, url: string) => string | null;
 }
 
 export interface PeerLinkEvents {
 	up(features: PeerFeatures): void;
+	probeSent(): void;
+	/** Called for all responses to probes, including those that measure no RTT. */
+	responsesReceived(count: number): void;
 	/** Called with the RTT when a probe is answered. */
 	probeAnswered(milliseconds: number): void;
 	/** Called when a dial gets status 410, which means that this member has been removed from the cluster. */
 	removed(): void;
+	/** Called when a dial is refused because this process is a clone (admission.ts). */
+	cloned(): void;
 	/** Called when the connection is lost (`wasUp` is true) or a dial fails (`wasUp` is false). */
 	down(wasUp: boolean, reason: string): void;
 	/** Called after `down` if no dial has had an HTTP response since the connection was lost, including one that began after the grace period. */
@@ -133,7 +141,7 @@ export class PeerLink {
 	}
 
 	get needsReverse(): boolean {
-		return !this.isUp && this.#dialError !== null;
+		return needsReverse(this);
 	}
 
 	adoptReverse(socket: Duplex, headers: Headers): void {
@@ -171,6 +179,7 @@ export class PeerLink {
 		if (state.isProbeDue) {
 			state.isProbeDue = false;
 			state.probedAt ??= now;
+			this.#events.probeSent();
 			this.#write(state, [PROBE, ...parts]);
 		} else if (parts.length > 0) {
 			this.#write(state, parts);
@@ -249,15 +258,13 @@ export class PeerLink {
 		if (!this.isReversed || state.cancelDial !== null) {
 			return;
 		}
-		const request = this.#options.request(this.#attempt);
-		this.#attempt += 1;
-		state.cancelDial = dialUpgrade(request, PEER_PROTOCOL, (result) => {
+		state.cancelDial = this.#dialNextUrl((result, url) => {
 			state.cancelDial = null;
 			this.#dialError = result.ok ? null : describeRefusal(result);
 			if (result.ok) {
 				this.drop('a direct connection replaces the reverse connection');
 				this.#stopDialing();
-				this.#becomeUp(result.socket, { url: request.url, headers: result.headers });
+				this.#becomeUp(result.socket, { url, headers: result.headers });
 			}
 		});
 	}
@@ -269,11 +276,29 @@ export class PeerLink {
 	}
 
 	#dial(): LinkState {
-		const request = this.#options.request(this.#attempt);
-		this.#attempt += 1;
 		// The start of the dial counts, because a busy process may handle an early refusal long after the member is reachable again.
 		const isInGrace = this.#graceEndsAt !== null && performance.now() < this.#graceEndsAt;
-		return { kind: 'dialing', cancel: dialUpgrade(request, PEER_PROTOCOL, (result) => this.#onDialResult(result, request.url, isInGrace)) };
+		return { kind: 'dialing', cancel: this.#dialNextUrl((result, url) => this.#onDialResult(result, url, isInGrace)) };
+	}
+
+	/** Returns a function that cancels the dial. Reaching a process that is not admitted counts as reaching none. */
+	#dialNextUrl(done: (result: UpgradeResult, url: string) => void): () => void {
+		const request = this.#options.request(this.#attempt);
+		this.#attempt += 1;
+		return dialUpgrade(request, PEER_PROTOCOL, (result) => {
+			if (!result.ok) {
+				if (result.reason === cloneRefusalFor(processIdOf(request.headers))) {
+					this.#events.cloned();
+				}
+				done(result, request.url);
+				return;
+			}
+			const conflict = this.#options.conflictOf(result.headers, request.url);
+			if (conflict !== null) {
+				result.socket.destroy();
+			}
+			done(conflict === null ? result : { ok: false, status: null, reason: conflict }, request.url);
+		});
 	}
 
 	#onDialResult(result: UpgradeResult, url: string, isInGrace: boolean): void {
@@ -315,12 +340,19 @@ export class PeerLink {
 		this.#state = state;
 		this.#failures = 0;
 		// The only incoming data on this connection is probe responses.
-		socket.on('data', () => {
+		let partialBytes = 0;
+		socket.on('data', (chunk: Uint8Array) => {
+			if (this.#state !== state) {
+				return;
+			}
 			state.silentChecks = 0;
 			if (state.probedAt !== null) {
 				this.#events.probeAnswered(performance.now() - state.probedAt);
 				state.probedAt = null;
 			}
+			const bytes = partialBytes + chunk.length;
+			partialBytes = bytes % PROBE.length;
+			this.#events.responsesReceived(Math.floor(bytes / PROBE.length));
 		});
 		socket.on('end', () => this.#lose(socket, 'connection closed by the peer'));
 		socket.on('close', () => this.#lose(socket, 'connection lost'));
@@ -371,6 +403,11 @@ export class PeerLink {
 		}
 		socket.uncork();
 	}
+}
+
+export function processIdOf(headers: Headers | undefined): ProcessId {
+	const id = headers?.[PROCESS_HEADER];
+	return typeof id === 'string' ? id : null;
 }
 
 function describeRefusal({ status, reason }: PeerRefusal): string {

@@ -20,9 +20,10 @@ import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
 import { removeGradually } from '../../storage/fs/remove-gradually.ts';
 import type { Refused } from '../tls/refusal-log.ts';
+import type { ProcessId } from './admission.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
-import { ADVERTISED_HEADER, PROCESS_HEADER, PROMISES_HEADER, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
+import { ADVERTISED_HEADER, PROCESS_HEADER, PROMISES_HEADER, processIdOf, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
@@ -44,6 +45,8 @@ export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
 	readonly snapshotBytesPerSecond?: number;
 	readonly random: Random;
 	readonly executor: Executor;
+	/** Runs on the executor when the member with the ID `witness` reports that this process is a clone (admission.ts). */
+	readonly cloned: (witness: string) => void;
 	/** Renews the certificates of other members. If absent, this member does not offer renewal. */
 	readonly renew?: Renew | null;
 	/** Returns the key for the credentials of a migration, or null. */
@@ -118,6 +121,12 @@ const REFUSAL_CHARACTERS_MAX = 300;
 /** A member that no peer has dialed by this check reports whether its peer URLs have changed. */
 const MOVED_AT_CHECK = 3;
 
+interface InboundSource {
+	readonly from: Slot;
+	readonly processId: ProcessId;
+	readonly isReverse: boolean;
+}
+
 class UndiciPeerLinks implements PeerLinks {
 	readonly roster: PeerRoster;
 	/** Sent with both the request and the response of an upgrade. */
@@ -128,7 +137,7 @@ class UndiciPeerLinks implements PeerLinks {
 	readonly #peers = new Map<Slot, OutgoingPeer>();
 	readonly #reverseDialers = new Map<Slot, ReverseDialer>();
 	/** Keyed by sender and channel. A new connection replaces the old one, which is half-open or soon will be. */
-	readonly #inbound = new Map<string, { readonly from: Slot; readonly isReverse: boolean; readonly connection: PeerInbound }>();
+	readonly #inbound = new Map<string, InboundSource & { readonly connection: PeerInbound }>();
 	/** Snapshot transfers in progress, by recipient. */
 	readonly #snapshots = new Map<Slot, OutgoingTransfer>();
 	/** The transfer whose file is still being written. The store writes one file at a time. */
@@ -321,11 +330,11 @@ class UndiciPeerLinks implements PeerLinks {
 		if (request.isReverse) {
 			must(this.#peers.get(request.from), 'the peer of a reverse connection').adoptReverse(request);
 		} else {
-			this.#receive(request, request.use, head);
+			this.#receive({ ...request, processId: processIdOf(request.headers) }, request.use, head);
 		}
 	}
 
-	#receive({ from, socket, isReverse }: Pick<StreamRequest, 'from' | 'socket' | 'isReverse'>, channel: Channel, head: Uint8Array): void {
+	#receive({ from, processId, isReverse, socket }: InboundSource & { readonly socket: Duplex }, channel: Channel, head: Uint8Array): void {
 		const key = `${from}/${channel}`;
 		this.#wasConnected = true;
 		this.#inbound.get(key)?.connection.destroy();
@@ -341,7 +350,7 @@ class UndiciPeerLinks implements PeerLinks {
 				}
 			},
 		});
-		this.#inbound.set(key, { from, isReverse, connection });
+		this.#inbound.set(key, { from, processId, isReverse, connection });
 		if (this.#isClosed) {
 			connection.destroy();
 		} else {
@@ -450,11 +459,26 @@ class UndiciPeerLinks implements PeerLinks {
 			random,
 			logger,
 			request: (address, path, attempt) => this.#request(address, path, attempt),
-			connected: () => this.#reverseDialers.get(member.slot)?.dialMissing(),
+			connected: () => this.#onConnected(member.slot),
 			traffic: this.#traffic.of(member.id),
 			removed: () => this.#onRemovalConfirmed(),
+			cloned: () => executor.run(() => this.#options.cloned(member.id)),
 			notify: (report) => executor.run(() => this.#isClosed || report(this.events)),
 		});
+	}
+
+	/** While the control link was down, any process could connect as this peer. */
+	#onConnected(slot: Slot): void {
+		for (const { from, processId, connection } of this.#inbound.values()) {
+			if (from === slot && !this.#admits(slot, processId)) {
+				connection.destroy();
+			}
+		}
+		this.#reverseDialers.get(slot)?.dialMissing();
+	}
+
+	#admits(slot: Slot, processId: ProcessId): boolean {
+		return this.#peers.get(slot)?.admits(processId) === true;
 	}
 
 	#openReverseDialer(from: Slot): ReverseDialer {
@@ -472,7 +496,8 @@ class UndiciPeerLinks implements PeerLinks {
 				const inbound = this.#inbound.get(`${from}/${channel}`);
 				return inbound === undefined ? null : inbound.isReverse ? 'reverse' : 'direct';
 			},
-			receive: (channel, socket) => this.#receive({ from, socket, isReverse: true }, channel, EMPTY_BYTES),
+			admits: (processId) => this.#admits(from, processId),
+			receive: (channel, socket, processId) => this.#receive({ from, processId, socket, isReverse: true }, channel, EMPTY_BYTES),
 			serve: (socket) => this.serve(socket),
 		});
 	}

@@ -7,8 +7,9 @@ import type { LatencyStats, PeerCall, RttHistory } from '../../protocol/messages
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
+import { cloneRefusalFor, PeerAdmission, type ProcessId } from './admission.ts';
 import { ConnectionPool, fetchText, type PeerRequest } from './http-client.ts';
-import { ADVERTISED_HEADER, type LinkConnection, PeerLink, PROCESS_HEADER } from './link.ts';
+import { ADVERTISED_HEADER, type LinkConnection, PeerLink, processIdOf } from './link.ts';
 import { LatencyMeter } from './meters.ts';
 import { ReverseSockets } from './reverse/sockets.ts';
 import { RttHistoryRecorder } from './rtt-history.ts';
@@ -24,6 +25,8 @@ export interface OutgoingPeerPorts {
 	readonly request: (address: PeerAddress, path: string, attempt: number) => PeerRequest;
 	/** Called when the peer reports that this member has been removed from the cluster. */
 	readonly removed: () => void;
+	/** Called when the peer reports that this process is a clone. */
+	readonly cloned: () => void;
 	/** Reports an event to the peer actor. All events but `linkDown` are for the control link only. */
 	readonly notify: (report: (events: PeerEvents) => void) => void;
 	/** Called when the control link comes up. */
@@ -35,6 +38,10 @@ export interface OutgoingPeerPorts {
 const LATE_RTTS_PER_CHECK = 5;
 const HOUR_HISTORY = { stepMilliseconds: 10_000, stepsMax: 360 };
 const DAY_HISTORY = { stepMilliseconds: 300_000, stepsMax: 288 };
+/** How long the statistics report a clone after its last attempt to connect. */
+const CLONE_REPORT_MILLISECONDS = 3_600_000;
+/** A clone of an earlier release does not exit, and keeps dialing. */
+const CLONE_LOG_MILLISECONDS = 60_000;
 const CHANNEL_NAMES = { [CHANNEL.control]: 'control', [CHANNEL.bulk]: 'bulk' } as const;
 
 export class OutgoingPeer {
@@ -43,6 +50,10 @@ export class OutgoingPeer {
 	readonly #ports: OutgoingPeerPorts;
 	readonly #control: PeerLink;
 	readonly #bulk: PeerLink;
+	readonly #admission = new PeerAdmission();
+	/** The clone that was refused last. `at` is from performance.now(). */
+	#clone: { readonly remote: string; readonly at: number } | null = null;
+	#cloneLoggedAt = Number.NEGATIVE_INFINITY;
 	readonly #reverseSockets = new ReverseSockets();
 	readonly #reversePool = new ConnectionPool();
 	/** A lost connection is not reported again until one of the two links has reconnected. */
@@ -101,13 +112,15 @@ export class OutgoingPeer {
 		return this.#control.connection;
 	}
 
+	admits(id: ProcessId): boolean {
+		return this.#admission.judge(id) === 'admitted';
+	}
+
 	/** Returns why a connection from the peer must be rejected, or null. */
-	conflictOf({ isReverse, use, headers }: StreamRequest): string | null {
-		const [connected, asking] = [this.connection?.headers[PROCESS_HEADER], headers[PROCESS_HEADER]];
-		if (connected !== undefined && asking !== undefined && connected !== asking) {
-			// If the peer's machine has restarted, the probe ends the stale connection.
-			this.probe();
-			return `another process is connected as member ${this.address.id}: a copy of its data directory must not be started`;
+	conflictOf({ isReverse, use, headers, remote }: StreamRequest): string | null {
+		const conflict = this.#conflictOfProcess(processIdOf(headers), remote);
+		if (conflict !== null) {
+			return conflict;
 		}
 		const isNeeded = {
 			[CHANNEL.control]: this.#control.needsReverse,
@@ -162,6 +175,7 @@ export class OutgoingPeer {
 			isUp: this.#control.isUp,
 			lastError: this.#logged.get(CHANNEL.control) ?? null,
 			...(this.#control.isReversed ? { reverse: { dialError: this.#control.dialError ?? '', advertised: this.#advertised } } : {}),
+			...this.#recentClone(),
 		};
 	}
 
@@ -180,6 +194,41 @@ export class OutgoingPeer {
 		return String(this.connection?.headers[ADVERTISED_HEADER] ?? '');
 	}
 
+	#conflictOfProcess(id: ProcessId, remote: string): string | null {
+		const verdict = this.#admission.judge(id);
+		if (verdict === 'admitted') {
+			return null;
+		}
+		if (verdict === 'suspect') {
+			// If the peer's machine has restarted, the probe ends the stale connection.
+			this.probe();
+			return `another process is connected as member ${this.address.id}: a copy of its data directory must not be started`;
+		}
+		const at = performance.now();
+		if (at - this.#cloneLoggedAt > CLONE_LOG_MILLISECONDS) {
+			this.#cloneLoggedAt = at;
+			const remedy = "stop the process at the remote address, which runs on a copy of the member's data directory";
+			this.#ports.logger.log('error', 'rejected a clone of a running member', { peer: this.address.id, remote, remedy });
+		}
+		this.#clone = { remote, at };
+		return cloneRefusalFor(id);
+	}
+
+	#recentClone(): Pick<LatencyStats, 'clone'> {
+		if (this.#clone === null) {
+			return {};
+		}
+		const ageMilliseconds = performance.now() - this.#clone.at;
+		return ageMilliseconds < CLONE_REPORT_MILLISECONDS ? { clone: { remote: this.#clone.remote, ageMilliseconds } } : {};
+	}
+
+	#onControlResponses(count: number): void {
+		this.#admission.responsesReceived(count);
+		if (this.#admission.hasSuspects) {
+			this.probe();
+		}
+	}
+
 	#closeReverseRequests(): void {
 		this.#reverseSockets.clear();
 		this.#reversePool.close();
@@ -192,9 +241,12 @@ export class OutgoingPeer {
 			random,
 			isSilenceFatal: channel === CHANNEL.control,
 			request: (attempt: number) => request(this.address, STREAM_PATHS[channel], attempt),
+			conflictOf: (headers: LinkConnection['headers'], url: string) => this.#conflictOfProcess(processIdOf(headers), url),
 		};
 		return new PeerLink(options, {
 			up: (features) => this.#up(channel, features),
+			probeSent: () => channel === CHANNEL.control && this.#admission.probeSent(),
+			responsesReceived: (count) => channel === CHANNEL.control && this.#onControlResponses(count),
 			probeAnswered: (milliseconds) => {
 				this.#latency.succeed(milliseconds);
 				this.#ports.traffic.observeRtt(milliseconds);
@@ -208,6 +260,7 @@ export class OutgoingPeer {
 				}
 			},
 			removed: () => this.#ports.removed(),
+			cloned: () => this.#ports.cloned(),
 			down: (wasUp, reason) => this.#down(channel, wasUp, reason),
 			unreachable: () => channel === CHANNEL.control && this.#ports.notify((events) => events.unreachable(this.address.slot)),
 			dropped: (frames) => this.#log('debug', 'dropped frames to a peer', channel, { frames }),
@@ -219,6 +272,10 @@ export class OutgoingPeer {
 		this.#logged.delete(channel);
 		this.#log('info', 'established a connection to a peer', channel, {});
 		if (channel === CHANNEL.control) {
+			this.#admission.setIncumbent(processIdOf(this.connection?.headers));
+			if (!this.admits(processIdOf(this.#bulk.connection?.headers))) {
+				this.#bulk.drop('the control connection leads to another process');
+			}
 			// This message is copied from etcd, because start scripts take it as proof that the member still belongs to its cluster.
 			this.#log('info', 'established TCP streaming connection with remote peer', channel, { 'remote-peer-id': this.address.id });
 			this.#ports.notify((events) => events.linkUp(this.address.slot, features));
@@ -243,6 +300,7 @@ export class OutgoingPeer {
 		}
 		// If the host is unresponsive, the bulk connection is dead too. Drop it now, because it would not time out until its send buffer filled up.
 		if (channel === CHANNEL.control) {
+			this.#admission.setIncumbent(null);
 			this.#bulk.drop('the control connection was lost');
 			this.#closeReverseRequests();
 			this.#hour.noteLost(performance.now());

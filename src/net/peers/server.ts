@@ -38,7 +38,12 @@ const REQUEST_BYTES_MAX = 64 * 2 ** 10;
 
 type StreamKind = { readonly isReverse: false; readonly use: Channel } | { readonly isReverse: true; readonly use: ReverseUse };
 /** An upgrade request from a verified member. */
-export type StreamRequest = StreamKind & { readonly from: Slot; readonly headers: IncomingHttpHeaders; readonly socket: Duplex };
+export type StreamRequest = StreamKind & {
+	readonly from: Slot;
+	readonly headers: IncomingHttpHeaders;
+	readonly socket: Duplex;
+	readonly remote: string;
+};
 
 const STREAM_KINDS = new Map<string, StreamKind>([
 	...Object.values(CHANNEL).map((use) => [STREAM_PATHS[use], { isReverse: false, use }] as const),
@@ -93,7 +98,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		refuseUpgrade(ports, socket, check.status, check.reason);
 		return;
 	}
-	const stream = { ...kind, from: check.from, headers: request.headers, socket };
+	const stream = { ...kind, from: check.from, headers: request.headers, socket, remote: remoteOf(request) };
 	const conflict = ports.conflictOf(stream);
 	if (conflict !== null) {
 		refuseUpgrade(ports, socket, 409, conflict);
@@ -256,6 +261,9 @@ function ownHeaderLines(ports: PeerServerPorts): string[] {
 }
 
 function logRefusal(ports: PeerServerPorts, request: IncomingMessage, reason: string): void {
-	const remote = canonicalAddress(request.socket.remoteAddress ?? '');
-	ports.logger.log('warn', 'rejected a request from a peer', { remote, path: request.url ?? '', reason });
+	ports.logger.log('warn', 'rejected a request from a peer', { remote: remoteOf(request), path: request.url ?? '', reason });
+}
+
+function remoteOf({ socket }: IncomingMessage): string {
+	return canonicalAddress(socket.remoteAddress ?? '');
 }

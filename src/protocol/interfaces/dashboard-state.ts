@@ -37,6 +37,8 @@ export interface LinkState {
 	readonly lastError?: string | null;
 	/** Present if the peer cannot be dialed, and has opened the connection itself. `advertised` lists its peer URLs, separated by commas. */
 	readonly reverse?: { readonly dialError: string; readonly advertised: string };
+	/** Present if a clone of the peer was rejected in the last hour. `remote` is its address. */
+	readonly clone?: { readonly remote: string; readonly ageMilliseconds: number };
 	/** Number of times since startup that contact with the peer was lost. */
 	readonly losses: number;
 }

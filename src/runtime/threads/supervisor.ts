@@ -94,7 +94,7 @@ export class Supervisor {
 			const task = { config, self, directories: heldDirectories(), actors, ports: ports[i] ?? [] };
 			this.#handles.push({ handle: new ThreadHandle(task, must(pools[i], 'a pool for each thread'), events), actors });
 		}
-		let facts: Facts = { isLogEmpty: false, generation: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };
+		let facts: Facts = { isLogEmpty: false, generation: 0, applied: 0, passwordKey: randomBytes(KEY_BYTES).toString('hex') };
 		for (const role of OPEN_ORDER) {
 			for (const isDue of WORKER_ORDER) {
 				for (const done of await this.#each(role, { kind: 'open', facts }, isDue)) {

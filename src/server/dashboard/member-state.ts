@@ -246,11 +246,23 @@ interface ReportInputs {
 	readonly placement: PlacementState | null;
 }
 
-function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses, reverse }: LatencyStats, heartbeatMs: number): LinkState {
+function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses, reverse, clone }: LatencyStats, heartbeatMs: number): LinkState {
 	const timeout = Math.min(LATE_RTT_FACTOR * recent.p99, Math.max(LATE_MILLISECONDS, LATE_RTT_FACTOR_FAR * recent.p99));
 	const lateAfter = Math.max(LATE_HEARTBEATS * heartbeatMs, timeout);
 	const isLate = !isUp || (unanswered !== null && unanswered > lateAfter);
-	return { id, current, ...recent, hour, unanswered, isLate, isUp, lastError, losses, ...(reverse === undefined ? {} : { reverse }) };
+	return {
+		id,
+		current,
+		...recent,
+		hour,
+		unanswered,
+		isLate,
+		isUp,
+		lastError,
+		losses,
+		...(reverse === undefined ? {} : { reverse }),
+		...(clone === undefined ? {} : { clone }),
+	};
 }
 
 /** Summarizes a migration from etcd. Returns null unless one exists and is not done. */

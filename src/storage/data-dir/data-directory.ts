@@ -12,6 +12,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
+import { CLONE_FILES } from '../fs/clone-marker.ts';
 import { asDiskFault, createDirectory, createScratchDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
 import { isDiskFull } from '../fs/full-disk.ts';
 import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
@@ -281,8 +282,11 @@ function inspect(path: string, flag: string, options: DataDirectoryOptions): Dir
 	return { identity: null, needsTakeover, isFromEtcd: false, otherFiles: foreign.filter((name) => !withData.includes(name) && !holdsWalDir(name)) };
 }
 
-/** True for a temporary file left by an interrupted first boot. */
+/** True for a temporary file left by an interrupted first boot, and for the markers of data that has been deleted. */
 function isLeftOver(name: string): boolean {
+	if (CLONE_FILES.includes(name)) {
+		return true;
+	}
 	return (
 		isTemporary(name) &&
 		[IDENTITY_FILE, FOUNDERS_FILE, JOINED_FILE, TAKEOVER_FILE, ETCD_WAL_RECORD, V2_DISABLED_FILE, V2_FORWARD_FILE].some((file) =>

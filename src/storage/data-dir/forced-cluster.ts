@@ -10,6 +10,7 @@ import { COMMAND_KIND, type CommandKind, encodeCommand } from '../../protocol/co
 import { ENTRY_KIND, type EntryId, NO_MARK } from '../../raft/state.ts';
 import { MEMBER_IDENTITY } from '../../state/auth/identity.ts';
 import { encodeAddMember, encodeMemberId } from '../../state/members/commands.ts';
+import { markAsForced } from '../fs/clone-marker.ts';
 import { withWal } from '../wal/files/open-wal.ts';
 
 /** A member that rejoins without its data, as a learner that replicates everything from the surviving member. */
@@ -42,6 +43,7 @@ export function forceNewCluster(dataDirectory: string, memberId: string, newcome
 		const entries = { first: (last + 1) as Index, terms, kinds: payloads.map(() => ENTRY_KIND.membership), payloads };
 		const commit = (last + payloads.length) as Index;
 		log.append([{ resetTo: null, truncateFrom: null, entries, hardState: { ...hardState, commit }, mark: null }]);
+		markAsForced(dataDirectory, last + 1);
 		return commit;
 	});
 }

@@ -33,3 +33,21 @@ export function addPodNetwork(): PodNetwork {
 function ip(options: readonly string[], commands: readonly string[]): void {
 	execFileSync('ip', [...options, '-batch', '-'], { input: `${commands.join('\n')}\n` });
 }
+
+/** Drops all packets between the two groups, until the returned function is called. The test process still reaches both. */
+export function partitionPods(one: readonly PodNetwork[], other: readonly PodNetwork[]): () => void {
+	const nft = ({ namespace }: PodNetwork, input: string) => execFileSync('ip', ['netns', 'exec', namespace, 'nft', '-f', '-'], { input });
+	const dropFrom = (sources: readonly PodNetwork[]): string => {
+		const addresses = sources.map(({ address }) => address).join(', ');
+		return `table ip partition {\nchain input {\ntype filter hook input priority 0\nip saddr { ${addresses} } drop\n}\n}\n`;
+	};
+	const all = [...one, ...other];
+	for (const pod of all) {
+		nft(pod, dropFrom(one.includes(pod) ? other : one));
+	}
+	return () => {
+		for (const pod of all) {
+			nft(pod, 'delete table ip partition\n');
+		}
+	};
+}

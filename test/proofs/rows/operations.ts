@@ -33,6 +33,15 @@ export const OPERATIONS: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 3, placement: 'own' },
 		},
+		'cloned-machines': {
+			shows:
+				'a clone that is restarted in a loop stays out across partitions and restarts: no lock is granted twice, and no write is lost. Needs root',
+			files: ['test/proofs/cloned-machines.test.ts'],
+			environment: { PUTS_PER_SECOND: '30' },
+			programs: [IP, NFT],
+			inBothPlacements: true,
+			release: { minutes: 4, placement: 'own' },
+		},
 		discovery: {
 			shows:
 				'members discover each other with v2 and v3 tokens from quorate and from etcd, also when killed while waiting, and through TLS, passwords and a proxy',

@@ -57,6 +57,7 @@ export function judgeCluster(state: ClusterState): readonly Finding[] {
 		...versions(members),
 		...brokenLinks(members, reached),
 		...reversedLinks(members),
+		...clones(members),
 		...laggingMembers(members),
 		...addresses(members),
 		...zeroPriorities(state),
@@ -142,6 +143,25 @@ function* reversedLinks(members: readonly MemberRow[]): Iterable<Finding> {
 				what: `${listOf(failed.map(({ from }) => from))} cannot reach ${name} at ${listOf(to.peerUrls)}`,
 				why: `${name} takes part through connections that it opens itself, but two such members cannot reach each other. Last error on ${first.from}: ${first.dialError}.${refusalAt(to)}`,
 				remedy: update === null ? connectionRemedy(to) : `${name} advertises another peer URL. If it has moved, run: ${update}`,
+			};
+		}
+	}
+}
+
+function* clones(members: readonly MemberRow[]): Iterable<Finding> {
+	const links = members.flatMap(({ isStale, state }) => (isStale ? [] : (state?.links ?? [])));
+	for (const member of members) {
+		const reports = links.flatMap(({ id, clone }) => (id === member.id && clone !== undefined ? [clone] : []));
+		const [latest] = reports.sort((a, b) => a.ageMilliseconds - b.ageMilliseconds);
+		if (latest !== undefined) {
+			const name = titleOf(member);
+			yield {
+				name: 'cloneRejected',
+				severity: 'warning',
+				where: name,
+				what: `A clone of ${name} at ${latest.remote || 'a Unix socket'} was rejected ${Math.round(latest.ageMilliseconds / 1_000)} s ago`,
+				why: `A second process ran on a copy of its data directory. A new copy that starts while ${name} is unreachable could split the cluster. This warning lasts an hour.`,
+				remedy: "stop and disable the clone's service, and remove the data directory from any machine image that contains it",
 			};
 		}
 	}

@@ -12,6 +12,7 @@ import { IDENTITY_FILE } from '../../../storage/data-dir/member-identity.ts';
 import { describeHolder } from '../../../storage/data-dir/socket-lock.ts';
 import { checkWal } from '../../../storage/data-dir/wal-move.ts';
 import { nearestExisting } from '../../../storage/data-dir/wal-plan.ts';
+import { refuseClone } from '../../../storage/fs/clone-marker.ts';
 import { separateWalOf } from '../../../storage/wal/files/location.ts';
 import { probeData } from '../../preflight/data-check.ts';
 import { measureFsync } from '../../preflight/fsync-latency.ts';
@@ -27,6 +28,7 @@ export interface MemberDirectory {
 	readonly dataDir: string;
 	/** The value of --wal-dir. If the member's options are unknown, it is absent, and the data directory tells where the WAL is. */
 	readonly walDir?: string;
+	readonly forceNewCluster?: boolean;
 	/** Negative if there is no quota. */
 	readonly quotaBackendBytes: number;
 }
@@ -60,6 +62,9 @@ export async function examineDirectory(member: MemberDirectory): Promise<Directo
 		inspected = inspectDirectory({ ...member, path: dataDir, takesOver: true });
 		const { isHeld, holder } = await findLockHolder(path, { pid: process.pid, name: 'quorate doctor', host: hostname() });
 		busy = isHeld ? [running(name, dataDir, describeHolder(holder))] : [];
+		if (inspected.identity !== null && member.forceNewCluster !== true) {
+			refuseClone(path);
+		}
 	});
 	if (refusals.length > 0 || busy.length > 0) {
 		return { inspected, isHeld: busy.length > 0, isVerified: false, ...combined(checked([...refusals, ...busy]), foreignFiles(name, path), skipped) };

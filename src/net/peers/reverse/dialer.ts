@@ -5,8 +5,9 @@
  */
 import type { Duplex } from 'node:stream';
 import { CHANNEL, type Channel } from '../../../protocol/messages.ts';
+import type { ProcessId } from '../admission.ts';
 import { dialUpgrade, type PeerRequest } from '../http-client.ts';
-import { PEER_PROTOCOL } from '../link.ts';
+import { PEER_PROTOCOL, processIdOf } from '../link.ts';
 import { REVERSE_PATHS, type ReverseUse } from '../server.ts';
 
 export interface ReverseDialerPorts {
@@ -14,8 +15,9 @@ export interface ReverseDialerPorts {
 	readonly request: (path: string) => PeerRequest | null;
 	/** Returns the kind of connection on which the peer's frames arrive, or null if there is none. */
 	readonly inbound: (channel: Channel) => 'direct' | 'reverse' | null;
+	readonly admits: (id: ProcessId) => boolean;
 	/** Each of these takes over the socket. */
-	readonly receive: (channel: Channel, socket: Duplex) => void;
+	readonly receive: (channel: Channel, socket: Duplex, processId: ProcessId) => void;
 	readonly serve: (socket: Duplex) => void;
 }
 
@@ -77,10 +79,13 @@ export class ReverseDialer {
 			if (!result.ok) {
 				return;
 			}
-			if (use === 'http') {
+			const processId = processIdOf(result.headers);
+			if (!this.#ports.admits(processId)) {
+				result.socket.destroy();
+			} else if (use === 'http') {
 				this.#keepSpare(result.socket);
 			} else if (this.#ports.inbound(use) === null) {
-				this.#ports.receive(use, result.socket);
+				this.#ports.receive(use, result.socket, processId);
 				this.dialMissing();
 			} else {
 				result.socket.destroy();

@@ -35,8 +35,17 @@ async function delivered(t: TestContext, act: (link: PeerLink) => void): Promise
 	const url = await cluster.openFakePeer(UPGRADE, (socket) => new PeerInbound(socket, new Uint8Array(), { frames, closed: ignore }));
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: 30_000 });
 	const link = new PeerLink(
-		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true },
-		{ up: () => events.add('up'), down: ignore, probeAnswered: ignore, removed: ignore, unreachable: ignore, dropped: ignore },
+		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true, conflictOf: () => null },
+		{
+			up: () => events.add('up'),
+			down: ignore,
+			probeSent: ignore,
+			responsesReceived: ignore,
+			probeAnswered: ignore,
+			removed: ignore,
+			unreachable: ignore,
+			dropped: ignore,
+		},
 	);
 	t.after(() => {
 		link.close();

@@ -25,10 +25,12 @@ async function checkWhileWriting(t: TestContext, { answersProbes }: { readonly a
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: LIMIT.timeout });
 	const ignore = (): void => {};
 	const link = new PeerLink(
-		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true },
+		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true, conflictOf: () => null },
 		{
 			up: () => events.add('up'),
 			down: (_, reason) => drops.push(reason),
+			probeSent: ignore,
+			responsesReceived: ignore,
 			probeAnswered: ignore,
 			removed: ignore,
 			unreachable: ignore,

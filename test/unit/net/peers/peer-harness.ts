@@ -70,6 +70,8 @@ export interface TestMember {
 	readonly lines: Recorder<string>;
 	/** One entry per notification that this member has been removed. */
 	readonly removals: Recorder<string>;
+	/** The members that have reported this process as a clone. */
+	readonly cloneReports: Recorder<string>;
 }
 
 export class TestCluster {
@@ -85,6 +87,7 @@ export class TestCluster {
 		const lines = new Recorder<string>();
 		const logger: Logger = { log: (_level, message) => lines.add(message), isEnabled: () => true };
 		const removals = new Recorder<string>();
+		const cloneReports = new Recorder<string>();
 		const network = await openPeerNetwork({
 			listenUrls: ['http://127.0.0.1:0'],
 			selfId: `abc${slot}`,
@@ -97,6 +100,7 @@ export class TestCluster {
 			tls: null,
 			random: new SeededRandom(slot),
 			executor: { run: (work) => void setImmediate(work) },
+			cloned: (witness) => cloneReports.add(witness),
 			logger,
 		});
 		const url = network.listenUrls[0];
@@ -117,6 +121,7 @@ export class TestCluster {
 			snapshots: new Recorder(),
 			lines,
 			removals,
+			cloneReports,
 		};
 		network.links.subscribe({
 			received: (from, bytes) => member.received.add({ from, bytes }),

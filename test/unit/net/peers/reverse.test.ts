@@ -82,18 +82,43 @@ for (const kind of ['direct', 'reverse']) {
 		}
 		const clone = await cluster.open(2, TIMING);
 		clone.network.links.setMembers(CLUSTER_ID, [addressOf(a), addressOf(b)], []);
-		await eventually(() => /^409 another process/.test(linkOf(clone)?.lastError ?? ''), { what: 'the rejection of the clone' });
+		await clone.cloneReports.untilCount(1);
 		await assertDelivers(a, b);
 		assert.deepEqual([b.downs.values, clone.ups.values, clone.received.values], [[], [], []]);
 	});
 }
 
-test('peer network: clones: the process at the listed URL displaces a clone that connected first', LIMIT, async (t) => {
-	const { cluster, a } = await openOneWay(t);
-	const original = await cluster.open(2, TIMING);
-	introduce(a, original);
-	await assertDelivers(a, original);
-	await assertDelivers(original, a);
+test('peer network: clones: the old machine at the listed URL does not displace a member that has moved', LIMIT, async (t) => {
+	const { cluster, a, b } = await openOneWay(t);
+	const oldMachine = await cluster.open(2, TIMING);
+	introduce(a, oldMachine);
+	await oldMachine.cloneReports.untilCount(1);
+	await eventually(() => /is a clone/.test(linkOf(a)?.reverse?.dialError ?? ''), { what: 'a dial that reaches the old machine' });
+	await assertDelivers(a, b);
+	assert.deepEqual([a.downs.values, b.cloneReports.values, oldMachine.received.values], [[], [], []]);
+});
+
+test('peer network: clones: a clone that keeps running stays out after its member has stopped', LIMIT, async (t) => {
+	const { cluster, a, b } = await openOneWay(t);
+	const clone = await cluster.open(2, TIMING);
+	introduce(a, clone);
+	await clone.cloneReports.untilCount(1);
+	await b.network.close();
+	await a.unreachables.untilCount(1);
+	await clone.cloneReports.untilCount(clone.cloneReports.values.length + 4);
+	assert.deepEqual([a.ups.values.length, clone.ups.values], [1, []]);
+});
+
+test('peer network: clones: a member that reboots behind a connection that stays open is no clone', LIMIT, async (t) => {
+	const { cluster, a, b, proxy } = await openOneWay(t);
+	proxy.cut();
+	const rebooted = await cluster.open(2, TIMING);
+	introduce(a, rebooted);
+	await eventually(() => (linkOf(rebooted)?.fail ?? 0) >= 6, { what: 'several refusals' });
+	await b.network.close();
+	proxy.close();
+	await assertDelivers(rebooted, a);
+	assert.deepEqual(rebooted.cloneReports.values, []);
 });
 
 test('peer network: reverse: a connection must be as well authenticated as the one that it replaces', () => {

@@ -1,0 +1,54 @@
+/**
+ * The marker files that keep a clone (net/peers/admission.ts) out of its cluster:
+ *
+ *   clone-detected   This directory has run beside another copy of the member, and no member starts on it. Empty, so that it needs no disk block.
+ *   forced-at        The index of the entry with which this member left its cluster to form a new one. A copy may do that beside its original.
+ */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { FatalError } from '../../base/exit-codes.ts';
+import { orNull, reasonOf } from '../../base/reason.ts';
+import { ensureFile, fsyncDirectory, replaceFile } from './durable-files.ts';
+import { heldPath } from './held-directories.ts';
+
+const CLONE_MARKER = 'clone-detected';
+const FORCED_AT = 'forced-at';
+/** These files describe the member's data, and must not outlast it. */
+export const CLONE_FILES: readonly string[] = [CLONE_MARKER, FORCED_AT];
+
+/** Returns the error that must end the process. `witness` is the ID of the member that detected the clone. */
+export function markAsClone(directory: string, witness: string): FatalError {
+	const cause = `member ${witness} is connected to another running process with this member's ID`;
+	try {
+		ensureFile(heldPath(directory, CLONE_MARKER));
+		fsyncDirectory(heldPath(directory));
+	} catch (error) {
+		return cloneError(directory, `${cause}. Disable automatic restarts, because the directory could not be marked (${reasonOf(error)})`);
+	}
+	return cloneError(directory, cause);
+}
+
+export function refuseClone(directory: string): void {
+	if (existsSync(heldPath(directory, CLONE_MARKER))) {
+		throw cloneError(directory, "it has run at the same time as another process with this member's ID");
+	}
+}
+
+/** Must be called once the entry that removes all other members is durable. Durable on return. */
+export function markAsForced(directory: string, index: number): void {
+	rmSync(heldPath(directory, CLONE_MARKER), { force: true });
+	replaceFile(join(directory, FORCED_AT), new TextEncoder().encode(`${index}\n`));
+}
+
+/** True if the store opened before that entry. The member then dials its former peers while it replays its log, and they take it for a clone. */
+export function isLeavingCluster(directory: string, appliedAtStart: number): boolean {
+	return appliedAtStart < Number(orNull(() => readFileSync(heldPath(directory, FORCED_AT), 'utf8')));
+}
+
+function cloneError(directory: string, cause: string): FatalError {
+	const remedy =
+		'Two copies of a member could split the cluster, so this one stays out. If the other process is the right one, leave this one stopped. ' +
+		"Otherwise, stop the other, move both data directories away, and run 'quorate member replace NAME'. " +
+		`Delete ${join(directory, CLONE_MARKER)} only if the other copy will never run again, and has acknowledged no write that this one lacks`;
+	return new FatalError('member_cloned', `--data-dir=${directory} is a clone: ${cause}. ${remedy}`);
+}
