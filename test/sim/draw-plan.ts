@@ -36,12 +36,16 @@ export function focused(plan: Plan, focus: Focus): Plan {
 	return { ...plan, ...Object.fromEntries(merged) };
 }
 
-/** A focus has no auth, quota or transfers unless it names them, because they would make its situation rarer. */
+/** A focus has no auth, quota, transfers or clones unless it names them, because they would make its situation rarer. */
 export function drawPlan(seed: number, focus: Focus | null = null): Plan {
 	const dice = new Dice(seed);
 	const off = { isEnabled: false };
-	const plan = focused(drawUnfocused(seed, dice), focus === null ? {} : { auth: off, quota: off, transfers: off, ...focus });
-	return plan.transfers.isEnabled ? focused(focused(plan, clusterForTransfers(plan.transfers, dice)), focus ?? {}) : plan;
+	const plan = focused(drawUnfocused(seed, dice), focus === null ? {} : { auth: off, quota: off, transfers: off, clones: off, ...focus });
+	if (plan.transfers.isEnabled) {
+		return focused(focused(plan, { ...clusterForTransfers(plan.transfers, dice), clones: off }), focus ?? {});
+	}
+	// A moved member cannot reach a leader that was added while it lagged.
+	return plan.clones.isEnabled && plan.clones.movedSlot !== 0 ? focused(plan, { changes: { mean: 0 }, losses: { mean: 0 } }) : plan;
 }
 
 function drawUnfocused(seed: number, dice: Dice): Plan {
@@ -85,6 +89,7 @@ function drawUnfocused(seed: number, dice: Dice): Plan {
 		quota: { isEnabled: dice.oneIn(3), factor: dice.pick([1.5, 2, 4]), compactMicroseconds: dice.pick([1, 3]) * SECOND },
 		pools: { input: dice.pick([1, 2, 4]) * 2 ** 20, output: dice.pick([8, 12, 16]) * 2 ** 20 },
 		transfers: drawTransfers(dice.fork()),
+		clones: { isEnabled: dice.oneIn(5), mean: dice.pick([1, 3]) * SECOND, movedSlot: dice.oneIn(2) ? dice.between(1, members) : 0 },
 	};
 }
 

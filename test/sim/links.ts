@@ -18,6 +18,15 @@ import type { Network } from './network.ts';
 import type { StoreDisk } from './store-disk.ts';
 import { MILLISECOND, type Timeline } from './timeline.ts';
 
+/** The machine and the data directory on which a process runs. */
+export interface Host {
+	readonly isClone: boolean;
+	/** The member whose side this machine is on in a partition. */
+	readonly side: Slot;
+	/** Called when a peer refuses the process as a clone. */
+	onCloneVerdict(): void;
+}
+
 export interface LocalEndpoint {
 	readonly slot: Slot;
 	/** This member's ID in hex. */
@@ -28,6 +37,7 @@ export interface LocalEndpoint {
 	readonly mailbox: Mailbox;
 	readonly disk: StoreDisk;
 	readonly timeline: Timeline;
+	readonly host: Host;
 	isUp(): boolean;
 }
 
@@ -61,6 +71,7 @@ export class SimLinks implements PeerLinks {
 			this.#refreshPeers(),
 		);
 		this.#dial();
+		network.connections?.begin(this);
 	}
 
 	get slot(): Slot {
@@ -69,6 +80,18 @@ export class SimLinks implements PeerLinks {
 
 	get epoch(): number {
 		return this.#local.epoch;
+	}
+
+	get host(): Host {
+		return this.#local.host;
+	}
+
+	get isUp(): boolean {
+		return this.#local.isUp();
+	}
+
+	get others(): Iterable<PeerAddress> {
+		return this.#others.values();
 	}
 
 	get mailbox(): Mailbox {

@@ -170,6 +170,12 @@ export class LogDisk {
 		return this.#dice.oneIn(3) ? this.#settled.damageEntry(this.#dice) : this.#settled.damageRecord(this.#dice);
 	}
 
+	/** Replaces the files of this unused disk with a copy of the other's. */
+	copyFrom(other: LogDisk): void {
+		this.#settled.engine = other.#settled.engine.fork();
+		this.#settled.files = other.#settled.files.afterKill();
+	}
+
 	/** Erases all files while the member is down. */
 	empty(): void {
 		this.#settled = new LogImage();

@@ -7,6 +7,7 @@ import type { LogContents } from '../../src/storage/wal/log-store.ts';
 import type { MemoryEngine } from '../support/storage/memory-engine.ts';
 import type { Identity } from './bootstrap.ts';
 import type { Dice } from './dice.ts';
+import type { Host } from './links.ts';
 import type { LogDisk } from './log-disk.ts';
 import type { Logins } from './logins.ts';
 import type { Network } from './network.ts';
@@ -14,7 +15,7 @@ import type { Plan } from './plan.ts';
 import type { StoreDisk } from './store-disk.ts';
 import type { Timeline } from './timeline.ts';
 
-export interface MemberContext extends Identity {
+export interface MemberContext extends Identity, Host {
 	readonly urls: readonly string[];
 	readonly plan: Plan;
 	readonly dice: Dice;

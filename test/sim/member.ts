@@ -91,9 +91,13 @@ export class Member implements MemberContext {
 	/** True once the member has refused to start. It then stays down. */
 	hasRefused = false;
 
+	readonly isClone: boolean = false;
+	side: Slot;
+
 	constructor(identity: Identity, world: MemberWorld) {
 		const { plan } = world;
 		this.slot = identity.slot;
+		this.side = identity.slot;
 		this.id = identity.id;
 		this.machine = identity.machine;
 		this.isFounder = identity.isFounder;
@@ -168,7 +172,7 @@ export class Member implements MemberContext {
 			this.#process.isUp = false;
 		}
 		this.#process = null;
-		if (!isPowerCut) {
+		if (!isPowerCut && !this.isClone) {
 			this.network.closeConnectionsTo(this.slot);
 		}
 		this.log.crash(isPowerCut);
@@ -217,11 +221,13 @@ export class Member implements MemberContext {
 
 	// ---- MemberContext
 
+	onCloneVerdict(): void {
+		this.#world.fail(new Violation('clones stay out', 'a member that only restarted or moved was taken for a clone'), `member ${this.slot}`);
+	}
+
 	logged(level: LogLevel, message: string, fields: LogFields): void {
 		this.#world.note(this.slot, () => `${level}: ${message} ${JSON.stringify(fields)}`);
-		for (const observer of this.#world.observers) {
-			observer.onLogLine(this.observed, fields);
-		}
+		this.#notifyObservers((observer) => observer.onLogLine(this.observed, fields));
 	}
 
 	failed(error: unknown, where: string): void {
@@ -253,7 +259,7 @@ export class Member implements MemberContext {
 	onMessage(from: Address, to: string, message: AnyMessage): void {
 		this.#world.note(this.slot, () => `${from.role}/${from.workerId} -> ${to}: ${describe(message)}`);
 		const { observed } = this;
-		for (const observer of this.#world.messageObservers) {
+		for (const observer of this.isClone ? [] : this.#world.messageObservers) {
 			observer.onMessage(observed, from, to, message);
 		}
 	}
@@ -274,8 +280,9 @@ export class Member implements MemberContext {
 		return this.#world.canary?.saving(this.slot, image) ?? image;
 	}
 
+	/** The checkers follow one disk for each member. They see only what a clone does to the others. */
 	#notifyObservers(notify: (observer: Observer) => void): void {
-		for (const observer of this.#world.observers) {
+		for (const observer of this.isClone ? [] : this.#world.observers) {
 			notify(observer);
 		}
 	}

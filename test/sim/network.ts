@@ -10,6 +10,7 @@ import type { LeaseRequest, LeaseResponse } from '../../src/protocol/interfaces/
 import type { OutgoingSnapshot, PeerAddress, PeerEvents } from '../../src/protocol/interfaces/peer-links.ts';
 import type { Channel } from '../../src/protocol/messages.ts';
 import type { MemberProgress } from '../../src/raft/member-progress.ts';
+import type { Connections } from './connections.ts';
 import type { Dice } from './dice.ts';
 import type { SimLinks } from './links.ts';
 import type { NetworkPlan } from './plan.ts';
@@ -54,6 +55,8 @@ export class Network {
 	readonly #lastArrival = new Map<string, number>();
 	/** True in the liveness phase, when frames are no longer lost or duplicated. */
 	isHealed = false;
+	/** Null in plans without clones, where a member's traffic goes to whichever process listens at its URL. */
+	connections: Connections | null = null;
 
 	constructor(plan: NetworkPlan, ports: NetworkPorts) {
 		this.#plan = plan;
@@ -77,11 +80,25 @@ export class Network {
 		return this.#cuts.has(`${from}>${to}`);
 	}
 
+	/** Carries one packet of a handshake or a probe. It arrives even if its sender has ended. */
+	carryPacket(from: SimLinks, to: SimLinks, arrived: () => void): void {
+		const { timeline } = this.#ports;
+		const [source, destination] = [from.host.side, to.host.side];
+		const arrival = Math.max(timeline.now + this.#delay() + this.#distance(source, destination), this.#clogs.get(`${source}>${destination}`) ?? 0);
+		timeline.at(arrival, () => {
+			if (to.isUp && !this.isCut(source, destination)) {
+				arrived();
+			}
+		});
+	}
+
 	transmit(from: SimLinks, to: PeerAddress, channel: Channel, bytes: Uint8Array): void {
 		const { dice, counts } = this.#ports;
 		counts.frames++;
-		this.#ports.onSend(from.slot, bytes);
-		const frame = { from, to, channel, bytes, headers: from.headersTo(to), epoch: this.#listener(to)?.epoch ?? 0 };
+		if (!from.host.isClone) {
+			this.#ports.onSend(from.slot, bytes);
+		}
+		const frame = { from, to, channel, bytes, headers: from.headersTo(to), epoch: this.#listener(from, to)?.epoch ?? 0 };
 		if (!this.isHealed && dice.percent(this.#plan.lossPercent)) {
 			counts.lost++;
 			if (this.#plan.inOrder) {
@@ -115,7 +132,7 @@ export class Network {
 			// The acknowledgment may be lost.
 			const isAcknowledged = listener !== null && !this.isCut(to.slot, from.slot);
 			timeline.after(this.#delay(), () => {
-				if (this.#isUp(from)) {
+				if (from.isUp) {
 					from.disk.files.delete(file.path);
 					from.mailbox.run(() => done(isAcknowledged));
 				}
@@ -147,7 +164,7 @@ export class Network {
 		const { timeline } = this.#ports;
 		let isOver = false;
 		const respond = (response: T | null): void => {
-			if (!isOver && this.#isUp(from)) {
+			if (!isOver && from.isUp) {
 				isOver = true;
 				done(response);
 			}
@@ -170,7 +187,7 @@ export class Network {
 		const { timeline } = this.#ports;
 		const rtt = this.#delay() + this.#delay() + 2 * this.#distance(from.slot, to.slot);
 		timeline.after(rtt, () => {
-			if (this.#admitting(from, to, headers) !== null && !this.isCut(to.slot, from.slot) && this.#isUp(from)) {
+			if (this.#admitting(from, to, headers) !== null && !this.isCut(to.slot, from.slot) && from.isUp) {
 				this.#noticeConnection(from, to.slot);
 				from.mailbox.run(() => from.events?.rttMeasured(to.slot, rtt / MILLISECOND));
 			}
@@ -219,7 +236,7 @@ export class Network {
 			this.#lastArrival.set(link, arrival);
 		}
 		timeline.at(arrival, () => {
-			const receiver = this.#listener(to);
+			const receiver = this.#listener(from, to);
 			const isAddressee = receiver !== null && (receiver.epoch === epoch || (this.#plan.outlivesProcess && epoch !== 0));
 			const listener = isAddressee ? this.#admitting(from, to, headers) : null;
 			if (listener === null) {
@@ -235,13 +252,13 @@ export class Network {
 	 * sender that is rejected as removed is notified, unless the reverse link is cut.
 	 */
 	#admitting(from: SimLinks, to: PeerAddress, headers: IncomingHttpHeaders): SimLinks | null {
-		const listener = this.#listener(to);
-		if (listener === null || listener.events === null || this.isCut(from.slot, listener.slot)) {
+		const listener = this.#listener(from, to);
+		if (listener === null || listener.events === null || this.isCut(from.host.side, listener.host.side)) {
 			return null;
 		}
 		const check = listener.check(headers);
 		if (check.ok) {
-			return listener;
+			return this.connections?.admits(listener, from) === false ? null : listener;
 		}
 		this.#ports.counts.refused++;
 		if (check.status === GONE && !this.isCut(listener.slot, from.slot)) {
@@ -250,12 +267,8 @@ export class Network {
 		return null;
 	}
 
-	#listener(to: PeerAddress): SimLinks | null {
-		return this.#ports.listenerAt(to.urls[0] ?? '');
-	}
-
-	#isUp(links: SimLinks): boolean {
-		return this.#ports.linksOf(links.slot)?.epoch === links.epoch;
+	#listener(from: SimLinks, to: PeerAddress): SimLinks | null {
+		return this.connections !== null ? this.connections.targetOf(from, to.slot) : this.#ports.listenerAt(to.urls[0] ?? '');
 	}
 
 	/** A healed network has no long tail, because no leader can stay in office if every twentieth message takes longer than an election timeout. */
@@ -288,7 +301,7 @@ export class Network {
 			links?.connected.delete(to);
 			links?.mailbox.run(() => links.events?.linkDown(to));
 			timeline.after(REDIAL + this.#delay(), () => {
-				if (links === null || !this.#isUp(links)) {
+				if (links === null || !links.isUp) {
 					return;
 				}
 				if (!this.#ports.slots().includes(to) || this.isCut(from, to)) {

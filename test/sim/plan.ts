@@ -50,6 +50,16 @@ export interface Plan {
 	/** The sizes of the memory pools, in bytes. */
 	readonly pools: { readonly input: number; readonly output: number };
 	readonly transfers: TransferPlan;
+	readonly clones: ClonePlan;
+}
+
+/** Clones of members (clones.ts), and the connections on which the product detects them (connections.ts). */
+export interface ClonePlan {
+	readonly isEnabled: boolean;
+	/** Mean time between two clones. */
+	readonly mean: number;
+	/** The member that has moved without a `member update`, and so needs reverse connections, or 0. */
+	readonly movedSlot: number;
 }
 
 /** Large requests and responses over HTTP/2 (transfers/). */

@@ -61,7 +61,7 @@ export class Process implements ProcessContext {
 		const isUp = (): boolean => this.isUp;
 		const { id, slot, urls, timeline } = memberContext;
 		this.links = new SimLinks(
-			{ id, slot, urls, timeline, epoch, mailbox: this.mailboxAt('peer/0'), disk: memberContext.store, isUp },
+			{ id, slot, urls, timeline, epoch, mailbox: this.mailboxAt('peer/0'), disk: memberContext.store, host: memberContext, isUp },
 			memberContext.network,
 		);
 		const boot = this.dice.below(2 ** 31) * 2 ** 16 + this.dice.below(2 ** 16);

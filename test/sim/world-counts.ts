@@ -1,6 +1,7 @@
 /** Counters of the faults injected and the changes made in a run. They are printed when the run ends, and totaled over a range of seeds. */
 
 import type { ChangeCounts } from './administrator.ts';
+import type { CloneCounts } from './clones.ts';
 import type { FaultCounts } from './faults.ts';
 import type { DiskCounts } from './log-disk.ts';
 import type { AuthCounts } from './logins.ts';
@@ -15,6 +16,7 @@ export interface WorldCounts {
 	readonly disk: DiskCounts;
 	readonly faults: FaultCounts;
 	readonly losses: LossCounts;
+	readonly clones: CloneCounts;
 	readonly members: MemberCounts;
 	readonly changes: ChangeCounts;
 	readonly auth: AuthCounts;
@@ -40,6 +42,7 @@ export function zeroCounts(): WorldCounts {
 		},
 		faults: { crashes: 0, powerCuts: 0, pauses: 0, stalledThreads: 0, partitions: 0, oneWayCuts: 0, clogs: 0, stops: 0 },
 		losses: { wiped: 0, damagedLogs: 0, lostLogs: 0, damagedStores: 0 },
+		clones: { clonesStarted: 0, clonesMarked: 0, clonesUndetectable: 0, reverseConnections: 0 },
 		members: { driftingClocks: 0, slowStores: 0, refusedStarts: 0, removalExits: 0 },
 		changes: {
 			changesRequested: 0,

@@ -15,6 +15,7 @@ import { founders, type Identity, machineOf } from './bootstrap.ts';
 import type { Canary } from './canaries/canary.ts';
 import type { MembershipFacts } from './checkers/membership-facts.ts';
 import { Client } from './client.ts';
+import { Clones } from './clones.ts';
 import { beginCompactions } from './compactor.ts';
 import { Dice } from './dice.ts';
 import { type FaultCounts, Faults } from './faults.ts';
@@ -97,7 +98,7 @@ export class World implements MemberWorld {
 			timeline: this.timeline,
 			dice: this.random.fork(),
 			counts: this.counts.network,
-			listenerAt: (url) => this.#listenerAt(machineOf(url)),
+			listenerAt: (url) => this.listenerAt(machineOf(url)),
 			linksOf: (slot) => this.member(slot).process?.links ?? null,
 			slots: () => this.members.filter(({ process }) => process !== null).map(({ slot }) => slot),
 			onSend: (from, bytes) => this.#onSend(from, bytes),
@@ -122,6 +123,9 @@ export class World implements MemberWorld {
 	}
 
 	runSafetyPhase(): void {
+		if (this.plan.clones.isEnabled) {
+			new Clones(this, this.random.fork()).begin();
+		}
 		for (const member of this.members) {
 			this.timeline.after(this.random.skewed(20_000), () => member.start());
 		}
@@ -265,7 +269,7 @@ export class World implements MemberWorld {
 	}
 
 	/** Only the member that was most recently created on a machine can be running there. */
-	#listenerAt(machine: number): SimLinks | null {
+	listenerAt(machine: number): SimLinks | null {
 		return this.members.findLast((member) => member.machine === machine)?.process?.links ?? null;
 	}
 

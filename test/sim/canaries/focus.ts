@@ -39,6 +39,14 @@ export const FOCUS = {
 		workload: ONE_KEY,
 		changes: NO_CHANGES,
 	},
+	/** Clones meet partitions, and members restart while their last packets are still on the way. */
+	clones: {
+		...CALM,
+		electionTicks: 3,
+		faults: { ...NO_FAULTS, crash: 3 * SECOND, partition: 5 * SECOND, clog: 3 * SECOND, restartMicroseconds: 100 * MILLISECOND },
+		leases: { clients: 2, lockPercent: 80 },
+		clones: { isEnabled: true, mean: SECOND },
+	},
 	/** Frequent leader changes, with checkQuorum on, so that a partitioned leader must step down on its own timer. */
 	leaderChanges: {
 		members: 3,

@@ -5,6 +5,7 @@
  */
 
 import type { PlantedBug, PortBug } from './bug.ts';
+import { PLANTED_CLONES } from './planted-clones.ts';
 import { PLANTED_LEADERSHIP } from './planted-leadership.ts';
 import { PLANTED_LIMITS } from './planted-limits.ts';
 import { PLANTED_PROMISES } from './planted-promises.ts';
@@ -341,6 +342,7 @@ export const PLANTED: readonly PlantedBug[] = [
 		focus: null,
 	},
 	...PLANTED_REPLICAS,
+	...PLANTED_CLONES,
 	...PLANTED_PROMISES,
 	...PLANTED_LEADERSHIP,
 	...PLANTED_SESSIONS,
