@@ -37,7 +37,7 @@ export const OPERATIONS: ProveGroup = {
 			shows:
 				'a clone that is restarted in a loop stays out across partitions and restarts: no lock is granted twice, and no write is lost. Needs root',
 			files: ['test/proofs/cloned-machines.test.ts'],
-			environment: { PUTS_PER_SECOND: '30' },
+			environment: { QUORATE_DIST: '1' },
 			programs: [IP, NFT],
 			inBothPlacements: true,
 			release: { minutes: 4, placement: 'own' },
