@@ -42,12 +42,20 @@ export const READ_BYTES = 4 * 2 ** 20;
 export const NO_BOOT = 0;
 
 /** `certain` is the highest index known to be committed. It must not precede the store's checkpoint. Throws FatalError if the data is corrupt. */
-export function replay({ directory, last }: Survivor, certain: Index): Replayed {
-	const store = openReadOnlyStore(directory);
+export function replay(survivor: Survivor, certain: Index): Replayed {
+	const store = openReadOnlyStore(survivor.directory);
+	try {
+		return replayInto(new DraftView(store.view), survivor, certain);
+	} finally {
+		store.close();
+	}
+}
+
+/** Like replay, on a draft of the survivor's store, which then holds the state at the end of the log. */
+export function replayInto(view: DraftView, { directory, last }: Survivor, certain: Index): Replayed {
 	const opened = openReadOnlyLog(directory);
 	try {
 		assert(opened !== null, () => `the log in ${directory} has disappeared`);
-		const view = new DraftView(store.view);
 		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));
 		entries.reopen(view);
 		const advance = (end: Index, onBatch: () => void): LogPosition => {
@@ -65,7 +73,6 @@ export function replay({ directory, last }: Survivor, certain: Index): Replayed 
 		return { certain: atCertain, end: atEnd, members: list(view), removed: removedIds(view), voterSets };
 	} finally {
 		opened?.close();
-		store.close();
 	}
 }
 

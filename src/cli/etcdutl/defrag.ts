@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { sizeText } from '../../admin/ctl/sizes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState } from '../../state/mvcc/store-state.ts';
 import { throttleProgress } from '../../storage/etcd/import.ts';
 import { isWritable } from '../../storage/fs/permissions.ts';
-import { defragmentStore } from '../../storage/store/defragment.ts';
-import { openReadOnlyStore } from '../../storage/store/read-only-store.ts';
+import { defragmentStore, finishSweep } from '../../storage/store/defragment.ts';
+import { openReadOnlyStore, type ReadOnlyStore } from '../../storage/store/read-only-store.ts';
 import { findSource, withLock } from './source.ts';
 
 export async function defrag(context: Context): Promise<void> {
@@ -34,14 +35,24 @@ export async function defrag(context: Context): Promise<void> {
 	}
 }
 
-function shrink({ warn }: Context, directory: string): void {
+/** Opens the store after deleting any compacted history that the member has left. */
+function openSwept({ warn }: Context, directory: string): ReadOnlyStore {
 	warn(`Verifying the store in ${directory}`);
 	const store = openReadOnlyStore(directory);
+	const state = readStoreState(store.view);
+	if (!isSweepPending(state)) {
+		return store;
+	}
+	store.close();
+	warn(`Finishing the compaction at revision ${state.compactRevision}`);
+	asOwner(directory, (path) => finishSweep(path, store.checkpoint));
+	return openReadOnlyStore(directory);
+}
+
+function shrink(context: Context, directory: string): void {
+	const { warn } = context;
+	const store = openSwept(context, directory);
 	try {
-		const { sweptRevision, compactRevision } = readStoreState(store.view);
-		if (sweptRevision < compactRevision) {
-			warn(`Warning: the compaction at revision ${compactRevision} has not finished. Its space can be reclaimed after the member has run again.`);
-		}
 		warn(`Copying ${sizeText(store.usedBytes)} in use from a file of ${sizeText(store.fileBytes)}`);
 		const progress = throttleProgress((done, of) =>
 			warn(`Copied ${done.toLocaleString('en')} ${of === 0 ? '' : `of ${of.toLocaleString('en')} `}records`),

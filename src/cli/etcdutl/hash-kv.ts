@@ -13,7 +13,8 @@ import { BboltFileReader, type Entry } from '../../storage/etcd/bbolt/file-reade
 import { damagedFile, damagedPage } from '../../storage/etcd/bbolt/format.ts';
 import { find } from '../../storage/etcd/import.ts';
 import { toCompactRevision } from '../../storage/etcd/records.ts';
-import { findSource, withLock, withStore } from './source.ts';
+import { findSource, withLock } from './source.ts';
+import { withStoredData } from './stored-data.ts';
 
 interface Hashed {
 	readonly hash: number;
@@ -35,7 +36,7 @@ export async function hashKv(context: Context): Promise<void> {
 	const source = await findSource(path);
 	const { hash, hashRevision, compactRevision } = await withLock(context, source, () =>
 		source.kind === 'quorate'
-			? withStore(context, source.directory, ({ view }) => hashStore(view, wanted))
+			? withStoredData(context, source.directory, (view) => hashStore(view, wanted))
 			: withPathInErrors(source.file, () => hashFile(source.file, wanted)),
 	);
 	const row = [hash, hashRevision, compactRevision].map(String);

@@ -18,6 +18,7 @@ import { restore, status } from './snapshot.ts';
 /** The exit code that a shell reports for SIGPIPE. */
 const PIPE_CLOSED = 141;
 const FILE = '<filename>';
+const SKIP_WAL = { name: 'skip-wal', type: 'bool', help: 'read only the store of a data directory, without the last writes in its WAL' } as const;
 
 /** etcdutl's other commands, with the reason why quorate lacks each. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
@@ -49,7 +50,7 @@ const ROOT: Command = {
 			name: 'hashkv',
 			usage: FILE,
 			short: 'Prints the KV history hash of a snapshot file or a data directory',
-			flags: [{ name: 'rev', type: 'int', help: 'maximum revision to hash (default: the latest revision)' }],
+			flags: [{ name: 'rev', type: 'int', help: 'maximum revision to hash (default: the latest revision)' }, SKIP_WAL],
 			load: loaded(hashKv),
 		},
 		{ name: 'help', usage: '[command]', short: 'Prints the help of a command', load: loaded(help) },
@@ -61,10 +62,10 @@ const ROOT: Command = {
 					name: 'restore',
 					usage: `${FILE} [options]`,
 					short: 'Restores a snapshot into a new quorate data directory',
-					flags: RESTORE_FLAGS.filter(({ name }) => name !== 'timeout'),
+					flags: [...RESTORE_FLAGS.filter(({ name }) => name !== 'timeout'), SKIP_WAL],
 					load: loaded(restore),
 				},
-				{ name: 'status', usage: FILE, short: 'Shows the hash, revision and size of a snapshot', load: loaded(status) },
+				{ name: 'status', usage: FILE, short: 'Shows the hash, revision and size of a snapshot', flags: [SKIP_WAL], load: loaded(status) },
 			],
 		},
 		{ name: 'version', short: 'Prints the version of etcdutl', load: loaded(version) },

@@ -9,7 +9,8 @@ import { readV2Default, readV2Forwarding } from '../../storage/data-dir/v2-defau
 import { exportSnapshot } from '../../storage/etcd/export.ts';
 import { readImportArguments } from '../arguments/import.ts';
 import { importFile } from '../import.ts';
-import { findSource, withLock, withStore } from './source.ts';
+import { findSource, withLock } from './source.ts';
+import { withStoredData } from './stored-data.ts';
 
 export function status(context: Context): Promise<void> {
 	return withSnapshotFile(context, fileArgument(context, 'status'), (file) => printStatus(context, file));
@@ -45,7 +46,7 @@ async function withSnapshotFile<T>(context: Context, path: string, work: (file: 
 			isV2Disabled: !readV2Default(source.directory),
 			forwardsV2: readV2Forwarding(source.directory),
 		};
-		await withLock(context, source, () => withStore(context, source.directory, ({ view }) => exportSnapshot(view, target)));
+		await withLock(context, source, () => withStoredData(context, source.directory, (view) => exportSnapshot(view, target)));
 		return await work(target.path, true);
 	} finally {
 		rmSync(folder, { recursive: true, force: true });

@@ -6,15 +6,12 @@ import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
 import { lockDirectory } from '../../storage/data-dir/lock.ts';
 import { IDENTITY_FILE } from '../../storage/data-dir/member-identity.ts';
 import { describeHolder } from '../../storage/data-dir/socket-lock.ts';
 import { lockDatabase } from '../../storage/etcd/takeover/database-lock.ts';
 import { listMemberFolder } from '../../storage/etcd/takeover/member-folder.ts';
 import { isWritable } from '../../storage/fs/permissions.ts';
-import { hasCleanStop } from '../../storage/fs/run-marks.ts';
-import { openReadOnlyStore, type ReadOnlyStore } from '../../storage/store/read-only-store.ts';
 
 export type Source =
 	| { readonly kind: 'quorate'; readonly directory: string }
@@ -60,23 +57,6 @@ export async function withLock<T>(context: Context, source: Source, work: () => 
 		return await work();
 	} finally {
 		await lock?.release();
-	}
-}
-
-/** Opens and verifies the store of a locked directory, and warns if it may not be the data that the user means. */
-export function withStore<T>({ warn }: Context, directory: string, work: (store: ReadOnlyStore) => T): T {
-	if (hasEtcdData(directory)) {
-		warn(`Warning: using quorate's store in ${directory}. The folder member holds etcd's data from before the takeover.`);
-	}
-	const store = openReadOnlyStore(directory);
-	try {
-		// A directory that was only imported has no marker either, but its log has no entry after the first.
-		if (!hasCleanStop(directory) && store.checkpoint.point.index > 1) {
-			warn('Warning: the member did not stop cleanly, so its last writes may be only in the WAL. They are not included until it has run again.');
-		}
-		return work(store);
-	} finally {
-		store.close();
 	}
 }
 

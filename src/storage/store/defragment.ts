@@ -8,16 +8,18 @@ import { assert, must } from '../../base/assert.ts';
 import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Engine, ReadView } from '../../base/engine.ts';
 import { FatalError } from '../../base/exit-codes.ts';
-import { STORE_MAP_BYTES } from '../../base/limits.ts';
+import { STORE_MAP_BYTES, STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
 import { STORE_TREE_NAMES } from '../../base/store-trees.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
+import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
+import { readStoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import { withFile } from '../fs/durable-files.ts';
 import { freeBytesAt } from '../fs/full-disk.ts';
 import { checkStore } from './check.ts';
-import { readCheckpoint } from './checkpoint-file.ts';
+import { type Checkpoint, readCheckpoint } from './checkpoint-file.ts';
 import { StoreCurrent } from './current.ts';
-import { StoreGeneration } from './generation.ts';
+import { type GenerationOptions, StoreGeneration } from './generation.ts';
 import type { ReadOnlyStore } from './read-only-store.ts';
 
 /** Receives the number of records copied so far, and the total. The total is 0 if the checkpoint does not record it. */
@@ -31,10 +33,7 @@ const SPARE_BYTES = 2 ** 20;
 
 /** `store` must be the open store of `dataDirectory`, and the caller must hold the directory's lock. Returns the size of the new data file. */
 export function defragmentStore(dataDirectory: string, store: ReadOnlyStore, progress: CopyProgress): number {
-	const unknown = store.checkpoint.trees?.find(({ name }) => !STORE_TREE_NAMES.some((known) => known === name));
-	if (unknown !== undefined) {
-		throw new FatalError('data_dir_unusable', `store: the tree "${unknown.name}" was written by a newer release: use that release`);
-	}
+	requireKnownTrees(store.checkpoint);
 	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
 	const old = must(current.read(), 'the generation of an open store');
 	current.removeAllBut(old);
@@ -53,6 +52,40 @@ export function defragmentStore(dataDirectory: string, store: ReadOnlyStore, pro
 	return bytes;
 }
 
+/** Deletes the compacted history in place, as the member would. A sweep must be pending at `checkpoint`, and the caller must hold the lock. */
+export function finishSweep(dataDirectory: string, checkpoint: Checkpoint): void {
+	requireKnownTrees(checkpoint);
+	const current = new StoreCurrent(path.join(dataDirectory, 'store'));
+	const directory = current.pathOf(must(current.read(), 'the generation of a verified store'));
+	const store = must(StoreGeneration.recover(optionsOf(directory)), 'the checkpoint of a verified store');
+	try {
+		const state = store.engine.read(readStoreState);
+		const budget = { isSpent: () => store.sweepMustWait || store.engine.deferredBytes >= BATCH_BYTES };
+		while (isSweepPending(state)) {
+			const hashesBase = store.engine.sizes().usedBytes <= STORE_WHOLE_CHECK_BYTES_MAX;
+			store.engine.write((view) => {
+				compactSlice(view, state, budget, { hashesBase });
+				writeStoreState(view, state);
+			});
+			store.checkpointNow(checkpoint.point);
+		}
+	} finally {
+		store.close();
+	}
+}
+
+function requireKnownTrees({ trees }: Checkpoint): void {
+	const unknown = trees?.find(({ name }) => !STORE_TREE_NAMES.some((known) => known === name));
+	if (unknown !== undefined) {
+		throw new FatalError('data_dir_unusable', `store: the tree "${unknown.name}" was written by a newer release: use that release`);
+	}
+}
+
+function optionsOf(directory: string): GenerationOptions {
+	const ports = { executor: { run: (work: () => void) => work() }, now: () => performance.now(), logger: SILENT };
+	return { directory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES, defersCommits: false, ...ports };
+}
+
 function requireSpace(directory: string, usedBytes: number): void {
 	const needed = Math.ceil(usedBytes * (1 + SPARE_FRACTION)) + SPARE_BYTES;
 	const free = freeBytesAt(directory);
@@ -62,8 +95,7 @@ function requireSpace(directory: string, usedBytes: number): void {
 }
 
 function build(directory: string, { view, checkpoint }: ReadOnlyStore, progress: CopyProgress): void {
-	const ports = { executor: { run: (work: () => void) => work() }, now: () => performance.now(), logger: SILENT };
-	const next = StoreGeneration.create({ directory, trees: STORE_TREE_NAMES, mapBytes: STORE_MAP_BYTES, defersCommits: false, ...ports });
+	const next = StoreGeneration.create(optionsOf(directory));
 	try {
 		const total = checkpoint.trees?.reduce((sum, { entries }) => sum + entries, 0) ?? 0;
 		let done = 0;

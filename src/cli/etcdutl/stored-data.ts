@@ -1,0 +1,61 @@
+/**
+ * Reads the data of a stopped member: the store's checkpoint, with the later entries of the WAL applied in memory.
+ *
+ * The whole WAL is applied, because a member acknowledges a write before it records that the write is committed. On a sole voter, a restart would
+ * commit these entries too. With several voters, the directory alone cannot show which of them were committed.
+ */
+import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
+import { DraftView } from '../../admin/recovery/draft-view.ts';
+import { replayInto } from '../../admin/recovery/replay.ts';
+import { surveyDirectory } from '../../admin/recovery/survivor.ts';
+import type { ReadView } from '../../base/engine.ts';
+import { FatalError } from '../../base/exit-codes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { hasEtcdData } from '../../storage/data-dir/etcd-barrier.ts';
+import { isSystemError } from '../../storage/fs/durable-files.ts';
+import { hasCleanStop } from '../../storage/fs/run-marks.ts';
+import { findCheckpoint, openReadOnlyStore } from '../../storage/store/read-only-store.ts';
+
+/** Verifies the data, and warns if it may not be what the user means. The directory must be locked, unless it is read-only. */
+export function withStoredData<T>(context: Context, directory: string, work: (view: ReadView) => T): T {
+	if (hasEtcdData(directory)) {
+		context.warn(`Warning: using quorate's store in ${directory}. The folder member holds etcd's data from before the takeover.`);
+	}
+	const store = openReadOnlyStore(directory);
+	try {
+		const result = work(context.flags.isOn('skip-wal') ? store.view : applyWal(context, directory, store.view));
+		// A running member overwrites the pages of a checkpoint once it has taken the next one.
+		if (findCheckpoint(directory)?.checkpoint.meta.transactionId !== store.checkpoint.meta.transactionId) {
+			throw new Failure(EXIT.error, `${directory}: the store changed while it was being read: stop the member first`);
+		}
+		return result;
+	} finally {
+		store.close();
+	}
+}
+
+function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): ReadView {
+	try {
+		const survivor = surveyDirectory(directory);
+		if (survivor.last.index === survivor.applied.index) {
+			return checkpoint;
+		}
+		const view = new DraftView(checkpoint);
+		const { certain, end, voterSets } = replayInto(view, survivor, survivor.commit);
+		if (certain.index < end.index && voterSets.some((voters) => voters.length > 1)) {
+			const entries = `the WAL's entries after index ${certain.index} (revision ${certain.revision})`;
+			warn(`Warning: ${entries} are included, because they may have been acknowledged. This member had not recorded whether they were committed.`);
+		}
+		return view;
+	} catch (error) {
+		if (!(error instanceof FatalError || isSystemError(error))) {
+			throw error;
+		}
+		if (!hasCleanStop(directory)) {
+			const problem = `cannot read the WAL, which may hold the last writes (${reasonOf(error)})`;
+			throw new Failure(EXIT.error, `${problem}. To continue without those writes, add --skip-wal.`, { cause: error });
+		}
+		warn(`Warning: cannot read the WAL (${reasonOf(error)}). Using the store as the member saved it when it stopped.`);
+		return checkpoint;
+	}
+}

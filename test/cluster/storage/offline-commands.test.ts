@@ -1,0 +1,94 @@
+/** etcdutl must see every acknowledged write in the directory of a killed member, or fail. */
+// Tier: extended
+// Placement: own
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, test } from 'node:test';
+import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
+import { beginCompaction } from '../../../src/state/mvcc/compaction.ts';
+import { readStoreState, writeStoreState } from '../../../src/state/mvcc/store-state.ts';
+import { openDaemonStore } from '../../../src/storage/store/daemon-store.ts';
+import { makeTempDirectory } from '../../support/cleanup.ts';
+import { withCluster } from '../../support/members/cluster.ts';
+import { type Member, quorateCommand, startMember } from '../../support/members/member.ts';
+import { type RunResult, run } from '../../support/processes/run.ts';
+
+const KEYS = 20;
+
+function etcdutl(...argv: readonly string[]): Promise<RunResult> {
+	const { command, args } = quorateCommand(['etcdutl', ...argv], 'launcher');
+	return run(command, args);
+}
+
+async function json(...argv: readonly string[]): Promise<Record<string, number>> {
+	const { code, stdout, stderr } = await etcdutl(...argv, '-w', 'json');
+	assert.equal(code, 0, stderr);
+	return JSON.parse(stdout);
+}
+
+async function putKeys({ client }: Member): Promise<void> {
+	for (let i = 0; i < KEYS; i++) {
+		await client.put(`key-${i}`, 'value');
+	}
+}
+
+describe('storage: offline commands: a killed member with a separate WAL directory', () => {
+	const home = makeTempDirectory('offline');
+	const [dataDir, walDir] = [join(home, 'data'), join(home, 'wal')];
+	let hash: number;
+
+	before(async () => {
+		const member = await startMember({ dataDir, flags: { 'wal-dir': walDir } });
+		await putKeys(member);
+		({ hash } = await member.client.hashKv());
+		await member.kill();
+	});
+
+	test("hashkv prints the member's last hash", async () => {
+		assert.equal((await json('hashkv', dataDir))['hash'], hash);
+	});
+
+	test('snapshot restore keeps every put', async () => {
+		await etcdutl('snapshot', 'restore', join(dataDir, 'member/snap/db'), '--skip-hash-check', `--data-dir=${home}/restored`);
+		assert.equal((await json('hashkv', join(home, 'restored')))['hash'], hash);
+	});
+
+	test('without the WAL, a command fails and names the flag with which it works', async () => {
+		renameSync(walDir, `${walDir}-lost`);
+		const { code, stderr } = await etcdutl('hashkv', dataDir);
+		assert.match(`${code} ${stderr}`, /^1 .*cannot read the WAL.*--wal-dir.*--skip-wal/);
+		await json('hashkv', dataDir, '--skip-wal');
+	});
+});
+
+test('storage: offline commands: snapshot status counts the puts that a killed follower had not recorded as committed', async () => {
+	// With two voters, every acknowledged write is in both WALs.
+	await withCluster(2, {}, async (cluster) => {
+		const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+		await putKeys(leader);
+		await Promise.all([follower.kill(), leader.kill()]);
+		assert.equal((await json('snapshot', 'status', follower.dataDir))['totalKey'], KEYS);
+	});
+});
+
+test('storage: offline commands: defrag finishes a compaction that the member has only begun', async () => {
+	const member = await startMember();
+	await Promise.all(Array.from({ length: 40 }, () => member.client.put('key', randomBytes(75_000).toString('base64'))));
+	await member.client.put('key', 'last');
+	await member.stop();
+	const store = openDaemonStore(member.dataDir, false, { executor: { run: (work) => work() }, now: () => 0, logger: SILENT });
+	store.engine.write((view) => {
+		const state = readStoreState(view);
+		beginCompaction(state, state.revision);
+		writeStoreState(view, state);
+	});
+	store.checkpointNow(store.checkpointed);
+	store.close();
+	const { stderr } = await etcdutl('defrag', '--data-dir', member.dataDir);
+	assert.ok(statSync(join(member.dataDir, 'store', '2', 'data.mdb')).size < 2 ** 19, stderr);
+	await member.start();
+	assert.equal(await member.client.get('key'), 'last');
+	await member.stop();
+});
