@@ -1,4 +1,4 @@
-/** Estimates how many keys a command deletes, before it is executed. The estimate affects only the scheduling of the command, never its result. */
+/** Estimates how many keys a command deletes, before it is executed. The estimate never affects the result of applying the command. */
 import type { ReadView } from '../../base/engine.ts';
 import { compareAll } from '../mvcc/compare.ts';
 import { toKeyRange } from '../mvcc/key-range.ts';
@@ -12,12 +12,17 @@ export type SizedOperation = Operation | GrantOperation | RevokeOperation;
 /** The deletion scans a range again, so the estimate gives up after this many tombstones. */
 const TOMBSTONES_MAX = 100_000;
 
-/** Stops counting at `limit`. Deletions of a single key do not count. */
-export function countDeleted(view: ReadView, operations: readonly SizedOperation[], limit: number): number {
+/** Stops counting at `limit`. Deletions of a single key do not count. Each key counts as 1, or as `weightOf` returns. */
+export function countDeleted(
+	view: ReadView,
+	operations: readonly SizedOperation[],
+	limit: number,
+	weightOf: (key: Uint8Array) => number = () => 1,
+): number {
 	let count = 0;
 	let tombstones = 0;
-	const visit = (): boolean => {
-		count += 1;
+	const visit = (key: Uint8Array): boolean => {
+		count += weightOf(key);
 		return count < limit;
 	};
 	for (const operation of operations) {
@@ -26,14 +31,14 @@ export function countDeleted(view: ReadView, operations: readonly SizedOperation
 		}
 		if (operation.kind === 'txn' && hasRangeDeletion(operation)) {
 			const taken = compareAll(view, operation.compares, LATEST) ? operation.success : operation.failure;
-			count += countDeleted(view, taken, limit - count);
+			count += countDeleted(view, taken, limit - count, weightOf);
 		} else if (operation.kind === 'lease_revoke') {
 			LEASES.scanKeys(view, operation.id, visit);
 		} else if (operation.kind === 'delete_range' && hasRangeDeletion(operation)) {
 			LATEST.scan(
 				view,
 				toKeyRange(operation.key, operation.rangeEnd),
-				(_key, { tombstone }) => (tombstone ? ++tombstones < TOMBSTONES_MAX : visit()),
+				(key, { tombstone }) => (tombstone ? ++tombstones < TOMBSTONES_MAX : visit(key)),
 				true,
 			);
 		}
