@@ -17,7 +17,7 @@ import { ALARM, listAlarms } from '../../state/alarms/table.ts';
 import { compactSlice, isSweepPending } from '../../state/mvcc/compaction.ts';
 import { readStoreState, type StoreState, writeStoreState } from '../../state/mvcc/store-state.ts';
 import type { SentOutline } from './batch-responses.ts';
-import type { DeferredResponse } from './entries.ts';
+import type { DeferredResponse, ExecutedBatch } from './entries.ts';
 import type { StoreMeter } from './metrics.ts';
 import type { JobPorts } from './ports.ts';
 import { SweepPace, type SweepPosition } from './sweep-pace.ts';
@@ -59,6 +59,8 @@ export class CompactionSweep {
 	/** The pins for the outlines that are on their way to the API workers. */
 	readonly #outlines = new Map<RequestId, Pin>();
 	#pending = false;
+	/** True if the sweep in progress includes a physical compaction. */
+	#isAwaited = false;
 	readonly #pace: SweepPace;
 	#position: SweepPosition = { sweepMain: 0, compactRevision: -1 };
 	/** The number of records written, as of the last batch. */
@@ -94,7 +96,7 @@ export class CompactionSweep {
 	}
 
 	/** Called after each batch. */
-	executed(state: StoreState, deferred: readonly DeferredResponse[], outlines: readonly SentOutline[]): void {
+	executed({ state, deferred, awaitsSweep }: ExecutedBatch, outlines: readonly SentOutline[]): void {
 		for (const { requestId, compactRevision } of outlines) {
 			this.#outlines.set(requestId, { oldest: Math.max(1, compactRevision), ticks: 0 });
 		}
@@ -111,7 +113,8 @@ export class CompactionSweep {
 		this.#compactRevision = state.compactRevision;
 		this.#written = written;
 		this.#pending = isSweepPending(state);
-		if (deferred.length > 0) {
+		if (awaitsSweep) {
+			this.#isAwaited = this.#pending;
 			this.#deferred = [...this.#deferred, ...deferred];
 			this.hurry();
 		}
@@ -138,6 +141,7 @@ export class CompactionSweep {
 		this.#position = state;
 		this.hurry();
 		this.#isBlocked = false;
+		this.#isAwaited = false;
 		this.#deferred = [];
 		this.#compactRevision = state.compactRevision;
 		this.#thresholds = null;
@@ -226,7 +230,7 @@ export class CompactionSweep {
 	 */
 	get #mayContinue(): boolean {
 		const { sweepMustWait, isWriteBackBehind } = this.#ports.environment;
-		const isUrgent = !this.#hasSpareSpace || (this.#deferred.length > 0 && this.#pace.isIdle);
+		const isUrgent = !this.#hasSpareSpace || (this.#isAwaited && this.#pace.isIdle);
 		return !sweepMustWait && (isWriteBackBehind && !isUrgent ? this.#pace.owed > 0 : this.#pace.isDue(this.#position));
 	}
 
@@ -254,6 +258,7 @@ export class CompactionSweep {
 		this.#pending = isSweepPending(state);
 		if (!this.#pending) {
 			this.#thresholds = null;
+			this.#isAwaited = false;
 			this.#pace.end();
 			// API workers read the store's size from its last LMDB commit.
 			environment.engine.commit();

@@ -52,6 +52,17 @@ export interface ExecutedBatch {
 	readonly leaseChanges: readonly LeaseChange[];
 	/** True if the batch may have changed more than keys and leases. API workers read all other state from LMDB, so it must be committed now. */
 	readonly needsCommit: boolean;
+	/** True if the batch has a physical compaction, from any member's client. */
+	readonly awaitsSweep: boolean;
+	/** True if the batch has stopped before a large deletion. */
+	readonly isBeforeLarge: boolean;
+}
+
+export interface BatchLimits {
+	/** The batch stops before the first entry that deletes this many keys. */
+	readonly largeDeletionKeys?: number;
+	/** The batch stops after an entry if this returns true. */
+	readonly mustWait?: () => boolean;
 }
 
 /** This member's row in the members table. The row does not exist until the cluster is bootstrapped. */
@@ -144,9 +155,8 @@ export class StoreEntries {
 		return this.#member?.slot ?? NO_MEMBER;
 	}
 
-	/** With `largeDeletionKeys`, stops before the first entry that deletes that many keys. */
-	execute(view: WriteView, batches: readonly EntryColumns[], responses: BatchResponses, largeDeletionKeys?: number): ExecutedBatch {
-		return runToCompletion(this.#execute(view, batches, responses, { largeDeletionKeys, stopsAtLarge: true }));
+	execute(view: WriteView, batches: readonly EntryColumns[], responses: BatchResponses, limits: BatchLimits = {}): ExecutedBatch {
+		return runToCompletion(this.#execute(view, batches, responses, { ...limits, stopsAtLarge: true }));
 	}
 
 	/** Applies an entry at which `execute` has stopped. */
@@ -160,6 +170,8 @@ export class StoreEntries {
 		const leaseChanges: LeaseChange[] = [];
 		const changes: Changed[] = [];
 		let needsCommit = false;
+		let awaitsSweep = false;
+		let isBeforeLarge = false;
 		this.#batchResponseBytes = 0;
 		applying: for (const { first, terms, kinds, payloads } of batches) {
 			for (let i = 0; i < payloads.length; i++) {
@@ -168,14 +180,16 @@ export class StoreEntries {
 				assert(index === state.appliedIndex + 1, () => `entry ${index} does not follow applied index ${state.appliedIndex}`);
 				const payload = payloads[i] as Uint8Array;
 				if (kinds[i] !== ENTRY_KIND.noop) {
-					const entry = { view, state, index, term, responses, deferred, leaseChanges, pace, isDeferrable: false };
+					const entry = { view, state, index, term, responses, deferred, leaseChanges, pace, isDeferrable: false, awaitsSweep: false };
 					const isLeave = kinds[i] === ENTRY_KIND.membership && payload.length === 0;
 					const work = isLeave ? this.#leaveJoint(entry) : this.#executeEntry(entry, payload);
 					if (isSteps(work) && pace.stopsAtLarge) {
+						isBeforeLarge = true;
 						break applying;
 					}
 					const changed = isSteps(work) ? yield* work : work;
 					needsCommit ||= !entry.isDeferrable;
+					awaitsSweep ||= entry.awaitsSweep;
 					if (changed !== null) {
 						changes.push(changed);
 						this.#reload(view, changed);
@@ -183,6 +197,9 @@ export class StoreEntries {
 				}
 				state.appliedIndex = index;
 				state.appliedTerm = term;
+				if (pace.mustWait?.() === true) {
+					break applying;
+				}
 			}
 		}
 		this.#meter.space.watched.save(view, state.revision);
@@ -190,7 +207,7 @@ export class StoreEntries {
 		if (changes.some((changed) => VERSION_CHANGES.has(changed))) {
 			this.#formatGoal = formatGoalOf(view);
 		}
-		return { state, changes, deferred, leaseChanges, needsCommit };
+		return { state, changes, deferred, leaseChanges, needsCommit, awaitsSweep, isBeforeLarge };
 	}
 
 	/** Applies the entry that ends a joint configuration (raft/state.ts). This completes a member replacement, so its response is sent now. */
@@ -290,6 +307,7 @@ export class StoreEntries {
 		if (command.kind === COMMAND_KIND.lease_expire) {
 			this.#meter.leasesExpired += entry.leaseChanges.length - leaseChangesBefore;
 		}
+		entry.awaitsSweep = executed.awaitedRevision !== null;
 		if (isOwn) {
 			const { requestId } = command.origin;
 			this.#batchResponseBytes += executed.response.length;
@@ -327,11 +345,12 @@ interface EntryContext extends Pick<ExecutionContext, 'view' | 'state' | 'index'
 	readonly pace: Pace;
 	/** Set once the command is decoded. */
 	isDeferrable: boolean;
+	/** Set once the command is executed. */
+	awaitsSweep: boolean;
 }
 
 /** How a batch treats large deletions: it either stops before the first one, or applies them in steps. */
-interface Pace {
-	readonly largeDeletionKeys: number | undefined;
+interface Pace extends BatchLimits {
 	readonly stopsAtLarge: boolean;
 }
 

@@ -298,18 +298,25 @@ export class StoreActor implements Actor<'store'> {
 
 	/** Applies queued entries, then starts snapshot or sweep work. Also runs after a checkpoint completes, to resume work that was blocked. */
 	#work(): void {
-		if (this.#large !== null || this.#snapshots.isInstalling || this.#ports.environment.mustWait) {
+		if (this.#large !== null || this.#snapshots.isInstalling) {
 			return;
 		}
-		if (!this.#queue.isEmpty) {
-			this.#execute();
+		const { environment } = this.#ports;
+		if (environment.sweepMustWait) {
 			this.#maybeCheckpoint();
 		}
-		if (!this.#queue.isEmpty) {
-			this.#beginLarge();
+		if (environment.mustWait) {
 			return;
 		}
-		if (this.#snapshots.hasReceived) {
+		if (!this.#queue.isEmpty) {
+			const { isBeforeLarge } = this.#execute();
+			this.#maybeCheckpoint();
+			if (isBeforeLarge) {
+				this.#beginLarge();
+				return;
+			}
+		}
+		if (this.#snapshots.hasReceived && this.#queue.isEmpty) {
 			this.#snapshots.install();
 			return;
 		}
@@ -366,15 +373,18 @@ export class StoreActor implements Actor<'store'> {
 		this.#large?.unapplied.add(message);
 	}
 
-	/** Applies the queued entries up to the first large one. */
-	#execute(): void {
+	/** Applies the queued entries up to the first large one, or until they must wait for a checkpoint. */
+	#execute(): ExecutedBatch {
+		const { environment } = this.#ports;
 		const { largeDeletionKeys = LARGE_DELETION_KEYS } = this.#options;
 		const responses = this.#commits.newResponses();
 		const began = this.#meter.now();
-		const batch = this.#ports.environment.engine.write((view) => this.#entries.execute(view, this.#queue.batches, responses, largeDeletionKeys));
+		const limits = { largeDeletionKeys, mustWait: () => environment.mustWait };
+		const batch = environment.engine.write((view) => this.#entries.execute(view, this.#queue.batches, responses, limits));
 		// Reads of the earlier entries must not wait for the large entry, which excludes LMDB commits.
-		responses.needsCommit ||= batch.state.appliedIndex < this.#queue.upTo;
+		responses.needsCommit ||= batch.isBeforeLarge;
 		this.#executed(batch, responses, began);
+		return batch;
 	}
 
 	#beginLarge(): void {
@@ -411,7 +421,7 @@ export class StoreActor implements Actor<'store'> {
 		this.#maybeWarn(seconds, entries, batch.state.appliedIndex);
 		this.#applied = { index: batch.state.appliedIndex as Index, term: batch.state.appliedTerm as Term };
 		this.#keyspace = batch.state;
-		this.#sweep.executed(batch.state, batch.deferred, responses.outlines);
+		this.#sweep.executed(batch, responses.outlines);
 		this.#sweep.grew(bytes);
 		this.#checkpoints.applied({ seconds, bytes, entries });
 		this.#commands.applied(this.#applied.term);

@@ -29,7 +29,7 @@ export interface StoreEnvironment {
 	readonly engine: Engine;
 	/** The applied index and term of the last durable checkpoint. */
 	readonly checkpointed: AppliedPoint;
-	/** True if more than 256 MB has been written since the running checkpoint began. No entries may be applied until it finishes. */
+	/** True if more has been written since the last checkpoint began than the disk's speed or free space allows. No entries may be applied meanwhile. */
 	readonly mustWait: boolean;
 	/** Like `mustWait`, but for background work such as compaction. The threshold is a quarter as large. */
 	readonly sweepMustWait: boolean;

@@ -55,9 +55,12 @@ export function headroomBytesOf(space: FileSystemSpace): number {
 
 /** Like headroomBytesOf, but may also count the store's free pages, which the store reuses before it grows. */
 export function storeHeadroomBytesOf(space: FileSystemSpace, { fileBytes, usedBytes }: StoreFileSizes): number {
-	const isCopyOnWrite = COPY_ON_WRITE.has((space.type ?? 0) >>> 0);
-	const countsFreePages = !isCopyOnWrite && freeBytesOf(space) >= FLOOR_FRACTION * marginBytesOf(space);
+	const countsFreePages = !isCopyOnWrite(space) && freeBytesOf(space) >= FLOOR_FRACTION * marginBytesOf(space);
 	return headroomBytesOf(space) + (countsFreePages ? fileBytes - usedBytes : 0);
+}
+
+export function isCopyOnWrite(space: FileSystemSpace): boolean {
+	return COPY_ON_WRITE.has((space.type ?? 0) >>> 0);
 }
 
 function marginBytesOf(space: FileSystemSpace): number {

@@ -1,11 +1,14 @@
 /**
- * Finds the pages that LMDB has written between two commits, which neither LMDB nor the kernel reports. LMDB is copy-on-write: it writes only to pages
+ * Reads LMDB's free list, mainly to find the pages that LMDB has written between two commits, which neither LMDB nor the kernel reports.
+ * LMDB is copy-on-write: it writes only to pages
  * that it takes from the free list or from the end of the file. The difference between the two free lists is therefore the answer.
  *
  * A read transaction must pin the earlier commit, or an older one. Both free lists are then intact, and no page that was freed in between is reused.
  */
+import { FatalError, REBUILD } from '../../base/exit-codes.ts';
+import { asDiskFault } from '../fs/durable-files.ts';
 import { type MetaPage, treeRecordsOf } from './meta-page.ts';
-import { PageFile, TreePage, type TreeRecord } from './page.ts';
+import { PageDamage, PageFile, TreePage, type TreeRecord } from './page.ts';
 import { visitFreeRecord } from './walk.ts';
 
 /** The pages [lo, hi). */
@@ -31,6 +34,34 @@ export function findWrittenPages(descriptor: number, { before, after }: Readonly
 		addRuns(read(), { lowerBounds: ends, upperBounds: starts });
 	}
 	return coveredRuns({ starts: Float64Array.from(starts).sort(), ends: Float64Array.from(ends).sort() });
+}
+
+/** Counts the free pages of the latest commit that were freed before a transaction. It stops soon after `pagesMax`. Throws PageDamage. */
+export function countFreePages(descriptor: number, latest: MetaPage, { before, pagesMax }: Readonly<Record<'before' | 'pagesMax', number>>): number {
+	const file = new PageFile(descriptor, latest.transactionId, () => {});
+	let count = 0;
+	for (const leaf of leavesOf(file, treeRecordsOf(latest).free).values()) {
+		const records = recordsOf(file, [leaf], before - 1);
+		for (const read of records.values()) {
+			if (count < pagesMax) {
+				visitFreeRecord(read(), (_first, pages) => {
+					count += pages;
+				});
+			}
+		}
+		if (records.size === 0 || count >= pagesMax) {
+			break;
+		}
+	}
+	return count;
+}
+
+/** Converts an error from reading the free list of `dataFile`. */
+export function asFreeListFault(error: unknown, dataFile: string): unknown {
+	if (error instanceof PageDamage) {
+		return new FatalError('store_damaged', `store: ${dataFile}: ${error.message}; ${REBUILD}`, { cause: error });
+	}
+	return asDiskFault(error, `reading the free list of ${dataFile}`);
 }
 
 /** Returns the values whose keys `other` lacks. A page that both commits refer to has the same content in both. */

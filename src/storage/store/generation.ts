@@ -12,6 +12,7 @@ import { assert } from '../../base/assert.ts';
 import type { Index, Term } from '../../base/brand.ts';
 import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { STORE_WHOLE_CHECK_BYTES_MAX } from '../../base/limits.ts';
+import { orNull } from '../../base/reason.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import type { AppliedPoint, CheckpointGate } from '../../protocol/interfaces/store-environment.ts';
@@ -28,13 +29,17 @@ import {
 	writeTemporaryAsync,
 } from '../fs/durable-files.ts';
 import { fdatasyncAsync, fdatasyncNow, isFsyncDisabled } from '../fs/fsync.ts';
+import { headroomBytesAt } from '../fs/full-disk.ts';
 import { inheritDirectoryOwner } from '../fs/owner.ts';
 import { type LmdbEngine, openLmdbEngine } from '../lmdb/engine.ts';
 import { moveLockTableToMemory, removeLockTable } from '../lmdb/lock-table.ts';
-import { type MetaPage, readNewerMetaPage, writeBothMetaPages } from '../lmdb/meta-page.ts';
+import { type MetaPage, readNewerMetaPage, treeRecordsOf, writeBothMetaPages } from '../lmdb/meta-page.ts';
+import { PAGE_BYTES } from '../lmdb/views.ts';
 import { listTrees, logAnomalies, type VisitRecord } from '../lmdb/walk.ts';
+import { asFreeListFault, countFreePages } from '../lmdb/written-pages.ts';
 import { checkStore } from './check.ts';
 import { type Checkpoint, encodeCheckpoint, readCheckpoint } from './checkpoint-file.ts';
+import { SpaceBudget, SWEEP_SHARE } from './space-budget.ts';
 import { WriteBack } from './write-back.ts';
 
 /** The settings that all generations of a store share. */
@@ -66,6 +71,7 @@ export interface GenerationOptions extends StoreSettings {
  * that is, with `defersCommits` and during the first CHECKPOINT_MILLISECONDS_DEFERRED, the limit is CHECKPOINT_BYTES_DEFERRED.
  *
  * If BEYOND_CHECKPOINT_BYTES_MAX are dirtied while a checkpoint runs, the store stops applying entries until it finishes (backpressure).
+ * With little free disk space, checkpoints and backpressure both begin earlier (space-budget.ts).
  */
 const CHECKPOINT_MILLISECONDS = 1_000;
 /** Below the 30 s after which Linux writes all dirty pages of a file at once. */
@@ -106,6 +112,7 @@ export class StoreGeneration {
 	readonly #descriptor: number;
 	/** Null in offline tools, which have no WAL to protect, and without fsync. */
 	readonly #writeBack: WriteBack | null;
+	readonly #space: SpaceBudget;
 	/** The last durable checkpoint. Null only while a new generation is being built. */
 	#durable: PinnedCheckpoint | null;
 	#running: RunningCheckpoint | null = null;
@@ -121,7 +128,14 @@ export class StoreGeneration {
 		this.engine = engine;
 		this.#durable = durable;
 		this.#begunAt = options.now();
-		const ports = { dataFile: path.join(options.directory, DATA_FILE), descriptor, engine, executor: options.executor };
+		const { directory, executor, logger, now } = options;
+		this.#space = new SpaceBudget({
+			now,
+			space: () => (this.#closed ? null : orNull(() => fs.statfsSync(directory))),
+			reusableBytes: (bytesMax) => this.#reusableBytes(bytesMax),
+			hasOldReader: () => this.#oldestRead() < this.#durableId,
+		});
+		const ports = { dataFile: path.join(directory, DATA_FILE), descriptor, engine, executor, logger, isSpaceLow: () => this.#space.isLow };
 		this.#writeBack = options.defersCommits === true && !isFsyncDisabled() ? new WriteBack(ports) : null;
 		if (durable !== null) {
 			this.#writeBack?.skipToLatest();
@@ -177,11 +191,13 @@ export class StoreGeneration {
 	}
 
 	get mustWait(): boolean {
-		return this.#running !== null && this.#dirtiedSince() > BEYOND_CHECKPOINT_BYTES_MAX;
+		const dirtied = this.#dirtiedSince();
+		return (this.#running !== null && dirtied > BEYOND_CHECKPOINT_BYTES_MAX) || this.#space.isSpent(dirtied + this.engine.deferredBytes);
 	}
 
 	get sweepMustWait(): boolean {
-		return this.#running !== null && this.#dirtiedSince() > BEYOND_CHECKPOINT_BYTES_MAX / 4;
+		const isDiskBehind = this.#running !== null && this.#dirtiedSince() > SWEEP_SHARE * BEYOND_CHECKPOINT_BYTES_MAX;
+		return !this.#closed && (isDiskBehind || this.#needsSpace || this.#space.isHeldByReader);
 	}
 
 	get isWriteBackBehind(): boolean {
@@ -197,7 +213,7 @@ export class StoreGeneration {
 		const mayGrow = this.#options.defersCommits === true && elapsed < CHECKPOINT_MILLISECONDS_DEFERRED;
 		const usual = mayWait && this.#durable !== null ? CHECKPOINT_MILLISECONDS_MAX : CHECKPOINT_MILLISECONDS;
 		const interval = dirtied >= (mayGrow ? CHECKPOINT_BYTES_DEFERRED : CHECKPOINT_BYTES) ? CHECKPOINT_MILLISECONDS_MIN : usual;
-		return dirtied > 0 && elapsed >= interval;
+		return (dirtied > 0 && elapsed >= interval) || this.#needsSpace;
 	}
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate: CheckpointGate = (proceed) => proceed()): boolean {
@@ -278,6 +294,31 @@ export class StoreGeneration {
 		return path.join(this.#options.directory, SIDE_FILE);
 	}
 
+	/** True if background work has to wait for the pages that a checkpoint makes reusable. */
+	get #needsSpace(): boolean {
+		return this.#space.isSpentForSweep(this.#dirtiedSince() + this.engine.deferredBytes);
+	}
+
+	/** Returns the transaction ID of the oldest reader, which is at most that of the durable checkpoint. */
+	#oldestRead(): number {
+		this.#releaseStaleReaders();
+		return Math.min(this.#durableId, ...this.engine.reads().map(({ transactionId }) => transactionId));
+	}
+
+	get #durableId(): number {
+		return this.#durable?.checkpoint.meta.transactionId ?? 0;
+	}
+
+	#reusableBytes(bytesMax: number): number {
+		const dataFile = path.join(this.#options.directory, DATA_FILE);
+		try {
+			const latest = readNewerMetaPage(this.#descriptor, dataFile);
+			return PAGE_BYTES * countFreePages(this.#descriptor, latest, { before: this.#oldestRead(), pagesMax: bytesMax / PAGE_BYTES });
+		} catch (error) {
+			throw asFreeListFault(error, dataFile);
+		}
+	}
+
 	#dirtiedSince(): number {
 		this.#dirtied += this.engine.takeDirtied();
 		return this.#dirtied;
@@ -289,6 +330,7 @@ export class StoreGeneration {
 		const { meta, release } = this.pinCommit();
 		this.#dirtiedSince();
 		this.#dirtied = 0;
+		this.#space.renew();
 		this.#begunAt = this.#options.now();
 		const durable = this.#durable?.checkpoint ?? null;
 		if (durable !== null && durable.meta.transactionId === meta.transactionId) {
@@ -300,7 +342,7 @@ export class StoreGeneration {
 		return { checkpoint, release };
 	}
 
-	/** Releases the read transactions of dead processes, which block page reuse. Once per checkpoint is enough, since only writes need pages. */
+	/** Releases the read transactions of dead processes, which block page reuse. */
 	#releaseStaleReaders(): void {
 		const reads = this.engine.releaseStaleReaders();
 		if (reads > 0) {
@@ -360,6 +402,11 @@ function restoreCheckpoint(options: GenerationOptions, descriptor: number, check
 	const { oddities } = checkStore({ descriptor, path: dataFile, checkpoint, wholeBytesMax: STORE_WHOLE_CHECK_BYTES_MAX, visit });
 	logAnomalies(options.logger, dataFile, oddities);
 	writeBothMetaPages(descriptor, checkpoint.meta);
+	// The pages beyond the checkpoint are unused. If they have filled the disk, the next checkpoint could not even write its side file.
+	const bytes = (treeRecordsOf(checkpoint.meta).lastPage + 1) * PAGE_BYTES;
+	if ((headroomBytesAt(options.directory) ?? 0) < 0 && fs.fstatSync(descriptor).size > bytes) {
+		fs.ftruncateSync(descriptor, bytes);
+	}
 }
 
 function openEngine(options: GenerationOptions, pinAtOpening: boolean): LmdbEngine {

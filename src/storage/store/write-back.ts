@@ -5,16 +5,14 @@
  * Each *pass* writes the pages that were committed since the previous pass began. base/jobs/write-pace.ts decides how fast.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { FatalError, REBUILD } from '../../base/exit-codes.ts';
 import { HARMLESS_REQUESTS, WritePace, type WriteProgress } from '../../base/jobs/write-pace.ts';
 import type { Executor } from '../../protocol/interfaces/executor.ts';
-import { asDiskFault } from '../fs/durable-files.ts';
+import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { RangeWriter } from '../fs/range-writer.ts';
 import type { LmdbEngine } from '../lmdb/engine.ts';
 import { type MetaPage, readNewerMetaPage } from '../lmdb/meta-page.ts';
-import { PageDamage } from '../lmdb/page.ts';
 import { PAGE_BYTES } from '../lmdb/views.ts';
-import { findWrittenPages, type PageRun } from '../lmdb/written-pages.ts';
+import { asFreeListFault, findWrittenPages, type PageRun } from '../lmdb/written-pages.ts';
 import { runJob } from './jobs.ts';
 
 export interface WriteBackPorts {
@@ -23,6 +21,9 @@ export interface WriteBackPorts {
 	readonly descriptor: number;
 	readonly engine: LmdbEngine;
 	readonly executor: Executor;
+	readonly logger: Logger;
+	/** No pass runs while this is true, because the store is waiting for checkpoints to release space. */
+	readonly isSpaceLow: () => boolean;
 }
 
 /** Cloud disks count a request of up to 256 KiB as one operation. */
@@ -112,7 +113,7 @@ export class WriteBack {
 	/** Resolves to false if there was too little to write. */
 	async #maybeRunPass(): Promise<boolean> {
 		const written = this.#written;
-		if (written === null || this.#isStopped) {
+		if (written === null || this.#isStopped || this.#ports.isSpaceLow()) {
 			return false;
 		}
 		const requests = this.#requestsSince(written.meta);
@@ -143,7 +144,13 @@ export class WriteBack {
 		const all = { lo: (requests[0] as PageRun).lo, hi: (requests.at(-1) as PageRun).hi };
 		for (const { lo, hi } of hasLaterCommits && requests.length < HARMLESS_REQUESTS ? requests : [all]) {
 			const isSupported = await this.#writer.write({ offset: lo * PAGE_BYTES, bytes: (hi - lo) * PAGE_BYTES });
-			this.#isStopped ||= !isSupported;
+			if (!isSupported) {
+				// Only Linux has the call.
+				const level = process.platform === 'linux' ? 'warn' : 'debug';
+				this.#ports.logger.log(level, "sync_file_range is refused or unavailable; the store's checkpoints may delay writes on a slow disk");
+				this.#isStopped = true;
+				return;
+			}
 		}
 	}
 
@@ -152,10 +159,7 @@ export class WriteBack {
 		try {
 			return findWrittenPages(descriptor, { before, after: this.#readLatest() }).flatMap(splitIntoRequests);
 		} catch (error) {
-			if (error instanceof PageDamage) {
-				throw new FatalError('store_damaged', `store: ${dataFile}: ${error.message}; ${REBUILD}`, { cause: error });
-			}
-			throw asDiskFault(error, `reading the free list of ${dataFile}`);
+			throw asFreeListFault(error, dataFile);
 		}
 	}
 }

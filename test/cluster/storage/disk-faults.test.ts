@@ -11,7 +11,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
-import { delay, eventually } from '../../support/eventually.ts';
+import { delay } from '../../support/eventually.ts';
 import { isFullForm } from '../../support/full-form.ts';
 import { PutWorkload } from '../../support/loads/put-workload.ts';
 import { RegisterLoad } from '../../support/loads/register-load.ts';
@@ -100,7 +100,7 @@ test('storage: a failing disk: the first error ends the member with the document
 	faults.close();
 });
 
-test('storage: a sandbox that forbids sync_file_range: the member tries it once, and works without it', async () => {
+test('storage: a sandbox that forbids sync_file_range: the member tries it once, logs that, and works without it', async () => {
 	const dataDir = path.join(makeTempDirectory('sandbox'), 'm1');
 	const faults = new DiskFaults(dataDir);
 	faults.begin({ kind: 'refuse', calls: ['writeBack', 'writeBackProbe'], argument: ERRNO.EPERM });
@@ -108,7 +108,7 @@ test('storage: a sandbox that forbids sync_file_range: the member tries it once,
 	for (let i = 0; i < 30; i++) {
 		await member.client.put(`key-${i}`, randomBytes(2 ** 19).toString('base64'));
 	}
-	await eventually(async () => (faults.hits > 0 ? true : null), { what: 'the first call' });
+	await member.waitForLog('sync_file_range is refused');
 	member.client.close();
 	await member.stop();
 	assert.deepEqual([(await member.ended).code, faults.hits], [0, 1]);

@@ -84,6 +84,14 @@ export const DURABILITY: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 1.5, placement: 'own' },
 		},
+		'little-space': {
+			shows:
+				'stores of 50 and 500 MB with 30 and 15 MiB free: compactions, deletions and lease expiry finish, also across a kill; a directory on which 0.7.0 keeps exiting starts',
+			files: ['test/cluster/storage/little-space.test.ts'],
+			environment: { STORE_MEGABYTES: '50,500', FREE_MIB: '30,15' },
+			inBothPlacements: true,
+			release: { minutes: 3, placement: 'own', environment: { STORE_MEGABYTES: '50', FREE_MIB: '15' } },
+		},
 		'one-bad-disk': {
 			shows:
 				'a follower or leader with 200 MB free or with a frozen disk, on real mounts: writes through the other members succeed, and its own clients get errors',

@@ -9,6 +9,7 @@ import { assert, must } from '../../../base/assert.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { asFatalFault, fsyncDirectory } from '../../fs/durable-files.ts';
 import { fdatasyncCall, fdatasyncNow } from '../../fs/fsync.ts';
+import { freeBytesAt } from '../../fs/full-disk.ts';
 import { heldPath } from '../../fs/held-directories.ts';
 import { inheritOwner } from '../../fs/owner.ts';
 import { damaged } from '../damage.ts';
@@ -91,6 +92,10 @@ export class WalFiles implements SegmentFiles {
 
 	list(): readonly Segment[] {
 		return [...this.#segments.values()].sort((a, b) => a.id - b.id);
+	}
+
+	freeBytes(): number | null {
+		return freeBytesAt(heldPath(this.#directory));
 	}
 
 	prepare(bytes: number): void {

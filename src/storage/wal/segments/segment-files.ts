@@ -12,6 +12,8 @@ export interface Segment {
 export interface SegmentFiles {
 	/** Returns the complete segments, ordered by ID. A segment that was still being prepared when the process ended is discarded. */
 	list(): readonly Segment[];
+	/** The free disk space. It counts as unlimited if this method is absent or returns null. */
+	freeBytes?(): number | null;
 	/** Starts preparing a new segment. Only one can be in preparation at a time. list() omits the segment until fill() completes it. */
 	prepare(bytes: number): void;
 	/**

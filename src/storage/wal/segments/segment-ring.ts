@@ -1,6 +1,8 @@
 /**
  * Rotates and reuses WAL segments: spare (ready for writing) -> active -> full -> migrated to LMDB -> spare. It also decides when to preallocate a
  * segment, so that a spare is ready when the active one fills. A nearly idle member keeps a single small segment.
+ *
+ * Preallocation must not take the space that deletions need. On a nearly full disk, a segment is created only for a waiting record, and is smaller.
  */
 import { assert, must } from '../../../base/assert.ts';
 import type { RecoveredWal, UsedSegment } from './recovery.ts';
@@ -27,6 +29,8 @@ const SPARES_MIN = 2;
 const SEGMENTS_EXTRA = 2;
 const SEGMENTS_MAX_FLOOR = SPARES_MIN + 2;
 const SEGMENT_ALIGNMENT = 4_096;
+/** The share of the free space that a segment gets if the disk has no space for a full-size one. */
+const SMALL_SEGMENT_SHARE = 1 / 4;
 
 export class SegmentRing {
 	readonly #options: RingOptions;
@@ -110,7 +114,7 @@ export class SegmentRing {
 	get wantsSpare(): boolean {
 		const isInUse =
 			this.#full.length > 0 || this.#spares.length > 0 || this.#active.generation > 1 || this.#active.end >= this.#options.prepareAtBytes;
-		return this.#isPreparing || (isInUse && this.#largeSpares < SPARES_MIN && this.#count < this.#segmentsMax);
+		return (this.#isPreparing || (isInUse && this.#largeSpares < SPARES_MIN && this.#count < this.#segmentsMax)) && this.#hasSpace;
 	}
 
 	/** Runs one slice of preallocation. */
@@ -138,13 +142,24 @@ export class SegmentRing {
 		return this.#spares.filter(({ bytes }) => bytes >= this.#options.segmentBytes).length;
 	}
 
+	get #freeBytes(): number {
+		return this.#files.freeBytes?.() ?? Number.POSITIVE_INFINITY;
+	}
+
+	/** True if preallocation leaves at least the size of a segment free. */
+	get #hasSpace(): boolean {
+		return this.#freeBytes >= (this.#isPreparing ? 1 : 2) * this.#options.segmentBytes;
+	}
+
 	get #count(): number {
 		return 1 + this.#full.length + this.#spares.length;
 	}
 
 	#begin(bytes: number): void {
 		if (!this.#isPreparing) {
-			this.#files.prepare(segmentBytesFor(bytes, this.#options.segmentBytes));
+			const { segmentBytes } = this.#options;
+			const smallBytes = Math.max(bytes, Math.min(segmentBytes, SMALL_SEGMENT_SHARE * this.#freeBytes));
+			this.#files.prepare(this.#hasSpace ? segmentBytesFor(bytes, segmentBytes) : segmentBytesFor(smallBytes, SEGMENT_ALIGNMENT));
 			this.#isPreparing = true;
 		}
 	}

@@ -247,6 +247,19 @@ test('store: checkpoint: applying waits while the environment must not be writte
 	assert.equal(harness.lastApplied()?.upTo, 2);
 });
 
+test('store: checkpoint: a batch stops at the entry after which the environment must not be written, and resumes there', () => {
+	const harness = StoreHarness.bootstrapped(1);
+	let checks = 0;
+	Object.defineProperty(harness.environment, 'mustWait', { get: () => ++checks === 2 });
+	harness.apply([putCommand('a'), putCommand('b'), putCommand('c')]);
+	harness.actor.endIteration();
+	harness.actor.endIteration();
+	assert.deepEqual(
+		harness.all('applied').map(({ upTo }) => upTo),
+		[2, 4],
+	);
+});
+
 function compactBody(revision: number, physical = false): Uint8Array {
 	return pb.CompactionRequest.encode({ revision: revision as never, physical }).finish();
 }

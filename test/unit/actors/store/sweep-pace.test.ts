@@ -32,13 +32,14 @@ const INTERVAL_TICKS = 200;
 const REVISIONS = 4_000;
 
 /** Compacts the history of one interval. Returns the ticks that the sweep takes with unlimited CPU time, beside one write in each tick. */
-function ticksToSweep({ physical = false, hasWriter = true, change = (_store) => {} }) {
+function ticksToSweep({ physical = false, proposal = {}, hasWriter = true, change = (_store) => {} }) {
 	const store = StoreHarness.bootstrapped();
 	store.apply(new Array(REVISIONS).fill(PUT));
 	for (let tick = 0; tick < INTERVAL_TICKS; tick++) {
 		store.actor.tick();
 	}
-	store.applyCommand(COMMAND_KIND.compact, pb.CompactionRequest.encode({ revision: REVISIONS, physical }).finish());
+	store.apply([command({ kind: COMMAND_KIND.compact, body: pb.CompactionRequest.encode({ revision: REVISIONS, physical }).finish(), ...proposal })]);
+	store.actor.endIteration();
 	change(store);
 	let ticks = 0;
 	for (; isSweepPending(store.engine.read(readStoreState)) && ticks < REVISIONS; ticks++) {
@@ -63,6 +64,7 @@ test('sweep: it runs at full speed a second after the last write', () => {
 
 const URGENT = {
 	'a physical compaction': { physical: true },
+	'a physical compaction that another member proposed': { physical: true, proposal: { origin: { slot: 7, boot: 7, requestId: requestId(0, 1) } } },
 	'a defragmentation': { change: ({ actor }) => actor.receive({ kind: 'query', topic: 'defragment', requestId: requestId(0, 9), about: 0 }) },
 	'a store near its quota': { change: ({ quota }) => Object.assign(quota, { quotaBytes: 2 ** 20 }) },
 };

@@ -50,3 +50,21 @@ test('WAL: segment ring: a record is not overwritten for at least 64 MiB, even i
 	}
 	assert.ok(least >= 64, `overwritten after only ${least} MiB`);
 });
+
+function fullRingWith(freeBytes: number): SegmentRing {
+	const files = { ...sizeOnlyFiles(), freeBytes: () => freeBytes };
+	const ring = new SegmentRing(walOptions(1), files, { used: [], spares: [prepareFirst(files, MIB)], migrateAt: 0, tail: null });
+	ring.advance(MIB);
+	return ring;
+}
+
+test('WAL: segment ring: no spare is preallocated on a nearly full disk', () => {
+	assert.deepEqual([fullRingWith(30 * MIB).wantsSpare, fullRingWith(100 * MIB).wantsSpare], [false, true]);
+});
+
+test('WAL: segment ring: a waiting record gets a segment that fits on a nearly full disk', () => {
+	const ring = fullRingWith(16 * MIB);
+	ring.prepareNow(MIB);
+	ring.rotate(MIB);
+	assert.equal(ring.active.bytes, 4 * MIB);
+});
