@@ -102,6 +102,8 @@ interface PinnedCheckpoint {
 /** A checkpoint that is being fsynced in the background. It is superseded when a later, synchronous checkpoint becomes durable. */
 interface RunningCheckpoint {
 	readonly pinned: PinnedCheckpoint;
+	/** The page bytes dirtied since the previous checkpoint started. */
+	readonly dirtied: number;
 	superseded: boolean;
 }
 
@@ -192,7 +194,10 @@ export class StoreGeneration {
 
 	get mustWait(): boolean {
 		const dirtied = this.#dirtiedSince();
-		return (this.#running !== null && dirtied > BEYOND_CHECKPOINT_BYTES_MAX) || this.#space.isSpent(dirtied + this.engine.deferredBytes);
+		const running = this.#running;
+		// One entry can exceed the budget by far. On a nearly full disk, the next one therefore waits until that checkpoint has finished.
+		const isBehind = running !== null && (dirtied > BEYOND_CHECKPOINT_BYTES_MAX || (this.#space.isSpent(running.dirtied) && this.#space.isLow));
+		return isBehind || this.#space.isSpent(dirtied + this.engine.deferredBytes);
 	}
 
 	get sweepMustWait(): boolean {
@@ -218,11 +223,12 @@ export class StoreGeneration {
 
 	startCheckpoint(point: AppliedPoint, done: (point: AppliedPoint) => void, gate: CheckpointGate = (proceed) => proceed()): boolean {
 		assert(!this.#closed, 'checkpoint of a closed generation');
+		const dirtied = this.#dirtiedSince() + this.engine.deferredBytes;
 		const pinned = this.#running === null ? this.#pinLatest(point) : null;
 		if (pinned === null) {
 			return false;
 		}
-		this.#running = { pinned, superseded: false };
+		this.#running = { pinned, dirtied, superseded: false };
 		void this.#fsyncInBackground(this.#running, done, gate);
 		return true;
 	}
