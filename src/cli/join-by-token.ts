@@ -16,8 +16,8 @@ import { hasJoined, JOINED_CERTIFICATES, writeJoined } from '../storage/data-dir
 import { IDENTITY_FILE } from '../storage/data-dir/member-identity.ts';
 
 const TIMEOUT_MILLISECONDS = 10_000;
-/** Enough for two CA files and two revocation lists of 4 MiB each, encoded as PEM. */
-const RESPONSE_BYTES_MAX = 24 * 2 ** 20;
+/** Enough for two CA files of 4 MiB and two revocation lists of 16 MiB, encoded as PEM. */
+const RESPONSE_BYTES_MAX = 64 * 2 ** 20;
 const ADDRESSES_MAX = 32;
 
 /** Adds the settings received with a join token to the configuration. Returns it unchanged if the member does not use a token. */

@@ -5,20 +5,10 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../base/exit-codes.ts';
 import { reasonOf } from '../base/reason.ts';
-import {
-	AUTHORITY,
-	isIssuedBy,
-	noteIssued,
-	REVOCATIONS,
-	readAuthority,
-	readBlock,
-	renew,
-	revokedSerials,
-	serialsOf,
-	validFor,
-} from '../net/tls/authority.ts';
-import { normalizeSerial } from '../net/tls/certificate-rules.ts';
+import { AUTHORITY, noteIssued, REVOCATIONS, readAuthority, readBlock, renew, revokedSerials, serialsOf, validFor } from '../net/tls/authority.ts';
+import { isIssuedBy } from '../net/tls/trusted-issuers.ts';
 import type { CertifiedKey } from '../net/tls/x509-library.ts';
+import { normalizeSerial } from '../net/trust/revocation-list.ts';
 import { isMissing } from '../storage/fs/durable-files.ts';
 import { type PkiArguments, readPkiArguments } from './arguments/pki.ts';
 import { replaceCertificate } from './certificate-file.ts';

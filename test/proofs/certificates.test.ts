@@ -15,6 +15,7 @@ import { TlsMaterial } from '../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../src/protocol/interfaces/logger.ts';
 import { FastLink } from '../../src/proxy/upstream/fast-link.ts';
 import { SourceClient } from '../../src/services/migration/source.ts';
+import { ALLOW_LISTS } from '../support/certificates/allow-lists.ts';
 import { configOf, peerFlags } from '../support/certificates/peer-config.ts';
 import {
 	ALL_ANCHORS_FILE,
@@ -60,14 +61,18 @@ function useMembers(): ReturnType<typeof startMembers> {
 	return cluster;
 }
 
-async function startMembers(shapes: readonly Shape[], program: Command): Promise<readonly [Member, ...Member[]]> {
+async function startMembers(shapes: readonly Shape[], program: Command, more = {}): Promise<readonly [Member, ...Member[]]> {
 	const names = shapes.map((_, i) => `m${i}`);
 	const plaintext = await makeAddresses(names, makeTempDirectory('certificates'));
 	const all = plaintext.map((each) => ({ ...each, clientUrl: toHttps(each.clientUrl), peerUrl: toHttps(each.peerUrl) }));
 	const isEtcd = program.args.length === 0;
 	const started = all.map((addresses, i) => {
 		const flags = { ...securityFlags(filesOf(shapes[i] as Shape), ALL_ANCHORS_FILE), 'client-crl-file': CRL_FILE, 'peer-crl-file': CRL_FILE };
-		const spec = clusterSpec(addresses, { flags: { ...flags, 'heartbeat-interval': '500', 'election-timeout': '5000' } }, formatInitialCluster(all));
+		const spec = clusterSpec(
+			addresses,
+			{ flags: { ...flags, ...more, 'heartbeat-interval': '500', 'election-timeout': '5000' } },
+			formatInitialCluster(all),
+		);
 		const args = spec.args.slice(quorateCommand([]).args.length).filter((arg) => !(isEtcd && /^--(placement|api-lanes)=/.test(arg)));
 		const isReady = isEtcd ? (line: string) => line.includes('serving client traffic') : spec.isReady;
 		return new Member({ ...spec, command: program.command, args: [...program.args, ...args], isReady }, addresses);
@@ -189,6 +194,21 @@ test('certificates: etcd and etcdctl give the results that the shapes state', as
 	await etcd.kill();
 	const server = unexpected(await verdictsOfCtl({ command: await buildEtcdctl(), args: [] }), 'server', 'etcd');
 	assert.deepEqual({ client, peer, server }, { client: [], peer: [], server: [] });
+});
+
+test("certificates: etcd's peer port gives the results that the allow-list cases state", async () => {
+	for (const { option, value, cases } of ALLOW_LISTS) {
+		const [etcd] = await startMembers([GOOD], { command: await buildEtcd(), args: [] }, { [option]: value });
+		for (const shape of cases) {
+			const { response } = await callTls(Number(new URL(etcd.peerUrl).port), {
+				...identityOf(shape),
+				rejectUnauthorized: false,
+				ALPNProtocols: ['http/1.1'],
+			});
+			assert.equal(response.startsWith('HTTP/1.1 '), shape.kind === 'valid', shape.name);
+		}
+		await etcd.kill();
+	}
 });
 
 test('certificates: 6b736ae3 accepted every tolerated shape, and only revoked certificates are newly rejected', async () => {

@@ -6,8 +6,7 @@ import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { Agent, buildConnector, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
 import type { TrustAnchors } from '../trust/anchors.ts';
-import { anchorsOf, useAnchors } from '../trust/dial.ts';
-import { withSystemCas } from '../trust/system-cas.ts';
+import { anchorsOf, useAnchors, withDialDefaults } from '../trust/dial.ts';
 
 export { type buildConnector, Client, type Dispatcher, Pool } from 'undici';
 
@@ -55,7 +54,7 @@ export class HttpClient {
 		if (!/^https?:$/.test(url.protocol)) {
 			throw new Error(`Protocol "${url.protocol}" not supported. Expected "http:"`);
 		}
-		const connect = (url.protocol === 'https:' ? withSystemCas(tls) : {}) as NonNullable<ProxyAgent.Options['requestTls']>;
+		const connect = (url.protocol === 'https:' ? withDialDefaults(tls) : {}) as NonNullable<ProxyAgent.Options['requestTls']>;
 		const options = { allowH2: false, connections: 1, connectTimeout: timeoutMs, keepAliveTimeout: KEEP_ALIVE_MILLISECONDS };
 		const direct = makeConnector({ ...connect, timeout: timeoutMs, anchors: url.protocol === 'https:' ? anchorsOf(tls) : null });
 		// Like curl, send http requests to the proxy without a CONNECT tunnel. https requests are always tunneled.

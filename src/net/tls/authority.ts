@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { BoundedMap } from '../../base/bounded-map.ts';
 import { MILLISECONDS_PER_DAY } from '../../base/duration.ts';
 import { parseObject } from '../../base/json.ts';
-import { normalizeSerial } from './certificate-rules.ts';
+import { normalizeSerial, readRevokedSerials } from '../trust/revocation-list.ts';
 import { cleanPem, readPem } from './lenient-pem.ts';
+import { isIssuedBy } from './trusted-issuers.ts';
 import type { CertifiedKey, Validity } from './x509-library.ts';
 
 export const AUTHORITY = 'ca';
@@ -89,13 +90,7 @@ function readIssued(directory: string): readonly Issued[] {
 
 export async function revokedSerials(directory: string): Promise<ReadonlySet<string>> {
 	const path = join(directory, REVOCATIONS);
-	const { readRevokedSerials } = await loadLibrary();
 	return existsSync(path) ? readRevokedSerials(cleanPem(readFileSync(path))) : new Set();
-}
-
-/** Verifies the signature, not just the issuer name. */
-export function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
-	return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
 /** Issues a new certificate for the same name and key. Throws if the old one is revoked or was not issued by this CA. */

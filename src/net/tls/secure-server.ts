@@ -3,18 +3,21 @@
  * checks. A rejected connection is logged and closed before any data is read. HTTP is set up in net/listeners/listener.ts.
  */
 
-import type { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { createServer, type DetailedPeerCertificate, type Server, type TLSSocket } from 'node:tls';
+import { X509Certificate } from 'node:crypto';
+import { createServer, type Server, type Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { canonicalAddress } from '../../base/ip-address.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { SYSTEM_LOOKUPS } from '../lookups.ts';
 import type { TlsAcceptor } from '../protocol-sniffer.ts';
 import { hasUnsupportedCurve, UNSUPPORTED_CURVE } from '../trust/curves.ts';
-import { keepPresentedChains, takePresentedChain } from '../trust/presented-chain.ts';
-import { refusalOfAddress, refusalOfChain, refusalOfPresented } from './certificate-rules.ts';
+import { serialOfCertificate } from '../trust/revocation-list.ts';
+import { refusalOfAddress, refusalOfNames, refusalOfSerials } from './certificate-rules.ts';
 import { RefusalLog, type Refused } from './refusal-log.ts';
+import { commonNameOf, setIssuerNames } from './secure-socket.ts';
+import { type PresentedChain, startHandshake } from './server-handshake.ts';
 import type { LoadedTls, TlsMaterial } from './tls-material.ts';
+import type { TrustedIssuers } from './trusted-issuers.ts';
 
 export type AcceptAnonymous = (socket: TLSSocket, decline: () => void) => void;
 
@@ -55,23 +58,7 @@ export function makeSecureServer(
 		ports.refused?.(refused);
 	};
 	let loaded = material.current();
-	const server = createTlsServer(material, loaded, options);
-	// Must run before Node's own listener, which starts the handshake.
-	server.prependListener('connection', (socket: Socket) => {
-		// Makes Node cache the address, which is otherwise unavailable after the connection closes.
-		void socket.remoteAddress;
-		// The TLS socket inherits this. A client that gives up during the handshake would otherwise hold the connection until the timeout.
-		socket.allowHalfOpen = false;
-		const now = material.current();
-		if (now !== loaded) {
-			loaded = now;
-			server.setSecureContext(now.server);
-		}
-	});
-	server.on('secureConnection', (socket) => {
-		// Never removed, so that a socket error cannot become an uncaught exception. The server that takes over adds its own listener.
-		socket.on('error', () => {});
-		socket.allowHalfOpen = true;
+	const completed = (socket: TLSSocket, presented: PresentedChain | null): void => {
 		const refuse = (reason: string): void => {
 			report({ ...clientOf(socket), reason });
 			socket.destroy();
@@ -80,7 +67,6 @@ export function makeSecureServer(
 			ports.accept(socket);
 			return;
 		}
-		const presented = takePresentedChain(socket);
 		const check = async (): Promise<void> => {
 			const refusal = await verifyClient(socket, presented, material, loaded).catch(
 				(error) => `cannot read the client certificate: ${String(error)}`,
@@ -91,13 +77,24 @@ export function makeSecureServer(
 				ports.accept(socket);
 			}
 		};
-		if (presented.length === 0 && options.acceptAnonymous !== undefined) {
+		if (presented === null && options.acceptAnonymous !== undefined) {
 			options.acceptAnonymous(socket, () => void check());
 		} else {
 			void check();
 		}
+	};
+	const server: Server = createServer((raw: Socket) => {
+		// Makes Node cache the address, which is otherwise unavailable after the connection closes.
+		void raw.remoteAddress;
+		loaded = material.current();
+		const rules = { requestCert: material.settings.requiresCertificate, handshakeTimeout: HANDSHAKE_MILLISECONDS };
+		startHandshake(
+			raw,
+			{ ...rules, secureContext: loaded.listening, ALPNProtocols: [...options.protocols] },
+			{ completed, failed: (socket, error) => server.emit('tlsClientError', error, socket) },
+		);
 	});
-	server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+	server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
 		// A client that just disconnects, such as a load balancer's health check, is not logged.
 		if (error.code !== CONNECTION_RESET) {
 			report({ ...clientOf(socket), reason: ERROR_MESSAGES[error.code ?? ''] ?? reasonOf(error) });
@@ -116,48 +113,52 @@ export function acceptorOf(server: Server, isTlsOnly: boolean): TlsAcceptor {
 	};
 }
 
-function createTlsServer({ settings }: TlsMaterial, loaded: LoadedTls, { protocols }: SecureServerOptions): Server {
-	const server = createServer({
-		...loaded.server,
-		ALPNProtocols: [...protocols],
-		requestCert: settings.requiresCertificate,
-		// verifyClient decides, because Node would close a rejected connection without reporting why.
-		rejectUnauthorized: false,
-		handshakeTimeout: HANDSHAKE_MILLISECONDS,
-	});
-	if (settings.requiresCertificate && settings.crlFile !== '') {
-		keepPresentedChains(server);
-	}
-	return server;
-}
-
 async function verifyClient(
 	socket: TLSSocket,
-	presented: readonly X509Certificate[],
+	presented: PresentedChain | null,
 	{ settings }: TlsMaterial,
-	{ revoked, anchors }: LoadedTls,
+	loaded: LoadedTls,
 ): Promise<string | null> {
-	const [certificate] = presented;
-	if (certificate === undefined) {
+	if (presented === null) {
 		return 'the client certificate is missing';
 	}
-	if (hasUnsupportedCurve(certificate)) {
-		return `the client certificate was rejected: ${UNSUPPORTED_CURVE}`;
-	}
-	const untrusted = socket.authorized ? null : anchors.refusalOf(presented, { usage: 'clientAuth', now: Date.now() });
-	if (untrusted !== null) {
-		const code = String(socket.authorizationError);
-		return `the client certificate was rejected: ${code === UNSPECIFIED_CODE ? untrusted : `${code} (${untrusted})`}`;
-	}
-	// Unless OpenSSL has found a root, Node's search for the issuers may never end, because two CAs may have signed each other.
-	const chain = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate;
-	const refusal = refusalOfPresented(presented, revoked) ?? refusalOfChain(chain, settings, revoked);
-	const { remoteAddress } = socket;
-	// Unix socket clients have no address.
-	if (refusal !== null || !settings.checksAddress || remoteAddress === undefined) {
+	const { leaf, errorCode } = presented;
+	const refusal = refusalOfChain(presented, loaded) ?? refusalOfNames(leaf, settings);
+	if (refusal !== null) {
 		return refusal;
 	}
-	return refusalOfAddress(certificate, remoteAddress, SYSTEM_LOOKUPS);
+	if (errorCode === null) {
+		provideIssuerNames(socket, loaded.issuers);
+	}
+	const { remoteAddress } = socket;
+	// Unix socket clients have no address.
+	return settings.checksAddress && remoteAddress !== undefined ? refusalOfAddress(leaf, remoteAddress, SYSTEM_LOOKUPS) : null;
+}
+
+function refusalOfChain({ leaf, others, errorCode }: PresentedChain, { anchors, issuers, revoked }: LoadedTls): string | null {
+	if (hasUnsupportedCurve(leaf)) {
+		return `the client certificate was rejected: ${UNSUPPORTED_CURVE}`;
+	}
+	if (errorCode === null && revoked.size === 0) {
+		return null;
+	}
+	const [sent, now] = [others(), Date.now()];
+	const untrusted = errorCode === null ? null : anchors.refusalOf([leaf, ...sent], { usage: 'clientAuth', now });
+	if (untrusted !== null) {
+		return `the client certificate was rejected: ${errorCode === UNSPECIFIED_CODE ? untrusted : `${errorCode} (${untrusted})`}`;
+	}
+	const serials = [leaf, ...(errorCode === null ? issuers.above(leaf, now) : [])].map(({ serialNumber }) => serialNumber);
+	// As in etcd, every certificate that a client has sent counts, even one that is not needed for the chain.
+	return refusalOfSerials([...serials, ...sent.map(serialOfCertificate)], revoked);
+}
+
+/** The leaf is parsed again on demand, so that an open connection keeps no copy of it. */
+function provideIssuerNames(socket: TLSSocket, issuers: TrustedIssuers): void {
+	setIssuerNames(socket, () =>
+		issuers
+			.above(new X509Certificate(socket.getPeerCertificate().raw), Date.now())
+			.flatMap((issuer) => (hasUnsupportedCurve(issuer) ? [] : (commonNameOf(issuer.toLegacyObject()) ?? []))),
+	);
 }
 
 function clientOf(socket: TLSSocket): { readonly remote: string; readonly serverName: string } {

@@ -1,12 +1,12 @@
 /**
  * Loads and hot-reloads certificates, keys, CAs and revocation lists (CRLs). As in etcd, the files are checked before each handshake, so rotation
- * needs no restart and does not affect open connections. If the new files are unusable, the error is logged and the old ones stay in use.
+ * needs no restart and does not affect open connections. Each key pair, the CA file and the CRL is a part that reloads separately.
+ * If a part's new files are unusable, the error is logged and its old content stays in use.
  */
 import { constants, X509Certificate } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import {
 	type ConnectionOptions,
-	checkServerIdentity,
 	createSecureContext,
 	type DetailedPeerCertificate,
 	getCACertificates,
@@ -20,51 +20,63 @@ import { reasonOf } from '../../base/reason.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { TrustAnchors } from '../trust/anchors.ts';
+import { checkDialedHost } from '../trust/host-names.ts';
+import { readRevokedSerials } from '../trust/revocation-list.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
-import { NO_ALTERNATIVE_NAME, refusalOfChain } from './certificate-rules.ts';
+import { NO_ALTERNATIVE_NAME, refusalOfNames, refusalOfSerials, serialsOfChain } from './certificate-rules.ts';
 import { cleanPem, type PemBlock, readPem } from './lenient-pem.ts';
+import { Part, TlsFileError } from './material-part.ts';
+import { TrustedIssuers } from './trusted-issuers.ts';
 
 export interface LoadedTls {
 	/** For listeners. */
 	readonly server: SecureContextOptions;
+	readonly listening: SecureContext;
 	/** For dialing. */
 	readonly dial: SecureContext;
 	/** The certificates of the CA file. */
 	readonly anchors: TrustAnchors;
+	readonly issuers: TrustedIssuers;
 	readonly revoked: ReadonlySet<string>;
 	/** The earliest expiry of our certificates, in Unix milliseconds. */
 	readonly notAfter: number;
 	readonly hasAlternativeNames: boolean;
 }
 
-type ReadRevoked = (file: Uint8Array) => ReadonlySet<string>;
+interface KeyPair {
+	readonly cert: Buffer;
+	readonly key: Buffer;
+}
+
+interface Parts {
+	readonly own: Part<KeyPair & Pick<LoadedTls, 'notAfter' | 'hasAlternativeNames'>>;
+	readonly dialing: Part<KeyPair | null>;
+	readonly authorities: Part<Pick<SecureContextOptions, 'ca'> & Pick<LoadedTls, 'anchors' | 'issuers'>>;
+	readonly revoked: Part<ReadonlySet<string>>;
+}
 
 /** The first byte of a certificate or key in DER. */
 const DER_SEQUENCE = 0x30;
 const FILE_BYTES_MAX = 4 * 2 ** 20;
+/** About 250,000 entries with reason codes, in PEM. Each thread that uses TLS keeps the serial numbers. */
+const CRL_BYTES_MAX = 16 * 2 ** 20;
+/** From OpenSSL's ssl.h. net/trust/certificate-message.ts cannot read compressed certificates, which some builds of Node would accept. */
+const SSL_OP_NO_RX_CERTIFICATE_COMPRESSION = 2 ** 33;
 /** As in Go, the TLS 1.3 cipher suites are not configurable. All of them are secure. */
 const TLS13_CIPHERS = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
 
-/** An unusable file. The message starts with the option that names it. */
-class TlsFileError extends Error {
-	override readonly name = 'TlsFileError';
-}
-
 const EXPIRY_WARNING_DAYS = 30;
-const NO_REVOCATIONS: ReadRevoked = () => new Set();
 
 export class TlsMaterial {
 	readonly settings: TlsSettings;
-	readonly #readRevoked: ReadRevoked;
+	readonly #parts: Parts;
 	readonly #logger: Logger;
-	#stamp: string;
 	#loaded: LoadedTls;
 
 	/** Throws FatalError if the files cannot be used. */
 	static async open(settings: TlsSettings, logger: Logger): Promise<TlsMaterial> {
-		const readRevoked = settings.crlFile === '' ? NO_REVOCATIONS : (await import('./x509-library.ts')).readRevokedSerials;
 		try {
-			return new TlsMaterial(settings, readRevoked, logger);
+			return new TlsMaterial(settings, logger);
 		} catch (error) {
 			throw error instanceof TlsFileError ? new FatalError('bad_config', error.message, { cause: error }) : error;
 		}
@@ -75,35 +87,30 @@ export class TlsMaterial {
 		return isSecured(settings) ? TlsMaterial.open(settings, logger) : null;
 	}
 
-	private constructor(settings: TlsSettings, readRevoked: ReadRevoked, logger: Logger) {
+	private constructor(settings: TlsSettings, logger: Logger) {
 		this.settings = settings;
-		this.#readRevoked = readRevoked;
 		this.#logger = logger;
-		this.#stamp = stampOf(settings);
-		this.#loaded = loadTls(settings, readRevoked);
+		this.#parts = openParts(settings);
+		this.#loaded = combine(settings, this.#parts);
 	}
 
 	/** Returns the same object until a file changes. */
 	current(): LoadedTls {
-		const stamp = stampOf(this.settings);
-		if (stamp !== this.#stamp) {
-			this.#stamp = stamp;
-			this.#reload();
+		if (this.#allParts.map((part) => part.maybeReload(this.#logger)).includes(true)) {
+			this.#loaded = combine(this.settings, this.#parts);
+			this.#logger.log('info', 'reloaded changed TLS files', { certFile: this.settings.certFile });
 		}
 		return this.#loaded;
 	}
 
-	#reload(): void {
-		const { certFile } = this.settings;
-		try {
-			this.#loaded = loadTls(this.settings, this.#readRevoked);
-			this.#logger.log('info', 'reloaded changed TLS files', { certFile });
-		} catch (error) {
-			if (!(error instanceof TlsFileError)) {
-				throw error;
-			}
-			this.#logger.log('error', 'cannot use the changed TLS files; keeping the previous ones', { error: error.message });
-		}
+	/** Reports for each configured part whether its present files are unusable. */
+	status(): readonly Pick<Part<unknown>, 'option' | 'isUnusable'>[] {
+		this.current();
+		return this.#allParts.filter(({ paths }) => paths.length > 0);
+	}
+
+	get #allParts(): readonly Part<unknown>[] {
+		return Object.values(this.#parts);
 	}
 }
 
@@ -132,34 +139,50 @@ export function warnOfExpiry(material: TlsMaterial, now: number, logger: Logger)
 	}
 }
 
-/** Returns a string that changes whenever any of the TLS files changes. */
-function stampOf({ certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile }: TlsSettings): string {
-	const paths = [certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile].filter((path) => path !== '');
-	return paths.map(stampOfFile).join(' ');
+/** Throws TlsFileError if any file is invalid or a key does not match its certificate. */
+function openParts(settings: TlsSettings): Parts {
+	const { prefix, certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile } = settings;
+	return {
+		own: new Part(`--${prefix}cert-file`, [certFile, keyFile], (option) => {
+			const pair = readPair(`--${prefix}`, settings);
+			const own = certificatesIn(option, certFile, pair.cert);
+			checkPair(`--${prefix}`, settings, pair);
+			return {
+				...pair,
+				notAfter: Math.min(...own.map(({ validTo }) => Date.parse(validTo))),
+				hasAlternativeNames: own[0]?.subjectAltName !== undefined,
+			};
+		}),
+		dialing: new Part(`--${prefix}client-cert-file`, [dialCertFile, dialKeyFile], () => {
+			const files = { ...settings, certFile: dialCertFile, keyFile: dialKeyFile };
+			return dialCertFile === '' ? null : checkPair(`--${prefix}client-`, files, readPair(`--${prefix}client-`, files));
+		}),
+		authorities: new Part(`--${prefix}trusted-ca-file`, [trustedCaFile], (option): Parts['authorities']['value'] => {
+			if (trustedCaFile === '') {
+				const system = systemAuthorities(settings);
+				return { ca: system ?? undefined, anchors: new TrustAnchors([]), issuers: new TrustedIssuers(system ?? []) };
+			}
+			const ca = readOption(option, trustedCaFile);
+			return { ca, anchors: new TrustAnchors(ca), issuers: new TrustedIssuers(certificatesIn(option, trustedCaFile, ca).map(String)) };
+		}),
+		revoked: new Part(`--${prefix === '' ? 'client-' : prefix}crl-file`, [crlFile], (option) =>
+			crlFile === '' ? new Set<string>() : withFileContext(option, crlFile, () => readRevokedSerials(readOption(option, crlFile, CRL_BYTES_MAX))),
+		),
+	};
 }
 
-/** Throws TlsFileError if any file is invalid or the files do not match each other. */
-function loadTls(settings: TlsSettings, readRevoked: ReadRevoked): LoadedTls {
-	const { prefix, certFile, keyFile, trustedCaFile, crlFile } = settings;
-	const cert = readOption(`--${prefix}cert-file`, certFile);
-	const key = readKey(`--${prefix}key-file`, keyFile);
-	const ca = trustedCaFile === '' ? systemAuthorities(settings) : readOption(`--${prefix}trusted-ca-file`, trustedCaFile);
-	if (ca instanceof Buffer) {
-		certificatesIn(`--${prefix}trusted-ca-file`, trustedCaFile, ca);
-	}
-	const own = certificatesIn(`--${prefix}cert-file`, certFile, cert);
-	const server = { ...contextRules(settings), cert, key, ...(ca === null ? {} : { ca }) };
-	checkPair(`--${prefix}cert-file and --${prefix}key-file`, certFile, server);
-	const dial = dialContext(settings, server);
-	const crlOption = `--${prefix === '' ? 'client-' : prefix}crl-file`;
-	const revoked = crlFile === '' ? new Set<string>() : withFileContext(crlOption, crlFile, () => readRevoked(readOption(crlOption, crlFile)));
+function combine(settings: TlsSettings, { own, dialing, authorities, revoked }: Parts): LoadedTls {
+	const { cert, key, ...facts } = own.value;
+	const { ca, ...trust } = authorities.value;
+	const server = { ...contextRules(settings), cert, key, ca };
 	return {
+		...facts,
+		...trust,
 		server,
-		dial,
-		anchors: new TrustAnchors(ca instanceof Buffer ? ca : []),
-		revoked,
-		notAfter: Math.min(...own.map(({ validTo }) => Date.parse(validTo))),
-		hasAlternativeNames: own[0]?.subjectAltName !== undefined,
+		// Without a session ID context, OpenSSL may fail the handshake of a client that offers a session.
+		listening: createSecureContext({ ...server, sessionIdContext: 'quorate' }),
+		dial: createSecureContext({ ...(settings.isSelfSigned ? server : withSystemCas(server)), ...dialing.value }),
+		revoked: revoked.value,
 	};
 }
 
@@ -174,24 +197,22 @@ function contextRules({ requiresCertificate, minVersion, maxVersion, ciphers }: 
 		minVersion,
 		maxVersion,
 		honorCipherOrder: true,
-		secureOptions: constants.SSL_OP_NO_RENEGOTIATION | (requiresCertificate ? constants.SSL_OP_NO_TICKET : 0),
+		secureOptions: constants.SSL_OP_NO_RENEGOTIATION + (requiresCertificate ? constants.SSL_OP_NO_TICKET + SSL_OP_NO_RX_CERTIFICATE_COMPRESSION : 0),
 		...(ciphers.length === 0 ? {} : { ciphers: [...TLS13_CIPHERS, ...ciphers].join(':') }),
 	};
 }
 
-function dialContext(settings: TlsSettings, server: SecureContextOptions): SecureContext {
-	const { prefix, dialCertFile, dialKeyFile, isSelfSigned } = settings;
-	const trusting = isSelfSigned ? server : withSystemCas(server);
-	if (dialCertFile === '') {
-		return createSecureContext(trusting);
-	}
-	const cert = readOption(`--${prefix}client-cert-file`, dialCertFile);
-	const key = readKey(`--${prefix}client-key-file`, dialKeyFile);
-	return checkPair(`--${prefix}client-cert-file and --${prefix}client-key-file`, dialCertFile, { ...trusting, cert, key });
+/** `stem` is the common start of the two options' names. */
+function readPair(stem: string, { certFile, keyFile }: TlsSettings): KeyPair {
+	return { cert: readOption(`${stem}cert-file`, certFile), key: readKey(`${stem}key-file`, keyFile) };
 }
 
-function checkPair(options: string, path: string, context: SecureContextOptions): SecureContext {
-	return withFileContext(options, path, () => createSecureContext(context));
+function checkPair(stem: string, settings: TlsSettings, pair: KeyPair): KeyPair {
+	// The empty `ca` keeps Node from loading its bundled CAs.
+	withFileContext(`${stem}cert-file and ${stem}key-file`, settings.certFile, () =>
+		createSecureContext({ ...contextRules(settings), ...pair, ca: [] }),
+	);
+	return pair;
 }
 
 function certificatesIn(option: string, path: string, bytes: Buffer): readonly X509Certificate[] {
@@ -223,10 +244,10 @@ function contentHint(blocks: readonly PemBlock[], bytes: Buffer): string {
 	return bytes[0] === DER_SEQUENCE ? '; it appears to be DER, which openssl x509 -inform der (or openssl pkey, for keys) converts to PEM' : '';
 }
 
-function readOption(option: string, path: string): Buffer {
+function readOption(option: string, path: string, bytesMax = FILE_BYTES_MAX): Buffer {
 	const bytes = withFileContext(option, path, () => readFileSync(path));
-	if (bytes.length > FILE_BYTES_MAX) {
-		throw new TlsFileError(`${option}: ${path} has ${bytes.length} bytes, but the limit is ${FILE_BYTES_MAX}`);
+	if (bytes.length > bytesMax) {
+		throw new TlsFileError(`${option}: ${path} has ${bytes.length} bytes, but the limit is ${bytesMax}`);
 	}
 	return cleanPem(bytes);
 }
@@ -239,16 +260,6 @@ function withFileContext<T>(option: string, path: string, work: () => T): T {
 			throw error;
 		}
 		throw new TlsFileError(`${option}: cannot use ${path}: ${reasonOf(error)}`, { cause: error });
-	}
-}
-
-function stampOfFile(path: string): string {
-	try {
-		const { ino, size, mtimeMs, ctimeMs } = statSync(path);
-		return `${ino}/${size}/${mtimeMs}/${ctimeMs}`;
-	} catch (error) {
-		// The next attempt to read the file reports the error.
-		return String(error);
 	}
 }
 
@@ -270,8 +281,11 @@ export function dialOptions(material: TlsMaterial): DialOptions {
 		// Self-signed certificates do not prove a member's identity, so they are not verified.
 		rejectUnauthorized: !settings.isSelfSigned,
 		checkServerIdentity: (host, certificate) => {
-			const refusal = checkHasSan(certificate) ?? refusalOfChain(certificate as DetailedPeerCertificate, settings, revoked);
-			return refusal === null ? checkServerIdentity(host, certificate) : new Error(refusal);
+			const refusal =
+				checkHasSan(certificate) ??
+				refusalOfSerials(serialsOfChain(certificate as DetailedPeerCertificate), revoked) ??
+				refusalOfNames(new X509Certificate(certificate.raw), settings);
+			return refusal === null ? checkDialedHost(host, certificate) : new Error(refusal);
 		},
 	};
 }

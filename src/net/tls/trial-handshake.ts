@@ -6,8 +6,9 @@ import { reasonOf } from '../../base/reason.ts';
 import { SILENT } from '../../protocol/interfaces/logger.ts';
 import { hasUnsupportedCurve, UNSUPPORTED_CURVE } from '../trust/curves.ts';
 import { useAnchors } from '../trust/dial.ts';
+import { alternativeNames, isValidForHost } from '../trust/host-names.ts';
 import { PEM_CERTIFICATE } from '../trust/system-cas.ts';
-import { alternativeNames, isValidForHost, NO_ALTERNATIVE_NAME } from './certificate-rules.ts';
+import { NO_ALTERNATIVE_NAME } from './certificate-rules.ts';
 import { makeSecureServer } from './secure-server.ts';
 import { dialOptions, type LoadedTls, type TlsMaterial } from './tls-material.ts';
 

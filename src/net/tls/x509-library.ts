@@ -1,12 +1,13 @@
 /**
- * Creates X.509 certificates, and creates and parses revocation lists (CRLs). Import this file lazily: it is the only user of @peculiar/x509, which
+ * Creates X.509 certificates and revocation lists (CRLs). Import this file lazily: it is the only user of @peculiar/x509, which
  * takes 100 ms to load. Certificates are verified with Node's own APIs.
  */
 import 'reflect-metadata';
-import { createPrivateKey, randomBytes, type webcrypto } from 'node:crypto';
+import { createPrivateKey, randomBytes, sign, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
-import { normalizeSerial } from './certificate-rules.ts';
+import { must } from '../../base/assert.ts';
+import { childrenOf, elementsIn, encodeElement, TAG } from '../trust/der.ts';
 import { blockOf } from './lenient-pem.ts';
 
 /** A certificate and its key, as PEM. */
@@ -33,7 +34,6 @@ const ORGANIZATION = 'quorate';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const SERIAL_BYTES = 16;
 const PURPOSES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
-const CRL_BLOCK = /-----BEGIN (?:X509 )?CRL-----([\s\S]*?)-----END (?:X509 )?CRL-----/g;
 
 /** Creates a self-signed root CA. */
 export function makeAuthority(commonName: string, validity: Validity): Promise<CertifiedKey> {
@@ -75,22 +75,20 @@ export function makeSelfSigned(request: CertificateRequest): Promise<CertifiedKe
 
 /** Creates a CRL, signed by the CA, that revokes the given hex serial numbers. */
 export async function makeRevocationList(authority: CertifiedKey, serials: Iterable<string>, validity: Validity): Promise<string> {
-	const list = await x509.X509CrlGenerator.create({
-		...(await signerOf(authority)),
-		thisUpdate: validity.notBefore,
-		nextUpdate: validity.notAfter,
-		entries: [...serials].map((serialNumber) => ({ serialNumber, revocationDate: validity.notBefore })),
-	});
-	// OpenSSL and Go do not accept the PEM label that the library writes.
-	return blockOf('X509 CRL', Buffer.from(list.rawData).toString('base64')).text;
+	// The library parses its own output, and rejects more than 10,000 ASN.1 elements. It therefore encodes only the fields before the entries.
+	const empty = await x509.X509CrlGenerator.create({ ...(await signerOf(authority)), thisUpdate: validity.notBefore, nextUpdate: validity.notAfter });
+	const fields = childrenOf(childrenOf(elementsIn(Buffer.from(empty.rawData))[0])[0]).map(({ tag, content }) => encodeElement(tag, [content]));
+	const [algorithm, thisUpdate] = [must(fields[1], 'the algorithm of a CRL'), must(fields[3], 'the date of a CRL')];
+	const entries = [...serials].map((serial) => encodeElement(TAG.sequence, [encodeSerial(serial), thisUpdate]));
+	const signed = encodeElement(TAG.sequence, entries.length === 0 ? fields : [...fields, encodeElement(TAG.sequence, entries)]);
+	const signature = encodeElement(TAG.bitString, [Buffer.of(0), sign('sha256', signed, authority.key)]);
+	return blockOf('X509 CRL', encodeElement(TAG.sequence, [signed, algorithm, signature]).toString('base64')).text;
 }
 
-/** Returns the normalized serial numbers in one or more CRLs, in PEM or DER. Throws if the input is not a CRL. */
-export function readRevokedSerials(file: Uint8Array): ReadonlySet<string> {
-	const text = Buffer.from(file).toString('latin1');
-	const blocks = [...text.matchAll(CRL_BLOCK)].map(([, base64]) => Buffer.from(base64 ?? '', 'base64'));
-	const lists = (blocks.length > 0 ? blocks : [file]).map((bytes) => new x509.X509Crl(Uint8Array.from(bytes)));
-	return new Set(lists.flatMap((list) => list.entries.map(({ serialNumber }) => normalizeSerial(serialNumber))));
+/** A leading zero keeps the number positive. */
+function encodeSerial(hex: string): Buffer {
+	const digits = hex.length % 2 === 0 ? hex : `0${hex}`;
+	return encodeElement(TAG.integer, [Buffer.from(/^[0-7]/.test(digits) ? digits : `00${digits}`, 'hex')]);
 }
 
 /** The certificate is self-signed if `authority` is null. */

@@ -35,12 +35,12 @@ export class TrustAnchors {
 	}
 
 	/** `presented` is what the other side has sent, starting with its own certificate. Returns the reason for rejecting it, or null. */
-	refusalOf(presented: readonly X509Certificate[], purpose: Purpose): string | null {
+	refusalOf(presented: readonly (X509Certificate | Buffer)[], purpose: Purpose): string | null {
 		if (presented.length > CHAIN_MAX) {
 			return `the chain has more than ${CHAIN_MAX} certificates`;
 		}
 		try {
-			const [leaf, ...intermediates] = presented.map(readCertificate);
+			const [leaf, ...intermediates] = presented.map((each) => readCertificate(each instanceof X509Certificate ? each : new X509Certificate(each)));
 			return leaf === undefined ? 'the certificate is missing' : this.#verify({ leaf, intermediates, signaturesLeft: SIGNATURES_MAX }, purpose);
 		} catch (error) {
 			return `a certificate in the chain is malformed: ${reasonOf(error)}`;

@@ -55,7 +55,7 @@ export function refusalOfPath(chain: readonly Certificate[], purpose: Purpose): 
 		const problem =
 			purposeProblemOf(certificate, purpose) ??
 			extensionProblemOf(certificate) ??
-			(depth === 0 ? leafProblemOf(certificate) : issuerProblemOf(certificate, depth - 1, isAnchor)) ??
+			(depth === 0 ? null : issuerProblemOf(certificate, depth - 1, isAnchor)) ??
 			constraintProblemOf(certificate, namesBelow);
 		if (problem !== null) {
 			return `the certificate of ${nameOf(certificate.x509.subject)} ${problem}`;
@@ -117,15 +117,6 @@ function extensionProblemOf({ extensions, alternativeNames }: Certificate): stri
 	const isUnderstood = (id: string): boolean =>
 		id === EXTENSION.alternativeNames ? alternativeNames.some(({ tag }) => KNOWN_NAMES.includes(tag)) : MAY_BE_CRITICAL.includes(id);
 	return [...extensions].some(([id, { isCritical }]) => isCritical && !isUnderstood(id)) ? 'has an unsupported critical extension' : null;
-}
-
-/** The later checks of host names and allowed names would match these names more widely than etcd does. */
-function leafProblemOf({ x509, alternativeNames }: Certificate): string | null {
-	if ((x509.subject?.match(/(^| \+ )CN=/gm) ?? []).length > 1) {
-		return 'has more than one common name';
-	}
-	const names = alternativeNames.filter(({ tag }) => tag === NAME.dns).map(({ content }) => content.toString('latin1'));
-	return names.some((name) => name.replace(/^\*\./, '').includes('*')) ? 'has a wildcard that is not the whole first label of a name' : null;
 }
 
 function issuerProblemOf(certificate: Certificate, casBelow: number, isAnchor: boolean): string | null {

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { TrustAnchors } from './anchors.ts';
 import { hasUnsupportedCurve } from './curves.ts';
+import { checkDialedHost, isValidForHost } from './host-names.ts';
 import { takePresentedChain } from './presented-chain.ts';
 import { recentRefusal, rememberRefusal } from './recent-refusals.ts';
 import { withSystemCas } from './system-cas.ts';
@@ -18,10 +19,16 @@ const NODE_ADVICE = /; if the root CA is installed locally.*/;
 
 /** Like `tls.connect`, with etcd's rules for the certificates in `ca`, and with the system's CAs if there are none. */
 export function dialTls(options: ConnectionOptions): TLSSocket {
-	const socket = connect(withSystemCas(options));
+	const socket = connect(withDialDefaults(options));
 	const host = options.checkServerIdentity === undefined ? options.servername || options.host || 'localhost' : null;
 	useAnchors(socket, anchorsOf(options), host);
 	return socket;
+}
+
+/** Node's own default for `rejectUnauthorized` comes from NODE_TLS_REJECT_UNAUTHORIZED, which would turn off an explicit `ca`. */
+export function withDialDefaults(options: ConnectionOptions): ConnectionOptions {
+	const { rejectUnauthorized, checkServerIdentity = checkDialedHost } = options;
+	return { ...withSystemCas(options), rejectUnauthorized: rejectUnauthorized !== false, checkServerIdentity };
 }
 
 /** Returns null if OpenSSL's result is final. Only OpenSSL applies `crl`, and a `secureContext` overrides `ca`. */
@@ -72,11 +79,10 @@ function verify(socket: TLSSocket, anchors: TrustAnchors, { host, key }: { reado
 	return refusal;
 }
 
-/** Node would also match the common name, which Go does not. */
+/** Node would also match the common name and partial wildcards, which Go does not. */
 function refusalOfHost(leaf: X509Certificate | undefined, host: string | null): string | null {
-	const name = host?.replace(/\.$/, '') ?? null;
-	const isNamed = name === null || isIP(name) !== 0 || leaf?.checkHost(name, { subject: 'never' }) !== undefined;
-	return isNamed ? null : `no subject alternative name matches ${name}`;
+	const isNamed = host === null || isIP(host) !== 0 || (leaf !== undefined && isValidForHost(leaf, host));
+	return isNamed ? null : `no subject alternative name matches ${host}`;
 }
 
 /** Returns the chain in the form of getPeerCertificate, which is an empty object if there is no certificate. */

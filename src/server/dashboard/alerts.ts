@@ -31,6 +31,7 @@ const MILLISECONDS_PER_MINUTE = 60_000;
 const PLANNED_TRANSFERS: ReadonlySet<ElectionState['transfer']> = new Set(['manual', 'priority', 'latency', 'shutdown', 'removal']);
 const RENEWAL_FAILURES = 'quorate_certificate_renewal_failures';
 const RENEWALS_FAILED_MIN = 3;
+const UNUSABLE_TLS_FILE = /^quorate_certificate_file_unusable\{option="(.+)"\} 1$/;
 
 export function findAlerts({ members, causes, floods, now }: AlertInputs): readonly Alert[] {
 	const fresh = members.filter(({ isStale }) => !isStale);
@@ -47,6 +48,7 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 		...down(members, silent),
 		...unreachableFromLeader(states, members, nameOf),
 		...unpatchedAddons(states, nameOf),
+		...unusableTlsFiles(states, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
 		...cpuShortage(members.filter((member) => !silent.includes(member))),
@@ -330,6 +332,20 @@ function frequentElections(states: readonly MemberState[], now: number): readonl
 			remedy: 'compare the maximum RTT with the election timeout, and raise the timeout if they are close',
 		},
 	];
+}
+
+function unusableTlsFiles(states: readonly MemberState[], nameOf: NameOf): readonly Alert[] {
+	return states
+		.map(({ id, metrics }) => ({ id, options: metrics.flatMap((line) => UNUSABLE_TLS_FILE.exec(line)?.[1] ?? []) }))
+		.filter(({ options }) => options.length > 0)
+		.map(({ id, options }) => ({
+			name: 'tlsFilesUnusable',
+			severity: 'critical',
+			member: id,
+			what: `${nameOf(id)} cannot use its changed ${options.join(' and ')}`,
+			cause: 'The member still uses the previous content, and would fail to restart.',
+			remedy: 'repair the file that its log names; no restart is needed',
+		}));
 }
 
 /** Tolerates a few failures, because the first attempts can happen before the other members are running. */

@@ -34,6 +34,13 @@ export function expiryMetrics(certificates: readonly CertificateExpiry[]): reado
 	return values.length === 0 ? [] : [gauge('quorate_certificate_expiry_timestamp_seconds', help, values, 'max')];
 }
 
+/** `option` names a key pair, a CA file or a revocation list. */
+export function tlsFileMetrics(files: readonly { readonly option: string; readonly isUnusable: boolean }[]): readonly Metric[] {
+	const values = files.map(({ option, isUnusable }) => ({ labels: { option }, value: Number(isUnusable) }));
+	const help = '1 if a TLS file has changed and cannot be used, so that its previous content still applies.';
+	return values.length === 0 ? [] : [gauge('quorate_certificate_file_unusable', help, values, 'max')];
+}
+
 /** Compresses on another thread if the client accepts gzip. The page is about 250 kB and is scraped every few seconds. */
 function sendGzipped(request: IncomingMessage, response: ServerResponse, contentType: string, text: string): void {
 	const send = (body: string | Buffer, encoding: { readonly 'Content-Encoding'?: 'gzip' }): void => {

@@ -27,7 +27,7 @@ import type { ServiceContext, ServicePorts } from '../grpc/service-context.ts';
 import { createServices, type MeteredServices } from '../grpc/services.ts';
 import { HealthChecks } from '../http/health-checks.ts';
 import { healthRoutes, versionRoute } from '../http/health-route.ts';
-import { type CertificateExpiry, expiryMetrics, metricsRoute } from '../http/metrics-route.ts';
+import { type CertificateExpiry, expiryMetrics, metricsRoute, tlsFileMetrics } from '../http/metrics-route.ts';
 import type { HttpRoute } from '../http/router.ts';
 import { hasInvitations, type JoinPorts, joinRoute } from '../members/join-route.ts';
 import type { MemberChanges } from '../members/member-changes.ts';
@@ -45,7 +45,7 @@ export interface FrontEndOptions {
 	readonly listenMetricsUrls: readonly string[];
 	/** For https and unixs URLs. */
 	readonly tls: TlsMaterial | null;
-	/** The peer port's certificates, for the expiry metric. */
+	/** The peer port's certificates, for their metrics. */
 	readonly peerTls?: TlsMaterial | null;
 	readonly reusePort: boolean;
 	readonly access: AccessSettings;
@@ -227,7 +227,8 @@ function serviceMetrics({ metered, tenants, overload }: MeteredServices): readon
 }
 
 function certificateMetrics({ tls, peerTls = null }: FrontEndOptions): readonly Metric[] {
-	return expiryMetrics([...expiryOf('client', tls), ...expiryOf('peer', peerTls)]);
+	const files = [tls, peerTls].flatMap((material) => material?.status() ?? []);
+	return [...expiryMetrics([...expiryOf('client', tls), ...expiryOf('peer', peerTls)]), ...tlsFileMetrics(files)];
 }
 
 function trafficOf({ urls, serves }: ListenerOptions): FrontEnd['served'] {

@@ -63,6 +63,20 @@ export const SECURITY: ProveGroup = {
 			programs: [GO],
 			release: { minutes: 4, placement: 'own' },
 		},
+		'handshake-memory': {
+			shows:
+				'in 512 MiB, memory levels off during 20,000 refused handshakes with long chains and 20,000 valid ones with intermediate CAs, while a client at the same address keeps connecting',
+			files: ['test/proofs/handshake-memory.test.ts'],
+			environment: { QUORATE_DIST: '1', HANDSHAKES: '20000' },
+			inBothPlacements: true,
+			release: { minutes: 3, placement: 'own', environment: { HANDSHAKES: '8000' } },
+		},
+		'certificate-fuzz': {
+			shows: 'for ten minutes, no mutation of a certificate, CRL or handshake crashes or hangs a parser, and no altered certificate is trusted',
+			files: ['test/unit/net/trust/fuzz.test.ts'],
+			environment: { FUZZ_SECONDS: '600' },
+			release: { minutes: 0.6, environment: { FUZZ_SECONDS: '30' } },
+		},
 		tenants: {
 			shows:
 				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',

@@ -31,7 +31,8 @@ let serials = 0;
 export function der(tag: number, ...parts: readonly (Buffer | string | readonly number[])[]): Buffer {
 	const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
 	const { length } = content;
-	const longForm = length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+	const digits = [length >> 16, length >> 8, length].filter((digit) => digit > 0);
+	const longForm = [0x80 + digits.length, ...digits];
 	return Buffer.concat([Buffer.from([tag, ...(length < 0x80 ? [length] : longForm)]), content]);
 }
 
@@ -74,9 +75,11 @@ export function forge(issuer: Forged | null, template: Template): Forged {
 	return { pem: `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`, subject, serial, keys };
 }
 
-/** Returns DER, the only form that the latest etcd reads. */
-export function forgeCrl(issuer: Forged, revoked: readonly Forged[]): Buffer {
-	const entries = sequence(...revoked.map(({ serial }) => sequence(serial, timeOf(-1))));
+/** Returns DER, the only form that the latest etcd reads. `fillers` entries with a reason code precede those of `revoked`. */
+export function forgeCrl(issuer: Forged, revoked: readonly Forged[], fillers = 0): Buffer {
+	const reason = sequence(sequence(oid('2.5.29.21'), der(0x04, der(0x0a, [1]))));
+	const others = Array.from({ length: fillers }, (_, i) => sequence(der(0x02, String(i).padStart(16, '0')), timeOf(-1), reason));
+	const entries = sequence(Buffer.concat(others), ...revoked.map(({ serial }) => sequence(serial, timeOf(-1))));
 	return signed(issuer.keys, undefined, (algorithm) => sequence(der(0x02, [1]), algorithm, issuer.subject, timeOf(-1), timeOf(300), entries));
 }
 

@@ -85,12 +85,12 @@ export function shapeNamed(name: string): Shape {
 	return shape;
 }
 
-export function pemOf({ chain, anchors }: Shape): Readonly<Record<'cert' | 'key' | 'ca', string>> {
+export function pemOf({ chain, anchors }: Pick<Shape, 'chain' | 'anchors'>): Readonly<Record<'cert' | 'key' | 'ca', string>> {
 	return { cert: bundleOf(chain), key: chain[0].keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(), ca: bundleOf(anchors) };
 }
 
 /** Writes new files on each call. */
-export function filesOf(shape: Shape): Readonly<Record<'cert' | 'key' | 'ca', string>> {
+export function filesOf(shape: Pick<Shape, 'chain' | 'anchors'>): Readonly<Record<'cert' | 'key' | 'ca', string>> {
 	const { cert, key, ca } = pemOf(shape);
 	return { cert: write(cert), key: write(key), ca: write(ca) };
 }
@@ -210,8 +210,8 @@ function disputedShapes(anchor: Forged): readonly Row[] {
 		['a critical nsCertType', lax, [leaf(anchor, { extensions: { '!2.16.840.1.113730.1.1': der(0x03, [6, 0xc0]) } })]],
 		['a violated policy constraint', lax, policyAfter(0)],
 		['a satisfied policy constraint', unsupported, policyAfter(5)],
-		['two common names', unsupported, [leaf(anchor, { subject: nameOf('one', 'two') })]],
-		['a partial wildcard', unsupported, [leaf(anchor, { extensions: { [NAMES]: sequence(LOOPBACK, der(0x82, 'm*.example.test')) } })]],
+		['two common names', 'valid', [leaf(anchor, { subject: nameOf('one', 'two') })]],
+		['a partial wildcard', 'valid', [leaf(anchor, { extensions: { [NAMES]: sequence(LOOPBACK, der(0x82, 'm*.example.test')) } })]],
 		['an RSA key of 1,024 bits', 'etcdOnly', [leaf(anchor, { keys: generateKeyPairSync('rsa', { modulusLength: 1_024 }) })]],
 	];
 }
@@ -229,14 +229,14 @@ function anchorShapes(): readonly Shape[] {
 	];
 }
 
-function authority(issuer: Forged | null, template: Template = {}): Forged {
+export function authority(issuer: Forged | null, template: Template = {}): Forged {
 	return forge(issuer, {
 		...template,
 		extensions: { [BASIC_CONSTRAINTS]: sequence(TRUE), [KEY_USAGE]: der(0x03, [1, 0x06]), ...template.extensions },
 	});
 }
 
-function leaf(issuer: Forged, template: Template = {}): Forged {
+export function leaf(issuer: Forged, template: Template = {}): Forged {
 	const defaults = { [BASIC_CONSTRAINTS]: sequence(), [USAGES]: sequence(SERVER, CLIENT), [NAMES]: sequence(LOOPBACK, LOCALHOST) };
 	return forge(issuer, { keys: LEAF_KEYS, ...template, extensions: { ...defaults, ...template.extensions } });
 }
@@ -254,7 +254,7 @@ function bundleOf(certificates: readonly Forged[]): string {
 	return certificates.map(({ pem }) => pem).join('');
 }
 
-function write(content: string | Buffer): string {
+export function write(content: string | Buffer): string {
 	const path = join(directory, `file-${files++}`);
 	writeFileSync(path, content);
 	return path;

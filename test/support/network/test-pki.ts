@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { normalizeSerial } from '../../../src/net/tls/certificate-rules.ts';
 import { type CertifiedKey, issueCertificate, makeAuthority, makeRevocationList } from '../../../src/net/tls/x509-library.ts';
+import { normalizeSerial } from '../../../src/net/trust/revocation-list.ts';
 import { makeTempDirectory } from '../cleanup.ts';
 import type { ClientTls } from '../clients/client-tls.ts';
 

@@ -29,7 +29,8 @@ interface FailedDial {
 /** Converts the alerts to findings. A "down" member that responds on its client port is reported as unreachable instead. */
 export function judgeAlerts({ state, responding, own }: Reachability): readonly Finding[] {
 	const { members } = state;
-	const alerts = state.alerts.filter((alert) => !isAddonAlert(alert));
+	// judgeTlsFiles reports each unusable file with its reason.
+	const alerts = state.alerts.filter((alert) => !isAddonAlert(alert) && alert.name !== 'tlsFilesUnusable');
 	const reporting = [...members.filter(({ id, isStale }) => !isStale && !own.some((row) => row.id === id)), ...own];
 	const down = new Set(alerts.filter(({ name }) => name === MEMBER_DOWN).map(({ member }) => member));
 	const cutOff = members.filter(({ id, isStale }) => down.has(id) && responding.has(id) && (isStale || failedDials(id, reporting).length > 0));

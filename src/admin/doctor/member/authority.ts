@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { REVOCATIONS, revokedSerials } from '../../../net/tls/authority.ts';
-import { normalizeSerial } from '../../../net/tls/certificate-rules.ts';
 import { readTrust } from '../../../net/tls/trust-files.ts';
+import { normalizeSerial } from '../../../net/trust/revocation-list.ts';
 
 export interface AuthorityFacts {
 	/** Null if the directory has no revocation list. */

@@ -1,11 +1,11 @@
 /** Reads the host names, usage and validity period of the configured certificates. tls-material.ts checks that they are usable. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { orNull } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
 import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
+import { isValidForHost } from '../../../net/trust/host-names.ts';
 import type { CertificateFacts } from './facts.ts';
 
 /** Extended key usages: TLS client, and any. */
@@ -38,8 +38,6 @@ function readCertificate(file: string, { use, isSelfSigned, hosts, dials }: Requ
 	return orNull(() => {
 		const block = readPem(readFileSync(file)).find(({ label }) => label === 'CERTIFICATE');
 		const certificate = new X509Certificate(block?.text ?? '');
-		const namesHost = (host: string): boolean =>
-			(isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)) !== undefined;
 		const usages = certificate.keyUsage as readonly string[] | undefined;
 		return {
 			use,
@@ -47,7 +45,7 @@ function readCertificate(file: string, { use, isSelfSigned, hosts, dials }: Requ
 			notBefore: Date.parse(certificate.validFrom),
 			notAfter: Date.parse(certificate.validTo),
 			isSelfSigned,
-			unnamedHosts: isSelfSigned ? [] : hosts.filter((host) => !namesHost(host)),
+			unnamedHosts: isSelfSigned ? [] : hosts.filter((host) => !isValidForHost(certificate, host)),
 			isForClients: !dials || usages === undefined || usages.some((usage) => CLIENT_USAGES.includes(usage)),
 		};
 	});

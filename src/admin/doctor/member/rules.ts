@@ -68,7 +68,7 @@ export function* judgeTlsFiles(where: string, { client, peer }: SecurityFacts): 
 			severity: 'critical',
 			where,
 			what: 'A TLS file has changed and cannot be used',
-			why: `${problem}. The member still uses the previous certificates and revocation lists, but would fail to restart.`,
+			why: `${problem}. The member still uses this file's previous content, but would fail to restart.`,
 			remedy: 'repair the file on that member; no restart is needed',
 		};
 	}

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { reasonOf } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
 import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
-import { normalizeSerial } from '../../../net/tls/certificate-rules.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
 import { TlsMaterial } from '../../../net/tls/tls-material.ts';
 import { tryHandshake } from '../../../net/tls/trial-handshake.ts';
 import { readTrust } from '../../../net/tls/trust-files.ts';
+import { normalizeSerial } from '../../../net/trust/revocation-list.ts';
 import { SILENT } from '../../../protocol/interfaces/logger.ts';
 import { type PortSecurity, type SecurityFacts, UNREADABLE_KEY } from './facts.ts';
 

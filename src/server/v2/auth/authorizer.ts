@@ -7,7 +7,6 @@
  * --v2-anonymous-access=false is also set, guests are rejected. Clients must then log in as v2 users, or as v3 users if v2 auth is disabled.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import type { EngineReader, ReadView } from '../../../base/engine.ts';
 import { CODES } from '../../../base/error-codes.ts';
 import { ANONYMOUS, type Identity } from '../../../state/auth/identity.ts';
@@ -16,7 +15,7 @@ import { GUEST, type KeyAccess, mayAccess, mayAdminister } from '../../../state/
 import type { Credentials } from '../../auth/credentials.ts';
 import { type HttpUsers, isToken } from '../../auth/http-users.ts';
 import { parseBasic } from '../../http/basic-credentials.ts';
-import { addressOf, commonNameOf, secureSocketOf } from '../../http/connection-caller.ts';
+import { addressOf, commonNameOf, issuerNamesOf, secureSocketOf } from '../../http/connection-caller.ts';
 import { inputOf } from '../../http/request-input.ts';
 import { auditAdmission } from '../audit-trail.ts';
 import type { V2Writer } from '../quota-share.ts';
@@ -57,8 +56,6 @@ const BUSY: Admission = { ok: false, busy: true };
 const V2_ROOT = Buffer.from('root');
 /** A prefix for user names, so that a v2 user and a v3 user with the same name have separate login rate limits. */
 const NAMESPACE = 'v2:';
-/** The maximum number of certificates in a chain that are searched for a user name. */
-const CHAIN_MAX = 16;
 /** Makes a browser send the credentials that it has stored for this member. The dashboard relies on this to read v2 keys. */
 const CHALLENGE = 'Basic realm="quorate", charset="UTF-8"';
 
@@ -173,13 +170,13 @@ export class V2Authorizer {
 		});
 	}
 
-	/** Returns the first common name in the certificate chain that is a v2 user. */
+	/** Returns the first common name that is a v2 user: that of the client's certificate or, as in etcd, of a trusted CA above it. */
 	#userOfCertificate({ socket }: IncomingMessage): Uint8Array | null {
 		const secure = this.#options.namesByCertificate ? secureSocketOf(socket) : null;
 		if (secure === null) {
 			return null;
 		}
-		const names = commonNames(secure);
+		const names = [commonNameOf(secure.getPeerCertificate()) ?? [], issuerNamesOf(secure)].flat().map((name) => Buffer.from(name, 'utf8'));
 		return this.#ports.worker.reader.read((view) => names.find((name) => readUser(view, name) !== null) ?? null);
 	}
 }
@@ -189,23 +186,4 @@ function mayDo(view: ReadView, user: Uint8Array, required: Requirement): boolean
 		return true;
 	}
 	return required === 'root' || required === 'members' ? mayAdminister(view, user) : mayAccess(view, user, required);
-}
-
-/** Returns the common names from the leaf upward. The listener has verified the chain (net/tls/secure-server.ts). */
-function commonNames(socket: TLSSocket): readonly Uint8Array[] {
-	const names: Uint8Array[] = [];
-	// As in the listener, Node may search for the issuers only if OpenSSL has found a root.
-	let certificate = socket.getPeerCertificate(socket.authorized) as DetailedPeerCertificate;
-	for (let length = 0; length < CHAIN_MAX; length++) {
-		const name = commonNameOf(certificate);
-		if (name !== null) {
-			names.push(Buffer.from(name, 'utf8'));
-		}
-		const above = certificate.issuerCertificate;
-		if (above === undefined || above === certificate) {
-			break;
-		}
-		certificate = above;
-	}
-	return names;
 }

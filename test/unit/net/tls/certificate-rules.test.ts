@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { before, test } from 'node:test';
-import { alternativeNames, type Lookups, normalizeSerial, refusalOfAddress } from '../../../../src/net/tls/certificate-rules.ts';
+import { type Lookups, refusalOfAddress } from '../../../../src/net/tls/certificate-rules.ts';
+import { alternativeNames } from '../../../../src/net/trust/host-names.ts';
+import { normalizeSerial } from '../../../../src/net/trust/revocation-list.ts';
 import { TestPki } from '../../../support/network/test-pki.ts';
 
 const NO_DNS: Lookups = { addressesOf: async () => [], namesOf: async () => [] };

@@ -14,7 +14,7 @@ import { dialTls } from '../../../../src/net/trust/dial.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
 import { der, ecKeys, type Forged, forge, forgeCrl, nameOf, sequence, TRUE } from '../../../support/certificates/forge.ts';
 import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
-import { CRL_FILE, filesOf, KUBERNETES_SHAPES, pemOf, SHAPES, type Shape, shapeNamed } from '../../../support/certificates/shapes.ts';
+import { CRL_FILE, filesOf, KUBERNETES_SHAPES, leaf as leafOf, pemOf, SHAPES, type Shape, shapeNamed } from '../../../support/certificates/shapes.ts';
 
 const GOOD = shapeNamed(KUBERNETES_SHAPES[0]);
 const ISSUER = GOOD.anchors[0] as Forged;
@@ -52,7 +52,7 @@ test('tls: shapes: config check warns of exactly the shapes that a member reject
 
 test('tls: shapes: config check names the cause wherever etcd would accept the certificate', async () => {
 	for (const shape of SHAPES.filter(({ kind }) => kind === 'etcdOnly')) {
-		assert.match(await warningsOf(shape), /name constraints|policy constraints|more than one common name|wildcard|key too small/, shape.name);
+		assert.match(await warningsOf(shape), /name constraints|policy constraints|key too small/, shape.name);
 	}
 	const { cert, key } = filesOf({ ...GOOD, chain: [forge(ISSUER, {})] });
 	const warning = await warningsOf(GOOD, `--peer-client-cert-file=${cert}`, `--peer-client-key-file=${key}`);
@@ -136,4 +136,32 @@ test('tls: shapes: two CAs that have signed each other do not hang the listener'
 	const crossSigned = forge(second, { subject: first.subject, keys: first.keys, extensions: CA });
 	const leaf = forge(second, { extensions: { '2.5.29.17': sequence(der(0x87, [127, 0, 0, 1])) } });
 	assert.equal(await warningsOf({ ...GOOD, anchors: [crossSigned, second], chain: [leaf, second] }), '');
+});
+
+const ORDINARY = shapeNamed('under a root CA: an ordinary leaf');
+
+function withName(shape: Shape, name: string): Shape {
+	const extensions = { '2.5.29.17': sequence(der(0x87, [127, 0, 0, 1]), der(0x82, name)) };
+	return { ...shape, chain: [leafOf(shape.anchors[0] as Forged, { extensions })] };
+}
+
+test('tls: names: a client accepts every wildcard that Go accepts', async () => {
+	for (const shape of [ORDINARY, GOOD]) {
+		assert.equal(await dial(withName(shape, '*.etcd'), { host: 'm1.etcd' }), null);
+		assert.equal(await dial(withName(shape, '*.my_net.test'), { host: 'M1.my_net.test.' }), null);
+		assert.notEqual(await dial(withName(shape, '*.etcd'), { host: 'a.m1.etcd' }), null);
+		assert.notEqual(await dial(withName(shape, '*'), { host: 'etcd' }), null);
+	}
+});
+
+test('tls: names: a client tolerates a partial wildcard only in a standard chain', async () => {
+	assert.equal(await dial(withName(ORDINARY, 'm*.etcd.test'), { host: 'm1.etcd.test' }), null);
+	assert.notEqual(await dial(withName(GOOD, 'm*.etcd.test'), { host: 'm1.etcd.test' }), null);
+});
+
+test('tls: dialing: NODE_TLS_REJECT_UNAUTHORIZED does not turn off the verification, but the option does', async (t) => {
+	process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
+	t.after(() => delete process.env['NODE_TLS_REJECT_UNAUTHORIZED']);
+	assert.match((await dial(SIBLING, {})) ?? '', /no chain of valid signatures/);
+	assert.equal(await dial(SIBLING, { rejectUnauthorized: false }), null);
 });

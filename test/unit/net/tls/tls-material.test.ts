@@ -1,6 +1,7 @@
 /** Reloading of TLS files, unusable files, expiry warnings, and the verification of the server when a member dials. */
 // Needs: openssl
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
@@ -10,7 +11,7 @@ import { FatalError } from '../../../../src/base/exit-codes.ts';
 import type { TlsSettings } from '../../../../src/config/settings/tls.ts';
 import { fetchText } from '../../../../src/net/peers/http-client.ts';
 import { RefusalLog } from '../../../../src/net/tls/refusal-log.ts';
-import { TlsMaterial, warnOfExpiry } from '../../../../src/net/tls/tls-material.ts';
+import { dialOptions, TlsMaterial, warnOfExpiry } from '../../../../src/net/tls/tls-material.ts';
 import type { Logger } from '../../../../src/protocol/interfaces/logger.ts';
 import { type CertificateFiles, type TestCertificate, TestPki } from '../../../support/network/test-pki.ts';
 import { run } from '../../../support/processes/run.ts';
@@ -183,4 +184,11 @@ test('tls: dialing: a member trusts only a server whose certificate passes its r
 test('tls: dialing: self-signed certificates are accepted without verification', async () => {
 	const foreign = await (await TestPki.make('strangers')).issue('stranger');
 	assert.equal(await dial(foreign, { isSelfSigned: true, trustedCaFile: '', crlFile: '' }), 'hello');
+});
+
+test("tls: dialing: a wildcard above a single label matches a StatefulSet's short names", async () => {
+	const { checkServerIdentity } = dialOptions(await TlsMaterial.open(settingsOf(own), memoryLogger().logger));
+	const certificate = new X509Certificate(readFileSync((await pki.issue('short', { hosts: ['*.etcd'] })).cert)).toLegacyObject();
+	assert.equal(checkServerIdentity?.('m1.etcd', certificate), undefined);
+	assert.ok(checkServerIdentity?.('m1.other', certificate) instanceof Error);
 });

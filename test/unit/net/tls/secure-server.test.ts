@@ -1,0 +1,100 @@
+/** Which clients a listener admits over TCP, with each form of handshake from which it must read the chain. */
+// Needs: openssl
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { type TestContext, test } from 'node:test';
+import { type ConnectionOptions, TLSSocket } from 'node:tls';
+import { makeSecureServer } from '../../../../src/net/tls/secure-server.ts';
+import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
+import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
+import { ALLOW_LISTS } from '../../../support/certificates/allow-lists.ts';
+import { forgeCrl } from '../../../support/certificates/forge.ts';
+import { configOf, peerFlags } from '../../../support/certificates/peer-config.ts';
+import { ALL_ANCHORS_FILE, authority, filesOf, leaf, pemOf, type Shape, write } from '../../../support/certificates/shapes.ts';
+import { callTls } from '../../../support/clients/tls-caller.ts';
+import { run } from '../../../support/processes/run.ts';
+
+const [root, intermediate] = [authority(null), authority(authority(null))];
+const [issuer, revoked] = [authority(intermediate), authority(root)];
+const FILES = filesOf({ chain: [leaf(root)], anchors: [root, intermediate, revoked] });
+const CRL_FLAG = `--peer-crl-file=${write(forgeCrl(root, [revoked]))}`;
+/** Only the second verification accepts this chain, and it needs both certificates. */
+const CHAIN = [leaf(issuer), issuer] as const;
+/** About 90 KiB, in several records. */
+const LONG = [leaf(root), ...new Array(280).fill(authority(null))] as const;
+
+async function portOf(t: TestContext, server: Server): Promise<number> {
+	await once(server.listen(0, '127.0.0.1'), 'listening');
+	t.after(() => server.close());
+	return (server.address() as AddressInfo).port;
+}
+
+async function listen(t: TestContext, flag = CRL_FLAG, ca = FILES.ca): Promise<number> {
+	const material = await TlsMaterial.open(configOf([...peerFlags({ ...FILES, ca }), flag]).peerTls, SILENT);
+	const accept = (socket: TLSSocket): void => void socket.resume().end('admitted');
+	return portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept }));
+}
+
+async function isAdmitted(port: number, chain: Shape['chain'], options: ConnectionOptions = {}): Promise<boolean> {
+	return (await callTls(port, { ...pemOf({ chain, anchors: [intermediate] }), rejectUnauthorized: false, ...options })).response === 'admitted';
+}
+
+test('tls: listener: it reads the whole chain with each TLS version and cipher suite', async (t) => {
+	const port = await listen(t);
+	const suites = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
+	for (const options of [{ maxVersion: 'TLSv1.2' } as const, ...suites.map((ciphers) => ({ ciphers }))]) {
+		const results = await Promise.all([CHAIN, LONG, [...LONG, revoked] as const].map((chain) => isAdmitted(port, chain, options)));
+		assert.deepEqual(results, [true, true, false], JSON.stringify(options));
+	}
+});
+
+test('tls: listener: it reads the chain from small or padded records, and after a HelloRetryRequest', async (t) => {
+	const port = await listen(t);
+	const { cert, key } = filesOf({ chain: CHAIN, anchors: [] });
+	for (const form of ['-max_send_frag 512', '-max_send_frag 512 -tls1_2', '-record_padding 4096', '-groups ffdhe8192:P-256', '-no_middlebox']) {
+		const args = ['-connect', `127.0.0.1:${port}`, '-cert', cert, '-key', key, '-cert_chain', write(issuer.pem), ...form.split(' ')];
+		const { stdout, stderr } = await run('openssl', ['s_client', '-quiet', ...args]);
+		assert.equal(stdout, 'admitted', `${form}: ${stderr}`);
+	}
+});
+
+test('tls: listener: it reads a handshake that arrives byte by byte', async (t) => {
+	const port = await listen(t);
+	const relay = createServer(async (near) => {
+		const far = connect({ host: '127.0.0.1', port, noDelay: true }).on('error', () => {});
+		far.pipe(near);
+		for await (const part of near) {
+			for (const byte of part) {
+				far.write(Buffer.of(byte));
+				await new Promise(setImmediate);
+			}
+		}
+		far.destroy();
+	});
+	assert.ok(await isAdmitted(await portOf(t, relay), CHAIN));
+});
+
+test('tls: listener: it never requests the chain from Node, which would leak it', async (t) => {
+	const port = await listen(t);
+	const probe = new TLSSocket(undefined as never) as TLSSocket & { readonly _handle: object };
+	const { mock } = t.mock.method(Object.getPrototypeOf(probe._handle), 'getPeerX509Certificate');
+	probe.destroy();
+	const results = await Promise.all([CHAIN, LONG, [leaf(authority(null)), issuer] as const].map((chain) => isAdmitted(port, chain)));
+	assert.deepEqual([...results, mock.callCount()], [true, true, false, 0]);
+});
+
+test('tls: listener: a revoked CA in the CA file excludes its clients, even if they do not send it', async (t) => {
+	assert.equal(await isAdmitted(await listen(t), [leaf(revoked)]), false);
+});
+
+for (const { option, value, cases } of ALLOW_LISTS) {
+	test(`tls: listener: --${option} admits the same names as in etcd`, async (t) => {
+		const port = await listen(t, `--${option}=${value}`, ALL_ANCHORS_FILE);
+		const results = await Promise.all(cases.map(({ chain }) => isAdmitted(port, chain)));
+		assert.deepEqual(
+			cases.filter(({ kind }, i) => results[i] !== (kind === 'valid')).map(({ name }) => name),
+			[],
+		);
+	});
+}
