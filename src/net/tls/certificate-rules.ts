@@ -5,7 +5,7 @@ import type { DetailedPeerCertificate } from 'node:tls';
 import { canonicalAddress } from '../../base/ip-address.ts';
 import type { TlsSettings } from '../../config/settings/tls.ts';
 import { CHAIN_MAX } from '../trust/anchors.ts';
-import { alternativeNames, isValidForHost } from '../trust/host-names.ts';
+import { alternativeNames, isValidForHost, subjectAltNameOf } from '../trust/host-names.ts';
 import { normalizeSerial } from '../trust/revocation-list.ts';
 import { commonNameOf } from './secure-socket.ts';
 
@@ -27,7 +27,7 @@ export function refusalOfNames(
 		return `the certificate's common name ${JSON.stringify(name)} is not allowed`;
 	}
 	if (allowedHosts.length > 0 && !allowedHosts.some((host) => isValidForHost(leaf, host))) {
-		return `the certificate matches none of the allowed host names; its names are: ${leaf.subjectAltName ?? 'none'}`;
+		return `the certificate matches none of the allowed host names; its names are: ${subjectAltNameOf(leaf) ?? 'none'}`;
 	}
 	return null;
 }
@@ -48,7 +48,7 @@ export function serialsOfChain(leaf: DetailedPeerCertificate): readonly string[]
 
 /** Returns null if the certificate matches the address that the peer connects from. Otherwise returns the reason for rejecting it. */
 export async function refusalOfAddress(certificate: X509Certificate, address: string, lookups: Lookups): Promise<string | null> {
-	const { addresses, names } = alternativeNames(certificate.subjectAltName ?? '');
+	const { addresses, names } = alternativeNames(subjectAltNameOf(certificate) ?? '');
 	if (addresses.length === 0 && names.length === 0) {
 		return NO_ALTERNATIVE_NAME;
 	}

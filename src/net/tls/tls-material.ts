@@ -20,7 +20,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { TrustAnchors } from '../trust/anchors.ts';
-import { checkDialedHost } from '../trust/host-names.ts';
+import { checkDialedHost, subjectAltNameOf } from '../trust/host-names.ts';
 import { readRevokedSerials } from '../trust/revocation-list.ts';
 import { withSystemCas } from '../trust/system-cas.ts';
 import { NO_ALTERNATIVE_NAME, refusalOfNames, refusalOfSerials, serialsOfChain } from './certificate-rules.ts';
@@ -150,7 +150,7 @@ function openParts(settings: TlsSettings): Parts {
 			return {
 				...pair,
 				notAfter: Math.min(...own.map(({ validTo }) => Date.parse(validTo))),
-				hasAlternativeNames: own[0]?.subjectAltName !== undefined,
+				hasAlternativeNames: subjectAltNameOf(own[0]) !== null,
 			};
 		}),
 		dialing: new Part(`--${prefix}client-cert-file`, [dialCertFile, dialKeyFile], () => {

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { orNull } from '../../base/reason.ts';
 
 export interface AlternativeNames {
 	readonly addresses: readonly string[];
@@ -11,6 +12,11 @@ export interface AlternativeNames {
 /** Matches one entry of Node's `subjectAltName` string. Values with unusual characters are quoted as JSON. */
 const ENTRY = /(?:^|, )([\w ]+):("(?:[^"\\]|\\.)*"|[^",]*)/gy;
 const HOST_NAME = /^\w[\w-]*(\.\w[\w-]*)*\.?$/;
+
+/** Returns null if the extension is absent or malformed. Newer versions of Node throw for a malformed one. */
+export function subjectAltNameOf(certificate: X509Certificate | undefined): string | null {
+	return orNull(() => certificate?.subjectAltName) ?? null;
+}
 
 /** Parses Node's `subjectAltName` string. */
 export function alternativeNames(text: string): AlternativeNames {
@@ -36,7 +42,7 @@ export function isValidForHost(certificate: X509Certificate, host: string): bool
 	const exact = host.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
 	const relative = exact.replace(/\.$/, '');
 	const matches = HOST_NAME.test(exact) ? [exact, relative, relative.replace(/^[^.]+\./, '*.')] : [exact];
-	return relative !== '' && alternativeNames(certificate.subjectAltName ?? '').names.some((name) => matches.includes(name.toLowerCase()));
+	return relative !== '' && alternativeNames(subjectAltNameOf(certificate) ?? '').names.some((name) => matches.includes(name.toLowerCase()));
 }
 
 /** Extends Node's `checkServerIdentity` by the names that only Go accepts, such as `*.etcd`. */

@@ -165,3 +165,8 @@ test('tls: dialing: NODE_TLS_REJECT_UNAUTHORIZED does not turn off the verificat
 	assert.match((await dial(SIBLING, {})) ?? '', /no chain of valid signatures/);
 	assert.equal(await dial(SIBLING, { rejectUnauthorized: false }), null);
 });
+
+test('tls: names: a malformed alternative name fails the connection, not the process', async () => {
+	const malformed = leafOf(ISSUER, { extensions: { '2.5.29.17': sequence(der(0x80, 'localhost')) } });
+	assert.notEqual(await dial({ ...GOOD, chain: [malformed] }, { host: 'localhost' }), null);
+});
