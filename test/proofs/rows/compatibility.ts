@@ -137,6 +137,12 @@ export const COMPATIBILITY: ProveGroup = {
 			environment: { RELEASE: '6b736ae3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
 			release: { minutes: 1.5 },
 		},
+		'mixed-052b9a85': {
+			shows: 'the same as mixed-2b6cf482, with release 0.7.0',
+			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
+			environment: { RELEASE: '052b9a85', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
+			release: { minutes: 1.5 },
+		},
 		downgrade: {
 			shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
 			files: ['test/compat/upgrades-page.test.ts'],

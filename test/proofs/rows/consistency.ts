@@ -31,9 +31,9 @@ export const CONSISTENCY: ProveGroup = {
 			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-mixed': {
-			shows: 'the same as robustness, with members of release 0.6.0 in the cluster',
+			shows: 'the same as robustness, with members of release 0.7.0 in the cluster',
 			files: ['test/proofs/robustness/robustness.test.ts'],
-			environment: { RELEASE: '6b736ae3' },
+			environment: { RELEASE: '052b9a85' },
 			inBothPlacements: true,
 			programs: [GO],
 			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
