@@ -9,6 +9,7 @@ import type { WatchListener, WatchRequest, WatchStream } from '../../protocol/in
 import { formatRpcError } from '../../server/grpc/code-names.ts';
 import { endWithCode, UNREADABLE_MESSAGE } from '../../server/grpc/service-context.ts';
 import { decodeWatchRequest } from '../../server/grpc/watch-requests.ts';
+import { retriesOnlyEndedStreams } from '../../server/grpc/watch-retries.ts';
 import type { Check, CheckOutcome, CheckRequest, Waiter, WatchChecks } from './checks.ts';
 import type { Keyspace } from './link.ts';
 import { FIRST_KEY, type ProxyWatches } from './watches.ts';
@@ -36,6 +37,7 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 	#checks: (Check | null)[] = [];
 	/** The index of the next unprocessed message in #waiting. */
 	#next = 0;
+	#hasCreated = false;
 
 	constructor(call: RpcStream, ports: WatchServicePorts) {
 		this.#call = call;
@@ -147,11 +149,15 @@ export class WatchCall implements RpcStreamEvents, WatchListener, Waiter {
 
 	#create(watch: WatchStream, request: WatchRequest, outcome: CheckOutcome): boolean {
 		if (outcome.kind === 'allowed') {
+			this.#hasCreated = true;
 			this.#ports.watches.create(watch, request, outcome, { token: this.token, listener: this });
 			return true;
 		}
 		if (outcome.kind === 'unavailable') {
 			return this.#interrupt(outcome.text);
+		}
+		if (outcome.code === GRPC.unauthenticated && !this.#hasCreated && retriesOnlyEndedStreams(this.#call)) {
+			return this.#end(outcome.code, outcome.text);
 		}
 		watch.refuse(encodeWatchRefused({ ids: NO_IDS, revision: 0, term: 0 }, formatRpcError(outcome.code, outcome.text)));
 		return true;

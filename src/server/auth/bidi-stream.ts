@@ -8,6 +8,7 @@ import { KEEP_ALIVES_MAX } from '../../base/limits.ts';
 import type { ApiWorker } from '../../protocol/interfaces/api-worker.ts';
 import type { RpcStream } from '../../protocol/interfaces/rpc-engine.ts';
 import { type Failure, failureOf } from '../grpc/service-context.ts';
+import { retriesOnlyEndedStreams } from '../grpc/watch-retries.ts';
 import { GatedStream } from './gated-stream.ts';
 import type { RequestChecks } from './request-checks.ts';
 import type { BidiEvents, ServedBidi } from './served-methods.ts';
@@ -29,16 +30,17 @@ export class BidiStream extends GatedStream<BidiEvents> {
 		this.#worker = worker;
 	}
 
-	/**
-	 * As in etcd, an invalid token is reported in response to each request, and does not end the stream by itself. jetcd logs in again when the
-	 * creation of a watch is refused, but closes the watcher for good if the stream ends with UNAUTHENTICATED.
-	 */
+	/** As in etcd, an invalid token is reported in response to each request, and does not end the stream. watch-retries.ts has the exception. */
 	start(): void {
 		const incoming = { request: EMPTY_BYTES, peer: this };
 		this.checks.authenticate(incoming, (found) => {
 			if (typeof found !== 'number') {
 				this.identity = found;
 			} else if (found === CODES.invalid_auth_token.code) {
+				if (retriesOnlyEndedStreams(this)) {
+					this.abort(this.checks.refuse(incoming, found, found));
+					return;
+				}
 				this.isTokenInvalid = true;
 			} else {
 				// The member could not check the token. Clients resume their watches only after this status.

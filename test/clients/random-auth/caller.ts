@@ -2,6 +2,7 @@
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import Long from 'long';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
+import { AS_GO_CLIENT } from '../../support/clients/auth-client.ts';
 import { type Codec, IGNORED_FIELDS, type PlainObject, RPCS, type Rpc, responseText, toMessage } from '../random-v3/system.ts';
 import type { AnyRequest, AuthRequest, MemberRequest, StreamRequest } from './steps.ts';
 
@@ -54,7 +55,7 @@ export class Caller {
 	readonly #client: Client;
 
 	constructor(endpoint: string) {
-		this.#client = new Client(new URL(endpoint).host, credentials.createInsecure());
+		this.#client = new Client(new URL(endpoint).host, credentials.createInsecure(), AS_GO_CLIENT);
 	}
 
 	/** `at` is the base for the request's relative revisions. `password` is used by logins. */

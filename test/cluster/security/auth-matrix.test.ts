@@ -10,7 +10,7 @@ import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js'
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
 import { RPCS } from '../../../src/server/rpc-table.ts';
 import { letterOf, ROOT_ONLY, type Row, RPC_ROWS } from '../../support/access/auth-rows.ts';
-import { AuthClient, prefixPermission } from '../../support/clients/auth-client.ts';
+import { AS_GO_CLIENT, AuthClient, prefixPermission } from '../../support/clients/auth-client.ts';
 import { type Member, startEtcd, startMember } from '../../support/members/member.ts';
 
 const EMPTY = new Uint8Array(0);
@@ -41,7 +41,7 @@ class Subject {
 
 	constructor(member: Member) {
 		this.member = member;
-		this.#client = new Client(new URL(member.clientUrl).host, credentials.createInsecure());
+		this.#client = new Client(new URL(member.clientUrl).host, credentials.createInsecure(), AS_GO_CLIENT);
 	}
 
 	async prepare(): Promise<void> {

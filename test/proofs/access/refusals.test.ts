@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
 import { RPC_ROWS } from '../../support/access/auth-rows.ts';
+import { AS_GO_CLIENT } from '../../support/clients/auth-client.ts';
 import { WatchStreamClient } from '../../support/clients/watch-stream.ts';
 import { PASSWORD, SecuredCluster, type System, tokenFlags } from './secured-cluster.ts';
 
@@ -35,7 +36,7 @@ function withKnownDifferences(call: string, refusal: string): string {
 
 async function refusalsOf(t: TestContext, system: System, kind: 'simple' | 'jwt'): Promise<Record<string, string>> {
 	const { client, endpoints } = await SecuredCluster.start(t, system, 1, tokenFlags(kind, 3_600));
-	const streams = new Client(new URL(endpoints[0]).host, credentials.createInsecure());
+	const streams = new Client(new URL(endpoints[0]).host, credentials.createInsecure(), AS_GO_CLIENT);
 	t.after(() => streams.close());
 	const headers = [{}, { token: 'nobody.1' }, { token: await client.login('app', PASSWORD) }];
 	const refusals: Record<string, string> = {};

@@ -15,6 +15,8 @@ export interface Outcome {
 }
 
 export const READ_WRITE = 2;
+/** Members refuse the invalid token of a Watch stream in etcd's form, except for Node's gRPC library. */
+export const AS_GO_CLIENT = { 'grpc.primary_user_agent': 'grpc-go/1' };
 const EMPTY = new Uint8Array(0);
 /** Generous, so that a busy machine does not fail a test. */
 const TIMEOUT_MS = 60_000;
@@ -26,7 +28,7 @@ export class AuthClient {
 	readonly #client: Client;
 
 	constructor(clientUrl: string) {
-		this.#client = new Client(new URL(clientUrl).host, credentials.createInsecure());
+		this.#client = new Client(new URL(clientUrl).host, credentials.createInsecure(), AS_GO_CLIENT);
 	}
 
 	call(path: string, request: Uint8Array, token: string | null = null, name = 'token'): Promise<Outcome> {
