@@ -120,6 +120,57 @@ test('clients: from-etcd.md: replace the binary, roll back with and without the 
 	assert.deepEqual(noted, { v2: V2_KEYS, restored: 'a 1 b 2', back: 'a 1', twoHistories, quorates: 'a 1 b 2', etcds: 'a 1 c 3' });
 });
 
+/** A writer that records its acknowledged keys, and a watcher. Both keep trying while the servers are down. */
+const CLIENTS = `write() { until [ -e stopped ]; do key=w$(date +%s%N); if ctl --command-timeout 2s put $key v; then echo $key >> acked; fi; sleep 0.1; done; }
+start_clients() { rm -f stopped; write & writer=$!; etcdctl --endpoints http://10.0.0.1:2379 watch --prefix w >> events & member[watcher]=$!; }
+stop_clients() { touch stopped; wait $writer; stop watcher; }
+await_writes() { goal=$(($(wc -l < acked) + $1)); until [ $(wc -l < acked) -ge $goal ]; do sleep 0.1; done; }
+watchers() { curl -s http://10.0.0.1:2379/metrics | sed -n 's/^etcd_debugging_mvcc_watcher_total //p'; }
+await_watcher() { until [ "$(watchers)" = 1 ]; do sleep 0.1; done; }
+await_event() { until grep -q $1 events; do ctl put $1 v; done; }
+touch acked events`;
+
+/** Translates the numbered steps under a heading, in the page's order. */
+function stepsUnder(heading: string): readonly string[] {
+	const section = PAGE.split(`# ${heading}\n`)[1]?.split('\n#')[0] ?? '';
+	const steps = [...section.matchAll(/^\d\. (.*)/gm)].map(([, step = '']) => step);
+	assert.ok(steps.length > 0, `the page has no steps under "${heading}"`);
+	return steps.map((step) => {
+		const [, code = ''] = step.split('`');
+		const commands = Object.entries({
+			'Stop all clients': 'stop_clients',
+			// An operator is slower than a running writer.
+			'Save a snapshot': `${code}\n[ -e stopped ] || await_writes 2`,
+			'Stop quorate': 'stop 1 2 3',
+			'restore it': onEach(block('snapshot restore quorate.db')),
+			'Start etcd': start(ETCD.replace('--data-dir /var/lib/etcd', code)),
+			'Start the clients': '[ ! -e stopped ] || start_clients',
+		}).find(([phrase]) => step.includes(phrase));
+		assert.ok(commands !== undefined, `unknown step: ${step}`);
+		return commands[1];
+	});
+}
+
+const MIGRATED = [CLIENTS, start(ETCD), 'stop 1 2 3', start(SWAPPED), 'start_clients', 'await_writes 5'];
+
+test('clients: from-etcd.md: a rollback with running clients keeps every acknowledged write', async () => {
+	const lost = note('lost', 'comm -23 <(sort acked) <(ctl get --prefix w --keys-only | sort) | paste -s');
+	assert.deepEqual(await follow([...MIGRATED, ...stepsUnder('Roll back to etcd'), 'await_writes 2', 'stop_clients', lost]), { lost: '' });
+});
+
+test("clients: from-etcd.md: after the return to etcd's original directory, a watcher misses no event", async () => {
+	const noted = await follow([
+		...MIGRATED,
+		// The writer must not make up for the lower revision before the watcher has reconnected.
+		`curl -s -d '{"key":"YQ=="}' 'http://10.0.0.1:2379/v3/kv/put?[1-200]' > /dev/null`,
+		'await_event w-before',
+		...stepsUnder('Discard the writes since the migration'),
+		'await_watcher; ctl put w-first v; await_event w-last; stop_clients',
+		note('first', 'grep w-first events || true'),
+	]);
+	assert.deepEqual(noted, { first: 'w-first' });
+});
+
 test('clients: from-etcd.md: migrate with a snapshot, including the v2 keys', async () => {
 	const [save = '', hash = ''] = block('snapshot save etcd.db').split('\n');
 	const { before, after, ...noted } = await follow([
