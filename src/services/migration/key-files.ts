@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { orNull } from '../../base/reason.ts';
 import { createDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
 import { heldPath } from '../../storage/fs/held-directories.ts';
-import { inheritDirectoryOwner } from '../../storage/fs/owner.ts';
 
 const SUFFIX = '.key';
 
@@ -25,7 +24,6 @@ export class KeyFiles {
 
 	write(id: string, key: string): void {
 		createDirectory(this.directory);
-		inheritDirectoryOwner(this.directory);
 		replaceFile(join(this.directory, id + SUFFIX), Buffer.from(key, 'latin1'));
 	}
 

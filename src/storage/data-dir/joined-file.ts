@@ -2,7 +2,7 @@
  * Reads and writes joined.json, which holds the options received in exchange for a join token. These options apply at every startup. Certificates,
  * CAs and CRLs are stored in a folder next to the file. Everything is written as soon as it is received, because a token works only once.
  */
-import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { chmodSync, existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { type ChecksummedFile, readChecksummedFile, writeChecksummedFile } from '../fs/checksummed-file.ts';
@@ -24,7 +24,6 @@ export const JOINED_FILES = {
 export type JoinedFile = (typeof JOINED_FILES)[keyof typeof JOINED_FILES];
 
 export const JOINED_CERTIFICATES = 'certificates';
-const PRIVATE_MODE = 0o700;
 const PRIVATE_FILE = 0o600;
 
 const FILE: ChecksummedFile<Joined> = {
@@ -46,7 +45,7 @@ export function readJoined(directory: string): Joined | null {
 
 /** Durable on return. `files` maps file names to contents, and the options refer to the files by name. */
 export function writeJoined(directory: string, joined: Joined, files: Partial<Record<JoinedFile, string>> | null): void {
-	mkdirSync(directory, { recursive: true, mode: PRIVATE_MODE });
+	createScratchDirectory(directory);
 	for (const [name, content] of Object.entries(files ?? {})) {
 		const path = join(directory, JOINED_CERTIFICATES, name);
 		createScratchDirectory(join(directory, JOINED_CERTIFICATES));

@@ -117,7 +117,7 @@ export class WalPlacement {
 			this.#logger.log('info', 'renamed the WAL from before the recovery; delete it together with the old data directory', { path: kept });
 		}
 		if (target !== null) {
-			createDirectory(target);
+			createDirectory(target, { ownedLike: this.#dataDirectory });
 			fsyncDirectory(dirname(target));
 			await this.#lock(target);
 		}

@@ -82,9 +82,10 @@ export async function fsyncDirectoryAsync(directory: string): Promise<void> {
 }
 
 /** Creates a private directory and its missing parents, and fsyncs them, so that it survives a power loss. The path must be absolute. */
-export function createDirectory(directory: string): void {
+export function createDirectory(directory: string, owner: { readonly ownedLike?: string } = {}): void {
 	for (const missing of missingDirectories(directory)) {
 		makeDirectory(missing);
+		inheritDirectoryOwner(missing, owner);
 		fsyncDirectory(path.dirname(missing));
 	}
 }

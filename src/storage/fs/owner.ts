@@ -5,17 +5,21 @@ import { orNull } from '../../base/reason.ts';
 
 /** `descriptor` is that of the new `file`. A failure is ignored, because root may lack CAP_CHOWN, and can use the file either way. */
 export function inheritOwner(file: string, descriptor: number): void {
-	const parent = process.geteuid?.() === 0 ? orNull(() => fs.statSync(path.dirname(file))) : null;
-	if (parent !== null && parent.uid !== 0) {
-		orNull(() => fs.fchownSync(descriptor, parent.uid, parent.gid));
-	}
+	copyOwner(path.dirname(file), descriptor);
 }
 
 /** The same for a new directory. It does not follow a symlink, which the parent's owner could have put in its place. */
-export function inheritDirectoryOwner(directory: string): void {
+export function inheritDirectoryOwner(directory: string, { ownedLike = path.dirname(directory) } = {}): void {
 	const descriptor = process.geteuid?.() === 0 ? orNull(() => fs.openSync(directory, fs.constants.O_DIRECTORY | fs.constants.O_NOFOLLOW)) : null;
 	if (descriptor !== null) {
-		inheritOwner(directory, descriptor);
+		copyOwner(ownedLike, descriptor);
 		fs.closeSync(descriptor);
+	}
+}
+
+function copyOwner(from: string, descriptor: number): void {
+	const owner = process.geteuid?.() === 0 ? orNull(() => fs.statSync(from)) : null;
+	if (owner !== null && owner.uid !== 0) {
+		orNull(() => fs.fchownSync(descriptor, owner.uid, owner.gid));
 	}
 }

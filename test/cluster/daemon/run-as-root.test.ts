@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
+import { eventually } from '../../support/eventually.ts';
 import { startMember } from '../../support/members/member.ts';
 
 const NOBODY = 65_534;
@@ -31,6 +32,26 @@ test("cluster: run as root: the files of a first start get the directory's owner
 	const member = await startMember({ dataDir, flags: { 'auto-tls': 'true', 'peer-auto-tls': 'true' } });
 	await member.stop();
 	assert.deepEqual(ownedByRoot(dataDir), []);
+});
+
+test("cluster: run as root: a new data directory gets its parent's owner, and so does its WAL directory", async () => {
+	const parent = makeTempDirectory('owned');
+	lchownSync(parent, NOBODY, NOBODY);
+	const flags = { 'wal-dir': join(makeTempDirectory('fast'), 'wal') };
+	const member = await startMember({ dataDir: join(parent, 'slow/data'), flags });
+	await member.stop();
+	assert.deepEqual([parent, flags['wal-dir']].flatMap(ownedByRoot), []);
+});
+
+test("cluster: run as root: backups get the target's owner", async (t) => {
+	const target = makeTempDirectory('owned');
+	lchownSync(target, NOBODY, NOBODY);
+	const member = await startMember({ flags: { 'backup-target': target, 'backup-interval': '1s' } });
+	t.after(() => member.kill());
+	await member.client.put('key', 'value');
+	await eventually(() => pathsIn(target).some((path) => path.endsWith('.db')), { what: 'a backup' });
+	await member.stop();
+	assert.deepEqual(ownedByRoot(target), []);
 });
 
 function pathsIn(directory: string): readonly string[] {

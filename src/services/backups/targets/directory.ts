@@ -6,6 +6,7 @@ import { readOnlyHint } from '../../../base/reason.ts';
 import { errnoOf, fsyncDirectoryAsync, isMissing, isTemporary, temporaryName } from '../../../storage/fs/durable-files.ts';
 import { fdatasyncAsync, fsyncAsync } from '../../../storage/fs/fsync.ts';
 import { isDiskFull } from '../../../storage/fs/full-disk.ts';
+import { inheritDirectoryOwner, inheritOwner } from '../../../storage/fs/owner.ts';
 import type { BackupEntry, BackupTarget, Content } from '../target.ts';
 import { reasonWithCause, TargetError } from './error.ts';
 import { checkName, isBelow, sortedByName } from './names.ts';
@@ -90,6 +91,7 @@ export class DirectoryTarget implements BackupTarget {
 		for (const part of name.split('/').slice(0, -1)) {
 			const folder = join(parent, part);
 			if (await mkdir(folder, { mode: PRIVATE_FOLDER }).then(() => true, onErrno('EEXIST', false))) {
+				inheritDirectoryOwner(folder);
 				await fsyncDirectoryAsync(parent);
 			}
 			parent = folder;
@@ -120,6 +122,7 @@ export class DirectoryTarget implements BackupTarget {
 async function write(file: string, content: Content): Promise<void> {
 	const handle = await open(file, 'wx', PRIVATE_FILE);
 	try {
+		inheritOwner(file, handle.fd);
 		await removeStaleFiles(dirname(file), (await handle.stat()).mtimeMs);
 		let unsynced = 0;
 		for await (const bytes of content) {
