@@ -78,7 +78,7 @@ async function inWorkspace(args: TrialArguments, steps: (trial: Trial) => Promis
 	for (const signal of signals) {
 		process.on(signal, () => fail(new Failure(EXIT_SIGNAL_BASE + constants.signals[signal], 'the trial was interrupted, and its copy is removed')));
 	}
-	const workspace = new Workspace(args.directory);
+	const workspace = await Promise.race([failure, Workspace.open(args.directory)]);
 	const progress = new Progress();
 	try {
 		return await Promise.race([failure, steps({ args, configuration, workspace, progress, fail })]);

@@ -7,8 +7,8 @@ import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { must } from '../../base/assert.ts';
 import { orNull, reasonOf } from '../../base/reason.ts';
-import { makeFolder, removeFolder } from '../../clients/testing/folders.ts';
 import { MAIN_SCRIPT, startChild } from '../child.ts';
+import { makeTrialFolder, removeTrialFolder } from './folder.ts';
 
 export interface Child {
 	readonly pid: number;
@@ -18,24 +18,26 @@ export interface Child {
 
 /** On one of etcd's machines, variables such as ETCD_CONFIG_FILE or ETCD_WAL_DIR would direct a child to etcd's own files. */
 const NOT_PASSED = /^(ETCD_|QUORATE_|NOTIFY_SOCKET$)/;
-/** Leftovers with this prefix are deleted, so it must not resemble a name that a user would choose. */
-const PREFIX = 'quorate-trial-tmp-pid';
 const OOM_SCORE_MAX = '1000';
 
 export class Workspace {
 	readonly path: string;
 	readonly #children = new Map<ChildProcess, Promise<void>>();
 
-	constructor(parent: string) {
+	static async open(parent: string): Promise<Workspace> {
 		try {
-			this.path = makeFolder(parent, PREFIX);
+			return new Workspace(await makeTrialFolder(parent));
 		} catch (cause) {
 			throw new Error(`--dir=${parent}: must be a writable directory: ${reasonOf(cause)}`, { cause });
 		}
+	}
+
+	private constructor(path: string) {
+		this.path = path;
 		// This covers an unhandled error, and the loss of the launcher.
 		process.once('exit', () => {
 			this.#killChildren();
-			removeFolder(this.path);
+			removeTrialFolder(this.path);
 		});
 		process.chdir(this.path);
 		// If the machine runs out of memory, Linux must end the trial or its children, and not an etcd beside them.
@@ -67,7 +69,7 @@ export class Workspace {
 		this.#killChildren();
 		await Promise.allSettled(this.#children.values());
 		process.chdir('/');
-		removeFolder(this.path);
+		removeTrialFolder(this.path);
 	}
 
 	#killChildren(): void {

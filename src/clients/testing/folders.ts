@@ -8,14 +8,28 @@ import { join } from 'node:path';
 
 const PREFIX = 'quorate-testing-';
 
-export function makeFolder(parent: string = tmpdir(), prefix: string = PREFIX): string {
-	for (const name of readdirSync(parent)) {
-		const owner = name.startsWith(prefix) ? Number(name.slice(prefix.length).split('-')[0]) : 0;
-		if (owner > 0 && !isAlive(owner) && isOwn(join(parent, name))) {
-			removeFolder(join(parent, name));
+export interface Folder {
+	readonly path: string;
+	/** True if the PID in the folder's name exists. In another container, that PID belongs to another process. */
+	readonly isPidAlive: boolean;
+}
+
+export function makeFolder(parent: string = tmpdir()): string {
+	for (const { path, isPidAlive } of ownFolders({ parent, prefix: PREFIX })) {
+		if (!isPidAlive) {
+			removeFolder(path);
 		}
 	}
-	return mkdtempSync(join(parent, `${prefix}${process.pid}-`));
+	return mkdtempSync(join(parent, `${PREFIX}${process.pid}-`));
+}
+
+/** Lists this user's folders whose names consist of the prefix, a PID and a suffix. */
+export function ownFolders({ parent, prefix }: Readonly<Record<'parent' | 'prefix', string>>): readonly Folder[] {
+	return readdirSync(parent).flatMap((name) => {
+		const pid = name.startsWith(prefix) ? Number(name.slice(prefix.length).split('-')[0]) : 0;
+		const path = join(parent, name);
+		return pid > 0 && isOwn(path) ? [{ path, isPidAlive: isAlive(pid) }] : [];
+	});
 }
 
 export function removeFolder(folder: string): void {

@@ -3,7 +3,7 @@
 // Needs: etcd, etcdctl, linux
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { orNull } from '../../../src/base/reason.ts';
@@ -87,12 +87,35 @@ fullTest('trial: SIGTERM during the import removes the copy', async (t) => {
 	await trial.finish(143);
 });
 
-fullTest('trial: after SIGKILL, the member exits, and the next trial removes the copy', async (t) => {
+test('trial: after SIGKILL, the member exits, and the next trial removes the copy, even if its process ID is in use', async (t) => {
 	const { source } = await startSource(t);
 	const trial = await startTrial([source], { step: REPLAYING });
 	await trial.kill();
 	await eventually(() => trial.processes.length === 0, { what: 'the member to exit' });
+	renameSync(trial.workspace, join(trial.directory, 'quorate-trial-tmp-pid1-abcdef'));
 	await runTrial(0, [source, '--duration=1s'], { directory: trial.directory });
+});
+
+fullTest('trial: the copy of a running trial is kept, even if its process ID is from another container', async (t) => {
+	const { source } = await startSource(t);
+	const trial = await startTrial([source], { step: REPLAYING });
+	t.after(() => trial.kill());
+	trial.pause();
+	const name = `quorate-trial-tmp-pid${2 ** 23}-abcdef`;
+	renameSync(trial.workspace, join(trial.directory, name));
+	await (await startTrial([source, '--duration=1s'], { directory: trial.directory })).ended;
+	assert.deepEqual(readdirSync(trial.directory), [name]);
+});
+
+test('trial: no lock table is left in shared memory', async (t) => {
+	// The lock table of a store on tmpfs stays in its directory.
+	const directory = mkdtempSync('/var/tmp/quorate-parent-');
+	t.after(() => rmSync(directory, { recursive: true }));
+	const trial = await startTrial([(await startSource(t)).source, '--placement=own'], { directory, step: REPLAYING });
+	const links = (await outputOf('find', [directory, '-name', 'lock.mdb', '-type', 'l'])).trim().split('\n');
+	const tables = links.map((link) => readlinkSync(link));
+	await trial.kill('SIGINT');
+	assert.deepEqual(tables.filter(existsSync), []);
 });
 
 for (const fault of ['kill', 'pause']) {
