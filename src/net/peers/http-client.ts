@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { splitUrl } from '../../config/urls.ts';
 import { type buildConnector, Client, type Dispatcher, makeConnector, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
@@ -32,6 +33,13 @@ export interface PeerRefusal {
 	readonly reason: string;
 }
 export type UpgradeResult = { readonly ok: true; readonly socket: Duplex; readonly headers: Readonly<Record<string, unknown>> } | PeerRefusal;
+
+interface Endpoint {
+	readonly origin: string;
+	readonly socketPath: string | null;
+	/** Replaces the origin's host. undici uses Node's URL parser, which takes a name such as `etcd.2` for an invalid IPv4 address. */
+	readonly target: { readonly hostname: string; readonly host: string } | null;
+}
 
 const REASON_CHARACTERS_MAX = 200;
 const RESPONSE_BYTES_MAX = 256 * 1024;
@@ -66,7 +74,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 	};
 	let status: number | null = null;
 	let response = '';
-	const options = { path: request.path, method: 'GET' as const, headers: { ...request.headers }, upgrade: protocol };
+	const options = { path: request.path, method: 'GET' as const, headers: headersOf(request), upgrade: protocol };
 	client.dispatch(options, {
 		onRequestStart() {},
 		onRequestUpgrade(_controller, code, headers, socket) {
@@ -162,7 +170,7 @@ async function exchange(
 	body: string | Readable,
 	signal = AbortSignal.timeout(request.timeoutMilliseconds),
 ): Promise<PeerResponse> {
-	const response = await client.request({ path: request.path, method, headers: { ...request.headers }, body, signal });
+	const response = await client.request({ path: request.path, method, headers: headersOf(request), body, signal });
 	const text = await response.body.text();
 	return response.statusCode === 200
 		? { ok: true, body: text, headers: response.headers }
@@ -178,10 +186,10 @@ function openClient(request: PeerRequest): Client {
 }
 
 function clientOptions({ url, tls, timeoutMilliseconds, takeSocket }: PeerRequest) {
-	const { socketPath } = endpointOf(url);
-	const isPlaintext = socketPath === null && !url.startsWith('https:');
+	const endpoint = endpointOf(url);
+	const isPlaintext = endpoint.socketPath === null && !url.startsWith('https:');
 	return {
-		connect: takeSocket === undefined ? connector(isPlaintext ? null : tls, socketPath, timeoutMilliseconds) : connectorFrom(takeSocket),
+		connect: takeSocket === undefined ? connector(isPlaintext ? null : tls, endpoint, timeoutMilliseconds) : connectorFrom(takeSocket),
 		allowH2: false,
 		pipelining: 1,
 		connectTimeout: timeoutMilliseconds,
@@ -192,12 +200,12 @@ function clientOptions({ url, tls, timeoutMilliseconds, takeSocket }: PeerReques
 }
 
 /** Returns a connector that rereads the TLS options for each connection, because the certificates may have been rotated. */
-function connector(tls: PeerTls, socketPath: string | null, timeout: number): buildConnector.connector {
+function connector(tls: PeerTls, { socketPath, target }: Endpoint, timeout: number): buildConnector.connector {
 	return (options, done) => {
 		const path = socketPath === null ? {} : { socketPath };
 		const secure = tls === null ? { anchors: null } : dialOptions(tls);
 		const addresses = { lookup: lookupPeer, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: Math.ceil(ADDRESS_SHARE * timeout) };
-		makeConnector({ timeout, ...addresses, ...path, ...secure })(options, done);
+		makeConnector({ timeout, ...addresses, ...path, ...secure })({ ...options, ...target }, done);
 	};
 }
 
@@ -209,9 +217,22 @@ function connectorFrom(takeSocket: () => Promise<Duplex | null>): buildConnector
 	};
 }
 
-function endpointOf(url: string): { readonly origin: string; readonly socketPath: string | null } {
+function endpointOf(url: string): Endpoint {
 	const unix = /^unix(s?):\/\/(.+)$/.exec(url);
-	return unix === null ? { origin: new URL(url).origin, socketPath: null } : { origin: `http${unix[1]}://localhost`, socketPath: unix[2] ?? '' };
+	if (unix !== null) {
+		return { origin: `http${unix[1]}://localhost`, socketPath: unix[2] ?? '', target: null };
+	}
+	const parts = URL.canParse(url) ? null : splitUrl(url);
+	if (parts === null) {
+		return { origin: new URL(url).origin, socketPath: null, target: null };
+	}
+	const { scheme, host, port } = parts;
+	return { origin: `${scheme}://placeholder.invalid:${port}`, socketPath: null, target: { hostname: host, host: `${host}:${port}` } };
+}
+
+function headersOf({ url, headers }: PeerRequest): Record<string, string> {
+	const { target } = endpointOf(url);
+	return target === null ? { ...headers } : { ...headers, host: target.host };
 }
 
 function firstLine(text: string): string {

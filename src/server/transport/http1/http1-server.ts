@@ -8,6 +8,7 @@ import type { MemoryPools } from '../../../protocol/interfaces/memory-pool.ts';
 import type { UpgradeHandler } from '../../gateway/websocket-bridge.ts';
 import { type ChangeArrivingBytes, RequestInput } from '../../http/request-input.ts';
 import { SocketBacklog } from '../../memory/backlog.ts';
+import { allowHalfClose } from './half-close.ts';
 import { Http1Scheduler } from './request-scheduler.ts';
 
 /** `requestMilliseconds` limits the time to receive a request's body. It does not limit the response, so long polls are unaffected. */
@@ -90,6 +91,7 @@ export class ClientHttp1 {
 			this.#sockets.delete(socket);
 			backlog.update();
 		});
+		allowHalfClose(this.#server, socket);
 		this.#server.emit('connection', socket);
 		stopParsingOnceDestroyed(socket);
 		socket.on('resume', keepPaused);
