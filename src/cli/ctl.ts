@@ -1,7 +1,9 @@
 /** The process entry point of `quorate ctl`. */
 import { readFileSync } from 'node:fs';
-import { runCtl } from '../admin/ctl/main.ts';
+import { type ProcessIo, runCtl } from '../admin/ctl/main.ts';
 import { rawText } from '../admin/ctl/raw-text.ts';
+import { ignoreTlsVariable } from '../runtime/process/tls-variable.ts';
+import { hidePasswords } from './process-title.ts';
 
 /** The exit code that a shell reports for SIGPIPE. */
 const PIPE_CLOSED = 141;
@@ -21,9 +23,15 @@ function rawArguments(): readonly string[] {
 	return all.slice(-args.length).map((arg) => rawText(Buffer.from(arg, 'latin1')));
 }
 
+const argv = rawArguments();
+hidePasswords();
+/** The programs that `lock` and `watch` run for the user get the original environment. */
+const io: ProcessIo = Object.create(process, { env: { value: { ...process.env } } });
+ignoreTlsVariable();
+
 // Exit quietly when the reader closes the pipe, as in `get --prefix '' | head`.
 process.stdout.on('error', () => process.exit(PIPE_CLOSED));
-void runCtl(rawArguments(), process, process.argv[2] === 'etcdctl' ? 'etcdctl' : undefined).then((code) => {
+void runCtl(argv, io, process.argv[2] === 'etcdctl' ? 'etcdctl' : undefined).then((code) => {
 	// Prefer a natural exit, because process.exit deadlocks if a V8 compiler thread is waiting for a garbage collection. exitWith (exit.ts) is
 	// unsuitable here, because it would leave the calling script's pipes in non-blocking mode.
 	process.exitCode = code;

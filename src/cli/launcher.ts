@@ -6,9 +6,11 @@ import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
  */
 import { enableCompileCache } from './compile-cache.ts';
 import { expandHelpAndVersion, isCtlCommand, normalizeArguments } from './program-name.ts';
+import { maybeReplaceNode } from './replace-node.ts';
 
 ignoreSignals();
 normalizeArguments();
+maybeReplaceNode();
 expandHelpAndVersion();
 if (isCtlCommand(process.argv.slice(2))) {
 	enableCompileCache('ctl');

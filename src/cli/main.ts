@@ -4,13 +4,20 @@
  */
 
 import { ignoreSignals } from '../runtime/process/ignored-signals.ts';
+import { ignoreTlsVariable } from '../runtime/process/tls-variable.ts';
 import { setHeapFloor } from '../runtime/threads/heap-floor.ts';
 import { COMPILE_CACHE, enableCompileCache } from './compile-cache.ts';
 import { startLibuvPool } from './libuv-pool.ts';
+import { hidePasswords } from './process-title.ts';
 import { PROXY_NAMES, programArguments, programName } from './program-name.ts';
 
 ignoreSignals();
 startLibuvPool();
+hidePasswords();
+// This command uses no TLS, and passes its environment on to the user's program.
+if (programArguments()[0] !== 'test-cluster') {
+	ignoreTlsVariable();
+}
 
 /** The proxies have their own entry point, so that they do not load the member's code. */
 const isProxy = PROXY_NAMES.includes(programArguments()[0] ?? '');

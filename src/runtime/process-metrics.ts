@@ -80,7 +80,9 @@ export function networkMetrics(netstat: string): readonly Metric[] {
 
 /** For /debug/vars. The command line includes the Node flags that a worker's process.argv lacks. Without /proc, it is only the executable. */
 export function describeProcess() {
-	const commandLine = withoutSecrets((readText('/proc/self/cmdline') || process.execPath).replace(/\0+$/, '').split('\0'));
+	const text = (readText('/proc/self/cmdline') || process.execPath).replace(/\0+$/, '');
+	// Hiding a password joins the arguments with spaces (cli/process-title.ts), so they are split before and after each flag's name.
+	const commandLine = withoutSecrets(text.split(text.startsWith('quorate ') ? / (?=-)|(?<= -[\w-]+) / : '\0'));
 	return { commandLine, descriptorLimit: limitOf(readText(LIMITS), 'Max open files'), memory: process.memoryUsage() };
 }
 

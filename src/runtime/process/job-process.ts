@@ -20,7 +20,7 @@ export function startJobProcess(args: readonly string[], options: Pick<SpawnOpti
 	}
 	try {
 		// `quorate backup` may run on an old Node, which lacks the TLS and zstd functions that some jobs need.
-		const node = findNode();
+		const node = findNode(() => {});
 		const path = node.ok ? node.path : process.execPath;
 		const argv = [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args];
 		const child = spawn(path, argv, { ...options, ...inheritHeldDirectories() }) as ChildProcessWithoutNullStreams;

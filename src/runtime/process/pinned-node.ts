@@ -19,22 +19,38 @@ const PACKAGES: Readonly<Record<string, string>> = {
 };
 
 /**
- * `version` has the form of process.versions.node, such as 22.19.0. Node added zstd dictionaries in 24.6 and 22.19. Earlier versions, including all
- * of 23, silently ignore them. package.json allows those versions, because quorate can switch to the pinned binary.
+ * The major versions that the tests run on, each with its first minor version that has zstd dictionaries. Earlier ones silently ignore dictionaries.
+ * package.json allows other versions, because quorate can switch to the pinned binary.
  */
+const FIRST_MINORS: ReadonlyMap<number, number> = new Map([
+	[22, 19],
+	[24, 6],
+]);
+
+/** `version` has the form of process.versions.node, such as 22.19.0. */
 export function isNodeSupported(version: string): boolean {
 	const [major = 0, minor = 0] = version.split('.').map(Number);
-	return major > 24 || (major === 24 && minor >= 6) || (major === 22 && minor >= 19);
+	return minor >= (FIRST_MINORS.get(major) ?? Number.POSITIVE_INFINITY);
 }
 
-/** Returns this process's own Node if it is supported, or else the pinned one. */
-export function findNode(): FoundNode {
-	if (isNodeSupported(process.versions.node)) {
-		return { ok: true, path: process.execPath };
+/** Such a version can run quorate, but may behave differently, for example in the certificates that it reports for a connection. */
+export function isNodeTooNew(version: string): boolean {
+	return Number.parseInt(version, 10) > Math.max(...FIRST_MINORS.keys());
+}
+
+/** Returns this process's own Node if it is supported, or else the pinned one. The last resort is a Node that is too new, with a warning. */
+export function findNode(warn: (message: string) => void): FoundNode {
+	const version = process.versions.node;
+	const own: FoundNode = { ok: true, path: process.execPath };
+	const found = isNodeSupported(version) ? own : findPinnedNode();
+	if (found.ok) {
+		return found;
 	}
-	const pinned = findPinnedNode();
-	const needed = `requires ${SUPPORTED_NODE}, but this is ${process.versions.node}`;
-	return pinned.ok ? pinned : { ok: false, problem: `${needed}, and ${pinned.problem}` };
+	if (isNodeTooNew(version)) {
+		warn(`running on Node ${version}, on which quorate is not tested, because ${found.problem}. Use ${SUPPORTED_NODE}.`);
+		return own;
+	}
+	return { ok: false, problem: `requires ${SUPPORTED_NODE}, but this is ${version}, and ${found.problem}` };
 }
 
 export function findPinnedNode(): FoundNode {

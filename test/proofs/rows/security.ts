@@ -1,6 +1,6 @@
 /** The long tests of the group `security`. */
 import { GO } from '../../runner/setup.ts';
-import type { ProveGroup } from './row.ts';
+import { type ProveGroup, withParts } from './row.ts';
 
 export const SECURITY: ProveGroup = {
 	proves: 'callers get only what they are entitled to, and cannot take a member down',
@@ -76,6 +76,25 @@ export const SECURITY: ProveGroup = {
 			files: ['test/unit/net/trust/fuzz.test.ts'],
 			environment: { FUZZ_SECONDS: '600' },
 			release: { minutes: 0.6, environment: { FUZZ_SECONDS: '30' } },
+		},
+		'node-22': {
+			shows:
+				'the certificate and auth tests pass with members, proxies and commands on Node 22, the only accepted major version besides the pinned one',
+			...withParts({
+				'node-22-encryption': ['test/cluster/encryption/*.test.ts', 'test/clients/tls-clients.test.ts'],
+				'node-22-shapes': ['test/proofs/certificates.test.ts'],
+				'node-22-auth': ['test/cluster/security/auth-{expired,jwt,matrix,passwords,revoke,routes}.test.ts', 'test/clients/v[23]-auth.test.ts'],
+			}),
+			environment: { TEST_NODE: '22.19.0', QUORATE_DIST: '1' },
+			inBothPlacements: true,
+			programs: [GO],
+			release: { minutes: 8, placement: 'own' },
+		},
+		'newer-node': {
+			shows: 'on Node 26, the launcher and quorate/testing switch to the pinned Node; without it, they warn and continue',
+			files: ['test/proofs/newer-node.test.ts'],
+			environment: { QUORATE_DIST: '1' },
+			release: { minutes: 0.3 },
 		},
 		tenants: {
 			shows:

@@ -6,6 +6,7 @@ import { makeTempDirectory } from '../cleanup.ts';
 import { KvClient } from '../clients/kv-client.ts';
 import { freePorts } from '../network/free-ports.ts';
 import { Relay, TEST_RTT } from '../network/relay.ts';
+import { installNode } from '../processes/node-versions.ts';
 import { NotReadyError, ServerProcess, type ServerSpec } from '../processes/server-process.ts';
 import { flagsFromEnvironment } from './flags-from-environment.ts';
 
@@ -31,6 +32,8 @@ export interface MemberAddresses {
 }
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+/** The version of Node that runs members, proxies and commands instead of the pinned one. */
+const TEST_NODE = process.env['TEST_NODE'];
 const ATTEMPTS_MAX = 3;
 /** Members on one machine can use half the default election timeout. The heartbeat interval stays, because each heartbeat wakes all members. */
 const LOCAL_TIMEOUTS = { 'election-timeout': '500' };
@@ -83,7 +86,7 @@ export interface Command {
 
 /** Returns the command that runs quorate from source, or from dist with QUORATE_DIST=1. `entry` is the entry point in src/cli. */
 export function quorateCommand(args: readonly string[], entry: 'main' | 'launcher' = 'main'): Command {
-	const node = join(ROOT, 'node_modules', '.bin', 'node');
+	const node = TEST_NODE === undefined ? join(ROOT, 'node_modules', '.bin', 'node') : installNode(TEST_NODE);
 	if (process.env['QUORATE_DIST'] === '1') {
 		return { command: node, args: [join(ROOT, 'dist', 'src', 'cli', `${entry}.js`), ...args] };
 	}
