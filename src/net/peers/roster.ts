@@ -8,6 +8,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { must } from '../../base/assert.ts';
 import type { Slot } from '../../base/brand.ts';
+import { splitUrl } from '../../config/urls.ts';
 import type { PeerAddress } from '../../protocol/interfaces/peer-links.ts';
 import { isRestoredState, RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { isId } from '../../state/members/storage.ts';
@@ -33,7 +34,7 @@ const SLOT_HEADER = 'X-Quorate-Slot';
 const URLS_HEADER = 'X-PeerURLs';
 const GUESTS_MAX = 64;
 const URLS_MAX = 16;
-const PEER_SCHEMES = ['http:', 'https:', 'unix:', 'unixs:'];
+const PEER_SCHEMES = ['http', 'https', 'unix', 'unixs'];
 
 export class PeerRoster {
 	readonly selfId: string;
@@ -175,5 +176,7 @@ function refuse(status: number, reason: string): PeerCheck {
 }
 
 function isPeerUrl(text: string): boolean {
-	return URL.canParse(text) && PEER_SCHEMES.includes(new URL(text).protocol);
+	// Node's parser rejects a host name that ends in a number.
+	const scheme = splitUrl(text)?.scheme ?? (URL.canParse(text) ? new URL(text).protocol.slice(0, -1) : '');
+	return PEER_SCHEMES.includes(scheme);
 }
