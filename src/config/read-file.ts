@@ -1,11 +1,14 @@
 /** Parses a configuration file in etcd's format: YAML or JSON, with a flat map of flag names and a few nested maps for TLS and discovery. */
 import { type Document, isScalar, isMap as isYamlMap, LineCounter, parseDocument, visit } from 'yaml';
+import { reasonOf } from '../base/reason.ts';
 import { isFileMap, readFileMap, unknownKey } from './file-maps.ts';
 import { foreignOption } from './options/foreign.ts';
 import { currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
 import { badConfig, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 
 const FILE_CHARACTERS_MAX = 2 ** 20;
+/** How often one anchor may be expanded. The parser's default is 100. */
+const ALIASES_MAX = 1_000;
 /** Options that are comma-separated as flags, and may be lists in a file. */
 const LIST_OPTIONS: readonly string[] = ['cipher-suites', 'log-outputs'];
 
@@ -29,7 +32,14 @@ export function readFileSettings(path: string, content: string): Result<FileSett
 		const { line, col } = lineCounter.linePos(error.pos[0]);
 		return badConfig(`--config-file ${path}: invalid YAML: ${error.message.split('\n')[0]} (at line ${line}, column ${col})`);
 	}
-	const root: unknown = document.toJS();
+	let root: unknown;
+	try {
+		root = document.toJS({ maxAliasCount: ALIASES_MAX });
+		// Throws if an alias is inside its own anchor.
+		JSON.stringify(root);
+	} catch (cause) {
+		return badConfig(`--config-file ${path}: invalid YAML: ${reasonOf(cause).split('\n')[0]}`);
+	}
 	if (root === null || root === undefined) {
 		return good({ own: [], foreign: [], unknown: [], warnings: [] });
 	}

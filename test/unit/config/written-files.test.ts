@@ -98,3 +98,13 @@ test('config: written variables: quotes that are part of a value are shown', () 
 	);
 	assert.match(refused({ ETCD_HEARTBEAT_INTERVAL: '"50"' }), /the quotes are part of the value/);
 });
+
+test('config: written files: an anchor may be used 150 times', () => {
+	assert.equal(load(Buffer.from(`name: &a m1\n${'name: *a\n'.repeat(150)}`)).kind, 'serve');
+});
+
+test('config: written files: undefined, circular or excessive aliases are configuration errors', () => {
+	for (const text of ['cors: *.example.com', 'name: &a [*a]', `name: &a m1\n${'name: *a\n'.repeat(1_500)}`]) {
+		assert.match(errorOf(Buffer.from(text)), /f\.yml: invalid YAML: .*(alias|circular)/);
+	}
+});
