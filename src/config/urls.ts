@@ -41,6 +41,11 @@ export function splitUrl(url: string): UrlParts | null {
 	return isValidHost && port <= 65_535 ? { scheme: match[1] ?? '', host, port } : null;
 }
 
+/** Returns the hosts of the https URLs. Node's URL parser would reject a name that ends in a number, such as `etcd.2`. */
+export function httpsHostsOf(urls: readonly string[]): readonly string[] {
+	return urls.map(splitUrl).flatMap((parts) => (parts?.scheme === 'https' ? parts.host : []));
+}
+
 /** True if the URLs are equal, or would be if their host names resolved to the same address. */
 export function mayBeSameUrl(url: string, other: string): boolean {
 	const [a, b] = [splitUrl(url), splitUrl(other)];

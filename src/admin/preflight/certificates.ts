@@ -5,6 +5,7 @@
 
 import type { Config } from '../../config/config.ts';
 import { isSecured, type TlsSettings } from '../../config/settings/tls.ts';
+import { httpsHostsOf } from '../../config/urls.ts';
 import type { TlsMaterial } from '../../net/tls/tls-material.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 
@@ -48,7 +49,7 @@ export async function openCertificates({ clientTls, peerTls }: Config, logger: L
 /** Tries a handshake with the files of each TLS port, and returns the failures. They are not fatal, because other members may trust other CAs. */
 export async function handshakeFailures(config: Config, { client, peer }: Certificates): Promise<readonly string[]> {
 	const attempt = async (material: TlsMaterial | null, urls: readonly string[]): Promise<string | null> =>
-		material === null ? null : (await import('../../net/tls/trial-handshake.ts')).tryHandshake(material, urls);
+		material === null ? null : (await import('../../net/tls/trial-handshake.ts')).tryHandshake(material, httpsHostsOf(urls));
 	const failures = [await attempt(client, config.advertiseClientUrls), await attempt(peer, config.initialAdvertisePeerUrls)];
 	return failures.filter((failure) => failure !== null);
 }

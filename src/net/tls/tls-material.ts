@@ -90,7 +90,7 @@ export class TlsMaterial {
 	private constructor(settings: TlsSettings, logger: Logger) {
 		this.settings = settings;
 		this.#logger = logger;
-		this.#parts = openParts(settings);
+		this.#parts = openParts(settings, logger);
 		this.#loaded = combine(settings, this.#parts);
 	}
 
@@ -140,7 +140,7 @@ export function warnOfExpiry(material: TlsMaterial, now: number, logger: Logger)
 }
 
 /** Throws TlsFileError if any file is invalid or a key does not match its certificate. */
-function openParts(settings: TlsSettings): Parts {
+function openParts(settings: TlsSettings, logger: Logger): Parts {
 	const { prefix, certFile, keyFile, dialCertFile, dialKeyFile, trustedCaFile, crlFile } = settings;
 	return {
 		own: new Part(`--${prefix}cert-file`, [certFile, keyFile], (option) => {
@@ -166,7 +166,7 @@ function openParts(settings: TlsSettings): Parts {
 			return { ca, anchors: new TrustAnchors(ca), issuers: new TrustedIssuers(certificatesIn(option, trustedCaFile, ca).map(String)) };
 		}),
 		revoked: new Part(`--${prefix === '' ? 'client-' : prefix}crl-file`, [crlFile], (option) =>
-			crlFile === '' ? new Set<string>() : withFileContext(option, crlFile, () => readRevokedSerials(readOption(option, crlFile, CRL_BYTES_MAX))),
+			crlFile === '' ? new Set<string>() : readCrl(option, crlFile, logger),
 		),
 	};
 }
@@ -196,8 +196,11 @@ function contextRules({ requiresCertificate, minVersion, maxVersion, ciphers }: 
 	return {
 		minVersion,
 		maxVersion,
-		honorCipherOrder: true,
-		secureOptions: constants.SSL_OP_NO_RENEGOTIATION + (requiresCertificate ? constants.SSL_OP_NO_TICKET + SSL_OP_NO_RX_CERTIFICATE_COMPRESSION : 0),
+		// With `honorCipherOrder`, Node would truncate these options to 32 bits.
+		secureOptions:
+			constants.SSL_OP_CIPHER_SERVER_PREFERENCE +
+			constants.SSL_OP_NO_RENEGOTIATION +
+			(requiresCertificate ? constants.SSL_OP_NO_TICKET + SSL_OP_NO_RX_CERTIFICATE_COMPRESSION : 0),
 		...(ciphers.length === 0 ? {} : { ciphers: [...TLS13_CIPHERS, ...ciphers].join(':') }),
 	};
 }
@@ -244,12 +247,28 @@ function contentHint(blocks: readonly PemBlock[], bytes: Buffer): string {
 	return bytes[0] === DER_SEQUENCE ? '; it appears to be DER, which openssl x509 -inform der (or openssl pkey, for keys) converts to PEM' : '';
 }
 
-function readOption(option: string, path: string, bytesMax = FILE_BYTES_MAX): Buffer {
+/** A truncated list does not make the file unusable, because the complete lists in it must still be enforced. */
+function readCrl(option: string, path: string, logger: Logger): ReadonlySet<string> {
+	const bytes = readBounded(option, path, CRL_BYTES_MAX);
+	const complete = withFileContext(option, path, () => cleanPem(bytes));
+	const serials = withFileContext(option, path, () => readRevokedSerials(complete));
+	const countLists = (pem: Buffer): number => pem.toString('latin1').match(/-----BEGIN (?:X509 )?CRL/g)?.length ?? 0;
+	if (countLists(bytes) > countLists(complete)) {
+		logger.log('error', 'ignoring a truncated revocation list; the other lists in the file are enforced', { option, file: path });
+	}
+	return serials;
+}
+
+function readOption(option: string, path: string): Buffer {
+	return cleanPem(readBounded(option, path, FILE_BYTES_MAX));
+}
+
+function readBounded(option: string, path: string, bytesMax: number): Buffer {
 	const bytes = withFileContext(option, path, () => readFileSync(path));
 	if (bytes.length > bytesMax) {
 		throw new TlsFileError(`${option}: ${path} has ${bytes.length} bytes, but the limit is ${bytesMax}`);
 	}
-	return cleanPem(bytes);
+	return bytes;
 }
 
 function withFileContext<T>(option: string, path: string, work: () => T): T {

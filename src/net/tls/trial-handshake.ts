@@ -12,8 +12,8 @@ import { NO_ALTERNATIVE_NAME } from './certificate-rules.ts';
 import { makeSecureServer } from './secure-server.ts';
 import { dialOptions, type LoadedTls, type TlsMaterial } from './tls-material.ts';
 
-/** Returns why the handshake fails, or null. The listener's certificate must be valid for the https URLs among `advertisedUrls`. */
-export async function tryHandshake(material: TlsMaterial, advertisedUrls: readonly string[]): Promise<string | null> {
+/** Returns why the handshake fails, or null. The listener's certificate must be valid for the advertised `hosts`. */
+export async function tryHandshake(material: TlsMaterial, hosts: readonly string[]): Promise<string | null> {
 	const { prefix, certFile, dialCertFile, isSelfSigned } = material.settings;
 	if (isSelfSigned) {
 		return null;
@@ -22,7 +22,6 @@ export async function tryHandshake(material: TlsMaterial, advertisedUrls: readon
 	if ([cert, ca].flatMap(certificatesIn).some(hasUnsupportedCurve)) {
 		return `in --${prefix}cert-file or --${prefix}trusted-ca-file, ${UNSUPPORTED_CURVE}`;
 	}
-	const hosts = advertisedUrls.filter((url) => url.startsWith('https:')).map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
 	const { ofServer, ofClient } = await refusalsOfHandshake(material, hosts).catch((error) => ({ ofServer: reasonOf(error), ofClient: null }));
 	const listening = `--${prefix}cert-file ${certFile}`;
 	if (ofServer !== null) {

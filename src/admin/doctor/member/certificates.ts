@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { orNull } from '../../../base/reason.ts';
 import type { Config } from '../../../config/config.ts';
 import { isSecured, type TlsSettings } from '../../../config/settings/tls.ts';
+import { httpsHostsOf } from '../../../config/urls.ts';
 import { readPem } from '../../../net/tls/lenient-pem.ts';
 import { isValidForHost } from '../../../net/trust/host-names.ts';
 import type { CertificateFacts } from './facts.ts';
@@ -21,7 +22,7 @@ function factsOf(use: 'client' | 'peer', settings: TlsSettings, urls: readonly s
 		return [];
 	}
 	const { certFile, dialCertFile, isSelfSigned } = settings;
-	const hosts = urls.filter((url) => url.startsWith('https:')).map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
+	const hosts = httpsHostsOf(urls);
 	const dials = use === 'peer' && dialCertFile === '';
 	return [
 		readCertificate(certFile, { use, isSelfSigned, hosts, dials }),

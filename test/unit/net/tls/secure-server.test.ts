@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { duplexPair } from 'node:stream';
 import { type TestContext, test } from 'node:test';
-import { type ConnectionOptions, TLSSocket } from 'node:tls';
+import { type ConnectionOptions, connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import { makeSecureServer } from '../../../../src/net/tls/secure-server.ts';
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { SILENT } from '../../../../src/protocol/interfaces/logger.ts';
@@ -98,3 +99,28 @@ for (const { option, value, cases } of ALLOW_LISTS) {
 		);
 	});
 }
+
+test('tls: listener: the option that disables certificate compression reaches OpenSSL', async (t) => {
+	const { mock } = t.mock.method(Object.getPrototypeOf(createSecureContext().context), 'setOptions');
+	await listen(t);
+	assert.deepEqual(new Set(mock.calls.map((call) => BigInt(call.arguments[0]) >> 33n)), new Set([1n]));
+});
+
+test('tls: listener: it closes a connection that is reset right after the handshake', { timeout: 20_000 }, async (t) => {
+	const material = await TlsMaterial.open(configOf(peerFlags(FILES)).peerTls, SILENT);
+	const closed = Promise.withResolvers();
+	const accept = (socket: TLSSocket): void => {
+		t.after(() => socket.destroy());
+		socket.on('close', closed.resolve).resume().end('admitted');
+	};
+	const port = await portOf(t, makeSecureServer(material, { endpoint: 'peer', protocols: ['http/1.1'] }, { logger: SILENT, accept }));
+	const [near, far] = duplexPair();
+	const raw = connect({ host: '127.0.0.1', port, noDelay: true });
+	raw.pipe(far);
+	connectTls({ ...pemOf({ chain: [leaf(root)], anchors: [root] }), socket: near, rejectUnauthorized: false });
+	far.once('data', (hello) => {
+		raw.write(hello);
+		far.once('data', (finished) => raw.write(finished, () => raw.resetAndDestroy()));
+	});
+	await closed.promise;
+});

@@ -8,6 +8,7 @@ import { certificateFacts } from '../../../../src/admin/doctor/member/certificat
 import { judgeTls } from '../../../../src/admin/doctor/member/rules.ts';
 import { securityFacts } from '../../../../src/admin/doctor/member/security.ts';
 import { tlsWarnings } from '../../../../src/cli/config-check.ts';
+import { httpsHostsOf } from '../../../../src/config/urls.ts';
 import { TlsMaterial } from '../../../../src/net/tls/tls-material.ts';
 import { tryHandshake } from '../../../../src/net/tls/trial-handshake.ts';
 import { dialTls } from '../../../../src/net/trust/dial.ts';
@@ -169,4 +170,9 @@ test('tls: dialing: NODE_TLS_REJECT_UNAUTHORIZED does not turn off the verificat
 test('tls: names: a malformed alternative name fails the connection, not the process', async () => {
 	const malformed = leafOf(ISSUER, { extensions: { '2.5.29.17': sequence(der(0x80, 'localhost')) } });
 	assert.notEqual(await dial({ ...GOOD, chain: [malformed] }, { host: 'localhost' }), null);
+});
+
+test('tls: shapes: the trial handshake checks an advertised name that ends in a number', async () => {
+	const material = await TlsMaterial.open(configOf(peerFlags(filesOf(GOOD))).peerTls, SILENT);
+	assert.match((await tryHandshake(material, httpsHostsOf(['https://etcd.2:2380']))) ?? '', /matches the advertised etcd\.2$/);
 });

@@ -192,3 +192,11 @@ test("tls: dialing: a wildcard above a single label matches a StatefulSet's shor
 	assert.equal(checkServerIdentity?.('m1.etcd', certificate), undefined);
 	assert.ok(checkServerIdentity?.('m1.other', certificate) instanceof Error);
 });
+
+test('tls: material: a truncated CRL after a complete one is logged', async () => {
+	const { logger, lines } = memoryLogger();
+	const [crlFile, list] = [`${pki.crl}.truncated`, readFileSync(pki.crl, 'utf8')];
+	writeFileSync(crlFile, list + list.slice(0, 100));
+	await TlsMaterial.open(settingsOf(own, { crlFile }), logger);
+	assert.match(lines.join(), /^error ignoring a truncated revocation list.*--peer-crl-file/);
+});
