@@ -52,8 +52,8 @@ export function replay(survivor: Survivor, certain: Index): Replayed {
 }
 
 /** Like replay, on a draft of the survivor's store, which then holds the state at the end of the log. */
-export function replayInto(view: DraftView, { directory, last }: Survivor, certain: Index): Replayed {
-	const opened = openReadOnlyLog(directory);
+export function replayInto(view: DraftView, { directory, walDirectory, last }: Survivor, certain: Index): Replayed {
+	const opened = openReadOnlyLog(directory, walDirectory);
 	try {
 		assert(opened !== null, () => `the log in ${directory} has disappeared`);
 		const entries = new StoreEntries({ id: '0', boot: NO_BOOT }, SILENT, new StoreMeter(process.uptime));

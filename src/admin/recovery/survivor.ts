@@ -18,6 +18,7 @@ import { reconcile } from '../../storage/wal/reconcile.ts';
 
 export interface Survivor {
 	readonly directory: string;
+	readonly walDirectory: string;
 	readonly identity: MemberIdentity;
 	/** The last entry in the store's checkpoint. Later entries are only in the log. */
 	readonly applied: EntryId;
@@ -33,10 +34,11 @@ export interface Survivor {
 }
 
 /** Throws FatalError if the directory has no member data or is corrupt. */
-export function surveyDirectory(directory: string): Survivor {
+export function surveyDirectory(directory: string, findWal: (directory: string) => string = walDirectoryOf): Survivor {
 	const identity = readIdentity(directory);
 	const applied = checkpointOf(directory);
-	const opened = openReadOnlyLog(directory);
+	const walDirectory = findWal(directory);
+	const opened = openReadOnlyLog(directory, walDirectory);
 	if (applied === null || opened === null) {
 		opened?.close();
 		throw new FatalError(
@@ -52,7 +54,7 @@ export function surveyDirectory(directory: string): Survivor {
 		const mustReset = found.kind === 'reset';
 		const last = mustReset ? found.to : { index: contents.last, term: lastTermOf(contents) };
 		const commit = mustReset ? found.to.index : found.log.hardState.commit;
-		return { directory, identity, applied, last, commit, term: hardState.term, mustReset, writtenAt: lastWriteIn(walDirectoryOf(directory)) };
+		return { directory, walDirectory, identity, applied, last, commit, term: hardState.term, mustReset, writtenAt: lastWriteIn(walDirectory) };
 	} finally {
 		opened.close();
 	}

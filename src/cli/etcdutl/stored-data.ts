@@ -6,6 +6,7 @@
  */
 import { type Context, EXIT, Failure } from '../../admin/ctl/command.ts';
 import { DraftView } from '../../admin/recovery/draft-view.ts';
+import { findOwnWal } from '../../admin/recovery/own-wal.ts';
 import { replayInto } from '../../admin/recovery/replay.ts';
 import { surveyDirectory } from '../../admin/recovery/survivor.ts';
 import type { ReadView } from '../../base/engine.ts';
@@ -36,7 +37,11 @@ export function withStoredData<T>(context: Context, directory: string, work: (vi
 
 function applyWal({ warn }: Context, directory: string, checkpoint: ReadView): ReadView {
 	try {
-		const survivor = surveyDirectory(directory);
+		const walDirectory = findOwnWal(directory, warn);
+		if (walDirectory === null) {
+			return checkpoint;
+		}
+		const survivor = surveyDirectory(directory, () => walDirectory);
 		if (survivor.last.index === survivor.applied.index) {
 			return checkpoint;
 		}

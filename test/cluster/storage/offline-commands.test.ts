@@ -3,7 +3,7 @@
 // Placement: own
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { renameSync, statSync } from 'node:fs';
+import { cpSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { SILENT } from '../../../src/protocol/interfaces/logger.ts';
@@ -11,6 +11,7 @@ import { beginCompaction } from '../../../src/state/mvcc/compaction.ts';
 import { readStoreState, writeStoreState } from '../../../src/state/mvcc/store-state.ts';
 import { openDaemonStore } from '../../../src/storage/store/daemon-store.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
+import { copyDataDirectory } from '../../support/members/clone.ts';
 import { withCluster } from '../../support/members/cluster.ts';
 import { type Member, quorateCommand, startMember } from '../../support/members/member.ts';
 import { type RunResult, run } from '../../support/processes/run.ts';
@@ -37,11 +38,16 @@ async function putKeys({ client }: Member): Promise<void> {
 describe('storage: offline commands: a killed member with a separate WAL directory', () => {
 	const home = makeTempDirectory('offline');
 	const [dataDir, walDir] = [join(home, 'data'), join(home, 'wal')];
+	const [copy, copyWithWal] = [join(home, 'copy'), join(home, 'copy-with-wal')];
 	let hash: number;
 
 	before(async () => {
 		const member = await startMember({ dataDir, flags: { 'wal-dir': walDir } });
 		await putKeys(member);
+		copyDataDirectory(member, copy);
+		copyDataDirectory(member, copyWithWal);
+		cpSync(walDir, copyWithWal, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+		await member.client.put('after-the-copies', 'value');
 		({ hash } = await member.client.hashKv());
 		await member.kill();
 	});
@@ -53,6 +59,20 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 	test('snapshot restore keeps every put', async () => {
 		await etcdutl('snapshot', 'restore', join(dataDir, 'member/snap/db'), '--skip-hash-check', `--data-dir=${home}/restored`);
 		assert.equal((await json('hashkv', join(home, 'restored')))['hash'], hash);
+	});
+
+	test("a copy does not get the later writes in the original's WAL", async () => {
+		assert.deepEqual(await json('hashkv', copy), await json('hashkv', copy, '--skip-wal'));
+	});
+
+	test('a copy that contains its WAL has the writes up to the time of the copy', async () => {
+		assert.equal((await json('snapshot', 'status', copyWithWal))['totalKey'], KEYS);
+	});
+
+	test('a directory that was moved aside keeps every put', async (t) => {
+		renameSync(dataDir, `${dataDir}-aside`);
+		t.after(() => renameSync(`${dataDir}-aside`, dataDir));
+		assert.equal((await json('hashkv', `${dataDir}-aside`))['hash'], hash);
 	});
 
 	test('without the WAL, a command fails and names the flag with which it works', async () => {

@@ -23,8 +23,7 @@ export interface ReadOnlyLog {
 }
 
 /** Returns null if there is no log. Throws FatalError log_damaged. */
-export function openReadOnlyLog(dataDirectory: string): ReadOnlyLog | null {
-	const walDirectory = walDirectoryOf(dataDirectory);
+export function openReadOnlyLog(dataDirectory: string, walDirectory: string = walDirectoryOf(dataDirectory)): ReadOnlyLog | null {
 	const opened = openEngineLog(dataDirectory);
 	if (opened === null) {
 		return null;
