@@ -15,7 +15,7 @@ import { TlsMaterial } from '../src/net/tls/tls-material.ts';
 import { openJsonLogger } from '../src/runtime/logging/json-logger.ts';
 import type { OpenActor } from '../src/runtime/threads/actor-thread.ts';
 import { KeyFiles } from '../src/services/migration/key-files.ts';
-import { isLeavingCluster, markAsClone } from '../src/storage/fs/clone-marker.ts';
+import { markAsClone, readForcedIndex } from '../src/storage/fs/clone-marker.ts';
 import { heldPath } from '../src/storage/fs/held-directories.ts';
 
 /**
@@ -55,7 +55,8 @@ export const open: OpenActor<'peer'> = async ({ config, self, facts, outbox, exe
 		random: new SeededRandom(self.seed),
 		executor,
 		cloned: (witness) => {
-			if (!isLeavingCluster(config.dataDir, facts.applied)) {
+			// A member that has left its cluster still dials its former peers until it has replayed that entry.
+			if (facts.applied >= readForcedIndex(config.dataDir)) {
 				throw markAsClone(config.dataDir, witness);
 			}
 		},

@@ -40,15 +40,15 @@ export function markAsForced(directory: string, index: number): void {
 	replaceFile(join(directory, FORCED_AT), new TextEncoder().encode(`${index}\n`));
 }
 
-/** True if the store opened before that entry. The member then dials its former peers while it replays its log, and they take it for a clone. */
-export function isLeavingCluster(directory: string, appliedAtStart: number): boolean {
-	return appliedAtStart < Number(orNull(() => readFileSync(heldPath(directory, FORCED_AT), 'utf8')));
+/** Returns the index that `markAsForced` has recorded, or 0. */
+export function readForcedIndex(directory: string): number {
+	return Number(orNull(() => readFileSync(heldPath(directory, FORCED_AT), 'utf8'))) || 0;
 }
 
 function cloneError(directory: string, cause: string): FatalError {
 	const remedy =
 		'Two copies of a member could split the cluster, so this one stays out. If the other process is the right one, leave this one stopped. ' +
-		"Otherwise, stop the other, move both data directories away, and run 'quorate member replace NAME'. " +
+		"Otherwise, stop the other, move both data directories away, and run 'quorate member replace NAME' (for another address, add NEW_NAME --peer-urls URL). " +
 		`Delete ${join(directory, CLONE_MARKER)} only if the other copy will never run again, and has acknowledged no write that this one lacks`;
 	return new FatalError('member_cloned', `--data-dir=${directory} is a clone: ${cause}. ${remedy}`);
 }

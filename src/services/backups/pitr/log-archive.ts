@@ -10,6 +10,7 @@ import type { Index } from '../../../base/brand.ts';
 import type { Logger } from '../../../protocol/interfaces/logger.ts';
 import type { ArchiveStatus } from '../../../protocol/thread-messages.ts';
 import { readMembers } from '../../../state/members/storage.ts';
+import { readForcedIndex } from '../../../storage/fs/clone-marker.ts';
 import type { LogBatch } from '../../../storage/wal/log-store.ts';
 import { chainName, FOLDER, type Milliseconds, parseName, startOfChain } from '../archive-names.ts';
 import { CLOCK_TOLERANCE_MILLISECONDS, type Clocks, isInFuture } from '../clock.ts';
@@ -236,6 +237,10 @@ export class LogArchive {
 		const { last, proof } = record;
 		if (proof === null) {
 			return 'no archived entry proves that the archive belongs to this cluster';
+		}
+		// A recovery raises the revision outside the log. A replay across it would give later transactions other results than the members got.
+		if (proof.index < readForcedIndex(this.#options.dataDirectory)) {
+			return 'the cluster was recovered from the loss of its quorum';
 		}
 		const committed = this.#store.state().appliedIndex;
 		const found = new CommittedEntries(this.#wal.from(proof.index), proof.index).take(committed, PROOF_BYTES_MAX);
