@@ -108,7 +108,7 @@ function missingDirectories(directory: string): readonly string[] {
 }
 
 /** Ignores EEXIST, because another process may create the directory concurrently. The lock then decides which process may use it. */
-function makeDirectory(directory: string): void {
+export function makeDirectory(directory: string): void {
 	try {
 		fs.mkdirSync(directory, { mode: 0o700 });
 	} catch (error) {

@@ -4,8 +4,8 @@ import path from 'node:path';
 import { orNull } from '../../base/reason.ts';
 
 /** `descriptor` is that of the new `file`. A failure is ignored, because root may lack CAP_CHOWN, and can use the file either way. */
-export function inheritOwner(file: string, descriptor: number): void {
-	copyOwner(path.dirname(file), descriptor);
+export function inheritOwner(file: string, descriptor: number, { ownedLike = path.dirname(file) } = {}): void {
+	copyOwner(ownedLike, descriptor);
 }
 
 /** The same for a new directory. It does not follow a symlink, which the parent's owner could have put in its place. */

@@ -2,9 +2,10 @@
 // Tier: extended
 // Needs: root
 import assert from 'node:assert/strict';
-import { lchownSync, lstatSync, readdirSync } from 'node:fs';
+import { lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { DirectoryTarget } from '../../../src/services/backups/targets/directory.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -52,6 +53,14 @@ test("cluster: run as root: backups get the target's owner", async (t) => {
 	await eventually(() => pathsIn(target).some((path) => path.endsWith('.db')), { what: 'a backup' });
 	await member.stop();
 	assert.deepEqual(ownedByRoot(target), []);
+});
+
+test("cluster: run as root: a backup gets the target's owner below a folder that another writer has just created", async () => {
+	const target = makeTempDirectory('owned');
+	lchownSync(target, NOBODY, NOBODY);
+	mkdirSync(join(target, 'restores'));
+	await new DirectoryTarget(target).put('restores/cluster/record', [Buffer.from('content')]);
+	assert.deepEqual(ownedByRoot(join(target, 'restores/cluster')), []);
 });
 
 function pathsIn(directory: string): readonly string[] {

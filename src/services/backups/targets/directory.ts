@@ -1,9 +1,9 @@
 /** A backup target in a local or network directory. The directory is never created: if a mount were missing, backups would fill the local disk. */
 import { createReadStream, type Dirent } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { readOnlyHint } from '../../../base/reason.ts';
-import { errnoOf, fsyncDirectoryAsync, isMissing, isTemporary, temporaryName } from '../../../storage/fs/durable-files.ts';
+import { errnoOf, fsyncDirectoryAsync, isMissing, isTemporary, makeDirectory, temporaryName } from '../../../storage/fs/durable-files.ts';
 import { fdatasyncAsync, fsyncAsync } from '../../../storage/fs/fsync.ts';
 import { isDiskFull } from '../../../storage/fs/full-disk.ts';
 import { inheritDirectoryOwner, inheritOwner } from '../../../storage/fs/owner.ts';
@@ -16,7 +16,6 @@ const STALE_MILLISECONDS = 10 * 60_000;
 /** Bytes between fsyncs. One large fsync would stall the WAL fsyncs of members on the same disk. */
 const FSYNC_INTERVAL_BYTES = 2 ** 20;
 const PRIVATE_FILE = 0o600;
-const PRIVATE_FOLDER = 0o700;
 
 export class DirectoryTarget implements BackupTarget {
 	readonly location: string;
@@ -32,8 +31,7 @@ export class DirectoryTarget implements BackupTarget {
 		const temporary = temporaryName(file);
 		try {
 			await this.#requireDirectory();
-			await this.#makeFolders(name);
-			await write(temporary, content);
+			await write(temporary, content, { ownedLike: await this.#makeFolders(name) });
 			await rename(temporary, file);
 			await fsyncDirectoryAsync(dirname(file));
 		} catch (error) {
@@ -85,17 +83,25 @@ export class DirectoryTarget implements BackupTarget {
 		}
 	}
 
-	/** Creates one level at a time. On a read-only file system, Node's recursive mkdir reports ENOENT, which would look like a missing mount. */
-	async #makeFolders(name: string): Promise<void> {
+	/**
+	 * Creates one level at a time. On a read-only file system, Node's recursive mkdir reports ENOENT, which would look like a missing mount. Returns
+	 * the innermost folder that root does not own, because another writer may not have given its new folder away yet.
+	 */
+	async #makeFolders(name: string): Promise<string> {
+		let ownedLike = this.location;
 		let parent = this.location;
 		for (const part of name.split('/').slice(0, -1)) {
 			const folder = join(parent, part);
-			if (await mkdir(folder, { mode: PRIVATE_FOLDER }).then(() => true, onErrno('EEXIST', false))) {
-				inheritDirectoryOwner(folder);
+			if ((await stat(folder).catch(onErrno('ENOENT', null))) === null) {
+				// Without a pause between the two calls, a shutdown can hardly leave the folder to root.
+				makeDirectory(folder);
+				inheritDirectoryOwner(folder, { ownedLike });
 				await fsyncDirectoryAsync(parent);
 			}
+			ownedLike = (await stat(folder)).uid === 0 ? ownedLike : folder;
 			parent = folder;
 		}
+		return ownedLike;
 	}
 
 	async #entryOf({ parentPath, name }: Dirent): Promise<BackupEntry> {
@@ -119,10 +125,10 @@ export class DirectoryTarget implements BackupTarget {
 	}
 }
 
-async function write(file: string, content: Content): Promise<void> {
+async function write(file: string, content: Content, owner: { readonly ownedLike: string }): Promise<void> {
 	const handle = await open(file, 'wx', PRIVATE_FILE);
 	try {
-		inheritOwner(file, handle.fd);
+		inheritOwner(file, handle.fd, owner);
 		await removeStaleFiles(dirname(file), (await handle.stat()).mtimeMs);
 		let unsynced = 0;
 		for await (const bytes of content) {
