@@ -2,6 +2,7 @@
 import { AssertionError } from '../base/assert.ts';
 import { FatalError } from '../base/exit-codes.ts';
 import type { Failure } from '../protocol/control-messages.ts';
+import { isDiskFull } from '../storage/fs/full-disk.ts';
 
 /** Matches the error that node-gyp-build or node-gyp-build-optional-packages throws if the native addon for lmdb or bcrypt is missing. */
 const NO_NATIVE_ADDON = /^No native build was found for .*\n.*load(?:ed|ing) from: (\S+)(?: and package: (\S+))?/;
@@ -12,6 +13,11 @@ export function toFailure(error: unknown): Failure {
 		const problem =
 			packageName === undefined ? `${location} has no native addon for this platform` : `the npm package "${packageName}" is not installed`;
 		return { reason: 'bad_config', message: `${problem}: reinstall quorate on this system without npm's --omit=optional`, stack: '' };
+	}
+	// Any step can meet a full disk. Its exit code must be the one after which a restart helps.
+	const cause = error instanceof FatalError && error.reason === 'data_dir_unusable' ? error.cause : error;
+	if (cause instanceof Error && isDiskFull(cause)) {
+		return { reason: 'disk_full', message: `the disk is full: ${cause.message}`, stack: cause.stack ?? '' };
 	}
 	if (error instanceof FatalError) {
 		return { reason: error.reason, message: error.message, stack: error.stack ?? '' };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FatalError } from '../../../src/base/exit-codes.ts';
 import { toFailure } from '../../../src/runtime/failure.ts';
 
 test('runtime: failure: a native addon that npm omitted is named, with a remedy', () => {
@@ -11,4 +12,14 @@ test('runtime: failure: a native addon that npm omitted is named, with a remedy'
 		message: 'the npm package "@lmdb/lmdb-linux-x64" is not installed: reinstall quorate on this system without npm\'s --omit=optional',
 		stack: '',
 	});
+});
+
+test('runtime: failure: a full disk has its own exit code, in whichever step it occurs', () => {
+	const full = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' });
+	const denied = Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES' });
+	const errors = [full, ...[full, denied].map((cause) => new FatalError('data_dir_unusable', '--data-dir=data', { cause }))];
+	assert.deepEqual(
+		errors.map((error) => toFailure(error).reason),
+		['disk_full', 'disk_full', 'data_dir_unusable'],
+	);
 });
