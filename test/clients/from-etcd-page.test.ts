@@ -94,7 +94,7 @@ test('clients: from-etcd.md: replace the binary, roll back with and without the 
 		clusterHash('after'),
 		note('v2', 'v2keys'),
 		'ctl put b 2',
-		inline('snapshot save quorate.db'),
+		block('snapshot save quorate.db'),
 		'stop 1 2 3',
 		onEach(block('snapshot restore quorate.db')),
 		start(ETCD.replace('/var/lib/etcd', '/var/lib/etcd.new')),
@@ -140,7 +140,7 @@ function stepsUnder(heading: string): readonly string[] {
 		const commands = Object.entries({
 			'Stop all clients': 'stop_clients',
 			// An operator is slower than a running writer.
-			'Save a snapshot': `${code}\n[ -e stopped ] || await_writes 2`,
+			'Save a snapshot': `${block('snapshot save quorate.db')}\n[ -e stopped ] || await_writes 2`,
 			'Stop quorate': 'stop 1 2 3',
 			'restore it': onEach(block('snapshot restore quorate.db')),
 			'Start etcd': start(ETCD.replace('--data-dir /var/lib/etcd', code)),
@@ -172,7 +172,7 @@ test("clients: from-etcd.md: after the return to etcd's original directory, a wa
 });
 
 test('clients: from-etcd.md: migrate with a snapshot, including the v2 keys', async () => {
-	const [save = '', hash = ''] = block('snapshot save etcd.db').split('\n');
+	const [save = '', hash = ''] = block('snapshot save etcd.db').split(/(?<!&&)\n/);
 	const { before, after, ...noted } = await follow([
 		start(ETCD_ALONE, [1]),
 		FILL,
