@@ -23,6 +23,8 @@ export const PROGRAMS: Readonly<Record<string, NeededProgram>> = {
 	gcc: { program: 'gcc', arguments: ['--version'], package: 'gcc' },
 	git: { program: 'git', arguments: ['--version'], package: 'git' },
 	haproxy: { program: 'haproxy', arguments: ['-v'], package: 'haproxy' },
+	ip: { program: 'ip', arguments: ['-V'], package: 'iproute2' },
+	nft: { program: 'nft', arguments: ['--version'], package: 'nftables' },
 	openssl: { program: 'openssl', arguments: ['version'], package: 'openssl' },
 	python3: { program: 'python3', arguments: ['--version'], package: 'python3' },
 	chromium: { program: '/usr/bin/chromium', arguments: ['--version'], package: 'chromium' },
@@ -40,7 +42,6 @@ interface CondaPackage {
 	readonly tests: string;
 }
 
-export const IP: NeededProgram = { program: 'ip', arguments: ['-V'], package: 'iproute2' };
 export const GO: NeededProgram = { program: 'go', arguments: ['version'], package: 'golang-go' };
 
 const SEAWEEDFS: CondaPackage = { name: 'seaweedfs', version: '4.18', program: 'weed', tests: 'the tests of S3 backups' };

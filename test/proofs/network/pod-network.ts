@@ -12,7 +12,7 @@ export interface PodNetwork {
 let podCount = 0;
 
 /** The kernel removes the namespace when the test process exits. */
-export function addPodNetwork(): PodNetwork {
+export function addPodNetwork(address = `192.0.2.${2 + podCount}`): PodNetwork {
 	assert.equal(process.pid, 1, 'the test is not isolated');
 	if (podCount === 0) {
 		// A private mount keeps the names of the namespaces from the rest of the machine.
@@ -21,7 +21,6 @@ export function addPodNetwork(): PodNetwork {
 	}
 	podCount++;
 	const namespace = `pod${podCount}`;
-	const address = `192.0.2.${1 + podCount}`;
 	ip(
 		[],
 		[`netns add ${namespace}`, `link add ${namespace} type veth peer name eth0 netns ${namespace}`, `link set ${namespace} master ${BRIDGE} up`],

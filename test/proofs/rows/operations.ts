@@ -1,9 +1,8 @@
 /** The long tests of the group `operations`. */
 
-import { GO, IP } from '../../runner/setup.ts';
+import { GO } from '../../runner/setup.ts';
 import { type ProveGroup, withParts } from './row.ts';
 
-const NFT = { program: 'nft', arguments: ['--version'], package: 'nftables' };
 const CC = { program: 'cc', arguments: ['--version'], package: 'gcc' };
 
 export const OPERATIONS: ProveGroup = {
@@ -38,7 +37,6 @@ export const OPERATIONS: ProveGroup = {
 				'a clone that is restarted in a loop stays out across partitions and restarts: no lock is granted twice, and no write is lost. Needs root',
 			files: ['test/proofs/cloned-machines.test.ts'],
 			environment: { QUORATE_DIST: '1' },
-			programs: [IP, NFT],
 			inBothPlacements: true,
 			release: { minutes: 4, placement: 'own' },
 		},
@@ -123,7 +121,6 @@ export const OPERATIONS: ProveGroup = {
 			}),
 			environment: { SOAK_SECONDS: '600' },
 			inBothPlacements: true,
-			programs: [IP, NFT],
 			release: { minutes: 2, placement: 'own', environment: { SOAK_SECONDS: '60' } },
 		},
 		listeners: {
@@ -132,7 +129,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/network/listeners.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			programs: [IP, CC],
+			programs: [CC],
 			release: { minutes: 0.3, placement: 'own' },
 		},
 		resets: {
@@ -141,7 +138,6 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/network/resets.test.ts'],
 			environment: { ROUNDS: '10' },
 			inBothPlacements: true,
-			programs: [IP, NFT],
 			release: { minutes: 0.6, placement: 'own', environment: { ROUNDS: '3' } },
 		},
 	},

@@ -1,6 +1,5 @@
 /** The long tests of the group `packaging`. */
 
-import { IP } from '../../runner/setup.ts';
 import type { ProveGroup } from './row.ts';
 
 const CROSS_COMPILER = { program: 'aarch64-linux-gnu-g++', arguments: ['--version'], package: 'g++-aarch64-linux-gnu' };
@@ -13,7 +12,7 @@ export const PACKAGING: ProveGroup = {
 				'the output of npm run package: the archive runs without Node; three members from the image form a cluster as configured in compose.yml and in the StatefulSet; the Debian package passes lintian, and is installed, upgraded and purged beside etcd; two builds are identical',
 			files: ['test/packages/*.test.ts'],
 			environment: {},
-			programs: [CROSS_COMPILER, IP, ...['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program }))],
+			programs: [CROSS_COMPILER, ...['lintian', 'mmdebstrap'].map((program) => ({ program, arguments: ['--version'], package: program }))],
 			release: { minutes: 5 },
 		},
 		arm64: {
@@ -55,7 +54,6 @@ export const PACKAGING: ProveGroup = {
 			files: ['test/helm/pods.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
-			programs: [IP],
 			release: { minutes: 1, placement: 'own' },
 		},
 	},

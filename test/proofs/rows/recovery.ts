@@ -4,6 +4,14 @@ import type { ProveGroup } from './row.ts';
 export const RECOVERY: ProveGroup = {
 	proves: 'backups, mirrors and surviving members restore the data',
 	rows: {
+		drills: {
+			shows:
+				"for an hour, drawn sequences of the manual's procedures meet kills, power cuts, partitions, full disks and mistakes, with clients running: every guarantee holds, and every remedy works. Needs root",
+			files: ['test/drills/drills.test.ts'],
+			// The defaults are the full size, so that the variables can be set on the command line.
+			environment: { QUORATE_DIST: '1' },
+			release: { minutes: 32, environment: { DRILL_MINUTES: '30' } },
+		},
 		backups: {
 			shows:
 				'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',

@@ -2,6 +2,7 @@
 import type Long from 'long';
 import { etcdserverpb as pb } from '../../../src/protocol/etcdpb/generated/messages.js';
 import { longFromBigint, longFromNumber } from '../../../src/protocol/etcdpb/long-id.ts';
+import type { ClientTls } from './client-tls.ts';
 import { GrpcClient, type Method } from './grpc-client.ts';
 
 const DEADLINE_MS = 10_000;
@@ -35,8 +36,8 @@ export interface TimeToLive {
 export class LeaseClient {
 	readonly #grpc: GrpcClient;
 
-	constructor(endpoint: string) {
-		this.#grpc = new GrpcClient(endpoint);
+	constructor(endpoint: string, tls: ClientTls | null = null) {
+		this.#grpc = new GrpcClient(endpoint, tls);
 	}
 
 	/** If `id` is 0, the server chooses the ID. */

@@ -52,8 +52,15 @@ MACHINE_FINDINGS='slowDisk|slowNetwork|cpuSaturated|memberBusy|littleMemory|litt
 export class Page {
 	readonly #text: string;
 
-	constructor(name: string) {
-		this.#text = readFileSync(fileURLToPath(new URL(`../../../docs/how-to/${name}`, import.meta.url)), 'utf8');
+	constructor(name: string, docs = fileURLToPath(new URL('../../../docs', import.meta.url))) {
+		this.#text = readFileSync(`${docs}/how-to/${name}`, 'utf8');
+	}
+
+	/** Returns the text between this heading and the next one. */
+	section(heading: string): string {
+		const found = this.#text.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`));
+		assert.ok(found !== undefined, `the page has no heading ${heading}`);
+		return found;
 	}
 
 	/** Returns the first code block that contains `needle`. For a transcript, it returns only the command. */

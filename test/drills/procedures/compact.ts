@@ -1,0 +1,31 @@
+/** Compacts the history, sometimes physically or after a large deletion, and compares the hashes at that revision. */
+import { delay } from '../../support/eventually.ts';
+import { assertEqualHashes, hashesAt } from '../checks.ts';
+import { commandsOf, page } from '../site/manual.ts';
+import { TESTED } from '../site/sandbox.ts';
+
+/** Keeps the faults in place while the members free the space. */
+const SWEEP_MS = 5_000;
+
+export const procedure = {
+	freesSpace: true,
+	commands: 1,
+	restarts: 0,
+	async run({ site, operator, dice }) {
+		const [revision, compaction] = commandsOf(page('recovery.md').block('etcdctl compaction')).slice(-2);
+		if (dice.oneIn(3)) {
+			await operator.run('etcdctl del --prefix /app/bulk/1');
+		}
+		const isPhysical = dice.oneIn(2);
+		const output = await operator.perform(`${revision}; ${compaction}${isPhysical ? ' --physical --command-timeout 1m' : ''}`, {
+			alreadyDone: /has been compacted/,
+		});
+		const compacted = /compacted revision (\d+)/.exec(output)?.[1];
+		await delay(SWEEP_MS);
+		if (isPhysical && compacted !== undefined && site.members.every(({ release }) => release === TESTED)) {
+			await operator.untilServing(site.members);
+			// After a later compaction, the revision has no hash.
+			assertEqualHashes((await hashesAt(site.members, Number(compacted)).catch(() => null)) ?? []);
+		}
+	},
+};

@@ -1,0 +1,24 @@
+/** Undoes the deletion of a key with a point-in-time recovery. */
+import assert from 'node:assert/strict';
+import { commandsOf, page } from '../site/manual.ts';
+import { restoreAll } from '../tasks/restore.ts';
+
+export const procedure = {
+	needs: { hasBackups: true },
+	commands: 1,
+	restarts: 1,
+	async run(drill) {
+		const { site, operator, clients } = drill;
+		const backups = page('backups.md');
+		const [{ client }] = site.members;
+		await operator.run(backups.inline('backup status'));
+		await operator.run('etcdctl put /app/color blue');
+		const revision = await operator.until('a write', () => clients.ledger.write(client));
+		await operator.run('etcdctl del /app/color');
+		const toRevision = (printed: string): string => printed.replace(/--at \S+/, `--at-revision ${revision}`);
+		// This fails until the revision has been archived.
+		await operator.run(`rm -rf then.quorate; ${toRevision(commandsOf(backups.block('then.quorate'))[0])}`);
+		await restoreAll(drill, toRevision(backups.block('--at 2')), revision);
+		assert.deepEqual(await operator.until('a read', async () => [await client.get('/app/color')]), ['blue']);
+	},
+};

@@ -1,0 +1,17 @@
+/** Saves a snapshot, and restores the cluster from it. */
+import { page } from '../site/manual.ts';
+import { restoreAll, revisionHeldBy } from '../tasks/restore.ts';
+
+export const procedure = {
+	commands: 2,
+	restarts: 1,
+	async run(drill) {
+		const { site, operator, dice } = drill;
+		const recovery = page('recovery.md');
+		const source = dice.pick(site.members);
+		const file = `${site.workstation.home}/snapshot.db`;
+		const revision = await revisionHeldBy(drill, source);
+		await operator.perform(source.adapt(recovery.inline('snapshot save FILE')).replace('FILE', file), { to: [source] });
+		await restoreAll(drill, recovery.block('quorate import FILE').replace('FILE', file), revision);
+	},
+};

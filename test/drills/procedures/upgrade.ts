@@ -1,0 +1,20 @@
+/** Checks the cluster, and installs the tested release on one member at a time. */
+import { commandsOf, page } from '../site/manual.ts';
+import { TESTED } from '../site/sandbox.ts';
+import { rollingRestart } from '../tasks/rolling.ts';
+
+export const procedure = {
+	needs: { startsMixed: true },
+	commands: 2,
+	restarts: 2,
+	async run(drill) {
+		const [first] = drill.site.members;
+		const upgrades = page('upgrades.md');
+		// Exit code 2 means a critical problem.
+		await drill.operator.perform(`${first.adapt(commandsOf(upgrades.block('upgrade --check'))[0])} || [ $? != 2 ]`);
+		await drill.operator.perform(upgrades.inline('snapshot save'), { to: [first] });
+		await rollingRestart(drill, (server) => {
+			server.release = TESTED;
+		});
+	},
+};

@@ -1,0 +1,79 @@
+/** A machine with a member on it: the member's configuration, its service, and a client for the drill's own checks. */
+import type { KvClient } from '../../support/clients/kv-client.ts';
+import type { Release } from '../../support/members/releases.ts';
+import type { Machine } from './machine.ts';
+import { commandsOf, page } from './manual.ts';
+import { TESTED } from './sandbox.ts';
+import { Service } from './service.ts';
+import type { Site } from './site.ts';
+
+export class Server {
+	readonly machine: Machine;
+	readonly service: Service;
+	readonly #site: Site;
+	/** The member's name, which differs from the machine's after a move. */
+	name: string;
+	release: Release = TESTED;
+	program: 'quorate' | 'etcd' = 'quorate';
+	dataDir = '/var/lib/quorate';
+	walDir: string | null;
+	/** The printed command, if the member has joined with a token. */
+	joinCommand: string | null = null;
+	/** The `--initial-cluster` flags of the member's first start. */
+	clusterFlags = '';
+
+	constructor(machine: Machine, site: Site) {
+		this.machine = machine;
+		this.#site = site;
+		this.name = machine.host;
+		this.walDir = site.shape.hasWalDisk ? '/mnt/wal' : null;
+		this.service = new Service(this, site.report);
+	}
+
+	get clientUrl(): string {
+		return `${this.#site.scheme}://${this.machine.network.address}:2379`;
+	}
+
+	get peerUrl(): string {
+		return `${this.#site.scheme}://${this.machine.network.address}:2380`;
+	}
+
+	get client(): KvClient {
+		return this.#site.clientOf(this.clientUrl);
+	}
+
+	get command(): string {
+		const { isSecure, placement } = this.#site.shape;
+		const [printed] = commandsOf(page('cluster.md').block(isSecure ? '--peer-cert-file' : '--name m1'));
+		const founder = this.adapt(printed).replace(/--initial-cluster \S+/, this.clusterFlags);
+		if (this.program === 'etcd') {
+			return founder.replace('quorate', 'etcd');
+		}
+		const [backups] = /--backup-target.*/.exec(page('backups.md').block('--backup-log-interval'));
+		return [
+			this.joinCommand === null ? founder : `${this.joinCommand} --data-dir ${this.dataDir}`,
+			`--placement ${placement} --quota-backend-bytes ${this.#site.quotaBytes}`,
+			...(this.#site.shape.hasBackups ? [backups.replace('10s', '1s')] : []),
+			...(isSecure ? ['--v2-anonymous-access=false'] : []),
+			...(this.walDir === null ? [] : [`--wal-dir ${this.walDir}`]),
+		].join(' ');
+	}
+
+	/** Fills this member's name, addresses and paths, and the current member list, into a command that is printed for m1. */
+	adapt(printed: string): string {
+		return printed
+			.replaceAll(/https?:\/\/10\.0\.0\.1:/g, `${this.#site.scheme}://${this.machine.network.address}:`)
+			.replace(/--initial-cluster \S+/, this.#site.clusterFlag)
+			.replace('--name m1', `--name ${this.name}`)
+			.replaceAll('pki/m1.', `pki/${this.machine.host}.`)
+			.replaceAll('/var/lib/quorate', this.dataDir);
+	}
+
+	/** True if the member serves a linearizable read. */
+	serves(): Promise<boolean> {
+		return this.client.get('/app/', { deadlineMs: 2_000 }).then(
+			() => true,
+			() => false,
+		);
+	}
+}
