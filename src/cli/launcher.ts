@@ -9,8 +9,8 @@ import { expandHelpAndVersion, isCtlCommand, normalizeArguments } from './progra
 import { maybeReplaceNode } from './replace-node.ts';
 
 ignoreSignals();
-normalizeArguments();
 maybeReplaceNode();
+normalizeArguments();
 expandHelpAndVersion();
 if (isCtlCommand(process.argv.slice(2))) {
 	enableCompileCache('ctl');

@@ -65,3 +65,34 @@ for (const { title, root, version, warns } of [
 		assert.deepEqual([versionIn(stdout), stderr.includes(WARNING)], [version, warns], stderr);
 	});
 }
+
+/** Runs a bash script in a temporary directory. "$@" is the quorate command on the newer Node, called through a link as npm installs it. */
+async function inShell(script: string): Promise<string> {
+	const cwd = makeTempDirectory('shell');
+	symlinkSync(resolve('dist/src/cli/launcher.js'), join(cwd, 'quorate'));
+	const { stdout, stderr } = await run('timeout', ['30', 'bash', '-c', script, 'bash', NODE, join(cwd, 'quorate')], { cwd });
+	return stdout + stderr;
+}
+
+test('newer Node: `pgrep -f` finds a command by the name that it was called with', async (t) => {
+	const member = await startMember();
+	t.after(() => member.kill());
+	assert.match(await inShell(`"$@" ctl --endpoints=${member.clientUrl} lock a -- sh -c 'xargs -0 </proc/$PPID/cmdline'`), /quorate ctl/);
+});
+
+test('newer Node: an inherited file lock stays held', async (t) => {
+	const member = await startMember();
+	t.after(() => member.kill());
+	const probe = "sh -c 'flock --nonblock file echo free || echo held'";
+	assert.equal(await inShell(`flock --no-fork file "$@" ctl --endpoints=${member.clientUrl} lock a -- ${probe}`), 'held\n');
+});
+
+for (const script of [
+	'"$@" config check --config-file /dev/fd/7 7< <(CONTENT)',
+	'ETCD_CONFIG_FILE=/dev/fd/7 "$@" config check 7< <(CONTENT)',
+	'"$@" config check --config-file <(CONTENT)',
+]) {
+	test(`newer Node: an inherited descriptor is read in: ${script}`, async () => {
+		assert.match(await inShell(`${script.replace('CONTENT', 'echo "heartbeat-interval: marker"')} || true`), /marker/);
+	});
+}
