@@ -16,7 +16,9 @@ export function findOwnWal(directory: string, warn: (message: string) => void): 
 		return copied;
 	}
 	const inUse = findWalFolder(original, readWalRecord(original));
-	if (inUse !== null && isSameDirectory(inUse.path, folder.path)) {
+	// A recovery renames the old directory's WAL, and the recovered member takes over the recorded path.
+	const own = findWalFolder(directory, record) ?? folder;
+	if (inUse !== null && isSameDirectory(inUse.path, own.path)) {
 		const remedy = `For the member's latest data, run the command on ${original}.`;
 		warn(`Warning: ${directory} is a copy without its WAL (--wal-dir), so it can lack the writes of about the last 20 s. ${remedy}`);
 		return null;

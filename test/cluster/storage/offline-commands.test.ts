@@ -14,6 +14,7 @@ import { makeTempDirectory } from '../../support/cleanup.ts';
 import { copyDataDirectory } from '../../support/members/clone.ts';
 import { withCluster } from '../../support/members/cluster.ts';
 import { type Member, quorateCommand, startMember } from '../../support/members/member.ts';
+import { freePort } from '../../support/network/free-ports.ts';
 import { type RunResult, run } from '../../support/processes/run.ts';
 
 const KEYS = 20;
@@ -111,4 +112,19 @@ test('storage: offline commands: defrag finishes a compaction that the member ha
 	await member.start();
 	assert.equal(await member.client.get('key'), 'last');
 	await member.stop();
+});
+
+test('storage: offline commands: the directory from before a recovery keeps the puts in its separate WAL', async (t) => {
+	const home = makeTempDirectory('recovered');
+	const member = await startMember({ dataDir: join(home, 'data'), flags: { 'wal-dir': join(home, 'wal') } });
+	t.after(() => member.kill());
+	await putKeys(member);
+	const body = JSON.stringify({ peerURLs: [`http://127.0.0.1:${await freePort()}`] });
+	assert.ok((await fetch(`${member.clientUrl}/v3/cluster/member/add`, { method: 'POST', body })).ok);
+	await member.kill();
+	const { command, args } = quorateCommand(['recover', '--yes', member.dataDir]);
+	const { code, stderr } = await run(command, args);
+	assert.equal(code, 0, stderr);
+	await member.start();
+	assert.equal((await json('snapshot', 'status', `${member.dataDir}.before-recovery`))['totalKey'], KEYS);
 });
