@@ -25,14 +25,11 @@ export function countDeleted(
 		count += weightOf(key);
 		return count < limit;
 	};
-	for (const operation of operations) {
+	for (const operation of takenOperations(view, operations)) {
 		if (count >= limit) {
 			break;
 		}
-		if (operation.kind === 'txn' && hasRangeDeletion(operation)) {
-			const taken = compareAll(view, operation.compares, LATEST) ? operation.success : operation.failure;
-			count += countDeleted(view, taken, limit - count, weightOf);
-		} else if (operation.kind === 'lease_revoke') {
+		if (operation.kind === 'lease_revoke') {
 			LEASES.scanKeys(view, operation.id, visit);
 		} else if (operation.kind === 'delete_range' && hasRangeDeletion(operation)) {
 			LATEST.scan(
@@ -46,7 +43,19 @@ export function countDeleted(
 	return count;
 }
 
-function hasRangeDeletion(operation: Operation): boolean {
+/** Replaces each transaction that can delete a range with the operations of the branch that it takes. */
+export function takenOperations(view: ReadView, operations: readonly SizedOperation[]): readonly SizedOperation[] {
+	if (!operations.some(hasRangeDeletion)) {
+		return operations;
+	}
+	return operations.flatMap((operation) =>
+		operation.kind === 'txn' && hasRangeDeletion(operation)
+			? takenOperations(view, compareAll(view, operation.compares, LATEST) ? operation.success : operation.failure)
+			: operation,
+	);
+}
+
+export function hasRangeDeletion(operation: SizedOperation): boolean {
 	if (operation.kind === 'txn') {
 		return operation.success.some(hasRangeDeletion) || operation.failure.some(hasRangeDeletion);
 	}

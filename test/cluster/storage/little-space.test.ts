@@ -126,6 +126,15 @@ for (const megabytes of STORE_MEGABYTES) {
 	}
 }
 
+test('storage: little space: a deletion that fits is accepted, however often its ranges overlap', async (t) => {
+	const store = await startStore(t, Math.min(...STORE_MEGABYTES));
+	await leaveFree(store, 6);
+	await store.member.waitForLog('the disk is nearly full');
+	const success = times(50, (i) => ({ request_delete_range: { key: keyAt(i), range_end: keyAt(4_000) } }));
+	await store.call('KV/Txn', { success: [...success, { request_txn: { success } }] });
+	assert.equal(await count(store), store.keys - 4_000);
+});
+
 for (const megabytes of STORE_MEGABYTES) {
 	const free = Math.min(...FREE_MIB);
 	const size = `${megabytes} MB with ${free} MiB free`;
