@@ -102,19 +102,19 @@ export class SegmentRing {
 	/** True if no more segments may be created, and there is less free space than the oldest full segment holds. Migration must then start. */
 	get isCrowded(): boolean {
 		const freeBytes = this.#spares.reduce((sum, spare) => sum + spare.bytes, this.#active.bytes - this.#active.end);
-		return this.#count >= this.#segmentsMax && freeBytes < (this.#full[0]?.end ?? 0);
+		return freeBytes < (this.#full[0]?.end ?? 0) && this.#isAtLimit;
 	}
 
 	/** True if a write that finds no space may create another segment instead of migrating a full one. */
 	get mayGrow(): boolean {
-		return this.#full.length === 0 || this.#count < this.#segmentsMax;
+		return this.#full.length === 0 || !this.#isAtLimit;
 	}
 
 	/** True if a slice of preallocation is due. */
 	get wantsSpare(): boolean {
 		const isInUse =
 			this.#full.length > 0 || this.#spares.length > 0 || this.#active.generation > 1 || this.#active.end >= this.#options.prepareAtBytes;
-		return (this.#isPreparing || (isInUse && this.#largeSpares < SPARES_MIN && this.#count < this.#segmentsMax)) && this.#hasSpace;
+		return (this.#isPreparing || (isInUse && this.#largeSpares < SPARES_MIN && !this.#isAtLimit)) && this.#hasSpace;
 	}
 
 	/** Runs one slice of preallocation. */
@@ -139,7 +139,7 @@ export class SegmentRing {
 
 	/** Counts full-size spares only. If the small first segment counted, segments would be reused sooner, and the log archiver could miss entries. */
 	get #largeSpares(): number {
-		return this.#spares.filter(({ bytes }) => bytes >= this.#options.segmentBytes).length;
+		return this.#countLarge(this.#spares);
 	}
 
 	get #freeBytes(): number {
@@ -151,8 +151,14 @@ export class SegmentRing {
 		return this.#freeBytes >= (this.#isPreparing ? 1 : 2) * this.#options.segmentBytes;
 	}
 
-	get #count(): number {
-		return 1 + this.#full.length + this.#spares.length;
+	/** Segments are never deleted. While the disk has space, all small segments therefore count as one, or they would keep the ring small forever. */
+	get #isAtLimit(): boolean {
+		const all = [this.#active, ...this.#full, ...this.#spares];
+		return all.length >= this.#segmentsMax && (1 + this.#countLarge(all) >= this.#segmentsMax || !this.#hasSpace);
+	}
+
+	#countLarge(segments: readonly Segment[]): number {
+		return segments.filter(({ bytes }) => bytes >= this.#options.segmentBytes).length;
 	}
 
 	#begin(bytes: number): void {

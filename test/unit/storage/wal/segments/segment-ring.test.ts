@@ -68,3 +68,23 @@ test('WAL: segment ring: a waiting record gets a segment that fits on a nearly f
 	ring.rotate(MIB);
 	assert.equal(ring.active.bytes, 4 * MIB);
 });
+
+test('WAL: segment ring: a ring of small segments grows again, within its limit, once the disk has space', () => {
+	let freeBytes = 4 * MIB;
+	const files = { ...sizeOnlyFiles(), freeBytes: () => freeBytes };
+	const ring = new SegmentRing(walOptions(1), files, { used: [], spares: [prepareFirst(files, MIB)], migrateAt: 0, tail: null });
+	const grow = (): number[] => {
+		const sizes: number[] = [];
+		while (ring.mayGrow && sizes.length < 100) {
+			ring.advance(ring.active.bytes);
+			ring.prepareNow(MIB);
+			ring.rotate(MIB);
+			sizes.push(ring.active.bytes / MIB);
+		}
+		return sizes;
+	};
+	assert.deepEqual(grow(), Array(7).fill(1));
+	freeBytes = 1_000 * MIB;
+	assert.ok(ring.wantsSpare);
+	assert.deepEqual(grow(), Array(7).fill(32));
+});
