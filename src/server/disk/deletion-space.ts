@@ -4,6 +4,7 @@
  */
 import { IntervalSet, toInterval } from '../../state/auth/interval-set.ts';
 import { countDeleted, hasRangeDeletion, type SizedOperation, takenOperations } from '../../state/lease/deletion-size.ts';
+import { SHORT_KEY_BYTES_MAX } from '../../state/mvcc/latest-tree.ts';
 import type { ServicePorts } from '../grpc/service-context.ts';
 
 /** The size of a tombstone in `history` and of its record in `latest`, with LMDB's overhead. Each of them also holds the key. */
@@ -21,8 +22,13 @@ export function exceedsDiskSpace({ worker, storeSizes }: ServicePorts, operation
 	const bytesMax = diskFreeBytes + fileBytes - usedBytes;
 	return worker.reader.read((view) => {
 		const deletions = disjointDeletions(takenOperations(view, [operation]));
-		return countDeleted(view, deletions, bytesMax + 1, (key) => TOMBSTONE_BYTES_MIN + 2 * key.length) > bytesMax;
+		return countDeleted(view, deletions, bytesMax + 1, tombstoneBytesMin) > bytesMax;
 	});
+}
+
+/** Long keys can share a record in `latest`, so only their copy in `history` counts. */
+function tombstoneBytesMin({ length }: Uint8Array): number {
+	return length > SHORT_KEY_BYTES_MAX ? length : TOMBSTONE_BYTES_MIN + 2 * length;
 }
 
 /** The ranges of a transaction may overlap, but each key is deleted only once. */

@@ -126,6 +126,17 @@ for (const megabytes of STORE_MEGABYTES) {
 	}
 }
 
+test('storage: little space: a deletion that fits is accepted if its keys share a long prefix', async (t) => {
+	const store = await startStore(t, Math.min(...STORE_MEGABYTES));
+	for (let txn = 0; txn < 40; txn++) {
+		await store.call('KV/Txn', { success: times(TXN_KEYS, (i) => ({ request_put: { key: `long/${txn}`.padEnd(1_890, 'x') + i } })) });
+	}
+	await store.call('Maintenance/Defragment', {});
+	await leaveFree(store, 13);
+	await store.member.waitForLog('the disk is nearly full');
+	assert.equal(Number((await store.call('KV/DeleteRange', { key: 'long/', range_end: 'long0' })).deleted), 40 * TXN_KEYS);
+});
+
 test('storage: little space: a deletion that fits is accepted, however often its ranges overlap', async (t) => {
 	const store = await startStore(t, Math.min(...STORE_MEGABYTES));
 	await leaveFree(store, 6);
