@@ -43,6 +43,21 @@ const READY_POLL_MS = 10;
 const STOP_WITHIN_MS = 20_000;
 const LINES_MAX = 20_000;
 const TAIL_LINES = 30;
+/** No signal from a test explains these: a failed thread, assertion or handler, and a native crash. */
+const CRASHES = [20, 21, 22, 'SIGSEGV', 'SIGBUS', 'SIGILL'];
+
+/** The runs that have ended without a signal from the test, or have crashed after one. A test that expects such an exit reads `ended`. */
+const unexpectedExits = new Map<Promise<Ended>, string>();
+const expectedRuns = new WeakSet<Promise<Ended>>();
+
+process.once('exit', () => {
+	for (const [run, description] of unexpectedExits) {
+		if (!expectedRuns.has(run)) {
+			console.error(description);
+			process.exitCode = 1;
+		}
+	}
+});
 
 export class ServerProcess {
 	readonly spec: ServerSpec;
@@ -56,6 +71,7 @@ export class ServerProcess {
 	#ended: Promise<Ended> | null = null;
 	#unfinished = '';
 	#isPaused = false;
+	#wasSignaled = false;
 	/** Called with each output line during startup. */
 	#onLine: ((line: string) => void) | null = null;
 
@@ -89,8 +105,14 @@ export class ServerProcess {
 		return this.#child !== null && !this.#isPaused;
 	}
 
-	/** Resolves with the exit status of the most recently started process. */
+	/** Resolves with the exit status of the most recently started process. Without this call, an exit that the test has not caused fails its file. */
 	get ended(): Promise<Ended> {
+		const run = this.#run;
+		expectedRuns.add(run);
+		return run;
+	}
+
+	get #run(): Promise<Ended> {
 		return this.#ended ?? Promise.reject(new Error(`${this.name} was never started`));
 	}
 
@@ -98,7 +120,7 @@ export class ServerProcess {
 	async start(): Promise<void> {
 		this.launch();
 		if (this.spec.logFile === undefined) {
-			await waitingFor(`${this.name} to be ready`, this.#untilReady(this.ended));
+			await waitingFor(`${this.name} to be ready`, this.#untilReady(this.#run));
 		} else {
 			await this.until('ready', async () => this.readLog().split('\n').some(this.spec.isReady), READY_POLL_MS);
 		}
@@ -119,6 +141,7 @@ export class ServerProcess {
 		}
 		trackChild(child);
 		this.#child = child;
+		this.#wasSignaled = false;
 		this.#isPaused = false;
 		this.#ended = new Promise((resolve) => {
 			child.once('error', (error) => {
@@ -129,6 +152,10 @@ export class ServerProcess {
 			// Use 'close' instead of 'exit', so that the last output has been read.
 			child.once('close', (code, signal) => {
 				this.#record(`--- ${name} exited: code ${code}, signal ${signal}`);
+				// While `start` waits, it reports the exit itself.
+				if (this.#onLine === null && (!this.#wasSignaled || CRASHES.includes(code ?? signal ?? ''))) {
+					unexpectedExits.set(this.#run, `${name} exited unexpectedly with code ${code} and signal ${signal}. Its log:\n${logFile ?? this.tail()}`);
+				}
 				this.#child = null;
 				resolve({ code, signal });
 			});
@@ -140,8 +167,9 @@ export class ServerProcess {
 
 	/** Kills the process as a crash would, and resolves once it has exited. */
 	async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<Ended> {
+		this.#wasSignaled = true;
 		this.#child?.kill(signal);
-		return waitingFor(`${this.name} to exit after ${signal}`, this.ended);
+		return waitingFor(`${this.name} to exit after ${signal}`, this.#run);
 	}
 
 	/** Sends SIGTERM as an operator would, and SIGKILL if the process does not exit in time. */
@@ -150,12 +178,13 @@ export class ServerProcess {
 		if (child === null) {
 			return this.#ended ?? { code: null, signal: null };
 		}
+		this.#wasSignaled = true;
 		child.kill('SIGTERM');
 		const timer = setTimeout(() => {
 			this.#record(`--- ${this.name} did not stop within ${STOP_WITHIN_MS} ms`);
 			child.kill('SIGKILL');
 		}, STOP_WITHIN_MS);
-		const ended = await waitingFor(`${this.name} to stop`, this.ended);
+		const ended = await waitingFor(`${this.name} to stop`, this.#run);
 		clearTimeout(timer);
 		return ended;
 	}
