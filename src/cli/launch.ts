@@ -1,24 +1,18 @@
 /**
- * Starts the daemon and the commands that share its entry point. If this Node is selected, this file imports main.ts. Otherwise it runs main.ts in a
+ * Starts the daemon and the commands that share its entry point. If this Node can run them, this file imports main.ts. Otherwise it runs main.ts in a
  * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
-import { findNode, isNodeTooNew } from '../runtime/process/pinned-node.ts';
+import { findCapableNode } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT } from './child.ts';
-import { endProcess, writeWarning } from './fatal-exit.ts';
+import { endProcess } from './fatal-exit.ts';
 import { hidePasswords } from './process-title.ts';
 import { reexec } from './reexec.ts';
-import { findDescriptorPath } from './replace-node.ts';
 
-const node = findNode(writeWarning);
+const node = findCapableNode();
 if (!node.ok) {
 	endProcess('bad_config', node.problem);
 }
 if (node.path === process.execPath) {
-	void import('./main.ts');
-} else if (isNodeTooNew(process.versions.node) && findDescriptorPath() !== null) {
-	writeWarning(
-		`running on Node ${process.versions.node}, on which quorate is not tested, because the bundled Node cannot inherit ${findDescriptorPath()}.`,
-	);
 	void import('./main.ts');
 } else {
 	hidePasswords();

@@ -1,37 +1,51 @@
 /**
  * Replaces a Node that is too new with the pinned one. Unlike a child process (reexec.ts), this keeps the process ID and the terminal, so it also suits
- * `quorate ctl`. This file must also run on old Node versions.
+ * `quorate ctl`. Only a plain start is replaced: a process that would lose anything stays on its Node. This file must also run on old Node versions.
  */
-import { fstatSync } from 'node:fs';
+import { fstatSync, realpathSync } from 'node:fs';
 import { orNull } from '../base/reason.ts';
-import { findPinnedNode, isNodeTooNew } from '../runtime/process/pinned-node.ts';
+import { findPinnedNode } from '../runtime/process/pinned-node.ts';
+import { launcherPath } from './program-name.ts';
 
 /** Node marks the inherited descriptors from 3 to 16 as close-on-exec, so no other program receives them. */
 const CLOSED_ON_EXEC = Array.from({ length: 14 }, (_, i) => 3 + i);
-const DESCRIPTOR_PATH = new RegExp(`/(?:dev|proc/self)/fd/(?:${CLOSED_ON_EXEC.join('|')})\\b`);
+const DESCRIPTOR_PATH = new RegExp(`/dev/fd/(?:${CLOSED_ON_EXEC.join('|')})\\b`);
 
-/** Returns only if the process was not replaced. Must be called before process.argv is rewritten, because `pgrep -f` matches the original. */
-export function maybeReplaceNode(): void {
-	if (!isNodeTooNew(process.versions.node) || wouldLoseInput()) {
-		return;
+/** Returns only if the process was not replaced, with the reason. Must be called before process.argv is rewritten, which `pgrep -f` would show. */
+export function replaceNode(): string {
+	const isEntryPoint = orNull(() => realpathSync(process.argv[1] ?? '')) === launcherPath();
+	if (!isEntryPoint || process.channel !== undefined) {
+		return 'another Node program has started it';
+	}
+	if (process.execArgv.length > 0 || process.permission !== undefined) {
+		return 'this Node was started with options of its own';
+	}
+	if (process.argv.some((arg) => arg.includes('\ufffd'))) {
+		return 'an argument is not valid UTF-8';
+	}
+	if (hasInheritedDescriptor()) {
+		return 'the bundled Node cannot inherit its open files';
 	}
 	const pinned = findPinnedNode();
-	if (pinned.ok && pinned.path !== process.execPath) {
-		process.execve?.(pinned.path, [pinned.path, ...process.execArgv, ...process.argv.slice(1)], process.env);
+	if (!pinned.ok) {
+		return pinned.problem;
 	}
+	if (pinned.path !== process.execPath) {
+		process.execve?.(pinned.path, [pinned.path, ...process.argv.slice(1)], process.env);
+	}
+	return 'the process cannot switch to the bundled Node';
 }
 
-/** Returns a path in the arguments or the environment that only this process can open, such as /dev/fd/3. */
-export function findDescriptorPath(): string | null {
-	return DESCRIPTOR_PATH.exec([...process.argv, ...Object.values(process.env)].join(' '))?.[0] ?? null;
-}
-
-/** The replacement would lose a process manager's IPC channel, an argument's invalid UTF-8, a named descriptor, or a lock taken by `flock`. */
-function wouldLoseInput(): boolean {
-	return (
-		process.channel !== undefined ||
-		process.argv.some((arg) => arg.includes('\ufffd')) ||
-		findDescriptorPath() !== null ||
-		CLOSED_ON_EXEC.map((descriptor) => orNull(() => fstatSync(descriptor))).some((stats) => stats?.isFile() || stats?.isDirectory())
-	);
+/** Finds, for example, the lock of `flock` or the pipe behind `--config-file /dev/fd/7`. */
+function hasInheritedDescriptor(): boolean {
+	const statsOf = (descriptor: number) => orNull(() => fstatSync(descriptor));
+	const isInherited = (descriptor: number): boolean => {
+		const stats = statsOf(descriptor);
+		if (stats?.isFIFO() && process.platform === 'linux') {
+			// Node holds both ends of its own pipes. Only on Linux do they have the same inode.
+			return ![descriptor - 1, descriptor + 1].some((neighbor) => statsOf(neighbor)?.ino === stats.ino);
+		}
+		return stats !== null && (stats.isFile() || stats.isDirectory());
+	};
+	return CLOSED_ON_EXEC.some(isInherited) || DESCRIPTOR_PATH.test([...process.argv, ...Object.values(process.env)].join(' '));
 }

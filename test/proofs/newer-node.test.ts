@@ -87,10 +87,22 @@ test('newer Node: an inherited file lock stays held', async (t) => {
 	assert.equal(await inShell(`flock --no-fork file "$@" ctl --endpoints=${member.clientUrl} lock a -- ${probe}`), 'held\n');
 });
 
+test('newer Node: a script that imports the launcher runs once', async () => {
+	const wrapper = `echo "console.log('wrapper'); await import('./quorate')" >wrapper.mjs`;
+	assert.match(await inShell(`${wrapper}; "$1" wrapper.mjs etcdctl version`), /^wrapper\netcdctl version/);
+});
+
+test("newer Node: a command runs under Node's permission model", async () => {
+	assert.match(await inShell('NODE_OPTIONS="--permission --allow-fs-read=*" "$@" etcdctl version'), /^etcdctl version/);
+});
+
 for (const script of [
 	'"$@" config check --config-file /dev/fd/7 7< <(CONTENT)',
 	'ETCD_CONFIG_FILE=/dev/fd/7 "$@" config check 7< <(CONTENT)',
 	'"$@" config check --config-file <(CONTENT)',
+	'exec 7< <(CONTENT); exec "$@" config check --config-file /proc/$$/fd/7',
+	'ln -s /dev/fd/7 link; "$@" config check --config-file link 7< <(CONTENT)',
+	'ln -s /dev/fd/7 link; CONTENT >file; "$@" config check --config-file link 7<file',
 ]) {
 	test(`newer Node: an inherited descriptor is read in: ${script}`, async () => {
 		assert.match(await inShell(`${script.replace('CONTENT', 'echo "heartbeat-interval: marker"')} || true`), /marker/);

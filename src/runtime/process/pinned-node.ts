@@ -47,10 +47,19 @@ export function findNode(warn: (message: string) => void): FoundNode {
 		return found;
 	}
 	if (isNodeTooNew(version)) {
-		warn(`running on Node ${version}, on which quorate is not tested, because ${found.problem}. Use ${SUPPORTED_NODE}.`);
+		warn(untestedNodeWarning(found.problem));
 		return own;
 	}
 	return { ok: false, problem: `requires ${SUPPORTED_NODE}, but this is ${version}, and ${found.problem}` };
+}
+
+/** Like findNode, but keeps a Node that is too new. The launcher has already replaced that one where it could. */
+export function findCapableNode(): FoundNode {
+	return isNodeTooNew(process.versions.node) ? { ok: true, path: process.execPath } : findNode(() => {});
+}
+
+export function untestedNodeWarning(reason: string): string {
+	return `running on Node ${process.versions.node}, on which quorate is not tested, because ${reason}. Use ${SUPPORTED_NODE}.`;
 }
 
 export function findPinnedNode(): FoundNode {
