@@ -146,7 +146,7 @@ export const CODES = {
 	deletion_exceeds_disk: own(
 		92,
 		GRPC.resourceExhausted,
-		'etcdserver: the deletion does not fit on the disk of this member; delete at most 10000 keys at a time, and compact in between',
+		'etcdserver: the deletion does not fit on the disk of this member; delete fewer keys at a time, and compact in between',
 		REFUSED,
 	),
 	stream_evicted: own(172, GRPC.unavailable, 'etcdserver: the stream stalled while other requests were waiting for memory', UNKNOWN),

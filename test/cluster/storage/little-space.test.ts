@@ -154,7 +154,7 @@ for (const megabytes of STORE_MEGABYTES) {
 		const store = await startStore(t, megabytes);
 		await leaveFree(store, free);
 		await store.member.waitForLog('the disk is nearly full');
-		await store.call('KV/DeleteRange', ALL).catch((error) => assert.match(error.message, /delete at most 10000 keys at a time/));
+		await store.call('KV/DeleteRange', ALL).catch((error) => assert.match(error.message, /delete fewer keys at a time/));
 		let parts = 0;
 		while ((await count(store)) > 0) {
 			await store.call('KV/DeleteRange', { key: ALL.key, range_end: keyAt(10_000 * ++parts) });
