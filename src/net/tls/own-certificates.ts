@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../../base/exit-codes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { createScratchDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
+import { ensureDirectory, replaceFile } from '../../storage/fs/durable-files.ts';
 import { validFor } from './authority.ts';
 
 export interface OwnCertificateOptions {
@@ -28,7 +28,7 @@ export async function ensureOwnCertificate(options: OwnCertificateOptions): Prom
 				purposes: ['server', 'client'],
 				...validFor(options.years),
 			});
-			createScratchDirectory(directory);
+			ensureDirectory(directory);
 			replaceFile(files.keyFile, Buffer.from(made.key));
 			replaceFile(files.certFile, Buffer.from(made.certificate));
 		}

@@ -6,7 +6,7 @@ import { EMPTY_BYTES, MEBIBYTE } from '../../base/bytes.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { BboltFileReader } from '../../storage/etcd/bbolt/file-reader.ts';
 import { EtcdSnapshotFile } from '../../storage/etcd/snapshot-file.ts';
-import { createScratchDirectory } from '../../storage/fs/durable-files.ts';
+import { ensureDirectory } from '../../storage/fs/durable-files.ts';
 import { type Session, updateReport } from './session.ts';
 import type { SourceClient } from './source.ts';
 
@@ -23,7 +23,7 @@ const PROGRESS_MILLISECONDS = 2_000;
  */
 export async function withSnapshot<Result>(session: Session, use: (reader: BboltFileReader) => Promise<Result>, isReported = false): Promise<Result> {
 	const { directory } = session;
-	createScratchDirectory(directory);
+	ensureDirectory(directory);
 	for (const name of (await readdir(directory)).filter((each) => each.endsWith(SUFFIX))) {
 		await rm(join(directory, name), { force: true });
 	}

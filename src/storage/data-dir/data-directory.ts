@@ -13,7 +13,7 @@ import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { CLONE_FILES } from '../fs/clone-marker.ts';
-import { asDiskFault, createDirectory, createScratchDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
+import { asDiskFault, createDirectory, ensureDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
 import { isDiskFull } from '../fs/full-disk.ts';
 import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
 import { LOCAL_WAL, WAL_RECORD, walDirectoryOf } from '../wal/files/location.ts';
@@ -71,7 +71,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
 	if (!existsSync(path)) {
 		await checkWalDir(path, options, { identity: null, needsTakeover: false });
 	}
-	ensureDirectory(path, flag);
+	createUsableDirectory(path, flag);
 	if (!hasLockFile(path)) {
 		// Inspect before locking, so that a rejected directory is left without a lock file.
 		await checkWalDir(path, options, inspect(path, flag, options));
@@ -197,7 +197,7 @@ export class DataDirectory {
 		try {
 			for (const folder of [...HELD_FOLDERS.map((name) => join(this.path, name)), walDirectoryOf(this.path)]) {
 				// The owners of the folders fsync the parent.
-				createScratchDirectory(heldPath(folder));
+				ensureDirectory(heldPath(folder));
 				holdDirectory(folder);
 			}
 		} catch (error) {
@@ -223,7 +223,7 @@ export class DataDirectory {
 	}
 }
 
-function ensureDirectory(path: string, flag: string): void {
+function createUsableDirectory(path: string, flag: string): void {
 	try {
 		createDirectory(path);
 		if (!statSync(path).isDirectory()) {

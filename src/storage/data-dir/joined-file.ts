@@ -6,7 +6,7 @@ import { chmodSync, existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { JOINED_FILE } from '../../base/invitations.ts';
 import { type ChecksummedFile, readChecksummedFile, writeChecksummedFile } from '../fs/checksummed-file.ts';
-import { createScratchDirectory, replaceFile } from '../fs/durable-files.ts';
+import { ensureDirectory, replaceFile } from '../fs/durable-files.ts';
 
 export interface Joined {
 	readonly options: Readonly<Record<string, string>>;
@@ -45,10 +45,10 @@ export function readJoined(directory: string): Joined | null {
 
 /** Durable on return. `files` maps file names to contents, and the options refer to the files by name. */
 export function writeJoined(directory: string, joined: Joined, files: Partial<Record<JoinedFile, string>> | null): void {
-	createScratchDirectory(directory);
+	ensureDirectory(directory);
 	for (const [name, content] of Object.entries(files ?? {})) {
 		const path = join(directory, JOINED_CERTIFICATES, name);
-		createScratchDirectory(join(directory, JOINED_CERTIFICATES));
+		ensureDirectory(join(directory, JOINED_CERTIFICATES));
 		replaceFile(path, Buffer.from(content));
 		if (name === JOINED_FILES.key) {
 			chmodSync(path, PRIVATE_FILE);

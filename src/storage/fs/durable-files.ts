@@ -91,7 +91,7 @@ export function createDirectory(directory: string, owner: { readonly ownedLike?:
 }
 
 /** Like createDirectory, but without fsyncs. It fails if a held directory above it has been deleted, where a recursive mkdir would loop forever. */
-export function createScratchDirectory(directory: string): void {
+export function ensureDirectory(directory: string): void {
 	for (const missing of missingDirectories(path.resolve(directory))) {
 		makeDirectory(missing);
 		inheritDirectoryOwner(missing);

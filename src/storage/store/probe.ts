@@ -9,6 +9,7 @@ import { LOG_MAP_BYTES, STORE_MAP_BYTES, STORE_WHOLE_CHECK_BYTES_MAX } from '../
 import { checkStoreRecord } from '../../state/mvcc/check-record.ts';
 import { withFile } from '../fs/durable-files.ts';
 import { heldPath } from '../fs/held-directories.ts';
+import { inheritDirectoryOwner } from '../fs/owner.ts';
 import { type LmdbReader, openLmdbReader } from '../lmdb/engine.ts';
 import { writeBothMetaPages } from '../lmdb/meta-page.ts';
 import { checkLogFile } from '../wal/files/log-check.ts';
@@ -43,6 +44,7 @@ export function probeStore(dataDirectory: string, options: { readonly isWhole: b
 		return;
 	}
 	fs.mkdirSync(options.copyTo, { mode: 0o700 });
+	inheritDirectoryOwner(options.copyTo);
 	fs.copyFileSync(file, path.join(options.copyTo, DATA_FILE), fs.constants.COPYFILE_FICLONE);
 	withFile(path.join(options.copyTo, DATA_FILE), 'r+', (copy) => writeBothMetaPages(copy, checkpoint.meta));
 	const held = trees.map(({ name }) => name);

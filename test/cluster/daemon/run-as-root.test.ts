@@ -1,6 +1,6 @@
 /** Starts a member as root on the data directory of another user. */
 // Tier: extended
-// Needs: root
+// Needs: root, etcd
 import assert from 'node:assert/strict';
 import { lchownSync, lstatSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +9,7 @@ import { DirectoryTarget } from '../../../src/services/backups/targets/directory
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
 import { eventually } from '../../support/eventually.ts';
+import { startEtcdCluster } from '../../support/from-etcd/etcd-cluster.ts';
 import { startMember } from '../../support/members/member.ts';
 
 const NOBODY = 65_534;
@@ -33,6 +34,18 @@ test("cluster: run as root: the files of a first start get the directory's owner
 	const member = await startMember({ dataDir, flags: { 'auto-tls': 'true', 'peer-auto-tls': 'true' } });
 	await member.stop();
 	assert.deepEqual(ownedByRoot(dataDir), []);
+});
+
+test("cluster: run as root: the files of a takeover get the directory's owner", async () => {
+	const etcd = await startEtcdCluster(1);
+	await etcd.end();
+	const [member] = etcd.asQuorate().members;
+	for (const path of pathsIn(member.dataDir)) {
+		lchownSync(path, NOBODY, NOBODY);
+	}
+	await member.start();
+	await member.stop();
+	assert.deepEqual(ownedByRoot(member.dataDir), []);
 });
 
 test("cluster: run as root: a new data directory gets its parent's owner, and so does its WAL directory", async () => {

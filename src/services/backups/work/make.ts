@@ -9,7 +9,7 @@ import type { ReadView } from '../../../base/engine.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { BackupSettings } from '../../../config/settings/backups.ts';
 import { exportStore } from '../../../storage/etcd/export-job.ts';
-import { createScratchDirectory } from '../../../storage/fs/durable-files.ts';
+import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
 import { ExportProgress } from '../../../storage/fs/export-progress.ts';
 import { headroomBytesAt } from '../../../storage/fs/full-disk.ts';
 import { heldPath } from '../../../storage/fs/held-directories.ts';
@@ -72,7 +72,7 @@ export async function makeBackup(job: MakeJob, { now, monotonic }: Clocks = SYST
 	const folder = heldPath(job.dataDirectory, 'spool', BACKUP_FOLDER);
 	await rm(folder, { recursive: true, force: true });
 	checkFreeSpace(job.dataDirectory, job.usedBytes, job.restores);
-	createScratchDirectory(folder);
+	ensureDirectory(folder);
 	try {
 		// Prune first, which may free space on a full target.
 		const backups = await prune(job, opened, { restores, now: now(), made: null });

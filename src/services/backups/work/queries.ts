@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { readConfigFile } from '../../../config/file-on-disk.ts';
 import type { BackupTargetSettings } from '../../../config/settings/backups.ts';
 import { loadBackupTarget } from '../../../config/sources/borrowed.ts';
-import { createScratchDirectory } from '../../../storage/fs/durable-files.ts';
+import { ensureDirectory } from '../../../storage/fs/durable-files.ts';
 import { FOLDER, lastIndexesOf, parseName } from '../archive-names.ts';
 import { futureWarning, isInFuture } from '../clock.ts';
 import { lastRestoreAt } from '../restores/lineage.ts';
@@ -74,7 +74,7 @@ export async function verifyBackup({ where, name, folder, restores }: VerifyJob)
 		throw new TargetError('missing', `${found.name} is not a full backup`);
 	}
 	const work = join(folder, `quorate-verify-${process.pid}`);
-	createScratchDirectory(work);
+	ensureDirectory(work);
 	try {
 		checkFreeSpace(work, found.bytes, restores);
 		await verify(target.get(found.name), { folder: work, expected, restores, pause: NO_PAUSE });

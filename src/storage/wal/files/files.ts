@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { assert, must } from '../../../base/assert.ts';
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
-import { asFatalFault, fsyncDirectory } from '../../fs/durable-files.ts';
+import { asFatalFault, ensureDirectory, fsyncDirectory } from '../../fs/durable-files.ts';
 import { fdatasyncCall, fdatasyncNow } from '../../fs/fsync.ts';
 import { freeBytesAt } from '../../fs/full-disk.ts';
 import { heldPath } from '../../fs/held-directories.ts';
@@ -76,7 +76,7 @@ export class WalFiles implements SegmentFiles {
 		this.#system = system;
 		this.#meter = meter;
 		this.#guard('opening', () => {
-			fs.mkdirSync(heldPath(directory), { recursive: true, mode: 0o700 });
+			ensureDirectory(heldPath(directory));
 			fsyncDirectory(heldPath(path.dirname(directory)));
 			for (const name of fs.readdirSync(heldPath(directory))) {
 				if (TEMPORARY.test(name)) {

@@ -1,7 +1,6 @@
 /** Opens a member's log: the WAL segments (location.ts), and the LMDB environment in `log/` into which full segments are copied. */
 
 import { randomInt } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
 	LOG_MAP_BYTES,
@@ -16,7 +15,7 @@ import {
 import type { Executor } from '../../../protocol/interfaces/executor.ts';
 import { type Logger, SILENT } from '../../../protocol/interfaces/logger.ts';
 import { crc32 } from '../../fs/crc32.ts';
-import { asFatalFault, ensureFile } from '../../fs/durable-files.ts';
+import { asFatalFault, ensureDirectory, ensureFile } from '../../fs/durable-files.ts';
 import { heldPath } from '../../fs/held-directories.ts';
 import { openLmdbEngine } from '../../lmdb/engine.ts';
 import { logAnomalies } from '../../lmdb/walk.ts';
@@ -96,7 +95,7 @@ export function walOptions(salt: number): WalOptions {
 /** LMDB would create the directory world-accessible, and the enclosing data directory may not restrict access either. */
 function createLogFiles(directory: string): void {
 	try {
-		mkdirSync(directory, { recursive: true, mode: 0o700 });
+		ensureDirectory(directory);
 		// If LMDB created these as root, they would not get the directory's owner.
 		ensureFile(join(directory, 'data.mdb'));
 		ensureFile(join(directory, 'lock.mdb'));
