@@ -7,7 +7,8 @@ import { test } from 'node:test';
 import { isFullForm } from '../support/full-form.ts';
 import { run } from '../support/processes/run.ts';
 import { testSeed } from '../support/seed.ts';
-import { ACCIDENTS, applies, drawPlan, PROCEDURES } from './plan.ts';
+import { CANDIDATES, mostNovelSeed, PAIRS } from './coverage.ts';
+import { drawPlan } from './plan.ts';
 import { PREVIOUS, TESTED, treeOf } from './site/sandbox.ts';
 
 const FIXED_SEEDS = [5, 10, 20];
@@ -25,8 +26,8 @@ function* seeds() {
 		yield* FIXED_SEEDS;
 	} else {
 		const end = performance.now() + MINUTES * 60_000;
-		for (let seed = testSeed(); performance.now() < end; seed++) {
-			yield seed;
+		for (let first = testSeed(); performance.now() < end; first += CANDIDATES) {
+			yield mostNovelSeed(first, met);
 		}
 	}
 }
@@ -55,12 +56,9 @@ test("drills: the manual's procedures keep the guarantees during accidents", { c
 		}
 	};
 	await Promise.all(Array.from({ length: isFullForm ? JOBS : 1 }, job));
-	const pairs = PROCEDURES.flatMap((procedure) =>
-		ACCIDENTS.filter((accident) => applies(accident, procedure)).map(({ name }) => `${procedure.name}+${name}`),
-	);
-	const unmet = pairs.filter((pair) => !met.has(pair));
-	console.log(`figure: ${pairs.length - unmet.length} of ${pairs.length} pairs of a procedure and an accident occurred in drills that passed`);
-	if (unmet.length > 0 && unmet.length < pairs.length / 2) {
+	const unmet = PAIRS.filter((pair) => !met.has(pair));
+	console.log(`figure: ${PAIRS.length - unmet.length} of ${PAIRS.length} pairs of a procedure and an accident occurred in drills that passed`);
+	if (unmet.length > 0 && unmet.length < PAIRS.length / 2) {
 		console.log(`figure: pairs that did not occur: ${unmet.join(' ')}`);
 	}
 });
