@@ -153,6 +153,12 @@ function unexpected(verdicts: Verdicts, role: Role, by: 'etcd' | 'quorate'): rea
 	return SHAPES.flatMap((shape, i) => (verdicts[i] === isAccepted(shape, role, by) ? [] : [`${verdicts[i] ? 'accepts' : 'rejects'} ${shape.name}`]));
 }
 
+/** Like `unexpected`, for a process that runs on TEST_NODE. The OpenSSL of Node 22 has a lower security level, and accepts this key as etcd does. */
+function unexpectedOfProcess(verdicts: Verdicts, role: Role): readonly string[] {
+	const followsEtcd = (text: string) => /^22\./.test(process.env['TEST_NODE']) && text.endsWith('under a root CA: an RSA key of 1,024 bits');
+	return [...unexpected(verdicts, role, 'quorate').filter((text) => !followsEtcd(text)), ...unexpected(verdicts, role, 'etcd').filter(followsEtcd)];
+}
+
 test("certificates: a put from ctl passes through the proxy to members that use Kubernetes' layouts, and the proxy judges its clients", async () => {
 	const members = await useMembers();
 	const [upstream, own, user] = [filesOf(shapeNamed('under an intermediate CA: an empty subject')), filesOf(GOOD), filesOf(GOOD)];
@@ -162,18 +168,18 @@ test("certificates: a put from ctl passes through the proxy to members that use 
 	processes.push(proxy);
 	const put = await quorateCtl(proxy.clientUrl, [`--cacert=${user.ca}`, `--cert=${user.cert}`, `--key=${user.key}`, 'put', 'k', 'v']);
 	assert.equal(put.stdout, 'OK\n', put.stderr);
-	assert.deepEqual(unexpected(await verdictsOfListener(proxy.clientUrl), 'client', 'quorate'), []);
+	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(proxy.clientUrl), 'client'), []);
 	await proxy.kill();
 });
 
 test('certificates: the client port', async () => {
 	const [member] = await useMembers();
-	assert.deepEqual(unexpected(await verdictsOfListener(member.clientUrl), 'client', 'quorate'), []);
+	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(member.clientUrl), 'client'), []);
 });
 
 test('certificates: the peer port', async () => {
 	const [member] = await useMembers();
-	assert.deepEqual(unexpected(await verdictsOfListener(member.peerUrl), 'dialingPeer', 'quorate'), []);
+	assert.deepEqual(unexpectedOfProcess(await verdictsOfListener(member.peerUrl), 'dialingPeer'), []);
 });
 
 test('certificates: the session of an accepted client does not admit a client without a certificate', async () => {
@@ -234,7 +240,7 @@ test('certificates: 6b736ae3 accepted every tolerated shape, and only revoked ce
 });
 
 test('certificates: ctl', async () => {
-	assert.deepEqual(unexpected(await verdictsOfCtl(ctlCommand([])), 'server', 'quorate'), []);
+	assert.deepEqual(unexpectedOfProcess(await verdictsOfCtl(ctlCommand([])), 'server'), []);
 });
 
 test('certificates: a member that dials a peer', async () => {
