@@ -49,7 +49,7 @@ async function memberFlags(): Promise<string> {
 
 const WITH_CA: Readonly<Record<string, Dialer>> = {
 	ctl: quorate((url) => `ctl --cacert=${ca} --endpoints=${url} --dial-timeout=60s put a 1`),
-	'check latency': quorate((url) => `check latency --cacert=${ca} --endpoints=${url}`),
+	'check latency': quorate((url) => `check latency --data-dir=${makeTempDirectory('fsync')} --cacert=${ca} --endpoints=${url}`),
 	'the proxy': quorate(async (url) => `grpc-proxy start --cacert=${ca} --endpoints=${url} --listen-addr=127.0.0.1:${await freePort()}`),
 	'a migration': async (url, env, t) =>
 		quorateCtl((await memberWith(t, env)).clientUrl, ['migrate', 'start', `--source=${url}`, `--source-cacert=${ca}`]),

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { once } from 'node:events';
-import { existsSync, promises, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -152,9 +152,9 @@ test('backups: targets: an open target picks up a rotated encryption key', async
 test('backups: targets: the error for a read-only directory includes the systemd remedy', async (t) => {
 	const { target } = await openTarget(settingsOf(makeTempDirectory('place')));
 	// Mimics Node's errors on a read-only mount.
-	const mocked = t.mock.method(promises, 'mkdir', (_: string, { recursive = false }) => {
+	const mocked = t.mock.method(fs, 'mkdirSync', (_: string, { recursive = false }) => {
 		const code = recursive ? 'ENOENT' : 'EROFS';
-		return Promise.reject(Object.assign(new Error(code), { code, syscall: 'mkdir' }));
+		throw Object.assign(new Error(code), { code, syscall: 'mkdir' });
 	});
 	syncBuiltinESMExports();
 	t.after(() => {
