@@ -7,7 +7,7 @@ import type { Server } from './site/server.ts';
 /** These findings report the drawn cluster, or the recent past, correctly. */
 const EXPECTED_FINDINGS = / (littleDisk|noReserve|versionsDiffer|cloneRejected|etcdHighNumberOfLeaderChanges|etcdMemberCommunicationSlow)\b/;
 
-/** Every member accepts writes, has all acknowledged writes, and has the same hash. The watcher has seen all of them. */
+/** Every member accepts writes, has all acknowledged writes, and has the same hash. The watcher has the same keys. */
 export async function checkStores({ site, operator, clients }: Drill): Promise<void> {
 	for (const server of site.members) {
 		await operator.until(`${server.machine.host} to accept a write`, () => clients.ledger.write(server.client));
@@ -21,6 +21,8 @@ export async function checkStores({ site, operator, clients }: Drill): Promise<v
 	const { revision } = clients.ledger;
 	await operator.until(`the watcher to reach revision ${revision}`, () => clients.watcher.revision >= revision);
 	clients.watcher.check();
+	const gone = await operator.until("the watcher's keys", () => clients.ledger.missingAt(site.members[0].client, clients.watcher.keys));
+	assert.ok(gone.length === 0, `the watcher got no error, and still has ${gone.length} keys that are gone, such as ${gone.slice(0, 3)}`);
 }
 
 /** Returns null unless all members have applied the same compaction. */

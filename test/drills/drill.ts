@@ -39,5 +39,9 @@ export class Drill {
 		}
 		await checkStores(this);
 		await checkDoctor(this);
+		// A damaged directory can go unnoticed for as long as its member runs.
+		this.site.report.comment('all members restart');
+		await Promise.all(this.site.members.map(({ service }) => service.kill()));
+		await checkStores(this);
 	}
 }

@@ -19,8 +19,8 @@ export interface CommandOptions {
 	readonly meanwhile?: (output: string) => Promise<unknown>;
 }
 
-/** How long the operator waits before looking for a fault. */
-const BLOCKED_MS = 10_000;
+/** A command that takes longer is waiting for the operator, or for the end of a fault. */
+export const BLOCKED_MS = 10_000;
 /** The time that a command or a recovery may take without faults. It is generous, because the machines share a few cores. */
 const WITHIN_MS = 90_000;
 const POLL_MS = 200;

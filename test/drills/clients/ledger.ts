@@ -29,8 +29,7 @@ export class Ledger {
 		}
 	}
 
-	async missingAt(client: KvClient): Promise<readonly string[]> {
-		const expected = [...this.writes.keys()];
+	async missingAt(client: KvClient, expected: readonly string[] = [...this.writes.keys()]): Promise<readonly string[]> {
 		const { kvs } = await client.range(LEDGER_KEYS.from, { rangeEnd: LEDGER_KEYS.to });
 		const held = new Map(kvs.map(({ key, value }) => [key, value]));
 		return expected.filter((key) => held.get(key) !== key);

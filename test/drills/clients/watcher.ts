@@ -39,6 +39,10 @@ export class Watcher {
 		}
 	}
 
+	get keys(): readonly string[] {
+		return [...this.#seen];
+	}
+
 	cancel(): void {
 		this.#stream?.cancel();
 	}
