@@ -17,7 +17,7 @@ import { benchSuite } from './suite/suite-command.ts';
 import { benchSweep } from './sweep/sweep.ts';
 
 const COMMANDS = [
-	{ name: 'suite', run: benchSuite, about: 'the figures of docs/reference/performance.md' },
+	{ name: 'suite', run: benchSuite, about: 'regressions against the last release, and the figures of docs/reference/performance.md' },
 	{ name: 'load', run: benchLoad, about: 'single loads: the Kubernetes mix, puts and gets' },
 	{ name: 'scale', run: benchScale, about: 'stores of 8 and 30 GB of Kubernetes objects' },
 	{ name: 'disk', run: benchDisk, about: 'the Kubernetes mix on disks with an IOPS limit' },
@@ -25,7 +25,7 @@ const COMMANDS = [
 	{ name: 'rates', run: benchRates, about: 'latency at constant rates and with slow links, in two hours' },
 	{ name: 'leadership', run: benchCases, about: 'failover, slow disks, leader placement and read replicas, against fixed bounds' },
 	{ name: 'leader-latency', run: benchLeaderLatency, about: 'an alias: latency without options, leadership with --cases, otherwise rates' },
-	{ name: 'targets', run: benchTargets, about: 'performance targets, most of them relative to etcd' },
+	{ name: 'targets', run: benchTargets, about: 'startup, idle CPU, compactions, dashboards, large lists and large stores' },
 	{ name: 'jobs', run: benchJobs, about: 'lists, counts, snapshots and leases' },
 	{ name: 'watch', run: benchWatches, about: 'event delivery to many watchers' },
 	{ name: 'million-keys', run: benchMillionKeys, about: 'a store of a million keys' },

@@ -19,8 +19,6 @@ interface Filled {
 }
 
 interface Job {
-	/** Upper bound on quorate's time, as a fraction of etcd's. */
-	readonly atMost: number;
 	/** Called before and after each run, and not timed. */
 	readonly prepare?: (filled: Filled) => Promise<unknown>;
 	readonly cleanUp?: (filled: Filled) => Promise<unknown>;
@@ -38,20 +36,20 @@ const revoke = ({ session }: Filled) => session.driver.run({ mode: 'revoke-each'
 
 /** Ordered so that no job removes data that a later job needs. */
 const JOBS = {
-	count: { atMost: 0.5, work: ({ caller }) => caller.range({ count_only: true }) },
-	'count-old': { atMost: 0.5, work: ({ caller, revision }) => caller.range({ count_only: true, revision }) },
-	pages: { atMost: 0.5, work: (filled) => paginate(filled, FIRST_PAGES) },
-	'pages-old': { atMost: 0.5, work: (filled) => paginate(filled, { ...FIRST_PAGES, revision: filled.revision }) },
-	list: { atMost: 0.8, work: ({ caller }) => caller.range({}) },
-	'list-by-pages': { atMost: 0.8, work: (filled) => paginate(filled, { pages: filled.keys / 1_000, limit: 1_000 }) },
-	'range-stream': { atMost: 0.8, work: ({ caller }) => caller.rangeStream() },
-	snapshot: { atMost: 0.8, work: ({ caller }) => caller.snapshot() },
-	history: { atMost: 0.8, work: ({ caller, keys }) => caller.history(keys) },
-	txns: { atMost: 0.8, work: ({ session, keys }) => fill(session, Math.min(keys, TXN_KEYS)) },
-	'lease-grant': { atMost: 0.8, work: grant, cleanUp: revoke },
-	'lease-renew': { atMost: 0.8, prepare: grant, work: renew, cleanUp: revoke },
-	'lease-revoke': { atMost: 0.8, prepare: grant, work: revoke },
-	delete: { atMost: 0.8, prepare: ({ session, keys }) => fill(session, keys), work: ({ caller }) => caller.deleteAll() },
+	count: { work: ({ caller }) => caller.range({ count_only: true }) },
+	'count-old': { work: ({ caller, revision }) => caller.range({ count_only: true, revision }) },
+	pages: { work: (filled) => paginate(filled, FIRST_PAGES) },
+	'pages-old': { work: (filled) => paginate(filled, { ...FIRST_PAGES, revision: filled.revision }) },
+	list: { work: ({ caller }) => caller.range({}) },
+	'list-by-pages': { work: (filled) => paginate(filled, { pages: filled.keys / 1_000, limit: 1_000 }) },
+	'range-stream': { work: ({ caller }) => caller.rangeStream() },
+	snapshot: { work: ({ caller }) => caller.snapshot() },
+	history: { work: ({ caller, keys }) => caller.history(keys) },
+	txns: { work: ({ session, keys }) => fill(session, Math.min(keys, TXN_KEYS)) },
+	'lease-grant': { work: grant, cleanUp: revoke },
+	'lease-renew': { prepare: grant, work: renew, cleanUp: revoke },
+	'lease-revoke': { prepare: grant, work: revoke },
+	delete: { prepare: ({ session, keys }) => fill(session, keys), work: ({ caller }) => caller.deleteAll() },
 } satisfies Readonly<Record<string, Job>>;
 
 const OPTIONS = {
@@ -73,7 +71,6 @@ export async function benchJobs(args: readonly string[]): Promise<void> {
 		}
 		for (const step of options.jobs) {
 			await measureJob(report, { step, systems, runs: options.runs, warmUps: 1 });
-			report.judgeMedian({ step, figure: 'time', to: 'etcd' }, { atMost: JOBS[step].atMost });
 		}
 	});
 	report.finish();

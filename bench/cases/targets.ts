@@ -1,14 +1,15 @@
-/** `npm run bench -- targets`: checks quorate's performance targets, most of them relative to the latest etcd. bench/README.md lists the cases. */
+/** `npm run bench -- targets`: checks quorate's performance targets, and reports the latest etcd's figures. bench/README.md lists the cases. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseStorm } from '../../test/support/loads/lease-storm.ts';
 import { fillManyKeys } from '../../test/support/loads/many-keys.ts';
 import { withPages } from '../../test/support/monitoring/page-readers.ts';
+import { usageOf } from '../../test/support/processes/usage.ts';
 import { LARGE_QUOTA, MANY_PREFIX, manyKeysOption, PREFIX } from '../harness/loads.ts';
 import { integer, keysOf, number, parseOptions, SET_UP, someOf, type Values } from '../harness/options.ts';
 import { type Report, resultPath, setUp } from '../harness/report.ts';
 import type { Measured } from '../harness/results.ts';
 import { megabytesOf } from '../harness/sample.ts';
-import { type Session, withoutErrors, withSession, withSessions } from '../harness/session.ts';
+import { type Session, secondsOf, withoutErrors, withSession, withSessions } from '../harness/session.ts';
 import { Caller } from './caller.ts';
 import { measureJob, populate } from './jobs.ts';
 import { IDLE_MS, measureFill, measureRestart, memoryOf } from './million-keys.ts';
@@ -22,8 +23,10 @@ const OPTIONS = {
 };
 type Context = Values<typeof OPTIONS> & { readonly report: Report; readonly system: string };
 
-const CASES = { starts, writers, dashboards, listers, events, counts, sizes };
+const CASES = { starts, 'idle-scraped': idleScraped, writers, dashboards, listers, events, counts, sizes };
 const FEW = { prefix: MANY_PREFIX, keys: 10_000, valueBytes: 256 };
+const SCRAPES = 60;
+const SETTLE_MS = 10_000;
 
 export async function benchTargets(args: readonly string[]): Promise<void> {
 	const options = parseOptions('targets [options]', { cases: someOf(keysOf(CASES)), ...OPTIONS }, args);
@@ -55,10 +58,32 @@ function starts({ report, runs, ...options }: Context): Promise<void> {
 	});
 }
 
+function idleScraped({ report, ...options }: Context): Promise<void> {
+	return withSession(options, async ({ member, driver }) => {
+		const scrape = async (): Promise<string> => {
+			const response = await fetch(`${member.clientUrl}/metrics`);
+			if (!response.ok) {
+				throw new Error(`/metrics returned status ${response.status}`);
+			}
+			return response.text();
+		};
+		driver.close();
+		await scrape();
+		await pause(SETTLE_MS);
+		const before = usageOf(member.pids).cpuSeconds;
+		const seconds = await secondsOf(async () => {
+			for (let i = 0; i < SCRAPES; i++) {
+				await Promise.all([scrape(), pause(1_000)]);
+			}
+		});
+		report.judge('idle and scraped every second, % of a core', (100 * (usageOf(member.pids).cpuSeconds - before)) / seconds, { atMost: 2 });
+	});
+}
+
 async function writers(context: Context): Promise<void> {
 	const writeDuring = async (session: Session, work: () => Promise<void>): Promise<Measured> =>
 		(await session.observeDuring('put@1', { mode: 'put', ...FEW, clients: 1, warmup: 3 }, work)).sample;
-	const compaction = await onBoth(context, 'a writer during a compaction of 200,000 versions', context.runs, async (session) => {
+	await onBoth(context, 'a writer during a compaction of 200,000 versions', context.runs, async (session) => {
 		const { member, driver } = session;
 		await fillManyKeys(member.clientUrl, { ...FEW, versions: 20 });
 		const revision = await member.revision();
@@ -66,14 +91,12 @@ async function writers(context: Context): Promise<void> {
 		await driver.run({ mode: 'put-each', ...FEW, keys: 20_000, clients: 1 });
 		return writeDuring(session, () => member.compact({ revision, physical: true }));
 	});
-	context.report.judgeMedian({ step: compaction, figure: 'writeP99', to: 'etcd' }, { atMost: 1 });
-	const expiry = await onBoth(context, 'a writer while 20,000 leases expire together', 1, async (session) => {
+	await onBoth(context, 'a writer while 20,000 leases expire together', 1, async (session) => {
 		const seconds = 30;
 		const storm = new LeaseStorm({ endpoints: [session.member.clientUrl], leases: 20_000, seconds, grantersAtOnce: 32 });
 		await Promise.all([storm.begin(), pause(1_000 * seconds)]);
 		return writeDuring(session, () => storm.untilExpired(600_000)).finally(() => storm.close());
 	});
-	context.report.judgeMedian({ step: expiry, figure: 'writeP99', to: 'etcd' }, { atMost: 0.2 });
 }
 
 /** Alternates in many short runs, because the machine's noise is larger than the effect of the dashboards. */
@@ -112,23 +135,19 @@ async function listers(context: Context): Promise<void> {
 			return { figures: { ...withoutErrors(sample).figures, ...(listed && { list: listed.get.p50 / 1_000 }) } };
 		});
 	});
-	report.judgeMedian({ step, figure: 'p99', to: 'etcd' }, { atMost: 1 });
 	report.judgeMedian({ step, figure: 'p99', to: 'quorate without lists' }, { atMost: 1.5 });
-	const large = await onBoth(context, '10 clients list 250 MB each', 1, async ({ member }) => {
+	await onBoth(context, '10 clients list 250 MB each', 1, async ({ member }) => {
 		await fillManyKeys(member.clientUrl, { keys: 250_000, versions: 1, valueBytes: 1_000 });
 		const readings: number[] = [];
 		const timer = setInterval(() => readings.push(memoryOf(member).memory), 50);
 		await Promise.all(Array.from({ length: 10 }, () => new Caller(member.clientUrl).range({}))).finally(() => clearInterval(timer));
 		return { figures: { memory: Math.max(...readings) } };
 	});
-	report.judgeMedian({ step: large, figure: 'memory', to: 'etcd' }, { atMost: 1 });
 }
 
 async function events({ report, ...options }: Context): Promise<void> {
 	for (const step of ['thousand-together', 'thousand-apart'] as const) {
 		await measureWatchers(report, step, { ...options, warmup: 2, against: ['etcd'], valueBytes: 256, seed: 1 });
-		report.judgeMedian({ step, figure: 'eventP50', to: 'etcd' }, { atMost: 0.7 });
-		report.judgeMedian({ step, figure: 'eventP99', to: 'etcd' }, { atMost: 0.7 });
 	}
 }
 
@@ -161,11 +180,8 @@ async function sizes(context: Context): Promise<void> {
 		await pause(IDLE_MS);
 		return { figures: { ...figures, ...memoryOf(member), ...(await measureRestart(member, 'SIGTERM')).figures } };
 	});
-	report.judgeMedian({ step, figure: 'throughput', to: 'etcd' }, { atLeast: 1.5 });
-	report.judgeMedian({ step, figure: 'memory', to: 'etcd' }, { atMost: 0.5 });
 	report.judgeMedian({ step, figure: 'ready', to: null }, { atMost: 3 });
-	const byTxns = await onBoth(context, 'the same in txns of 100 puts', 1, ({ member }) =>
+	await onBoth(context, 'the same in txns of 100 puts', 1, ({ member }) =>
 		measureFill(member, keys * versions, () => fillManyKeys(member.clientUrl, { ...FEW, keys, versions })),
 	);
-	report.judgeMedian({ step: byTxns, figure: 'throughput', to: 'etcd' }, { atLeast: 1.25 });
 }

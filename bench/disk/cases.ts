@@ -2,7 +2,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Caller } from '../cases/caller.ts';
 import { FULL_LOAD_CLIENTS } from '../harness/loads.ts';
-import type { Figure } from '../harness/sample.ts';
 import { secondsOf } from '../harness/session.ts';
 import type { DiskRun, Pace, Subject } from './subject.ts';
 import type { DiskLimit } from './volume.ts';
@@ -16,8 +15,6 @@ export interface DiskCase {
 	/** The revisions that the first compaction finds. */
 	readonly history?: number;
 	readonly steps: Readonly<Record<string, Step>>;
-	/** The highest acceptable ratio of `own` to etcd in the step `mix`. */
-	readonly bound?: { readonly figure: Figure; readonly atMost: number };
 }
 
 const SLOW: DiskLimit = { iops: 500, bytesPerSecond: 100e6 };
@@ -28,14 +25,14 @@ const FULL: Pace = { clients: FULL_LOAD_CLIENTS };
 const WRITE_SHARE = 0.85;
 
 export const CASES = {
-	'one-member': { members: 1, limit: SLOW, ...steady({ rate: 100, seconds: 60, cycles: 1 }), bound: { figure: 'writeP99', atMost: 0.3 } },
-	'three-members': { members: 3, limit: SLOW, ...steady({ rate: 100, seconds: 60, cycles: 1 }), bound: { figure: 'writeP99', atMost: 0.3 } },
-	'3000-iops': { members: 1, limit: USUAL, ...steady({ rate: 500, seconds: 15, cycles: 2 }), bound: { figure: 'writeP99', atMost: 0.7 } },
+	'one-member': { members: 1, limit: SLOW, ...steady({ rate: 100, seconds: 60, cycles: 1 }) },
+	'three-members': { members: 3, limit: SLOW, ...steady({ rate: 100, seconds: 60, cycles: 1 }) },
+	'3000-iops': { members: 1, limit: USUAL, ...steady({ rate: 500, seconds: 15, cycles: 2 }) },
 	'twenty-minutes': { members: 3, limit: SLOW, ...steady({ rate: 100, seconds: 300, cycles: 4 }) },
 	maintenance: { members: 3, limit: SLOW, steps: { backup, defragmentation, 'catch-up': catchUp } },
 	overload: { members: 1, limit: SLOW, memoryBytes: 2 ** 30, steps: { mix: compacting(FULL, { seconds: 15, cycles: 3 }) } },
 	'near-quota': { members: 1, limit: SLOW, steps: { mix: nearQuota } },
-	quiet: { members: 1, limit: SLOW, steps: { mix: quiet, idle }, bound: { figure: 'deviceWrites', atMost: 0.5 } },
+	quiet: { members: 1, limit: SLOW, steps: { mix: quiet, idle } },
 	'no-limit': {
 		members: 1,
 		limit: null,

@@ -31,7 +31,7 @@ export async function benchDisk(args: readonly string[]): Promise<void> {
 
 async function runCase(name: keyof typeof CASES, { systems, runs, dataRoot }: Values<typeof OPTIONS>, report: Report): Promise<void> {
 	const diskCase: DiskCase = CASES[name];
-	const { members, limit, memoryBytes = null, history = 0, steps, bound } = diskCase;
+	const { members, limit, memoryBytes = null, history = 0, steps } = diskCase;
 	const subjects: Subject[] = [];
 	try {
 		for (const system of systems) {
@@ -53,10 +53,6 @@ async function runCase(name: keyof typeof CASES, { systems, runs, dataRoot }: Va
 		}
 	} finally {
 		await Promise.all(subjects.map((subject) => subject.close()));
-	}
-	if (bound !== undefined && systems.includes('own') && systems.includes('etcd')) {
-		const median = (system: string): number => report.median({ step: `${name}: mix`, figure: bound.figure, system });
-		report.judge(`${name}, ${bound.figure}, own / etcd`, median('own') / median('etcd'), { atMost: bound.atMost });
 	}
 }
 

@@ -2,8 +2,7 @@
 import type { Machine } from '../harness/machine.ts';
 import { ratiosOf, type Series, samplesOf, spread, valuesOf } from '../harness/results.ts';
 import { FIGURES, type Figure, showNumber } from '../harness/sample.ts';
-import { judge } from '../suite/bounds.ts';
-import { CASES, type Case, type Step } from '../suite/cases.ts';
+import { CASES, type Case, figuresOf, type Step } from '../suite/cases.ts';
 import { errorCount, RESULTS, type Recorded, type Results } from '../suite/results.ts';
 
 const PLACEMENTS = ['own', 'single'] as const;
@@ -21,6 +20,8 @@ const SUMMARY = [
 	{ label: 'The mix in the 10 s after a restart of all three members', step: 'start/first', figure: 'writeP50' },
 	{ label: 'Puts in the 10 s after a restart, one member with idle CPU', step: 'start-idle/first', figure: 'writeP50' },
 ] as const;
+/** Each projected step of `own`, and the step in which `single` has the same load. */
+const PROJECTED = { 'workers/put': 'workers/put', 'workers-mix/full': 'mix-one/full', 'workers/get': 'workers/get' };
 const LOAD_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	'mix@full': 'the Kubernetes mix at full load',
 	'put@1': 'one writer',
@@ -54,7 +55,7 @@ export function sourceLines({ machine, versions, seed, scale, samples, failures 
 	const others = [
 		`etcd ${versions.etcd}`,
 		...(versions.kubeApiserver === null ? [] : [`kube-apiserver ${versions.kubeApiserver}`]),
-		...(versions.baseline === null ? [] : [`the baseline for regressions is quorate ${versions.baseline} with \`--placement single\``]),
+		...(versions.baseline === null ? [] : [`the baseline for regressions is quorate ${versions.baseline}`]),
 	];
 	return [
 		`* Commit ${commitOf(machine)}; ${others.join('; ')}.`,
@@ -81,20 +82,6 @@ function warmUpOf({ warmUp, steps }: Case): string {
 	}
 	const loads = Object.entries(warmUp).map(([load, seconds]) => `${seconds} s with ${LOAD_DESCRIPTIONS[load] ?? load}`);
 	return `Warm-up before the first run: ${loads.join(', then ')}.`;
-}
-
-function figuresOf({ load, during }: Step): readonly Figure[] {
-	if (during !== undefined) {
-		return [during === 'kill-leader' ? 'longestGap' : 'ready'];
-	}
-	if (load.startsWith('mix')) {
-		const pace: Figure = load.endsWith('/s') ? 'writeP50' : 'throughput';
-		return [pace, 'writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
-	}
-	if (load.endsWith('/s')) {
-		return ['writeP50', 'writeP99', 'cpu'];
-	}
-	return ['throughput', 'writeP99', 'getP99', 'cpu', 'written'];
 }
 
 function stepRows(results: Results, each: Case, step: Step): readonly (readonly string[])[] {
@@ -141,16 +128,17 @@ function busyCell(runs: readonly Recorded[]): string {
 
 /** Projects the throughput limit that the busiest thread sets when every thread has its own core. */
 export function projectionTable(results: Results): readonly string[] {
-	const rows = judge(results)
-		.filter(({ of }) => of.figure === 'busiestThread')
-		.map(({ of, to, values }) => {
-			const busiest = spread(valuesOf(results, of)).median;
-			const samples = samplesOf(results, of);
-			const names = new Set(samples.map(({ threads }) => threads[0]?.name));
-			const single = to === null ? [] : valuesOf(results, to);
-			const cells = [showNumber(busiest), showNumber(spread(single).median), withSpread(values), (1e6 / busiest).toFixed(0)];
-			return [`\`${samples[0]?.load}\``, [...names].join(' or '), ...cells];
-		});
+	const rows = Object.entries(PROJECTED).flatMap(([step, singleStep]) => {
+		const of: Series = { step, system: 'own', figure: 'busiestThread' };
+		const to: Series = { step: singleStep, system: 'single', figure: 'cpu' };
+		const values = ratiosOf(results, of, to);
+		const busiest = spread(valuesOf(results, of)).median;
+		const samples = samplesOf(results, of);
+		const names = new Set(samples.map(({ threads }) => threads[0]?.name));
+		const single = valuesOf(results, to);
+		const cells = [showNumber(busiest), showNumber(spread(single).median), withSpread(values), (1e6 / busiest).toFixed(0)];
+		return values.length === 0 ? [] : [[`\`${samples[0]?.load}\``, [...names].join(' or '), ...cells]];
+	});
 	const head = ['Workload', 'Busiest thread of `own`', 'Thread CPU, us', 'Total CPU of `single`, us', 'Thread / total', 'Projected limit, /s'];
 	return rows.length === 0 ? [] : table(head, rows);
 }

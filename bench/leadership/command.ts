@@ -6,7 +6,7 @@ import { integer, parseOptions, QUORATE_FLAGS, RANDOM_SEED, SET_UP, someOf, text
 import { Progress } from '../harness/progress.ts';
 import { resultPath, setUp } from '../harness/report.ts';
 import { DISK_CASES } from './disks.ts';
-import { compared, type Report, rounded } from './evaluate.ts';
+import { type Report, rounded } from './evaluate.ts';
 import { FAILOVER_CASES } from './failover.ts';
 import { FLAKY_CASE } from './flaky-links.ts';
 import { PLACEMENT_CASES } from './placement.ts';
@@ -47,12 +47,12 @@ export async function benchCases(args: readonly string[]): Promise<void> {
 		report.save({ results });
 	}
 	const outcomes = results.flatMap(({ verdicts }) => verdicts.map(({ isMet }) => isMet));
-	const count = (outcome: boolean | null): number => outcomes.filter((each) => each === outcome).length;
-	console.log(`${count(true)} passed, ${count(false)} failed, ${count(null)} not judged; written to ${report.path}`);
+	const count = (outcome: boolean): number => outcomes.filter((each) => each === outcome).length;
+	console.log(`${count(true)} passed, ${count(false)} failed; written to ${report.path}`);
 	process.exitCode = count(false) > 0 || outcomes.length === 0 ? 1 : 0;
 }
 
-async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, options: Values<typeof OPTIONS>): Promise<readonly Result[]> {
+async function runCase({ name, hasEtcd, seconds, measure }: Case, options: Values<typeof OPTIONS>): Promise<readonly Result[]> {
 	const systems = options.systems.filter((system) => hasEtcd || system !== 'etcd');
 	const progress = new Progress(process.stderr);
 	const shares = systems.map(() => 0);
@@ -83,7 +83,6 @@ async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, op
 	}
 	const reports = (await Promise.all(pending)).map((evaluate) => evaluate());
 	progress.print('');
-	const etcd = reports[systems.indexOf('etcd')] ?? null;
 	return systems.map((system, i) => {
 		const report = reports[i] ?? { figures: {}, verdicts: [] };
 		if (system === 'etcd') {
@@ -91,8 +90,7 @@ async function runCase({ name, hasEtcd, seconds, comparison, measure }: Case, op
 			const verdicts = report.verdicts.filter(({ kind }) => kind === 'setup');
 			return { case: name, system, figures: { ...report.figures, 'without bounds': unbounded }, verdicts };
 		}
-		const relative = comparison === undefined ? [] : [compared(comparison, { quorate: report, etcd })];
-		return { case: name, system, figures: report.figures, verdicts: [...report.verdicts, ...relative] };
+		return { case: name, system, ...report };
 	});
 }
 
@@ -110,6 +108,6 @@ function describe({ system, figures, verdicts }: Result): readonly string[] {
 	return [
 		`  ${system}`,
 		...Object.entries(figures).map(([name, figure]) => `          ${name}: ${textOf(figure)}`),
-		...verdicts.map(({ text, isMet }) => `    ${isMet === null ? '?   ' : isMet ? 'pass' : 'FAIL'}  ${text}`),
+		...verdicts.map(({ text, isMet }) => `    ${isMet ? 'pass' : 'FAIL'}  ${text}`),
 	];
 }

@@ -31,19 +31,12 @@ export interface Verdict {
 	/** A `bound` applies only to quorate. A `setup` verdict shows that a run is valid, and applies to etcd too. */
 	readonly kind: 'bound' | 'setup';
 	readonly text: string;
-	/** Null if the verdict needs a run of etcd, and there was none. */
-	readonly isMet: boolean | null;
+	readonly isMet: boolean;
 }
 
 export interface Report {
 	readonly figures: Readonly<Record<string, number | readonly number[] | readonly string[]>>;
 	readonly verdicts: readonly Verdict[];
-}
-
-/** A bound relative to etcd: quorate's figure must be at most `factor` times etcd's. */
-export interface Comparison {
-	readonly figure: string;
-	readonly factor: number;
 }
 
 const STEPS_MAX = 2_000_000;
@@ -63,15 +56,6 @@ export function rounded(value: number): number {
 
 export function merged(...reports: readonly Report[]): Report {
 	return { figures: Object.assign({}, ...reports.map(({ figures }) => figures)), verdicts: reports.flatMap(({ verdicts }) => verdicts) };
-}
-
-export function compared({ figure, factor }: Comparison, { quorate, etcd }: { readonly quorate: Report; readonly etcd: Report | null }): Verdict {
-	const what = `${figure} (${factor} times etcd's)`;
-	if (etcd === null) {
-		return { kind: 'bound', text: `${what}: etcd was not run`, isMet: null };
-	}
-	const isValid = etcd.verdicts.every(({ kind, isMet }) => kind !== 'setup' || isMet === true);
-	return atMost(what, Number(quorate.figures[figure]), isValid ? factor * Number(etcd.figures[figure]) : Number.NaN);
 }
 
 /** Returns, for each span, the longest time without an acknowledged put that overlaps the span. It is Infinity if the puts never resumed. */

@@ -42,7 +42,6 @@ export const FAILOVER_CASES: readonly Case[] = [
 		name: 'kill',
 		about: 'the leader is killed',
 		hasEtcd: true,
-		comparison: { figure: 'median pause ms', factor: 0.3 },
 		measure: (context) => measure(context, KILL, {}),
 	},
 	{ name: 'pause', about: 'the leader is paused', hasEtcd: true, measure: (context) => measure(context, PAUSE, {}) },

@@ -23,7 +23,6 @@ export const FLAKY_CASE: Case = {
 	about: 'links with 50 ms RTT, jitter, 1 % loss (modelled as retransmission delay) and connection resets',
 	hasEtcd: true,
 	seconds: 600,
-	comparison: { figure: 'elections', factor: 1 },
 	measure,
 };
 

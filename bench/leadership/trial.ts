@@ -6,7 +6,7 @@ import type { Driver, Route } from '../../test/support/loads/driver.ts';
 import type { BenchCluster, Layout } from '../harness/cluster.ts';
 import type { BenchMember } from '../harness/member.ts';
 import { type Session, withSession } from '../harness/session.ts';
-import type { Comparison, Recording, Report, Span } from './evaluate.ts';
+import type { Recording, Report, Span } from './evaluate.ts';
 
 export const SYSTEMS = ['own', 'single', 'etcd'] as const;
 
@@ -31,7 +31,6 @@ export interface Case {
 	readonly hasEtcd: boolean;
 	/** The default of --duration, if the case has a duration. */
 	readonly seconds?: number;
-	readonly comparison?: Comparison;
 	measure(context: Context): Promise<Evaluate>;
 }
 

@@ -14,7 +14,6 @@ import { QUOTA_BYTES, SETTLE_POLLS_MAX } from './store.ts';
 /** A session first connects to one member per connection, and the third member is not running then. */
 const LAYOUT = { members: 3, hasJoiner: true, connections: 2, quotaBytes: QUOTA_BYTES };
 const LOAD = 'put@500/s';
-const RATIO_MAX = 0.8;
 const POLL_MS = 50;
 /** With the default flags, both systems compact their Raft logs within this many entries. */
 const ENTRIES_MIN = 16_000;
@@ -35,7 +34,7 @@ export async function measureCatchUp(run: Run): Promise<void> {
 		}
 	});
 	for (const system of systems.filter((each) => each !== 'etcd')) {
-		run.compare({ of: `${system} third voter caught up, s`, to: 'etcd third voter caught up, s' }, { atMost: RATIO_MAX });
+		run.compare({ of: `${system} third voter caught up, s`, to: 'etcd third voter caught up, s' });
 	}
 }
 

@@ -33,7 +33,7 @@ export async function measureHash(run: Run): Promise<void> {
 		}
 	}
 	for (const system of run.quorates) {
-		run.compare({ of: `${system} HashKV, s`, to: 'etcd HashKV, s' }, { atMost: 2 });
+		run.compare({ of: `${system} HashKV, s`, to: 'etcd HashKV, s' });
 	}
 	if (!run.options.cases.includes('join')) {
 		await measureJoin(run);
@@ -46,7 +46,7 @@ export async function measureJoin(run: Run): Promise<void> {
 	}
 	for (const system of run.quorates) {
 		for (const what of ['learner caught up, s', 'ready with InitialCorruptCheck, s']) {
-			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` }, { atMost: 1 });
+			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` });
 		}
 	}
 }

@@ -44,7 +44,7 @@ async function measureLimited(run: Run, store: Store): Promise<void> {
 	run.record(`${name} compaction, s`, during.seconds);
 	run.report.judge(`${name} failed requests`, errorsOf(full) + errorsOf(during.sample), { atMost: 0 });
 	await measureRestarts(run, store, `${name} ready after SIGKILL, s`);
-	run.compare({ of: `${name} ready after SIGKILL, s`, to: ETCD_READY }, { atMost: 0.1 });
+	run.compare({ of: `${name} ready after SIGKILL, s`, to: ETCD_READY });
 }
 
 async function measureRestarts(run: Run, store: Store, name: string): Promise<void> {

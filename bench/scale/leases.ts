@@ -44,7 +44,7 @@ export async function measureLeases(run: Run): Promise<void> {
 			await Promise.all(sessions.map((session) => session.close()));
 		}
 		for (const system of run.quorates) {
-			run.compare({ of: `${nameOf(system)}, lease updates/s`, to: `${nameOf('etcd')}, lease updates/s` }, { atLeast: 2.5 });
+			run.compare({ of: `${nameOf(system)}, lease updates/s`, to: `${nameOf('etcd')}, lease updates/s` });
 		}
 	}
 }

@@ -103,11 +103,17 @@ export class Run {
 		}
 	}
 
-	/** Judges the median ratio over the runs, if both figures were measured. */
-	compare({ of, to }: { readonly of: string; readonly to: string }, limit: Limit): void {
+	/** Reports the median ratio over the runs, if both figures were measured. It gets a verdict only if there is a limit. */
+	compare({ of, to }: { readonly of: string; readonly to: string }, limit: Limit | null = null): void {
 		const [above, below] = [this.#figures[of], this.#figures[to]];
-		if (above !== undefined && below !== undefined) {
-			this.report.judge(`${of} / ${to}`, spread(above.map((value, run) => value / (below[run] ?? Number.NaN))).median, limit);
+		if (above === undefined || below === undefined) {
+			return;
+		}
+		const ratio = spread(above.map((value, run) => value / (below[run] ?? Number.NaN))).median;
+		if (limit === null) {
+			this.record(`${of} / ${to}`, ratio);
+		} else {
+			this.report.judge(`${of} / ${to}`, ratio, limit);
 		}
 	}
 }

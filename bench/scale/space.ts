@@ -17,7 +17,7 @@ export async function measureSpace(run: Run): Promise<void> {
 	}
 	for (const system of run.quorates) {
 		for (const what of ['data directory, GB', 'store file, GB']) {
-			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` }, { atMost: 0.35 });
+			run.compare({ of: `${system} ${what}`, to: `etcd ${what}` });
 		}
 	}
 	if (PAIR.every((system) => systems.includes(system))) {

@@ -21,7 +21,7 @@ export async function measureVoter(run: Run): Promise<void> {
 		}
 	}
 	for (const system of systems.filter((each) => each !== 'etcd')) {
-		run.compare({ of: `${system} voter caught up, s`, to: 'etcd voter caught up, s' }, { atMost: 1 });
+		run.compare({ of: `${system} voter caught up, s`, to: 'etcd voter caught up, s' });
 	}
 }
 

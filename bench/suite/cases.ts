@@ -1,8 +1,9 @@
 /** The cases of the suite. A case defines a cluster per system, and the sequence of loads that it gets in each run. */
+import type { Figure } from '../harness/sample.ts';
 import { CONNECTIONS, MANY_CONNECTIONS } from '../harness/session.ts';
 
-/** `baseline` is an older checkout with `--placement single`. */
-export const SYSTEMS = ['etcd', 'own', 'single', 'baseline'] as const;
+/** Each placement is followed by the same placement of the baseline, which is an older checkout. */
+export const SYSTEMS = ['etcd', 'own', 'baseline-own', 'single', 'baseline'] as const;
 export type SystemName = (typeof SYSTEMS)[number];
 
 export interface Step {
@@ -13,8 +14,6 @@ export interface Step {
 	/** Both in seconds. */
 	readonly warmup: number;
 	readonly seconds: number;
-	/** Defaults to the systems of the case. */
-	readonly systems?: readonly SystemName[];
 	/** An untimed preparation. `compact` drops the history of earlier loads, which is longer on a faster system. */
 	readonly before?: 'restart' | 'compact';
 	readonly during?: 'kill-leader' | 'start-kube-apiserver';
@@ -34,7 +33,6 @@ export interface Case {
 	readonly steps: readonly Step[];
 }
 
-const CURRENT = ['etcd', 'own', 'single'] as const;
 const DEFAULTS = { members: 1, hasTls: false, connections: CONNECTIONS, systems: SYSTEMS, ownFlags: '' };
 const SECURED = { ...DEFAULTS, members: 3, hasTls: true };
 const WORKERS = { ...DEFAULTS, ownFlags: '--api-lanes 8' };
@@ -48,7 +46,6 @@ const KUBE: Step = {
 	load: 'pod-updates@500/s',
 	warmup: 0,
 	seconds: 60,
-	systems: CURRENT,
 	during: 'start-kube-apiserver',
 };
 
@@ -66,7 +63,6 @@ export const CASES: readonly Case[] = [
 		...DEFAULTS,
 		name: 'start-idle',
 		title: '300 puts per second after a restart, one member with a small store',
-		systems: CURRENT,
 		warmUp: {},
 		steps: afterRestart('put@300/s'),
 	},
@@ -95,7 +91,6 @@ export const CASES: readonly Case[] = [
 		...DEFAULTS,
 		name: 'values',
 		title: 'Cached reads, cold reads and large values, one member',
-		systems: CURRENT,
 		warmUp: null,
 		steps: [
 			{ name: 'get', title: '100 readers, 1,000 cached keys', load: 'get@100', warmup: 1.5, seconds: 3 },
@@ -109,11 +104,25 @@ export const CASES: readonly Case[] = [
 		name: 'fail-over',
 		title: 'Failover with the default election timeout, three members',
 		members: 3,
-		systems: CURRENT,
 		warmUp: null,
 		steps: [{ name: 'kill', title: 'SIGKILL of the leader', load: 'put@200/s', warmup: 0.3, seconds: 3, during: 'kill-leader' }],
 	},
 ];
+
+/** The figures of a step that are published, and compared with the baseline. */
+export function figuresOf({ load, during }: Step): readonly Figure[] {
+	if (during !== undefined) {
+		return [during === 'kill-leader' ? 'longestGap' : 'ready'];
+	}
+	if (load.startsWith('mix')) {
+		const pace: Figure = load.endsWith('/s') ? 'writeP50' : 'throughput';
+		return [pace, 'writeP99', 'getP99', 'eventP50', 'eventP99', 'list', 'cpu', 'memory'];
+	}
+	if (load.endsWith('/s')) {
+		return ['writeP50', 'writeP99', 'cpu'];
+	}
+	return ['throughput', 'writeP99', 'getP99', 'cpu', 'written'];
+}
 
 function afterRestart(load: string): readonly Step[] {
 	return [

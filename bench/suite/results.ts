@@ -19,7 +19,7 @@ export interface Results {
 	/** The factor by which all durations of the cases were multiplied. */
 	readonly scale: number;
 	readonly versions: { readonly etcd: string; readonly baseline: string | null; readonly kubeApiserver: string | null };
-	/** The runs that ended early, each with its reason. */
+	/** The runs that ended early and a failed build of the baseline, each with its reason. */
 	readonly failures: readonly string[];
 	readonly samples: readonly Recorded[];
 }

@@ -30,20 +30,26 @@ const FAIL_OVER_TIMEOUT_SECONDS = 0.5;
 
 /** Clusters stay up between their runs, so that one long warm-up serves all of them. A cluster that fails is replaced for the next run. */
 export async function runCase(each: Case, options: RunOptions, onSystemRun: (systemRun: SystemRun) => void): Promise<void> {
-	const { scale, kubeApiserver } = options;
+	const { scale, baseline, kubeApiserver } = options;
 	const sessions = new Map<SystemName, Session>();
 	const samples: Recorded[] = [];
 	const runSystem = async (system: SystemName, run: number): Promise<void> => {
 		let session = sessions.get(system);
 		if (session === undefined) {
-			const program = { etcd: 'etcd', own: `own ${each.ownFlags}`, single: 'single', baseline: `single@${options.baseline}` }[system];
-			session = await openSession({ ...options, ...each, name: system, system: program, seed: options.seed + 1_000 * run });
+			const programs = {
+				etcd: 'etcd',
+				own: `own ${each.ownFlags}`,
+				single: 'single',
+				'baseline-own': `own@${baseline}`,
+				baseline: `single@${baseline}`,
+			};
+			session = await openSession({ ...options, ...each, name: system, system: programs[system], seed: options.seed + 1_000 * run });
 			sessions.set(system, session);
 			for (const [load, seconds] of Object.entries(each.warmUp ?? {})) {
 				await session.measure(load, { warmup: 0, seconds: seconds * scale });
 			}
 		}
-		const isRun = ({ systems = each.systems, during }: Step) => systems.includes(system) && (during !== 'start-kube-apiserver' || kubeApiserver);
+		const isRun = ({ during }: Step) => during !== 'start-kube-apiserver' || kubeApiserver;
 		for (const step of each.steps.filter(isRun)) {
 			const load = step.load.replace('THIRD', () => String(thirdOfEtcd(samples, each, run)));
 			const sample = await runStep(session, { ...step, load, warmup: step.warmup * scale, seconds: step.seconds * scale }, kubeApiserver);
@@ -69,7 +75,7 @@ export async function runCase(each: Case, options: RunOptions, onSystemRun: (sys
 }
 
 export function systemsOf({ systems }: Case, { baseline }: RunOptions): readonly SystemName[] {
-	return systems.filter((system) => system !== 'baseline' || baseline !== null);
+	return systems.filter((system) => !system.startsWith('baseline') || baseline !== null);
 }
 
 function thirdOfEtcd(samples: readonly Recorded[], { name }: Case, run: number): number {

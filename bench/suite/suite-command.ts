@@ -1,14 +1,16 @@
-/** `npm run bench -- suite`: measures every figure of docs/reference/performance.md, in alternating runs of etcd and both placements. */
+/** `npm run bench -- suite`: measures every figure of docs/reference/performance.md, and fails on a regression against the last release. */
 
 import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { ETCD_VERSION } from '../../test/support/from-etcd/etcd-from-go.ts';
+import { LAST_RELEASE, releaseFolder } from '../../test/support/members/releases.ts';
 import { LAUNCHER } from '../harness/member.ts';
 import { integer, number, parseOptions, SEED, SET_UP, someOf, text, toggle } from '../harness/options.ts';
 import { setUp } from '../harness/report.ts';
+import { notesOf, tableOf } from '../harness/results.ts';
 import { aligned, describeSample } from '../harness/sample.ts';
-import { cellsOf, judge } from './bounds.ts';
 import { CASES, type Case } from './cases.ts';
+import { cellsOf, conclude, judge } from './regressions.ts';
 import { RESULTS, type Recorded, type Results } from './results.ts';
 import { runCase, systemsOf } from './run-case.ts';
 
@@ -18,7 +20,7 @@ const STEP_SECONDS_MAX = 10;
 const OPTIONS = {
 	cases: someOf(CASES.map(({ name }) => name)),
 	runs: integer(5, 1, 'alternating runs'),
-	baseline: text('DIR', null, 'a built older checkout: single must be no more than 10 % worse than it'),
+	baseline: text('DIR', null, 'a built checkout to compare with (the last release, built from the git history)'),
 	kubeApiserver: text('FILE', null, 'the binary whose startup is timed; without it, that step is skipped'),
 	scale: number(1, 0.01, 'multiplies all durations; use less than 1 only for a smoke test'),
 	out: text('FILE', null, `(${RESULTS} for all cases at scale 1, otherwise a timestamped file)`),
@@ -29,24 +31,35 @@ const OPTIONS = {
 
 export async function benchSuite(args: readonly string[]): Promise<void> {
 	const options = parseOptions('suite [options]', OPTIONS, args);
-	const { runs, seed, baseline, kubeApiserver } = options;
+	const { runs, seed, kubeApiserver } = options;
 	const cases = CASES.filter(({ name }) => options.cases.includes(name));
-	const versions = {
-		etcd: ETCD_VERSION,
-		baseline: baseline && versionOf(process.execPath, [resolve(baseline, LAUNCHER), '--version'], /quorate\D*(\d\S*)/i),
-		kubeApiserver: kubeApiserver && versionOf(kubeApiserver, ['--version'], /v(\d\S*)/),
-	};
 	const isWhole = cases.length === CASES.length && options.scale === 1;
 	const report = setUp('suite', options, options.out ?? (isWhole ? RESULTS : null));
 	const { progress, path } = report;
 	const samples: Recorded[] = [];
 	const failures: string[] = [];
+	const fail = (reason: string): void => {
+		failures.push(reason);
+		progress.print(`FAILED ${reason}`);
+	};
+	const baseline =
+		options.baseline ??
+		(await releaseFolder(LAST_RELEASE).catch((error) => {
+			fail(`the last release could not be built: ${error}`);
+			return null;
+		}));
+	const runOptions = { ...options, baseline };
+	const versions = {
+		etcd: ETCD_VERSION,
+		baseline: baseline && versionOf(process.execPath, [resolve(baseline, LAUNCHER), '--version'], /quorate\D*(\d\S*)/i),
+		kubeApiserver: kubeApiserver && versionOf(kubeApiserver, ['--version'], /v(\d\S*)/),
+	};
 	const results: Results = { machine: report.head.machine, seed, scale: options.scale, versions, failures, samples };
 	const secondsOf = ({ steps }: Case): number => steps.reduce((sum, { seconds }) => sum + Math.min(seconds, STEP_SECONDS_MAX), 0);
-	const total = cases.reduce((sum, each) => sum + runs * systemsOf(each, options).length * secondsOf(each), 0);
+	const total = cases.reduce((sum, each) => sum + runs * systemsOf(each, runOptions).length * secondsOf(each), 0);
 	let done = 0;
 	for (const each of cases) {
-		await runCase(each, options, (systemRun) => {
+		await runCase(each, runOptions, (systemRun) => {
 			const what = `${each.name} on ${systemRun.system}, run ${systemRun.run}`;
 			samples.push(...systemRun.samples);
 			for (const sample of options.verbose ? systemRun.samples : []) {
@@ -54,21 +67,25 @@ export async function benchSuite(args: readonly string[]): Promise<void> {
 				progress.print(`${sample.step} on ${systemRun.system}: ${sample.load}${busy}\n${describeSample(sample)}`);
 			}
 			if (systemRun.failure !== null) {
-				failures.push(`${what}: ${systemRun.failure}`);
-				progress.print(`FAILED ${failures.at(-1)}`);
+				fail(`${what}: ${systemRun.failure}`);
 			}
 			report.save(results);
 			done += secondsOf(each);
 			progress.show(done / total, what);
 		});
-		const verdicts = judge(results).filter(({ of }) => of.step.startsWith(`${each.name}/`));
-		progress.print(`${each.title}\n${aligned(verdicts.map(cellsOf))}`);
+		progress.print(describeCase(each, results));
 	}
-	const verdicts = judge(results);
-	progress.print(`${verdicts.filter(({ isMet }) => isMet).length} of ${verdicts.length} bounds are met; written to ${path}`);
-	if (failures.length > 0) {
-		throw new Error(failures.join('\n'));
-	}
+	const { text: conclusion, exitCode } = conclude(results);
+	progress.print(`written to ${path}\n${conclusion}`);
+	process.exitCode = exitCode;
+}
+
+/** Shows the figures beside etcd's, and then the verdicts against the baseline. */
+function describeCase({ name, title }: Case, results: Results): string {
+	const isOfCase = ({ step }: { readonly step: string }): boolean => step.startsWith(`${name}/`);
+	const samples = ['own', 'single', 'etcd'].flatMap((system) => results.samples.filter((sample) => sample.system === system && isOfCase(sample)));
+	const tables = [...new Set(samples.map(({ step }) => step))].flatMap((step) => [aligned(tableOf({ samples }, step)), ...notesOf(results, step)]);
+	return [title, ...tables, aligned(judge(results).filter(isOfCase).map(cellsOf))].join('\n');
 }
 
 /** As a side effect, this detects a wrong path before the first run. */

@@ -14,6 +14,8 @@ import { type Command, type Member, quorateCommand } from './member.ts';
 
 export type Release = '9ac9c4e' | '97e76144' | 'c930bd53' | '2b6cf482' | '01220145' | '6b736ae3' | '052b9a85' | 'current';
 
+export const LAST_RELEASE = '052b9a85' satisfies Release;
+
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const PACKAGES = realpathSync(join(ROOT, 'node_modules'));
 const NODE = join(PACKAGES, '.bin', 'node');
@@ -32,16 +34,21 @@ const BUILD_STEPS = {
 	'052b9a85': BUILD_WITH_ADDON,
 } as const;
 
-/** Returns the command that runs a member of the release. The release is built once per checkout, in the temporary directory. */
+/** Returns the command that runs a member of the release. */
 export async function releaseCommand(release: Release): Promise<Command> {
 	if (release === 'current') {
 		return quorateCommand([]);
 	}
+	return { command: NODE, args: [join(await releaseFolder(release), 'dist', 'src', 'cli', 'main.js')] };
+}
+
+/** The release is built once per checkout, in the temporary directory. */
+export async function releaseFolder(release: keyof typeof BUILD_STEPS): Promise<string> {
 	const folder = cacheFolder(`release-${release}-${crc32(PACKAGES).toString(16)}`);
 	if (!existsSync(folder)) {
 		await build(release, folder);
 	}
-	return { command: NODE, args: [join(folder, 'dist', 'src', 'cli', 'main.js')] };
+	return folder;
 }
 
 async function build(commit: keyof typeof BUILD_STEPS, folder: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** The evaluation of the leadership cases must detect each violation that it is meant to detect. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atLeast, atMost, audit, compared, type Operation, pauses, writeP50, wrongWatchers } from '../../../bench/leadership/evaluate.ts';
+import { atMost, audit, type Operation, pauses, writeP50, wrongWatchers } from '../../../bench/leadership/evaluate.ts';
 
 function put(value: string, sent: number, more: Partial<Operation> = {}): Operation {
 	return { kind: 'put', endpoint: 'a', key: 0, value, sent, done: sent + 1, error: '', ...more };
@@ -40,18 +40,10 @@ test('bench: leadership: only an acknowledged put ends a pause, even if it comes
 
 test('bench: leadership: a span with mostly failed puts, or with no puts, meets no bound', () => {
 	const operations = [put('1', 0), put('2', 10, FAILED), put('3', 20, FAILED)];
-	const isMet = (lo: number, hi: number): boolean | null => atMost('p50', writeP50(operations, { lo, hi }), 1).isMet;
+	const isMet = (lo: number, hi: number): boolean => atMost('p50', writeP50(operations, { lo, hi }), 1).isMet;
 	assert.deepEqual([isMet(0, 10), isMet(0, 30), isMet(30, 40)], [true, false, false]);
 });
 
 test('bench: leadership: a watcher must receive the whole history in order', () => {
 	assert.equal(wrongWatchers({ operations: [], applied: ['1', '2'], watched: [['1', '2'], ['1'], ['2', '1'], ['1', '2', '2']] }), 3);
-});
-
-test('bench: leadership: a bound relative to etcd passes only against a run in which the faults were injected', () => {
-	const isMet = (pause: number, faults: number | null): boolean | null => {
-		const etcd = faults === null ? null : { figures: { pause: 1_000 }, verdicts: [atLeast('faults', faults, 1)] };
-		return compared({ figure: 'pause', factor: 0.3 }, { quorate: { figures: { pause }, verdicts: [] }, etcd }).isMet;
-	};
-	assert.deepEqual([isMet(300, 1), isMet(301, 1), isMet(300, 0), isMet(300, null)], [true, false, false, null]);
 });
