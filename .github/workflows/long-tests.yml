@@ -50,6 +50,7 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: npm ci
+      # A named group includes the optional tests, which a release run leaves out.
       - run: npm run prove -- release ${{ matrix.group }}
       - uses: actions/upload-artifact@v4
         if: always()

@@ -104,7 +104,7 @@ function rowsByState(qualification: Qualification): Readonly<Record<'passed' | '
 	return states;
 }
 
-function describeSize(row: ProveRow): string {
+export function describeSize(row: ProveRow): string {
 	const { environment, placements } = releaseSize(row);
 	const variables = Object.keys(environment).filter((name) => name !== 'QUORATE_DIST');
 	return [...variables.sort().map((name) => `${name}=${environment[name]}`), ...placements].join(' ') || 'full';

@@ -23,15 +23,19 @@ export interface ReportEntry {
 
 /** Omits the entries of other releases. */
 export function readReport({ path, version }: { path: string; version: string }): Map<string, ReportEntry> {
+	const entries = readEntries(path).filter(({ follows }) => follows === version);
+	return new Map(entries.map((entry) => [entry.row, entry]));
+}
+
+export function readEntries(path: string): readonly ReportEntry[] {
 	const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
-	const entries = lines.flatMap((line, i): ReportEntry[] => {
+	return lines.flatMap((line, i): ReportEntry[] => {
 		try {
 			return line === '' ? [] : [JSON.parse(line)];
 		} catch (error) {
 			throw new Error(`${path}: line ${i + 1} is not valid JSON`, { cause: error });
 		}
 	});
-	return new Map(entries.filter(({ follows }) => follows === version).map((entry) => [entry.row, entry]));
 }
 
 /** Replaces the file atomically, so that an interruption loses no earlier result. */

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { planOf, requiredRows } from './prove-plan.ts';
 import { qualify, summarize } from './prove-release.ts';
 import { REPORT } from './prove-report.ts';
 import { PROVE_GROUPS, PROVE_ROWS, rowsNamed } from './prove-rows.ts';
@@ -9,11 +10,12 @@ import { currentCommit, fullSize, prove, type RowRun } from './prove-run.ts';
 import { installClients } from './setup.ts';
 
 const USAGE = `usage: npm run prove -- NAME...          runs tests or groups (or all) at their full size
-       npm run prove -- release          runs the tests that ${REPORT} lacks, at their release size
-       npm run prove -- release NAME...  repeats these tests or groups at their release size
+       npm run prove -- release          runs the required tests that ${REPORT} lacks, at their release size
+       npm run prove -- release NAME...  runs or repeats these tests or groups, also optional ones, at their release size
 options of release:
        --minutes N                       starts only the tests that are expected to end within N minutes
-       --check                           lists the missing and failed tests, and runs none`;
+       --check                           lists the missing and failed tests, and runs none
+       --plan                            lists the tests with their durations and the total, and runs none`;
 const EXIT_USAGE = 2;
 /** Besides the variables in the table of long tests, these also change what a test does. */
 const SELECTING_VARIABLES = ['TEST_PLACEMENT', 'QUORATE_TEST_SERVER', 'CASES', 'CLIENTS', 'LOADS', 'SAMPLES', 'SCALE', 'SOURCE_VERSION', 'WATCHERS'];
@@ -60,15 +62,21 @@ async function proveFull(names: readonly string[]): Promise<number> {
 }
 
 async function proveRelease(args: string[]): Promise<number> {
-	const { values, positionals } = parseArgs({ args, options: { minutes: { type: 'string' }, check: { type: 'boolean' } }, allowPositionals: true });
+	const options = { minutes: { type: 'string' }, check: { type: 'boolean' }, plan: { type: 'boolean' } } as const;
+	const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
 	requireKnown(positionals);
 	const minutesMax = Number(values.minutes ?? Number.POSITIVE_INFINITY);
 	if (!(minutesMax > 0)) {
 		throw new UsageError(`--minutes must be a positive number, got ${JSON.stringify(values.minutes)}`);
 	}
 	const repeats = positionals.length > 0;
-	const rows = repeats ? Object.fromEntries(positionals.flatMap(rowsNamed).map((name) => [name, PROVE_ROWS[name]])) : PROVE_ROWS;
-	const qualification = { path: REPORT, version: JSON.parse(readFileSync('package.json', 'utf8')).version, rows };
+	const all = { path: REPORT, version: JSON.parse(readFileSync('package.json', 'utf8')).version, rows: PROVE_ROWS };
+	const rows = repeats ? Object.fromEntries(positionals.flatMap(rowsNamed).map((name) => [name, PROVE_ROWS[name]])) : requiredRows(all);
+	const qualification = { ...all, rows };
+	if (values.plan === true) {
+		console.log(planOf(qualification).text);
+		return 0;
+	}
 	if (values.check !== true) {
 		requireUnsetVariables();
 		requireCommit();

@@ -19,40 +19,40 @@ export const COMPATIBILITY: ProveGroup = {
 			// Other rows run the excluded files.
 			files: ['test/clients/!(ctl-examples|hash-histories|restore-pages|snapshot-etcd|snapshot-roundtrip|v3-auth-random|v3-ranges).test.ts'],
 			environment: {},
-			release: { minutes: 6, environment: { QUORATE_FLAGS: ' ' } },
+			release: { minutes: 13.2, environment: { QUORATE_FLAGS: ' ' } },
 		},
 		ctl: {
 			shows: 'quorate ctl and etcdctl 3.7.4 give the same output and exit codes, against both quorate and etcd',
 			files: ['test/clients/ctl-examples.test.ts'],
 			environment: { ETCDCTL: 'real' },
-			release: { minutes: 0.5 },
+			release: { minutes: 0.6 },
 		},
 		'v3-random': {
 			shows: '20,000 seeded random v3 requests get the same responses as from etcd: nested transactions, leases, compactions, hashes',
 			files: ['test/clients/v3-random.test.ts'],
 			environment: { REQUESTS: '20000', QUORATE_FLAGS: ' ' },
-			release: { minutes: 0.4 },
+			release: { minutes: 1.1 },
 		},
 		'v3-ranges': {
 			shows:
 				'10,000 seeded random ranges over many keys, with limits, sort orders, revisions and interleaved writes, get the same responses as from etcd',
 			files: ['test/clients/v3-ranges.test.ts'],
 			environment: { REQUESTS: '21000' },
-			release: { minutes: 0.4, environment: { REQUESTS: '5000' } },
+			release: { minutes: 0.8, environment: { REQUESTS: '5000' } },
 		},
 		'gateway-random': {
 			shows:
 				'10,000 seeded random requests to the JSON gateway, in varying JSON encodings, get the same responses as from etcd; also streams, WebSockets and server-sent events',
 			files: ['test/clients/v3-gateway.test.ts'],
 			environment: { REQUESTS: '10000', QUORATE_FLAGS: ' ' },
-			release: { minutes: 0.4, environment: { REQUESTS: '3000' } },
+			release: { minutes: 0.7, environment: { REQUESTS: '3000' } },
 		},
 		'v2-random': {
 			shows:
 				'30,000 seeded random v2 requests get the same responses as from etcd: TTLs, expiry, refreshes, watches with history, invalid parameters',
 			files: ['test/clients/v2-random.test.ts', 'test/unit/server/v2/against-etcd.test.ts'],
 			environment: { REQUESTS: '30000', QUORATE_FLAGS: ' ' },
-			release: { minutes: 0.5, environment: { REQUESTS: '3000' } },
+			release: { minutes: 1.2, environment: { REQUESTS: '3000' } },
 		},
 		'hash-histories': {
 			shows:
@@ -60,7 +60,7 @@ export const COMPATIBILITY: ProveGroup = {
 			files: ['test/clients/hash-histories.test.ts'],
 			environment: { HISTORIES: '1000' },
 			programs: [GO],
-			release: { minutes: 0.4, environment: { HISTORIES: '50' } },
+			release: { minutes: 1, environment: { HISTORIES: '50' } },
 		},
 		framing: {
 			shows: "etcd3gw and eetcd, which depend on etcd's chunk and frame boundaries, receive every event of large, resumed and busy watches",
@@ -68,14 +68,14 @@ export const COMPATIBILITY: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [PIP, erlangLibrary('ssl')],
-			release: { minutes: 0.6, placement: 'own' },
+			release: { minutes: 0.9, placement: 'own' },
 		},
 		applications: {
 			shows: 'Patroni, tooz, RabbitMQ, CoreDNS, Vault, HAProxy, nginx and Traefik work on three members as on etcd, while the leader is killed',
 			...withParts(Object.fromEntries(APPLICATIONS.map((name) => [name, [`test/proofs/applications/${name}.test.ts`]]))),
 			environment: {},
 			programs: [GO, PIP, ...RABBITMQ_LIBRARIES.map(erlangLibrary)],
-			release: { minutes: 6, environment: { SYSTEMS: 'quorate' } },
+			release: { minutes: 10.4, isOptional: true, environment: { SYSTEMS: 'quorate' } },
 		},
 		'newer-etcd': {
 			shows: 'responses that differ from those of etcd 3.4 equal those of etcd 3.7.4',
@@ -90,65 +90,65 @@ export const COMPATIBILITY: ProveGroup = {
 			files: ['test/proofs/streams/client-streams.test.ts'],
 			environment: {},
 			programs: [GO],
-			release: { minutes: 0.5 },
+			release: { minutes: 0.3 },
 		},
 		'kubernetes-api': {
 			shows:
 				'the Kubernetes API server creates, lists and watches 5,000 objects while each of three members is killed: no object is lost, and no event is duplicated',
 			files: ['test/proofs/kubernetes.test.ts'],
 			environment: { OBJECTS: '5000' },
-			release: { minutes: 0.6 },
+			release: { minutes: 1.4 },
 		},
 		'kubernetes-storage': {
 			shows: 'the storage tests of k8s.io/apiserver: every case that passes on etcd 3.7.4 passes on quorate, in both placements',
 			files: ['test/proofs/kubernetes-storage/storage.test.ts'],
 			environment: {},
 			programs: [GO],
-			release: { minutes: 6, placement: 'own' },
+			release: { minutes: 22.5, placement: 'own' },
 		},
 		'mixed-versions': {
 			shows:
 				'release 0.1.0 and this build in one cluster under load, rolled forward and back, each leading and sending snapshots, in both placements: no write is lost, no member exits, and hashes match',
 			files: ['test/compat/rolling.test.ts'],
 			environment: { ROUNDS: '3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 0.7, environment: { ROUNDS: '1', PLACEMENTS: 'own' } },
+			release: { minutes: 2.8, isOptional: true, environment: { ROUNDS: '1', PLACEMENTS: 'own' } },
 		},
 		'mixed-c930bd53': {
 			shows: 'the same as mixed-versions, with commit c930bd53',
 			files: ['test/compat/rolling.test.ts'],
 			environment: { RELEASE: 'c930bd53', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 0.7, environment: { PLACEMENTS: 'own' } },
+			release: { minutes: 3.1, isOptional: true, environment: { PLACEMENTS: 'own' } },
 		},
 		'mixed-2b6cf482': {
 			shows: 'the same as mixed-versions, with commit 2b6cf482; an acknowledged change of users, roles or tenants is enforced by both releases',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '2b6cf482', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 1.5 },
+			release: { minutes: 3.4, isOptional: true },
 		},
 		'mixed-01220145': {
 			shows: 'the same as mixed-2b6cf482, with release 0.5.1',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '01220145', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 1.5 },
+			release: { minutes: 4.7, isOptional: true },
 		},
 		'mixed-6b736ae3': {
 			shows: 'the same as mixed-2b6cf482, with release 0.6.0',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '6b736ae3', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 1.5 },
+			release: { minutes: 9.3, isOptional: true },
 		},
 		'mixed-052b9a85': {
 			shows: 'the same as mixed-2b6cf482, with release 0.7.0',
 			files: ['test/compat/rolling.test.ts', 'test/cluster/security/access-changes.test.ts'],
 			environment: { RELEASE: '052b9a85', PUTS: '500', PUTS_PER_SECOND: '1000', PLACEMENTS: 'own,single' },
-			release: { minutes: 1.5 },
+			release: { minutes: 9.3 },
 		},
 		downgrade: {
 			shows: 'the procedures in docs/how-to/upgrades.md, with etcdctl 3.7.4 for the downgrade commands: the data is unchanged',
 			files: ['test/compat/upgrades-page.test.ts'],
 			environment: { ETCDCTL: 'real' },
 			programs: [GO],
-			release: { minutes: 0.5 },
+			release: { minutes: 4.2 },
 		},
 	},
 };

@@ -12,7 +12,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 4, environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 13.4, environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-five': {
 			shows: 'the same as robustness, with five members',
@@ -20,7 +20,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { MEMBERS: '5' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 5, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 19.1, isOptional: true, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-distant': {
 			shows: 'the same as robustness, with an RTT of 20 ms between the members',
@@ -28,7 +28,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { TEST_RTT: '20' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 11, isOptional: true, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'robustness-mixed': {
 			shows: 'the same as robustness, with members of release 0.7.0 in the cluster',
@@ -36,7 +36,7 @@ export const CONSISTENCY: ProveGroup = {
 			environment: { RELEASE: '052b9a85' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 3, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
+			release: { minutes: 13.8, isOptional: true, placement: 'own', environment: { ROBUSTNESS_ROUNDS: '1' } },
 		},
 		'watch-guarantees': {
 			shows:
@@ -44,21 +44,21 @@ export const CONSISTENCY: ProveGroup = {
 			files: ['test/robustness/validators/*.test.ts', 'test/cluster/api-v3/watch-guarantees.test.ts'],
 			environment: { ROUNDS: '6' },
 			inBothPlacements: true,
-			release: { minutes: 1, environment: { ROUNDS: '1' } },
+			release: { minutes: 1.9, environment: { ROUNDS: '1' } },
 		},
 		'leader-kill': {
 			shows: 'three members, 64 writers; the leader is killed repeatedly, then all members at once: no acknowledged write is lost, and hashes match',
 			files: ['test/cluster/consensus/leader-kill.test.ts'],
 			environment: { ROUNDS: '20', PUTS: '500', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
-			release: { minutes: 1, environment: { ROUNDS: '3' } },
+			release: { minutes: 1.9, environment: { ROUNDS: '3' } },
 		},
 		'quick-kill': {
 			shows: 'members are repeatedly killed within 100 ms of becoming ready: hashes match',
 			files: ['test/proofs/quick-kill.test.ts'],
 			environment: { ROUNDS: '50', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
-			release: { minutes: 0.7, environment: { ROUNDS: '8' } },
+			release: { minutes: 2, isOptional: true, environment: { ROUNDS: '8' } },
 		},
 		'isolated-leader': {
 			shows:
@@ -69,7 +69,7 @@ export const CONSISTENCY: ProveGroup = {
 			}),
 			environment: { PAUSE_MS: '5000', ROUNDS: '10', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
-			release: { minutes: 1, environment: { ROUNDS: '2' } },
+			release: { minutes: 1.7, environment: { ROUNDS: '2' } },
 		},
 		failover: {
 			shows:
@@ -77,7 +77,7 @@ export const CONSISTENCY: ProveGroup = {
 			files: ['test/cluster/consensus/failover.test.ts', 'test/compat/failover.test.ts', 'test/cluster/consensus/abandoned-writes.test.ts'],
 			environment: { ROUNDS: '10' },
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own', environment: { ROUNDS: '2' } },
+			release: { minutes: 1.3, placement: 'own', environment: { ROUNDS: '2' } },
 		},
 		'follower-snapshot': {
 			shows:
@@ -85,7 +85,7 @@ export const CONSISTENCY: ProveGroup = {
 			files: ['test/cluster/consensus/follower-snapshot.test.ts', 'test/cluster/api-v3/watch.test.ts', 'test/cluster/api-v2/v2-expiry.test.ts'],
 			environment: { WRITES: '50000' },
 			inBothPlacements: true,
-			release: { minutes: 0.7 },
+			release: { minutes: 3.4 },
 		},
 		'lease-expiry': {
 			shows:
@@ -93,13 +93,13 @@ export const CONSISTENCY: ProveGroup = {
 			files: ['test/cluster/api-v3/lease-expiry.test.ts'],
 			environment: { LEASES_ALONE: '100000', LEASES_SHARED: '20000', SECONDS: '120' },
 			inBothPlacements: true,
-			release: { minutes: 1, placement: 'own', environment: { LEASES_ALONE: '20000', LEASES_SHARED: '4000', SECONDS: '24' } },
+			release: { minutes: 1.2, placement: 'own', environment: { LEASES_ALONE: '20000', LEASES_SHARED: '4000', SECONDS: '24' } },
 		},
 		'client-watch': {
 			shows: 'quorate/client, in Node and in Chromium, watches 10,000 writes while members are killed: every event arrives once, in order',
 			files: ['test/cluster/tools/client-watch.test.ts'],
 			environment: { EVENTS: '10000', MEMBERS: '3', CHROMIUM: '1' },
-			release: { minutes: 0.5, environment: { EVENTS: '3000' } },
+			release: { minutes: 0.4, environment: { EVENTS: '3000' } },
 		},
 		'v2-modules': {
 			shows:
@@ -107,7 +107,7 @@ export const CONSISTENCY: ProveGroup = {
 			files: ['test/cluster/api-v2/v2-modules.test.ts'],
 			environment: { SECONDS: '120', WORKERS: '12' },
 			inBothPlacements: true,
-			release: { minutes: 0.5, placement: 'own', environment: { SECONDS: '20' } },
+			release: { minutes: 0.6, placement: 'own', environment: { SECONDS: '20' } },
 		},
 	},
 };

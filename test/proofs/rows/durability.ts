@@ -10,7 +10,7 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/cluster/consensus/kill-member.test.ts'],
 			environment: { KILLS: '100' },
 			inBothPlacements: true,
-			release: { minutes: 1, environment: { KILLS: '10' } },
+			release: { minutes: 1.4, environment: { KILLS: '10' } },
 		},
 		'kill-storage': {
 			shows:
@@ -25,13 +25,13 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/crash/power-cuts.test.ts'],
 			environment: { PUTS: '160', STRIDE: '1', RESTARTS: '12' },
 			inBothPlacements: true,
-			release: { minutes: 2, placement: 'own', environment: { RESTARTS: '4' } },
+			release: { minutes: 2.1, placement: 'own', environment: { RESTARTS: '4' } },
 		},
 		'crash-images': {
 			shows: 'crash images in which each page written after a checkpoint is new, old or torn: the store recovers exactly',
 			files: ['test/crash/checkpoint-images.test.ts', 'test/crash/child-kill.test.ts'],
 			environment: { ROUNDS: '240', KILLS: '100' },
-			release: { minutes: 0.8, environment: { ROUNDS: '24', KILLS: '10' } },
+			release: { minutes: 0.5, environment: { ROUNDS: '24', KILLS: '10' } },
 		},
 		'journal-images': {
 			shows: 'the WAL after kills, power failures and flipped bytes: everything reported as durable is recovered, or the log refuses to open',
@@ -49,32 +49,32 @@ export const DURABILITY: ProveGroup = {
 				'one byte at a time is flipped in the files of a cleanly stopped member: the member refuses to start or the flip is harmless, and no wrong value is returned',
 			files: ['test/crash/byte-flips.test.ts', 'test/unit/storage/lmdb/walk.test.ts', 'test/unit/cli/data-check.test.ts'],
 			environment: { FLIPS: '200', SEED: '7' },
-			release: { minutes: 0.7, environment: { FLIPS: '20' } },
+			release: { minutes: 0.8, environment: { FLIPS: '20' } },
 		},
 		'free-list': {
 			shows: '5 million commits of mixed sizes under heavy writes with long-lived readers: every page is either in exactly one tree or free',
 			files: ['test/crash/free-list.test.ts'],
 			environment: { COMMITS: '5000000', WALK_EVERY: '50000' },
-			release: { minutes: 0.8, environment: { COMMITS: '100000' } },
+			release: { minutes: 0.3, environment: { COMMITS: '100000' } },
 		},
 		'lmdb-addon': {
 			shows: "random workloads that fragment LMDB's free list fail no commit and lose no record",
 			files: ['test/unit/storage/lmdb/addon.test.ts'],
 			environment: { SEEDS: '200' },
-			release: { minutes: 2, environment: { SEEDS: '20' } },
+			release: { minutes: 2.6, isOptional: true, environment: { SEEDS: '20' } },
 		},
 		'lost-readers': {
 			shows: 'a background check is killed while it reads the store: after 100,000 puts, the file is at most 10 % larger than without the kill',
 			files: ['test/crash/lost-readers.test.ts'],
 			environment: { PUTS: '100000' },
-			release: { minutes: 0.5 },
+			release: { minutes: 0.1 },
 		},
 		'v2-rewrites': {
 			shows:
 				'100 rounds in which 16 clients write 20 v2 keys of 200 to 12,200 bytes for 5 s, followed by SIGTERM and a restart: the member always starts, with all values intact',
 			files: ['test/cluster/api-v2/v2-rewrites.test.ts'],
 			environment: { ROUNDS: '100', SECONDS: '5' },
-			release: { minutes: 0.5, environment: { ROUNDS: '4' } },
+			release: { minutes: 0.4, environment: { ROUNDS: '4' } },
 		},
 		'disk-faults': {
 			shows:
@@ -82,7 +82,7 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/cluster/storage/disk-faults.test.ts', 'test/cluster/storage/full-disk.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own' },
+			release: { minutes: 2.1, placement: 'own' },
 		},
 		'little-space': {
 			shows:
@@ -90,14 +90,14 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/cluster/storage/little-space.test.ts'],
 			environment: { STORE_MEGABYTES: '50,500', FREE_MIB: '30,15', QUORATE_DIST: '1' },
 			inBothPlacements: true,
-			release: { minutes: 3, placement: 'own', environment: { STORE_MEGABYTES: '50', FREE_MIB: '15' } },
+			release: { minutes: 5, placement: 'own', environment: { STORE_MEGABYTES: '50', FREE_MIB: '15' } },
 		},
 		'one-bad-disk': {
 			shows:
 				'a follower or leader with 200 MB free or with a frozen disk, on real mounts: writes through the other members succeed, and its own clients get errors',
 			files: ['test/proofs/one-bad-disk.test.ts'],
 			environment: {},
-			release: { minutes: 1.5 },
+			release: { minutes: 1.9 },
 		},
 		'disk-beside-etcd': {
 			shows:
@@ -105,7 +105,7 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/proofs/disk-beside-etcd.test.ts'],
 			environment: {},
 			programs: [GO],
-			release: { minutes: 2 },
+			release: { minutes: 1.3, isOptional: true },
 		},
 		'wal-dir': {
 			shows:
@@ -113,13 +113,13 @@ export const DURABILITY: ProveGroup = {
 			files: ['test/proofs/wal-dir.test.ts', 'test/cluster/storage/wal-dir.test.ts', 'test/crash/wal-move.test.ts'],
 			environment: { STRIDE: '1' },
 			inBothPlacements: true,
-			release: { minutes: 3, placement: 'own' },
+			release: { minutes: 4.5, isOptional: true, placement: 'own' },
 		},
 		corruption: {
 			shows: 'a member with an altered store is detected by the hash comparison, at a compaction, and before it serves',
 			files: ['test/cluster/storage/corruption.test.ts'],
 			environment: {},
-			release: { minutes: 0.5 },
+			release: { minutes: 0.3 },
 		},
 	},
 };

@@ -10,7 +10,7 @@ export const ENDURANCE: ProveGroup = {
 				'watchers with random speeds, pauses and small windows run for an hour over gRPC, the gateway and the proxy, in both placements: none stalls or skips an event',
 			files: ['test/cluster/api-v3/erratic-watchers.test.ts'],
 			environment: { SOAK_SECONDS: '3600', STEP_MS: '150' },
-			release: { minutes: 1, environment: { SOAK_SECONDS: '45' } },
+			release: { minutes: 1.4, environment: { SOAK_SECONDS: '45' } },
 		},
 		'client-soak': {
 			shows:
@@ -24,7 +24,7 @@ export const ENDURANCE: ProveGroup = {
 				{ program: 'cargo', arguments: ['--version'], package: 'cargo-web' },
 				{ program: 'protoc', arguments: ['--version'], package: 'protobuf-compiler' },
 			],
-			release: { minutes: 7, environment: { SECONDS: '60' } },
+			release: { minutes: 12.9, isOptional: true, environment: { SECONDS: '60' } },
 		},
 		soak: {
 			shows:
@@ -32,7 +32,7 @@ export const ENDURANCE: ProveGroup = {
 			files: ['test/proofs/soak/soak.test.ts'],
 			// The defaults are the full size, so that the variables can be set on the command line.
 			environment: { QUORATE_DIST: '1' },
-			release: { minutes: 65, environment: { SOAK_MEGABYTES: '1000', SOAK_SECONDS: '3600', SOAK_RATE: '300' } },
+			release: { minutes: 71.2, isOptional: true, environment: { SOAK_MEGABYTES: '1000', SOAK_SECONDS: '3600', SOAK_RATE: '300' } },
 		},
 	},
 };

@@ -10,7 +10,7 @@ export const KUBEADM: ProveGroup = {
 			files: ['test/kubernetes/*.test.ts'],
 			environment: {},
 			programs: [GO],
-			release: { minutes: 60 },
+			release: { minutes: 128.1, isOptional: true },
 		},
 	},
 };

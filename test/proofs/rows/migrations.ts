@@ -16,7 +16,7 @@ export const MIGRATIONS: ProveGroup = {
 			}),
 			environment: { ETCD_VERSIONS: 'Debian,3.4.34,3.5.37,3.6.18,3.7.4', PUTS: '5000' },
 			programs: [GO],
-			release: { minutes: 1.5, environment: { ETCD_VERSIONS: 'Debian,3.7.4', PUTS: '1000' } },
+			release: { minutes: 0.9, environment: { ETCD_VERSIONS: 'Debian,3.7.4', PUTS: '1000' } },
 		},
 		trial: {
 			shows:
@@ -30,13 +30,13 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS: '3.4.34,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 7, placement: 'own' },
+			release: { minutes: 7, isOptional: true, placement: 'own' },
 		},
 		'snapshot-roundtrip': {
 			shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",
 			files: ['test/clients/snapshot-roundtrip.test.ts', 'test/clients/snapshot-etcd.test.ts', 'test/cluster/restores/import.test.ts'],
 			environment: { KEYS: '1000000' },
-			release: { minutes: 0.5, environment: { KEYS: '200000' } },
+			release: { minutes: 1, environment: { KEYS: '200000' } },
 		},
 		migration: {
 			shows:
@@ -45,7 +45,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS, REQUESTS: '2000', MEGABYTES: '18' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.6.18' } },
+			release: { minutes: 5.7, placement: 'own', environment: { ETCD_VERSIONS: '3.6.18' } },
 		},
 		'migration-cutover': {
 			shows: 'a cutover needs consent if etcd cannot be checked or loses its authorization; no lease ends early when etcd is then stopped or cut off',
@@ -53,7 +53,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS: '3.4.34,3.5.21,3.5.37,3.7.4' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 1.5, placement: 'own', environment: { ETCD_VERSIONS: '3.5.21' } },
+			release: { minutes: 6.9, isOptional: true, placement: 'own', environment: { ETCD_VERSIONS: '3.5.21' } },
 		},
 		'migration-faults': {
 			shows:
@@ -67,7 +67,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 8, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4' } },
+			release: { minutes: 13, isOptional: true, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4' } },
 		},
 		'migration-sources': {
 			shows:
@@ -76,7 +76,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 3, placement: 'own', environment: { SOURCES: '3.7.4, upgraded' } },
+			release: { minutes: 10.6, isOptional: true, placement: 'own', environment: { SOURCES: '3.7.4, upgraded' } },
 		},
 		'migration-kubernetes': {
 			shows:
@@ -84,7 +84,7 @@ export const MIGRATIONS: ProveGroup = {
 			files: ['test/proofs/migration-kubernetes.test.ts'],
 			environment: { ETCD_VERSIONS },
 			programs: [GO],
-			release: { minutes: 2, environment: { ETCD_VERSIONS: '3.5.37' } },
+			release: { minutes: 2.5, isOptional: true, environment: { ETCD_VERSIONS: '3.5.37' } },
 		},
 		'migration-speed': {
 			shows: 'measures the pause of writes at a cutover with 10 MB and 1 GB, and the lag and the write latency of an etcd that is followed',
@@ -92,7 +92,12 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 2, placement: 'own', environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '2', SECONDS_PER_RUN: '10' } },
+			release: {
+				minutes: 3.8,
+				isOptional: true,
+				placement: 'own',
+				environment: { ETCD_VERSIONS: '3.7.4', MEGABYTES: '10', ROUNDS: '2', SECONDS_PER_RUN: '10' },
+			},
 		},
 	},
 };

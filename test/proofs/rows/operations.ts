@@ -14,7 +14,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/cluster/members/membership.test.ts', 'test/proofs/member-swap.test.ts'],
 			environment: { WRITERS: '64', PUTS: '5000', PUTS_PER_SECOND: '0' },
 			inBothPlacements: true,
-			release: { minutes: 1, placement: 'own', environment: { PUTS: '1000' } },
+			release: { minutes: 2.2, placement: 'own', environment: { PUTS: '1000' } },
 		},
 		'member-replace': {
 			shows:
@@ -22,7 +22,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/member-replace.test.ts', 'test/cluster/members/join-token.test.ts'],
 			environment: { WRITERS: '64', PUTS: '1000', PUTS_PER_SECOND: '500' },
 			inBothPlacements: true,
-			release: { minutes: 2, placement: 'own', environment: { PUTS: '300' } },
+			release: { minutes: 2.5, placement: 'own', environment: { PUTS: '300' } },
 		},
 		'moved-machines': {
 			shows: 'as in etcd, members take part from new addresses and behind a one-way firewall, also with TLS, and a follower on a reverted disk exits',
@@ -30,7 +30,7 @@ export const OPERATIONS: ProveGroup = {
 			environment: {},
 			programs: [GO],
 			inBothPlacements: true,
-			release: { minutes: 3, placement: 'own' },
+			release: { minutes: 2.5, placement: 'own' },
 		},
 		'cloned-machines': {
 			shows:
@@ -38,14 +38,14 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/cloned-machines.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
-			release: { minutes: 4, placement: 'own' },
+			release: { minutes: 6, placement: 'own' },
 		},
 		discovery: {
 			shows:
 				'members discover each other with v2 and v3 tokens from quorate and from etcd, also when killed while waiting, and through TLS, passwords and a proxy',
 			files: ['test/cluster/members/discovery.test.ts', 'test/cluster/members/discovery-secured.test.ts'],
 			environment: {},
-			release: { minutes: 0.7 },
+			release: { minutes: 0.9, isOptional: true },
 		},
 		statefulset: {
 			shows:
@@ -53,26 +53,26 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/cluster/members/statefulset.test.ts', 'test/proofs/hung-pod.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			release: { minutes: 3, placement: 'own' },
+			release: { minutes: 4.6, isOptional: true, placement: 'own' },
 		},
 		'leader-priority': {
 			shows: 'leadership follows --leader-priority, stays after move-leader, and leaves a member that has a slow disk, stops or is removed',
 			files: ['test/cluster/consensus/leader-priority.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			release: { minutes: 1, placement: 'own' },
+			release: { minutes: 0.7, placement: 'own' },
 		},
 		'tuning-calm': {
 			shows: 'three members with --tuning=auto agree on a short election timeout on localhost, and hold no election for 10 minutes',
 			files: ['test/cluster/consensus/tuning.test.ts'],
 			environment: { CALM_SECONDS: '600' },
-			release: { minutes: 0.8, environment: { CALM_SECONDS: '30' } },
+			release: { minutes: 1, isOptional: true, environment: { CALM_SECONDS: '30' } },
 		},
 		'threaded-starts': {
 			shows: '200 starts with one thread per actor and four API workers, each followed immediately by large puts, gets and watches: no crash',
 			files: ['test/cluster/daemon/threaded-starts.test.ts'],
 			environment: { STARTS: '200' },
-			release: { minutes: 0.5, environment: { STARTS: '15' } },
+			release: { minutes: 1.6, isOptional: true, environment: { STARTS: '15' } },
 		},
 		shutdown: {
 			shows:
@@ -80,26 +80,26 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/cluster/daemon/shutdown.test.ts'],
 			environment: {},
 			inBothPlacements: true,
-			release: { minutes: 0.5 },
+			release: { minutes: 0.9 },
 		},
 		'bad-input': {
 			shows: 'invalid startup input is rejected in one line that names the option, the value and the rule, and no data is touched',
 			files: ['test/cluster/daemon/bad-input.test.ts'],
 			environment: {},
-			release: { minutes: 0.3 },
+			release: { minutes: 0.1 },
 		},
 		'unread-log': {
 			shows: 'a member whose log output is blocked (unread pipe, unread socket, full disk) still serves requests and shuts down',
 			files: ['test/cluster/daemon/unread-log.test.ts'],
 			environment: {},
-			release: { minutes: 0.3 },
+			release: { minutes: 0.1 },
 		},
 		doctor: {
 			shows:
 				'quorate doctor reports each of 25 planted mistakes, in running clusters and in members that do not start, and reports nothing for healthy clusters',
 			files: ['test/cluster/monitoring/doctor.test.ts', 'test/unit/admin/doctor/*.test.ts'],
 			environment: {},
-			release: { minutes: 1.5 },
+			release: { minutes: 1.2 },
 		},
 		dashboard: {
 			shows:
@@ -110,7 +110,7 @@ export const OPERATIONS: ProveGroup = {
 				'dashboard-20': ['test/cluster/monitoring/dashboard-pages.test.ts'],
 			}),
 			environment: {},
-			release: { minutes: 1.5 },
+			release: { minutes: 1.8, isOptional: true },
 		},
 		dns: {
 			shows:
@@ -121,7 +121,7 @@ export const OPERATIONS: ProveGroup = {
 			}),
 			environment: { SOAK_SECONDS: '600' },
 			inBothPlacements: true,
-			release: { minutes: 2, placement: 'own', environment: { SOAK_SECONDS: '60' } },
+			release: { minutes: 3, isOptional: true, placement: 'own', environment: { SOAK_SECONDS: '60' } },
 		},
 		listeners: {
 			shows:
@@ -138,7 +138,7 @@ export const OPERATIONS: ProveGroup = {
 			files: ['test/proofs/network/resets.test.ts'],
 			environment: { ROUNDS: '10' },
 			inBothPlacements: true,
-			release: { minutes: 0.6, placement: 'own', environment: { ROUNDS: '3' } },
+			release: { minutes: 0.5, placement: 'own', environment: { ROUNDS: '3' } },
 		},
 	},
 };

@@ -10,28 +10,28 @@ export const RECOVERY: ProveGroup = {
 			files: ['test/drills/drills.test.ts'],
 			// The defaults are the full size, so that the variables can be set on the command line.
 			environment: { QUORATE_DIST: '1' },
-			release: { minutes: 32, environment: { DRILL_MINUTES: '30' } },
+			release: { minutes: 35, environment: { DRILL_MINUTES: '30' } },
 		},
 		backups: {
 			shows:
 				'a backup every minute for an hour under load, with a member killed every five minutes and the target temporarily full or unreachable: every backup restores, and every gap of more than two intervals is reported; measures the p99 of puts during a backup',
 			files: ['test/cluster/restores/backup*.test.ts', 'test/unit/services/backups/*.test.ts'],
 			environment: { INTERVAL_MS: '60000', PERIODS: '50', PERIODS_A_KILL: '5', SIZE_MIB: '4096' },
-			release: { minutes: 2, environment: { INTERVAL_MS: '3000', PERIODS: '6', PERIODS_A_KILL: '2' } },
+			release: { minutes: 3.9, environment: { INTERVAL_MS: '3000', PERIODS: '6', PERIODS_A_KILL: '2' } },
 		},
 		moments: {
 			shows:
 				'PITR: 12 recovery points between backups, with the archiving member killed repeatedly, are restored by revision and by time: hashes match',
 			files: ['test/cluster/restores/pitr*.test.ts'],
 			environment: { ROUNDS: '12', WRITES: '500', INTERVAL: '5s' },
-			release: { minutes: 0.8, environment: { ROUNDS: '4' } },
+			release: { minutes: 1.7, environment: { ROUNDS: '4' } },
 		},
 		restores: {
 			shows:
 				'following docs/how-to/backups.md, three members with --placement own and over 32 MiB of data are restored from the latest backup and to a point in time, from S3 and from a directory, with and without encryption: hash, users, leases and tenants match; their mirror converges or stops with an error',
 			files: ['test/clients/restore-pages.test.ts'],
 			environment: {},
-			release: { minutes: 9 },
+			release: { minutes: 19.7, isOptional: true },
 		},
 		'wrong-clocks': {
 			shows:
@@ -40,7 +40,7 @@ export const RECOVERY: ProveGroup = {
 			environment: {},
 			inBothPlacements: true,
 			programs: [{ program: 'faketime', arguments: ['+0 days', 'true'], package: 'faketime' }],
-			release: { minutes: 2, placement: 'own' },
+			release: { minutes: 3, placement: 'own' },
 		},
 		recover: {
 			shows:
@@ -48,14 +48,14 @@ export const RECOVERY: ProveGroup = {
 			files: ['test/cluster/restores/recover.test.ts', 'test/unit/admin/recovery/recovery.test.ts'],
 			environment: { CASES: '20' },
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own', environment: { CASES: '3' } },
+			release: { minutes: 0.7, placement: 'own', environment: { CASES: '3' } },
 		},
 		mirror: {
 			shows:
 				'quorate mirror, from quorate to etcd and back, is killed repeatedly while transactions are written: all arrive atomically and in order; a second mirror takes over from a killed one',
 			files: ['test/cluster/tools/mirror.test.ts'],
 			environment: { PUTS: '1000' },
-			release: { minutes: 0.5, environment: { PUTS: '300' } },
+			release: { minutes: 0.2, environment: { PUTS: '300' } },
 		},
 	},
 };

@@ -24,8 +24,10 @@ export interface ProveRow {
 
 /** How the row differs from its full size in `npm run prove -- release`. */
 interface ReleaseSize {
-	/** An estimate for two cores, without the first build of other programs. The report has the measured time. */
+	/** The expected time on two cores. Take it from the report, once that has the row. */
 	readonly minutes: number;
+	/** If set, the row runs only if it or its group is named, as the weekly workflow does. */
+	readonly isOptional?: true;
 	readonly placement?: 'own' | 'single';
 	readonly environment?: Environment;
 }

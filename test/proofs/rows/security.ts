@@ -10,7 +10,7 @@ export const SECURITY: ProveGroup = {
 			files: ['test/cluster/security/access-matrix.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
-			release: { minutes: 1.5, placement: 'own' },
+			release: { minutes: 4.6, placement: 'own' },
 		},
 		'access-clients': {
 			shows:
@@ -19,7 +19,7 @@ export const SECURITY: ProveGroup = {
 			environment: { QUORATE_DIST: '1', TEST_RTT: '20' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 2, placement: 'own' },
+			release: { minutes: 2.5, placement: 'own' },
 		},
 		'v3-auth-random': {
 			shows:
@@ -27,20 +27,20 @@ export const SECURITY: ProveGroup = {
 			files: ['test/clients/v3-auth-random.test.ts'],
 			environment: { REQUESTS: '20000', KILL_EVERY: '400' },
 			inBothPlacements: true,
-			release: { minutes: 0.7, placement: 'own', environment: { REQUESTS: '3000' } },
+			release: { minutes: 3.6, placement: 'own', environment: { REQUESTS: '3000' } },
 		},
 		'v2-auth-random': {
 			shows: '2,000 seeded random changes to v2 users and roles, and requests by those users, get the same responses as from etcd',
 			files: ['test/clients/v2-auth-random.test.ts'],
 			environment: { REQUESTS: '2000' },
-			release: { minutes: 0.5, environment: { REQUESTS: '200' } },
+			release: { minutes: 1.5, isOptional: true, environment: { REQUESTS: '200' } },
 		},
 		'auth-logins': {
 			shows:
 				'200 failed logins per second for 30 s, from one address and from forty: all are rejected, and memory stays bounded; reports the p99 of writes',
 			files: ['test/cluster/security/auth-logins.test.ts'],
 			environment: { SECONDS: '30' },
-			release: { minutes: 0.5, environment: { SECONDS: '10' } },
+			release: { minutes: 3.2, isOptional: true, environment: { SECONDS: '10' } },
 		},
 		tls: {
 			shows:
@@ -52,7 +52,7 @@ export const SECURITY: ProveGroup = {
 				'test/cluster/encryption/certificate-renewal.test.ts',
 			],
 			environment: { ROUNDS: '3', PUTS: '1000' },
-			release: { minutes: 1, environment: { ROUNDS: '1' } },
+			release: { minutes: 1.6, environment: { ROUNDS: '1' } },
 		},
 		certificates: {
 			shows:
@@ -61,7 +61,7 @@ export const SECURITY: ProveGroup = {
 			environment: { QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 4, placement: 'own' },
+			release: { minutes: 5.2, placement: 'own' },
 		},
 		'handshake-memory': {
 			shows:
@@ -69,13 +69,13 @@ export const SECURITY: ProveGroup = {
 			files: ['test/proofs/handshake-memory.test.ts'],
 			environment: { QUORATE_DIST: '1', HANDSHAKES: '20000' },
 			inBothPlacements: true,
-			release: { minutes: 3, placement: 'own', environment: { HANDSHAKES: '8000' } },
+			release: { minutes: 5, placement: 'own', environment: { HANDSHAKES: '8000' } },
 		},
 		'certificate-fuzz': {
 			shows: 'for ten minutes, no mutation of a certificate, CRL or handshake crashes or hangs a parser, and no altered certificate is trusted',
 			files: ['test/unit/net/trust/fuzz.test.ts'],
 			environment: { FUZZ_SECONDS: '600' },
-			release: { minutes: 0.6, environment: { FUZZ_SECONDS: '30' } },
+			release: { minutes: 0.8, environment: { FUZZ_SECONDS: '30' } },
 		},
 		'node-22': {
 			shows:
@@ -88,27 +88,27 @@ export const SECURITY: ProveGroup = {
 			environment: { TEST_NODE: '22.19.0', QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 8, placement: 'own' },
+			release: { minutes: 10, placement: 'own' },
 		},
 		'newer-node': {
 			shows: 'on Node 26, the launcher and quorate/testing switch to the pinned Node; without it, they warn and continue',
 			files: ['test/proofs/newer-node.test.ts'],
 			environment: { QUORATE_DIST: '1' },
-			release: { minutes: 0.3 },
+			release: { minutes: 0.5 },
 		},
 		tenants: {
 			shows:
 				'one client sends 500 concurrent puts next to ten light clients: their latency alone, next to it as a tenant with and without shared CPUs, and next to it with a rate limit; limits are enforced on three members',
 			files: ['test/cluster/security/tenants.test.ts'],
 			environment: { FLOODS: '5', PUTS: '200' },
-			release: { minutes: 1.5, environment: { PUTS: '40' } },
+			release: { minutes: 9.4, isOptional: true, environment: { PUTS: '40' } },
 		},
 		attacks: {
 			shows:
 				'each network attack runs for 60 s next to well-behaved clients: none of their requests fails, memory stays bounded, and the member serves large requests afterward',
 			files: ['test/cluster/security/attacks.test.ts', 'test/cluster/security/hostile-clients.test.ts'],
 			environment: { ATTACK_SECONDS: '60' },
-			release: { minutes: 3, environment: { ATTACK_SECONDS: '3' } },
+			release: { minutes: 3.6, isOptional: true, environment: { ATTACK_SECONDS: '3' } },
 		},
 	},
 };

@@ -10,14 +10,14 @@ export const SUITES: ProveGroup = {
 			files: [],
 			environment: {},
 			usesDefaultSeed: true,
-			release: { minutes: 14 },
+			release: { minutes: 19.9 },
 		},
 		'fresh-clone': {
 			shows: 'in a fresh clone with only npm installed, both README commands work; reports time to ready and idle memory',
 			files: ['test/fresh-clone/fresh-clone.test.ts'],
 			environment: {},
 			usesDefaultSeed: true,
-			release: { minutes: 7 },
+			release: { minutes: 7.2 },
 		},
 	},
 };

@@ -21,15 +21,20 @@ async function makeRoot({ missing = '', failed = '' } = {}) {
 	return root;
 }
 
-test('packaging: qualification: a release proceeds if every long test has passed', async () => {
-	assert.match(checkQualification({ root: await makeRoot(), allowsUnqualified: false }), /passed, 0 failed, 0 missing/);
+test('packaging: qualification: a release proceeds if every required test has passed', async () => {
+	assert.match(checkQualification({ root: await makeRoot({ missing: 'soak' }), allowsUnqualified: false }), /passed, 0 failed, 0 missing/);
 });
 
 test('packaging: qualification: missing and failed tests are named, and prevent the release unless it is overridden', async () => {
-	const root = await makeRoot({ missing: 'soak', failed: 'raft' });
-	const named = /^missing .*: soak$.*^failed: raft$.*--allow-unqualified/ms;
+	const root = await makeRoot({ missing: 'drills', failed: 'raft' });
+	const named = /^missing .*: drills$.*^failed: raft$.*--allow-unqualified/ms;
 	assert.throws(() => checkQualification({ root, allowsUnqualified: false }), named);
 	assert.match(checkQualification({ root, allowsUnqualified: true }), named);
+});
+
+test('packaging: qualification: an optional test that has failed prevents the release', async () => {
+	const root = await makeRoot({ failed: 'soak' });
+	assert.throws(() => checkQualification({ root, allowsUnqualified: false }), /^failed: soak$/m);
 });
 
 test('packaging: qualification: a damaged report prevents the release', async () => {

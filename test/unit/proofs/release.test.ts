@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { planOf } from '../../runner/prove-plan.ts';
 import { qualify, summarize } from '../../runner/prove-release.ts';
 import { readReport } from '../../runner/prove-report.ts';
 import { PROVE_GROUPS, PROVE_ROWS } from '../../runner/prove-rows.ts';
@@ -23,7 +24,7 @@ async function run(qualification, { repeats = false, minutesMax = Infinity, comm
 		assert.notEqual(name, interrupted, 'interrupted');
 		names.push(name);
 		minutes += row.release.minutes;
-		return { result: name === failing ? 'failed' : 'passed', commit, seed: earlierSeed ?? `seed of ${commit}` };
+		return { result: name === failing ? 'failed' : 'passed', commit, seconds: 1_200, seed: earlierSeed ?? `seed of ${commit}` };
 	};
 	await qualify(qualification, { repeats, minutesMax }, { prove, nowMinutes: () => minutes, log() {} });
 	return names;
@@ -69,13 +70,20 @@ test('prove: release: results of another size or an earlier release do not count
 	assert.deepEqual(await run({ ...qualification, version: '1.1.0' }), ['a', 'b', 'c']);
 });
 
+test('prove: release: the plan uses the duration of a pass at the same size, and otherwise the estimate', async () => {
+	const qualification = makeQualification();
+	await run(qualification, { failing: 'b' });
+	const { text } = planOf({ ...qualification, rows: { ...qualification.rows, c: rowOf(1, '3') } });
+	assert.match(text, /^a +20.0 min, recorded\nb +10.0 min, estimated\nc +1.0 min, estimated\ntotal of 3 tests: 31 min/);
+});
+
 test('prove: rows: groups, rows and parts have distinct names', () => {
 	const rows = Object.values(PROVE_GROUPS).flatMap((group) => Object.entries(group.rows));
 	const names = ['all', 'release', ...Object.keys(PROVE_GROUPS), ...rows.flatMap(([name, { parts = {} }]) => [name, ...Object.keys(parts)])];
 	assert.deepEqual(names, [...new Set(names)]);
 });
 
-test('prove: rows: a release runs every test file', () => {
+test('prove: rows: every test file belongs to a suite or a row', () => {
 	const covered = new Set([...SUITE_FILES, ...globSync(Object.values(PROVE_ROWS).flatMap(({ files }) => files))]);
 	assert.deepEqual(new Set(globSync('test/**/*.test.ts')).difference(covered), new Set());
 });

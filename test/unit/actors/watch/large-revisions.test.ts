@@ -6,6 +6,7 @@ import { CODES } from '../../../../src/base/error-codes.ts';
 import { MESSAGE_PAGE_BYTES } from '../../../../src/protocol/interfaces/streamed-message.ts';
 import { NO_PIN } from '../../../../src/protocol/messages.ts';
 import { getHistory } from '../../../../src/state/mvcc/history.ts';
+import { fullTest } from '../../../support/full-form.ts';
 import { Subject } from '../../state/mvcc/subject.ts';
 import { type DecodedResponse, put, remove, txn, WatchHarness } from './watch-harness.ts';
 
@@ -87,6 +88,19 @@ test('watch: large revisions: a revision that is not yet committed to LMDB is st
 	const harness = start();
 	harness.send({ kind: 'changed', generation: 1, revision: 3, compactRevision: -1, records });
 	assert.deepEqual(previousValues(finish(harness)), VALUES);
+});
+
+fullTest('watch: large revisions: a revision above 2 GiB cancels only the watcher that cannot receive it', () => {
+	const large = put('k', 'v'.repeat(2 ** 20));
+	const puts = Array.from({ length: 2_049 }, (_, i) => ({ ...large, key: Buffer.from(`k${i}`) }));
+	const harness = new WatchHarness({}, (subject) => subject.raw(txn(...puts)));
+	harness.create(1, 'k', ALL);
+	harness.create(1, 'k42');
+	harness.events(1);
+	harness.commit(DELETE_ALL);
+	const responses = finish(harness);
+	assert.deepEqual(responses.map(describe).sort(), ['canceled', 'events 3']);
+	assert.match(responses.find(({ canceled }) => canceled).reason, /^etcdserver: the events of one revision do not fit in a response/);
 });
 
 test('watch: large revisions: a stalled reader does not delay another stream', () => {
