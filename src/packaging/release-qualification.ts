@@ -1,4 +1,4 @@
-/** Checks that every long test has passed for the coming release. The test runner compares its own table of long tests with the report. */
+/** Checks that every required long test has passed for the coming release. The test runner compares its own table of long tests with the report. */
 import { spawnSync } from 'node:child_process';
 
 export interface QualificationOptions {
