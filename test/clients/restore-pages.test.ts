@@ -1,5 +1,5 @@
 /**
- * Runs the procedures of docs/how-to/backups.md and docs/how-to/backup-targets.md verbatim, on a directory and on a real S3 server, with and without
+ * Runs the procedures of docs/how-to/backups.md verbatim, on a directory and on a real S3 server, with and without
  * encryption. Each cluster is restored twice, from its latest backup and to a point in time (PITR), and clients must then see the same state as
  * before. A mirror of the cluster runs throughout. A short run uses two of the four targets, and writes more than 32 MiB only to the bucket.
  */
@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { readCoverage } from '../../src/services/backups/pitr/archiver-record.ts';
 import { createTarget } from '../../src/services/backups/targets/open.ts';
-import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, TARGETS, WITHIN_MS } from '../support/backups/backup-site.ts';
+import { BACKUPS, BackupSite, BUCKET, DIRECTORY, MACHINES, Page, SPARE, WITHIN_MS } from '../support/backups/backup-site.ts';
 import { startBucketServer } from '../support/backups/bucket-server.ts';
 import { KvClient } from '../support/clients/kv-client.ts';
 import { eventually } from '../support/eventually.ts';
@@ -67,7 +67,7 @@ class Operator {
 	async setUp(values: number): Promise<void> {
 		const site = this.#site;
 		if (site.options.isEncrypted) {
-			await site.run(1, TARGETS.block('age-keygen -o /etc'));
+			await site.run(1, BACKUPS.block('age-keygen -o /etc'));
 			this.#copyToAll((machine) => site.on(machine, KEY_FILE));
 		}
 		await this.#startAll(BACKUPS.block('--backup-target'));
@@ -114,7 +114,7 @@ class Operator {
 		const file = readFileSync(join(site.home(1), 'backup.db'));
 		if (site.options.isEncrypted) {
 			await writeFile(join(site.home(SPARE), 'BACKUP.db.age'), createTarget(site.targetSettings).raw.get(`${name}.age`));
-			await site.run(SPARE, TARGETS.block('age --decrypt'));
+			await site.run(SPARE, BACKUPS.block('age --decrypt'));
 			assert.ok(readFileSync(join(site.home(SPARE), 'backup.db')).equals(file), 'age decrypts the backup to a different file');
 		}
 		return file.length;
@@ -139,10 +139,10 @@ class Operator {
 	async rotateKey(): Promise<void> {
 		const site = this.#site;
 		await this.#waitForArchive(KEY_FILE);
-		await site.run(1, TARGETS.block('age-keygen -o new.key'));
+		await site.run(1, BACKUPS.block('age-keygen -o new.key'));
 		this.#copyToAll((machine) => join(site.home(machine), 'new.key'));
 		for (const step of ['cat new.key >>', 'cp -p']) {
-			await Promise.all([...MACHINES, SPARE].map((machine) => site.run(machine, TARGETS.block(step))));
+			await Promise.all([...MACHINES, SPARE].map((machine) => site.run(machine, BACKUPS.block(step))));
 		}
 		await this.#waitForArchive(join(site.home(1), 'new.key'));
 	}
@@ -257,7 +257,7 @@ class Operator {
 		const logInterval = /--backup-log-interval (\S+)/.exec(printed)?.[1];
 		const lines = [
 			new Page('operations.md').block('name: m1'),
-			site.options.bucket === null ? `backup-target: ${DIRECTORY}` : TARGETS.block('backup-target:'),
+			site.options.bucket === null ? `backup-target: ${DIRECTORY}` : BACKUPS.block('backup-target:'),
 			...(site.options.isEncrypted ? [`backup-key-file: ${KEY_FILE}`] : []),
 			...(logInterval === undefined ? [] : [`backup-log-interval: ${logInterval}`]),
 			...settings.map(([name, value]) => `${name}: ${value}`),

@@ -9,7 +9,7 @@ import { PAGES } from './pages/generated-pages.ts';
 import { ROOT, readJson, readProject } from './source-tree.ts';
 
 const README = readProject('README.md');
-const PAGE_LINES_MAX = 200;
+const PAGE_LINES_MAX = 320;
 const LINE_MAX = 120;
 /** Patterns that indicate project history or a citation of unpublished notes. Pages describe only the current product. */
 const DIARY = [

@@ -1,5 +1,5 @@
 /**
- * Simulates three machines that run the commands of docs/how-to/backups.md and docs/how-to/backup-targets.md as printed. Each machine is a directory,
+ * Simulates three machines that run the commands of docs/how-to/backups.md as printed. Each machine is a directory,
  * and its addresses are free ports. Apart from paths and addresses, commands are changed only as the pages instruct, to use a bucket or an encryption
  * key.
  */
@@ -54,7 +54,6 @@ export class Page {
 }
 
 export const BACKUPS = new Page('backups.md');
-export const TARGETS = new Page('backup-targets.md');
 
 export class BackupSite {
 	readonly options: SiteOptions;
@@ -76,7 +75,7 @@ export class BackupSite {
 		writeFileSync(quorate, `#!/bin/bash\nexec ${[command, ...args].map((arg) => `'${arg}'`).join(' ')} "$@"\n`);
 		chmodSync(quorate, 0o755);
 		mkdirSync(this.on(1, DIRECTORY));
-		const credentials = TARGETS.block('[default]')
+		const credentials = BACKUPS.block('[default]')
 			.replace('= ID', `= ${CREDENTIALS.accessKeyId}`)
 			.replace('= KEY', `= ${CREDENTIALS.secretAccessKey}`);
 		for (const machine of [...MACHINES, SPARE]) {

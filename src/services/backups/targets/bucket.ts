@@ -93,7 +93,7 @@ export class BucketTarget implements BackupTarget {
 			}
 			await this.#complete(upload);
 		} catch (error) {
-			// Abort the upload to free its parts. If the abort fails too, a lifecycle rule must remove them (docs/how-to/backup-targets.md).
+			// Abort the upload to free its parts. If the abort fails too, a lifecycle rule must remove them (docs/how-to/backups.md#buckets).
 			await this.#credentials
 				.get()
 				.then((credentials) => this.#client(credentials).abortMultipartUpload(key, upload.id))
