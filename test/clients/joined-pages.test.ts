@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/how-to/cluster.md, joined-members.md, certificates.md and recovery.md on a TLS cluster with members that joined by token.
+ * Runs the commands of docs/how-to/cluster.md, certificates.md and recovery.md on a TLS cluster with members that joined by token.
  * After each procedure, every member must reject revoked certificates and the data must be unchanged.
  */
 // Tier: extended
@@ -9,7 +9,6 @@ import { test } from 'node:test';
 import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
-const joined = new Page('joined-members.md');
 const certificates = new Page('certificates.md');
 const recovery = new Page('recovery.md');
 
@@ -44,13 +43,13 @@ const REBUILD = [
 	'stop 3; mkdir m3/elsewhere',
 	on(3, "start 3 env -C elsewhere quorate --data-dir /var/lib/quorate $(grep -o -- '--audit-log .*' replace.txt)"),
 	'ready 3',
-	`${on(3, joined.block('config check'))} | grep -E '^(tls-min-version|client-crl-file):'`,
+	`${on(3, cluster.block('config check'))} | grep -E '^(tls-min-version|client-crl-file):'`,
 ];
 
 const REVOKE_LATER = [
 	'quorate pki revoke later; cp pki/crl.pem m1/pki; cp pki/crl.pem m2/pki',
 	'doctor_finds revocationsDiffer',
-	on(3, joined.block('cp pki/crl.pem')),
+	on(3, cluster.block('cp pki/crl.pem')),
 	'refuse pki/later 1 2 3',
 ];
 
@@ -58,8 +57,8 @@ const ADD = [
 	`${cluster.block('--pki pki')} > add.txt`,
 	on(4, 'start 4 $(printed add.txt) --data-dir /var/lib/quorate --audit-log audit.log'),
 	'eventually has_voters 4; refuse pki/app 4; refuse pki/later 4; same_data 4',
-	joined.inline('quorate pki renew m4'),
-	on(4, joined.block('cp pki/m4.crt')),
+	cluster.inline('quorate pki renew m4'),
+	on(4, cluster.block('cp pki/m4.crt')),
 	'doctor_finds',
 	'etcdctl member remove $(etcdctl member list | grep ", m4," | cut -d, -f1); ended 4; ready 1',
 	// A new member must not receive a revoked certificate.
@@ -89,7 +88,7 @@ const RESTORE = [
 	...[1, 2, 3].map((machine) => as(machine, recovery.block('quorate import FILE').replaceAll('http:', 'https:'))),
 	// The original join command must not serve the restored data with default settings.
 	on(3, 'if timeout 60 $(printed replace.txt) --data-dir /var/lib/quorate 2>&1; then false; fi'),
-	on(3, joined.block('joined.json')),
+	on(3, cluster.block('joined.json')),
 	'usual 1 2 3; ready 1 2 3; same_data 1 2 3; refuse old/root 1 2 3; doctor_finds',
 ];
 

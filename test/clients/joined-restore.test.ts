@@ -15,7 +15,6 @@ import { makeTempDirectory } from '../support/cleanup.ts';
 import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
-const joined = new Page('joined-members.md');
 const recovery = new Page('recovery.md');
 const bucket = await startBucketServer(['backups']);
 const keyFile = join(makeTempDirectory('key'), 'backup.key');
@@ -47,7 +46,7 @@ for (const { title, target, more: extraFlags } of CASES) {
 			'stop 1 4; for n in 1 4; do mv m$n/quorate m$n/quorate.old; done',
 			as(1, restore),
 			as(4, restore),
-			on(4, joined.block('joined.json')),
+			on(4, cluster.block('joined.json')),
 			'usual 1 4; ready 1 4; same_data 1 4; has_voters 2',
 		]);
 		assert.ok(stdout.includes(`  * --backup-target ${target}, and the other --backup- flags\n`), diagnostics);

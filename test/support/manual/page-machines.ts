@@ -52,8 +52,12 @@ MACHINE_FINDINGS='slowDisk|slowNetwork|cpuSaturated|memberBusy|littleMemory|litt
 export class Page {
 	readonly #text: string;
 
-	constructor(name: string, docs = fileURLToPath(new URL('../../../docs', import.meta.url))) {
-		this.#text = readFileSync(`${docs}/how-to/${name}`, 'utf8');
+	/** With `from`, the text before that heading is ignored. */
+	constructor(name: string, { docs = fileURLToPath(new URL('../../../docs', import.meta.url)), from = '' } = {}) {
+		const text = readFileSync(`${docs}/how-to/${name}`, 'utf8');
+		const start = from === '' ? 0 : text.indexOf(`# ${from}\n`);
+		assert.ok(start >= 0, `${name} has no heading ${from}`);
+		this.#text = text.slice(start);
 	}
 
 	/** Returns the text between this heading and the next one. */

@@ -65,7 +65,7 @@ With \`--client-cert-auth\`, the entire port, including the HTTP routes, rejects
 
 To call a method through the JSON gateway, \`POST\` the request as JSON to the listed path under \`/v3/\`.
 A learner serves only \`Maintenance/Status\`, \`Maintenance/Snapshot\`, health checks and serializable \`KV/Range\` requests.
-A [read replica](../how-to/read-replicas.md) serves every method.
+A [read replica](../how-to/sites.md#read-replicas) serves every method.
 `;
 
 export function methodsPage(): string {
