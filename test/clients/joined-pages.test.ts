@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/how-to/cluster.md, certificates.md and recovery.md on a TLS cluster with members that joined by token.
+ * Runs the commands of docs/how-to/cluster.md, security.md and recovery.md on a TLS cluster with members that joined by token.
  * After each procedure, every member must reject revoked certificates and the data must be unchanged.
  */
 // Tier: extended
@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { as, on, Page, runOnMachines } from '../support/manual/page-machines.ts';
 
 const cluster = new Page('cluster.md');
-const certificates = new Page('certificates.md');
+const certificates = new Page('security.md');
 const recovery = new Page('recovery.md');
 
 /** m3 is first rebuilt with a join token, so only m1 and m2 have certificate files outside their data directory. */

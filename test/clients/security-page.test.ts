@@ -1,19 +1,17 @@
 /**
- * Runs the shell blocks of docs/how-to/security.md, and then those of the page on certificates, which continues with the same member. They run
- * verbatim and in order in one shell, except that `quorate` comes from this checkout and the ports are replaced by free ones. A block that starts a
- * member runs in the background, after the previous member has stopped.
+ * Runs the shell blocks of docs/how-to/security.md verbatim and in order in one shell, except that `quorate` comes from this checkout and the ports
+ * are replaced by free ones. A block that starts a member runs in the background, after the previous member has stopped.
  */
 // Tier: extended
 // Needs: curl, etcdctl, linux
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { runScript } from '../support/manual/shell-pages.ts';
 import { withFreshPorts } from '../support/members/member.ts';
 import { freePorts } from '../support/network/free-ports.ts';
 
-const PAGES = ['security.md', 'certificates.md'].map((name) => fileURLToPath(new URL(`../../docs/how-to/${name}`, import.meta.url)));
+const PAGE = readFileSync(new URL('../../docs/how-to/security.md', import.meta.url), 'utf8');
 const PORTS = [2379, 2380, 2381];
 /** Expected rejections: of a client without a certificate, one without permission, and one with a revoked certificate. */
 const REFUSALS = 3;
@@ -34,8 +32,7 @@ ready() { until grep -q 'ready to serve client requests' $1; do kill -0 $member 
 `;
 
 async function scriptOfPage(): Promise<string> {
-	const text = PAGES.map((page) => readFileSync(page, 'utf8')).join('\n');
-	const blocks = [...text.matchAll(/^```(\w*)\n([\s\S]*?)\n```$/gm)].flatMap(([, language, block = '']) => (language === '' ? [block] : []));
+	const blocks = [...PAGE.matchAll(/^```(\w*)\n([\s\S]*?)\n```$/gm)].flatMap(([, language, block = '']) => (language === '' ? [block] : []));
 	const steps = blocks.map((block, i) =>
 		block.startsWith('quorate --name ')
 			? `stop\n${block} > ${i}.log 2>&1 &\nmember=$!\nready ${i}.log\necho started${block.includes('--initial-cluster plain=') ? `\n${WRITE_WITHOUT_TLS}` : ''}`
@@ -45,7 +42,7 @@ async function scriptOfPage(): Promise<string> {
 	return PRELUDE + steps.join('\n').replace(/(?<=127\.0\.0\.1:)\d+/g, (port) => String(free[PORTS.indexOf(Number(port))]));
 }
 
-test('clients: the pages on security and certificates: their commands, run verbatim and in order, work as documented', async () => {
+test('clients: the page on security: its commands, run verbatim and in order, work as documented', async () => {
 	const { stdout, transcript: diagnostics } = await withFreshPorts(async () =>
 		runScript(`${await scriptOfPage()}\netcdctl get before-tls\netcdctl member list\n`),
 	);

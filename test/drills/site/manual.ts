@@ -6,6 +6,7 @@ import { installationOf, TESTED } from './sandbox.ts';
 /** Pages of 0.7.0 that are sections in later releases: the page and the heading of each. */
 const SECTIONS: Readonly<Record<string, readonly [string, string]>> = {
 	'joined-members.md': ['cluster.md', 'Members that joined with a token'],
+	'certificates.md': ['security.md', 'Manage certificates'],
 };
 
 /** `name` is relative to docs/how-to. */
