@@ -7,6 +7,7 @@ import { installationOf, TESTED } from './sandbox.ts';
 const SECTIONS: Readonly<Record<string, readonly [string, string]>> = {
 	'joined-members.md': ['cluster.md', 'Members that joined with a token'],
 	'certificates.md': ['security.md', 'Manage certificates'],
+	'wal-dir.md': ['disks.md', 'The WAL on its own disk'],
 };
 
 /** `name` is relative to docs/how-to. */

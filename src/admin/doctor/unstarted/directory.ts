@@ -142,7 +142,12 @@ async function examineWal({ name, dataDir, walDir }: MemberDirectory, inspected:
 	});
 	if (folder === null) {
 		// The general remedy of the exit code is about the data directory.
-		return checked(refusals.map((finding) => ({ ...finding, remedy: 'apply the remedy at the end of this message; see docs/how-to/wal-dir.md' })));
+		return checked(
+			refusals.map((finding) => ({
+				...finding,
+				remedy: 'apply the remedy at the end of this message; see docs/how-to/disks.md#the-wal-on-its-own-disk',
+			})),
+		);
 	}
 	const path = nearestExisting(dirname(folder));
 	const walDisk = diskFacts(path, -1);
