@@ -10,7 +10,7 @@ import { isolate } from './network.ts';
 
 isolate();
 
-const PAGE = readFileSync(new URL('../../docs/how-to/helm-recovery.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../docs/how-to/helm.md', import.meta.url), 'utf8');
 const GONE_WITHIN_MS = 120_000;
 
 let plane: ControlPlane;

@@ -1,4 +1,4 @@
-/** The procedures of docs/how-to/helm-recovery.md, with authentication, and with encrypted backups in a real S3 server. */
+/** The recovery procedures of docs/how-to/helm.md, with authentication, and with encrypted backups in a real S3 server. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';

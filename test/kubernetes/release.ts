@@ -13,7 +13,7 @@ import { ROOT } from './programs.ts';
 export const THREE = ['quorate-0', 'quorate-1', 'quorate-2'];
 export const PLACEMENT = `--set 'extraArgs={--placement=${process.env['TEST_PLACEMENT'] ?? 'own'}}'`;
 export const UPGRADE = 'helm upgrade quorate config/helm/quorate --reset-then-reuse-values';
-const PAGES = ['helm', 'helm-recovery'].map((name) => readFileSync(`${ROOT}docs/how-to/${name}.md`, 'utf8')).join('\n');
+const PAGE = readFileSync(`${ROOT}docs/how-to/helm.md`, 'utf8');
 /** Caches for longer than kubeadm's own configuration, as NodeLocal DNSCache and many distributions do. */
 const COREFILE = '.:53 {\nhealth\nready\nkubernetes cluster.local in-addr.arpa ip6.arpa {\nttl 30\n}\ncache 30\n}';
 const VOLUMES = 30;
@@ -22,7 +22,7 @@ const QUORUM_MS = 3_000;
 
 /** Returns the block of the chart's pages that contains `needle`. */
 export function printed(needle: string): string {
-	return blockWith(PAGES, needle);
+	return blockWith(PAGE, needle);
 }
 
 interface Expectation {

@@ -98,7 +98,7 @@ Kubernetes replaces the pods from the highest ordinal down, and waits for each o
       {{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True")) -}}
     {{- end -}}
     {{- if and $isReady $down -}}
-      {{- $advice := "Repair them first. If that needs this upgrade, or if it changes no pod, see \"Upgrade while a pod is down\" in docs/how-to/helm-recovery.md" -}}
+      {{- $advice := "Repair them first. If that needs this upgrade, or if it changes no pod, see docs/how-to/helm.md#upgrade-while-a-pod-is-down" -}}
       {{- fail (printf "only %d of %d pods are ready, and the upgrade could stop another. These pods are not ready: %s. %s" $ready $replicas (join ", " $down) $advice) -}}
     {{- else if and (not $isReady) (lt $ordinal $wanted) -}}
       {{- $down = append $down $name -}}
