@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/how-to/recipes.md and docs/how-to/recipes-locks.md verbatim. */
+/** Runs the recipes of docs/how-to/recipes.md verbatim. */
 // Tier: extended
 import { test } from 'node:test';
 import { followPage } from '../support/manual/page-run.ts';
@@ -7,9 +7,7 @@ import { useCluster } from '../support/members/cluster.ts';
 
 const cluster = useCluster(1);
 
-for (const page of ['docs/how-to/recipes.md', 'docs/how-to/recipes-locks.md']) {
-	test(`clients: pages: ${page}: each variant of each recipe works and prints the documented output`, async () => {
-		const { clientUrl } = await cluster().leader();
-		await followPage(stepsOf(page), Number(new URL(clientUrl).port));
-	});
-}
+test('clients: pages: docs/how-to/recipes.md: each variant of each recipe works and prints the documented output', async () => {
+	const { clientUrl } = await cluster().leader();
+	await followPage(stepsOf('docs/how-to/recipes.md'), Number(new URL(clientUrl).port));
+});

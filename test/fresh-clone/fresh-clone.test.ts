@@ -89,7 +89,7 @@ test("fresh clone: commands: the README's shell blocks work verbatim with the gl
 	const unshare = process.getuid?.() === 0 ? ['-n', '-m'] : ['-r', '-n', '-m'];
 	const done = spawnSync('unshare', [...unshare, 'bash', 'readme.sh'], { cwd: clone, env: environment, encoding: 'utf8', maxBuffer: 2 ** 28 });
 	assert.equal(done.status, 0, `${done.stdout.slice(-4_000)}\n${done.stderr.slice(-4_000)}`);
-	assert.match(done.stdout, /== step 6[\s\S]*isLeader=/);
+	assert.match(done.stdout, /== step 5[\s\S]*isLeader=/);
 });
 
 test('fresh clone: test: npm test passes', () => {

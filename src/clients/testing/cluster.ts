@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
  * `quorate/testing`: starts a real cluster for application tests. Each member is a separate process with its own ports and data, so it can be killed
- * like a production member. Only features that slow down startup are disabled (docs/how-to/testing.md).
+ * like a production member. Only features that slow down startup are disabled (src/clients/testing/README.md).
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

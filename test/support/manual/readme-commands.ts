@@ -11,7 +11,6 @@ const PAGES = [
 	'README.md',
 	'docs/tutorial/getting-started.md',
 	'docs/how-to/recipes.md',
-	'docs/how-to/recipes-locks.md',
 	'docs/reference/api-v2.md',
 	'docs/tutorial/classic-guide.md',
 ];
