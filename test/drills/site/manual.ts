@@ -8,6 +8,7 @@ const SECTIONS: Readonly<Record<string, readonly [string, string]>> = {
 	'joined-members.md': ['cluster.md', 'Members that joined with a token'],
 	'certificates.md': ['security.md', 'Manage certificates'],
 	'wal-dir.md': ['disks.md', 'The WAL on its own disk'],
+	'../reference/etcd-commands.md': ['../reference/ctl.md', 'etcdutl'],
 };
 
 /** `name` is relative to docs/how-to. */
