@@ -24,7 +24,7 @@ for (const kind of ['simple', 'jwt'] as const) {
 	});
 }
 
-/** docs/reference/etcd-differences.md lists these cases. */
+/** test/clients/known-differences.md lists these cases. */
 function withKnownDifferences(call: string, refusal: string): string {
 	// etcd ends the stream as if it had succeeded, so the observer stops without an error.
 	if (call.startsWith(OBSERVE) && refusal === 'status 0: ') {

@@ -29,7 +29,7 @@ Set each option with a flag, with an environment variable, or in a configuration
 * With \`--config-file\`, all other flags and the environment are ignored, as in etcd.
 * Setting an option with both a flag and an environment variable is an error.
 * If the value of an etcd option is outside quorate's range, the member uses the nearest limit and logs a warning.
-  See [Compatibility with etcd's options](etcd-options.md).
+  See [Compatibility with etcd's options](etcd-differences.md#options).
 * An invalid value prevents startup before any data is modified. The error names the option and its value, and states
   what is allowed.
 * \`quorate config check [FILE]\` prints the effective settings and the source of each.
