@@ -100,7 +100,7 @@ export class Installations {
 	async switchTo(member: Member, release: Release): Promise<void> {
 		assert.ok(member.isRunning, `${member.name} exited unexpectedly`);
 		const { code } = await member.stop();
-		// Release 9ac9c4e may fail harmlessly during shutdown. See docs/how-to/upgrades.md.
+		// Release 9ac9c4e may fail harmlessly during shutdown.
 		assert.ok(code === 0 || this.#installed.get(member.name) === '9ac9c4e', `${member.name} stopped with exit code ${code}`);
 		await this.install(member.name, release);
 		await member.start();
