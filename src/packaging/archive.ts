@@ -2,6 +2,7 @@
 import { chmodSync, copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ETCD_COMMANDS } from './drop-in.ts';
+import { copyManual } from './manual.ts';
 import type { Architecture, PackageOptions } from './program.ts';
 import { compress, makeTar } from './tools.ts';
 
@@ -30,6 +31,7 @@ export function buildArchive({ release, architecture, program, checkout, work, o
 	for (const file of ['LICENSE', 'SECURITY.md']) {
 		renameSync(join(directory, 'lib', file), join(directory, file));
 	}
+	copyManual({ checkout, directory });
 	const unit = readFileSync(join(checkout, 'config', 'systemd', 'quorate.service'), 'utf8');
 	writeFileSync(
 		join(directory, 'quorate.service'),

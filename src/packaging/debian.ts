@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { copyManual } from './manual.ts';
 import { manualPageOf } from './manual-page.ts';
 import { DEBIAN_ARCHITECTURES, type PackageOptions, type Release } from './program.ts';
 import { compress, run } from './tools.ts';
@@ -33,6 +34,7 @@ export function buildDebian({ release, architecture, program, checkout, work, ou
 	}
 	copyProgram(program, join(tree, PROGRAM));
 	renameSync(join(tree, PROGRAM, 'SECURITY.md'), join(tree, DOCUMENTS, 'SECURITY.md'));
+	copyManual({ checkout, directory: join(tree, DOCUMENTS) });
 	writeCompressed(join(tree, DOCUMENTS, 'changelog'), changelogOf(release));
 	writeCompressed(join(tree, DOCUMENTS, 'NEWS'), readFileSync(join(checkout, 'CHANGELOG.md'), 'utf8'));
 	writeCompressed(join(tree, 'usr/share/man/man1/quorate.1'), manualPageOf(readHelp(checkout, join(work, 'cache')), release));

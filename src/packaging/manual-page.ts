@@ -11,6 +11,9 @@ The data directory of the systemd service.
 .TP
 .I /usr/share/doc/quorate/quorate.yml
 A configuration file that lists all options with their defaults.
+.TP
+.I /usr/share/doc/quorate/docs
+The manual, which messages refer to as docs/.
 `;
 
 export function manualPageOf(help: string, { version, description, seconds }: Pick<Release, 'version' | 'description' | 'seconds'>): string {

@@ -162,6 +162,11 @@ test('packages: SHA256SUMS has the checksum of every other file', () => {
 	);
 });
 
+test('packages: the Debian package and the archive include the manual', () => {
+	assert.match(run('dpkg-deb', ['--contents', built('*.deb')]), /\/usr\/share\/doc\/quorate\/docs\/README\.md$/m);
+	assert.match(run('tar', ['--list', '--file', built('*.tar.gz')]), /quorate-[^/]+\/docs\/README\.md$/m);
+});
+
 test('packages: deb: lintian reports no errors and no warnings', () => {
 	run('lintian', ['--fail-on', 'error,warning', built('*.deb')]);
 });

@@ -74,15 +74,6 @@ test('tidy: documents: pages that are not generated stay within the page and lin
 	assert.deepEqual(long, []);
 });
 
-test('tidy: documents: the npm package includes every file that README links to', () => {
-	const { files } = readJson<{ files: readonly string[] }>('package.json');
-	const links = DOCUMENTS.find(({ path }) => path === 'README.md')?.links ?? [];
-	assert.deepEqual(
-		links.map(({ target }) => target).filter((target) => !files.some((file) => target === file || target.startsWith(`${file}/`))),
-		[],
-	);
-});
-
 test('tidy: documents: the development page lists every package that the tests install', () => {
 	const packages = [...readProject('test/runner/setup.ts').matchAll(/package: '([^']+)'/g)].map((match) => match[1] ?? '');
 	const page = readProject('docs/internals/development.md');

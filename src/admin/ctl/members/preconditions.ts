@@ -15,7 +15,7 @@ import { factsAt } from './missing-settings.ts';
 
 const { AlarmAction } = pb.AlarmRequest;
 const ALARM_REMEDIES = {
-	NOSPACE: 'free up space first (docs/how-to/recovery.md, "NOSPACE")',
+	NOSPACE: 'free up space first (docs/how-to/recovery.md#nospace)',
 	CORRUPT: 'first stop the corrupt member and rebuild it at its address: quorate member replace NAME',
 } as const;
 

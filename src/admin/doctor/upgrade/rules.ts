@@ -34,8 +34,7 @@ export function judgeVersions({ members }: ClusterState, own = QUORATE_VERSION):
 		}
 		if (compareVersions(version, own) > 0) {
 			const why = `${where} runs ${version}. An earlier version lacks newer features and may not support the member's data format.`;
-			const remedy =
-				'see the section on downgrades in docs/how-to/upgrades.md, and check each data directory: quorate upgrade --check --data-dir DIR';
+			const remedy = 'see docs/how-to/upgrades.md#downgrade, and check each data directory: quorate upgrade --check --data-dir DIR';
 			return [{ name: 'olderThanMember', severity: 'warning', where, what: `${own} is older than the version that ${where} runs`, why, remedy }];
 		}
 		return [];

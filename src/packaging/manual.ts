@@ -1,0 +1,14 @@
+/** Adds the manual to a package, because error messages and configuration files refer to its pages. */
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Each package has its own location for these. */
+const OMITTED = ['dist', 'LICENSE', 'SECURITY.md'];
+
+/** Copies the documents and examples of the npm package. They keep their paths, so that the links between them work. */
+export function copyManual({ checkout, directory }: { readonly checkout: string; readonly directory: string }): void {
+	const { files }: { files: readonly string[] } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+	for (const path of files.filter((file) => !OMITTED.includes(file))) {
+		cpSync(join(checkout, path), join(directory, path), { recursive: true });
+	}
+}
