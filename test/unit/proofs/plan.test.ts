@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { planOf } from '../../runner/prove-plan.ts';
-import { REPORT } from '../../runner/prove-report.ts';
 import { PROVE_ROWS } from '../../runner/prove-rows.ts';
 import { isExtended, SUITE_FILES } from '../../runner/tiers.ts';
 import { LAST_RELEASE } from '../../support/members/releases.ts';
@@ -41,9 +39,10 @@ const GUARANTEES = {
 	'data of earlier releases': [`mixed-${LAST_RELEASE}`, 'downgrade', 'compat/format-1', 'compat/format-2', 'compat/backup-format-1'],
 };
 
-test('prove: plan: the required tests take at most five hours by their recorded durations', () => {
-	const { minutes, text } = planOf({ path: REPORT, rows: REQUIRED });
-	assert.ok(minutes <= MINUTES_MAX, `make a test smaller or optional:\n${text}`);
+// The report's own durations are not asserted, because a release run on a slow machine would then fail this test.
+test('prove: plan: the required tests take at most five hours by their stated durations', () => {
+	const minutes = Object.values(REQUIRED).reduce((sum, { release }) => sum + release.minutes, 0);
+	assert.ok(minutes <= MINUTES_MAX, `they take ${minutes} minutes: make a test smaller or optional`);
 });
 
 for (const [guarantee, names] of Object.entries(GUARANTEES)) {
