@@ -15,8 +15,8 @@ export interface CommandOptions {
 	readonly alreadyDone?: RegExp;
 	/** Runs before each further attempt, with the output of the failed one. */
 	readonly remedy?: (output: string) => Promise<unknown>;
-	/** Called repeatedly with the output so far, for a command that waits for the operator. */
-	readonly meanwhile?: (output: string) => Promise<unknown>;
+	/** Called repeatedly with the running attempt, for a command that waits for the operator. */
+	readonly meanwhile?: (attempt: Attempt) => Promise<unknown>;
 }
 
 /** A command that takes longer is waiting for the operator, or for the end of a fault. */
@@ -100,7 +100,8 @@ export class Operator {
 		return attempt;
 	}
 
-	async #complete(first: Attempt, command: string, options: CommandOptions): Promise<string> {
+	async #complete(first: Attempt, firstCommand: string, options: CommandOptions): Promise<string> {
+		let command = firstCommand;
 		let deadline = null;
 		for (let attempt = first; ; attempt = this.#start(command, options)) {
 			if ((await this.#exitOf(attempt, command, options)) === 0 || options.alreadyDone?.test(attempt.output) === true) {
@@ -113,6 +114,7 @@ export class Operator {
 			}
 			await delay(RETRY_MS);
 			await options.remedy?.(attempt.output);
+			command = /To try again: (.*)/.exec(attempt.output)?.[1] ?? command;
 		}
 	}
 
@@ -120,7 +122,7 @@ export class Operator {
 		const poll = async () => {
 			const exit = await Promise.race([attempt.ended, delay(5 * POLL_MS)]);
 			if (exit === undefined) {
-				await meanwhile?.(attempt.output);
+				await meanwhile?.(attempt);
 			}
 			return exit ?? null;
 		};

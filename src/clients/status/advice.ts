@@ -1,6 +1,8 @@
 /** Words the recommendation of a leader: which member should lead, why, and what happens next. The decision is made in raft/placement/policy.ts. */
+
 import { showAge, showRoughly } from './format.ts';
 import type { PlacedMember, Placement } from './placement.ts';
+import { shellWord } from './shell-word.ts';
 
 export interface Advice {
 	readonly kind: 'move' | 'stay' | 'unknown';
@@ -103,7 +105,7 @@ function compare({ leader, target }: Move): string {
 /** Only the leader accepts the request. Its URL is user input, so it is quoted for the shell if necessary. */
 function commandOf({ leader, target }: Move): string {
 	const url = leader.clientUrls.find((each) => each.startsWith('http')) ?? leader.clientUrls[0];
-	const endpoints = url === undefined ? '' : ` --endpoints ${/^[\w:/.-]+$/.test(url) ? url : `'${url.replaceAll("'", "'\\''")}'`}`;
+	const endpoints = url === undefined ? '' : ` --endpoints ${shellWord(url)}`;
 	return `quorate ctl${endpoints} move-leader ${target.id}`;
 }
 

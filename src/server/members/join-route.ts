@@ -24,7 +24,8 @@ import { type HttpRoute, methodRoute, pathOf, sendJson, sendText } from '../http
 /** The format of both the ID in the path and the secret in the body. */
 const HASH = /^[0-9a-f]{64}$/;
 const BODY_BYTES_MAX = 256;
-const NOT_FOUND = 'invitation not found: the join token was already used or has expired. Create another with `quorate member add --join`\n';
+const NOT_FOUND =
+	'invitation not found: the join token was already used or has expired. For a new one, repeat `quorate member add --join`, or interrupt and repeat `quorate member replace`\n';
 
 export interface JoinPorts {
 	/** Options that are passed on to the joining member. */
@@ -81,12 +82,18 @@ function admit(keys: LocalKv, join: JoinRequest, request: IncomingMessage, respo
 			sendText(response, 503, 'this member cannot read its CA files or revocation lists: see its log\n');
 			return;
 		}
-		keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, ({ responses }) => {
-			const [taken] = responses?.[0]?.response_delete_range?.prev_kvs ?? [];
-			logger.log('info', taken === undefined ? 'rejected a used or expired join token' : 'a join token was used', {
-				'remote-addr': addressOf(request.socket),
+		// The token would be wasted if the deletion were committed after the client has given up. So wait for a quorum first.
+		keys.linearizable(rangeOf(keyOf(id)), () => {
+			if (!request.socket.writable) {
+				return;
+			}
+			keys.txn({ success: [{ request_delete_range: { key: keyOf(id), prev_kv: true } }] }, ({ responses }) => {
+				const [taken] = responses?.[0]?.response_delete_range?.prev_kvs ?? [];
+				logger.log('info', taken === undefined ? 'rejected a used or expired join token' : 'a join token was used', {
+					'remote-addr': addressOf(request.socket),
+				});
+				respond(response, taken?.value ?? null, (invitation) => ({ ...invitation, ...settings }));
 			});
-			respond(response, taken?.value ?? null, (invitation) => ({ ...invitation, ...settings }));
 		});
 	});
 }

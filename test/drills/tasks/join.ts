@@ -1,5 +1,6 @@
 /** Adds and replaces members with join tokens. */
 import type { Drill } from '../drill.ts';
+import type { Attempt } from '../operator.ts';
 import type { Server } from '../site/server.ts';
 import { moveAside } from './directories.ts';
 
@@ -21,17 +22,27 @@ export async function joinWith(drill: Drill, command: string, server: Server): P
 			await drill.faults.strikeSoon(server);
 		}
 	};
+	const meanwhile = async (attempt: Attempt): Promise<void> => {
+		await startPrinted(attempt.output);
+		// A token works once, even if its response is lost. The new member's error says to interrupt and repeat the command.
+		if (!service.isRunning && attempt.output.includes(server.joinCommand) && /token (was already|may have been) used/.test(service.log)) {
+			site.report.comment('Ctrl-C');
+			await service.stop();
+			attempt.signal('SIGINT');
+			await attempt.ended;
+		}
+	};
 	const isVoter = async (): Promise<boolean> =>
 		(await server.serves()) && !(await operator.run('etcdctl member list', { to: [server] })).includes(', true');
 	for (const code of JOIN_EXIT_CODES) {
 		service.explainedCodes.add(code);
 	}
 	const full = site.shape.isSecure && !command.includes('--pki') ? `${command} --pki pki` : command;
-	await startPrinted(await operator.perform(full, { to, meanwhile: startPrinted }));
+	await startPrinted(await operator.perform(full, { to, meanwhile }));
 	await operator.until(`${server.name} to be a voter`, async () => {
 		// A repeated command outdates the earlier token.
 		if (!service.isRunning && /token/.test(service.log.trim().split('\n').at(-1))) {
-			await startPrinted(await operator.run(full, { to, meanwhile: startPrinted }));
+			await startPrinted(await operator.run(full, { to, meanwhile }));
 		}
 		return isVoter();
 	});

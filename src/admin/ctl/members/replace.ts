@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCommonUrl } from '../../../base/ip-address.ts';
 import { RpcError } from '../../../clients/library/rpc-error.ts';
+import { shellWord } from '../../../clients/status/shell-word.ts';
 import { type Context, EXIT, Failure } from '../command.ts';
 import { untilSignal } from '../concurrency/signals.ts';
 import { memberText } from '../ids.ts';
@@ -56,15 +57,24 @@ export async function replace(context: Context): Promise<void> {
 			await undo(context, replacement);
 		}
 		if (plan.isRebuilt) {
-			context.warn(
-				`${nameOf(plan.old)} has already been removed. To try again: quorate member add ${plan.name} --join --peer-urls ${plan.peerUrls.join()}`,
-			);
+			context.warn(`${nameOf(plan.old)} has already been removed. To try again: ${addCommand(context, plan)}`);
 		}
 		throw error;
 	}
 	// A member rebuilt at the same address may reuse the old data directory, so do not advise deleting that directory.
 	const cleanupHint = plan.isRebuilt ? '' : '. If it is still running, it will shut down by itself. Delete its data directory';
 	out.line(`${nameOf(plan.old)} has been replaced by ${plan.name} (${memberText(replacement.member.ID)})${cleanupHint}`);
+}
+
+/** Returns the command that adds the same member as the plan, with its addresses and a certificate. */
+function addCommand({ flags }: Context, { old, name, peerUrls }: Plan): string {
+	const values = {
+		'--peer-urls': peerUrls.join(),
+		'--client-urls': flags.text('client-urls') || (old.clientURLs ?? []).join(),
+		'--pki': flags.text('pki'),
+	};
+	const options = Object.entries(values).filter(([, value]) => value !== '');
+	return ['quorate', 'member', 'add', name, '--join', ...options.flat()].map(shellWord).join(' ');
 }
 
 /** Always throws. If quorum is lost, replaces the server's generic error with one that lists the reachable voters. */
