@@ -16,7 +16,6 @@ import { isReadOnly } from '../../state/mvcc/execute.ts';
 import type { DeleteRangeOperation, PutOperation, RangeOperation, TxnOperation } from '../../state/mvcc/operations.ts';
 import { checkIsVoter } from '../auth/gate.ts';
 import type { Served } from '../auth/served-methods.ts';
-import { exceedsDiskSpace } from '../disk/deletion-space.ts';
 import { type FairCaller, FairLimiter } from '../fairness/fair-limiter.ts';
 import { ResponseScheduler } from '../fairness/response-scheduler.ts';
 import { failForTenant } from '../tenants/refusals.ts';
@@ -155,10 +154,6 @@ function propose(context: KvContext, proposed: Proposed, request: Uint8Array, ca
 	}
 	if (!context.quota.admits(cost)) {
 		context.quota.refuse((code) => failWithCode(call, code));
-		return;
-	}
-	if (operation !== undefined && exceedsDiskSpace(context, operation)) {
-		failWithCode(call, CODES.deletion_exceeds_disk.code);
 		return;
 	}
 	const begin = (caller: FairCaller): void => {

@@ -30,8 +30,6 @@ export interface StoreSizes {
 	readonly usedBytes: number;
 	/** Free disk space minus a safety margin, or null if unknown. */
 	readonly freeBytes: number | null;
-	/** All free space on the store's disk, including the margin. */
-	readonly diskFreeBytes?: number | null;
 }
 
 export interface ServicePorts {

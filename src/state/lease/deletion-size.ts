@@ -1,4 +1,4 @@
-/** Estimates how many keys a command deletes, before it is executed. The estimate never affects the result of applying the command. */
+/** Estimates how many keys a command deletes, before it is executed. The estimate affects only the scheduling of the command, never its result. */
 import type { ReadView } from '../../base/engine.ts';
 import { compareAll } from '../mvcc/compare.ts';
 import { toKeyRange } from '../mvcc/key-range.ts';
@@ -12,30 +12,28 @@ export type SizedOperation = Operation | GrantOperation | RevokeOperation;
 /** The deletion scans a range again, so the estimate gives up after this many tombstones. */
 const TOMBSTONES_MAX = 100_000;
 
-/** Stops counting at `limit`. Deletions of a single key do not count. Each key counts as 1, or as `weightOf` returns. */
-export function countDeleted(
-	view: ReadView,
-	operations: readonly SizedOperation[],
-	limit: number,
-	weightOf: (key: Uint8Array) => number = () => 1,
-): number {
+/** Stops counting at `limit`. Deletions of a single key do not count. */
+export function countDeleted(view: ReadView, operations: readonly SizedOperation[], limit: number): number {
 	let count = 0;
 	let tombstones = 0;
-	const visit = (key: Uint8Array): boolean => {
-		count += weightOf(key);
+	const visit = (): boolean => {
+		count += 1;
 		return count < limit;
 	};
-	for (const operation of takenOperations(view, operations)) {
+	for (const operation of operations) {
 		if (count >= limit) {
 			break;
 		}
-		if (operation.kind === 'lease_revoke') {
+		if (operation.kind === 'txn' && hasRangeDeletion(operation)) {
+			const taken = compareAll(view, operation.compares, LATEST) ? operation.success : operation.failure;
+			count += countDeleted(view, taken, limit - count);
+		} else if (operation.kind === 'lease_revoke') {
 			LEASES.scanKeys(view, operation.id, visit);
 		} else if (operation.kind === 'delete_range' && hasRangeDeletion(operation)) {
 			LATEST.scan(
 				view,
 				toKeyRange(operation.key, operation.rangeEnd),
-				(key, { tombstone }) => (tombstone ? ++tombstones < TOMBSTONES_MAX : visit(key)),
+				(_key, { tombstone }) => (tombstone ? ++tombstones < TOMBSTONES_MAX : visit()),
 				true,
 			);
 		}
@@ -43,19 +41,7 @@ export function countDeleted(
 	return count;
 }
 
-/** Replaces each transaction that can delete a range with the operations of the branch that it takes. */
-export function takenOperations(view: ReadView, operations: readonly SizedOperation[]): readonly SizedOperation[] {
-	if (!operations.some(hasRangeDeletion)) {
-		return operations;
-	}
-	return operations.flatMap((operation) =>
-		operation.kind === 'txn' && hasRangeDeletion(operation)
-			? takenOperations(view, compareAll(view, operation.compares, LATEST) ? operation.success : operation.failure)
-			: operation,
-	);
-}
-
-export function hasRangeDeletion(operation: SizedOperation): boolean {
+function hasRangeDeletion(operation: Operation): boolean {
 	if (operation.kind === 'txn') {
 		return operation.success.some(hasRangeDeletion) || operation.failure.some(hasRangeDeletion);
 	}

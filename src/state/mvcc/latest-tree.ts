@@ -19,7 +19,6 @@ import { scratchBuffer } from './scratch.ts';
 /** Returns false to stop. The key is only valid during the call. */
 export type VisitLatest = (key: Uint8Array, record: LatestRecord) => boolean;
 
-export const SHORT_KEY_BYTES_MAX = ENGINE_KEY_BYTES_MAX - 10;
 const NAME = 'latest';
 const keyBytes = new Uint8Array(ENGINE_KEY_BYTES_MAX);
 const keyView = new DataView(keyBytes.buffer);
@@ -28,7 +27,7 @@ export class LatestTree {
 	readonly #limit: number;
 
 	/** Tests pass a smaller limit. */
-	constructor(limit = SHORT_KEY_BYTES_MAX) {
+	constructor(limit = ENGINE_KEY_BYTES_MAX - 10) {
 		this.#limit = limit;
 	}
 

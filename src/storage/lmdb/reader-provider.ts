@@ -4,7 +4,7 @@ import { must } from '../../base/assert.ts';
 import { STORE_MAP_BYTES } from '../../base/limits.ts';
 import { STORE_TREE_NAMES, TREE } from '../../base/store-trees.ts';
 import type { ReaderProvider } from '../../protocol/interfaces/reader-provider.ts';
-import { freeBytesAt, storeHeadroomBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
+import { storeHeadroomBytesAt, withWalHeadroom } from '../fs/full-disk.ts';
 import { heldPath } from '../fs/held-directories.ts';
 import { type LmdbReader, openLmdbReader } from './engine.ts';
 
@@ -31,10 +31,9 @@ export class LmdbReaders implements ReaderProvider {
 	}
 
 	/** Sizes of the most recently opened generation. */
-	sizes(): { readonly fileBytes: number; readonly usedBytes: number; readonly freeBytes: number | null; readonly diskFreeBytes: number | null } {
+	sizes(): { readonly fileBytes: number; readonly usedBytes: number; readonly freeBytes: number | null } {
 		const sizes = must(this.#newest, 'an open generation').sizes();
-		const freeBytes = withWalHeadroom(storeHeadroomBytesAt(this.#storeDirectory, sizes), this.#walDirectory);
-		return { ...sizes, freeBytes, diskFreeBytes: freeBytesAt(this.#storeDirectory) };
+		return { ...sizes, freeBytes: withWalHeadroom(storeHeadroomBytesAt(this.#storeDirectory, sizes), this.#walDirectory) };
 	}
 
 	/** Returns the used bytes that belong to the v2 API: keys, users, events and deadlines. */

@@ -25,6 +25,8 @@ const STORE_MEGABYTES = (process.env['STORE_MEGABYTES'] ?? '10').split(',').map(
 const FREE_MIB = (process.env['FREE_MIB'] ?? '6').split(',').map(Number);
 const KEYS_PER_MEGABYTE = 800;
 const TXN_KEYS = 100;
+/** The manual's figure for keys of this length. */
+const TOMBSTONE_BYTES_MAX = 170 + 3 * 11;
 const DEADLINE_MS = 300_000;
 const ALL = { key: 'key/', range_end: 'key0' };
 
@@ -126,45 +128,22 @@ for (const megabytes of STORE_MEGABYTES) {
 	}
 }
 
-test('storage: little space: a deletion that fits is accepted if its keys share a long prefix', async (t) => {
-	const store = await startStore(t, Math.min(...STORE_MEGABYTES));
-	for (let txn = 0; txn < 40; txn++) {
-		await store.call('KV/Txn', { success: times(TXN_KEYS, (i) => ({ request_put: { key: `long/${txn}`.padEnd(1_890, 'x') + i } })) });
-	}
-	await store.call('Maintenance/Defragment', {});
-	await leaveFree(store, 13);
-	await store.member.waitForLog('the disk is nearly full');
-	assert.equal(Number((await store.call('KV/DeleteRange', { key: 'long/', range_end: 'long0' })).deleted), 40 * TXN_KEYS);
-});
-
-test('storage: little space: a deletion that fits is accepted, however often its ranges overlap', async (t) => {
-	const store = await startStore(t, Math.min(...STORE_MEGABYTES));
-	await leaveFree(store, 6);
-	await store.member.waitForLog('the disk is nearly full');
-	const success = times(50, (i) => ({ request_delete_range: { key: keyAt(i), range_end: keyAt(4_000) } }));
-	await store.call('KV/Txn', { success: [...success, { request_txn: { success } }] });
-	assert.equal(await count(store), store.keys - 4_000);
-});
-
 for (const megabytes of STORE_MEGABYTES) {
 	const free = Math.min(...FREE_MIB);
 	const size = `${megabytes} MB with ${free} MiB free`;
 
-	fullTest(`storage: little space: ${size}: all keys can be deleted, in parts if the member refuses to delete them at once`, async (t) => {
+	fullTest(`storage: little space: ${size}: all keys can be deleted, in parts if their tombstones exceed the free space`, async (t) => {
 		const store = await startStore(t, megabytes);
 		await leaveFree(store, free);
 		await store.member.waitForLog('the disk is nearly full');
-		await store.call('KV/DeleteRange', ALL).catch((error) => assert.match(error.message, /delete fewer keys at a time/));
+		const partKeys = store.keys * TOMBSTONE_BYTES_MAX < free * MIB ? store.keys : 10_000;
 		let parts = 0;
 		while ((await count(store)) > 0) {
-			await store.call('KV/DeleteRange', { key: ALL.key, range_end: keyAt(10_000 * ++parts) });
-			await compact(store, true);
-		}
-		if (parts === 0) {
+			await store.call('KV/DeleteRange', { key: ALL.key, range_end: keyAt(partKeys * ++parts) });
 			await compact(store, true);
 		}
 		assert.ok((await store.member.client.sizes()).dbSizeInUse < (megabytes * MIB) / 4);
-		report(store, `${size}, after deleting all keys ${parts === 0 ? 'at once' : `in ${parts} parts`}`);
+		report(store, `${size}, after deleting all keys ${parts === 1 ? 'at once' : `in ${parts} parts`}`);
 	});
 
 	fullTest(`storage: little space: ${size}: leases with scattered keys expire together`, async (t) => {
