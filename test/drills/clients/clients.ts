@@ -20,7 +20,7 @@ export class Clients {
 	readonly watcher = new Watcher(this.ledger);
 	/** The certificates that must not get in: one without a user, and the revoked ones. */
 	readonly barred = ['stranger'];
-	readonly #lock = new Lock();
+	readonly lock = new Lock();
 	readonly #site: Site;
 	readonly #connections = new Map<string, { readonly kv: KvClient; readonly leases: LeaseClient }>();
 	#loops: Promise<void>[] = [];
@@ -39,7 +39,7 @@ export class Clients {
 		this.#isRunning = true;
 		const isWanted = (renewals: number): boolean => this.#isRunning && (shape.pace === 'idle' || renewals < RENEWALS_PER_HOLD);
 		for (let position = 0; position < MEMBERS_MAX; position++) {
-			this.#repeat(position, PAUSE_MS, ({ kv, leases }) => this.#lock.contend(kv, leases, isWanted));
+			this.#repeat(position, PAUSE_MS, ({ kv, leases }) => this.lock.contend(kv, leases, isWanted));
 			if (shape.pace !== 'idle') {
 				this.#repeat(position, WRITE_PAUSE_MS[shape.pace] * shape.members, ({ kv }) => this.ledger.write(kv));
 			}
@@ -63,7 +63,7 @@ export class Clients {
 	acceptLossAfter(revision: number): void {
 		this.#site.report.comment(`the procedure discards the writes after revision ${revision}`);
 		this.ledger.forgetAfter(revision);
-		this.#lock.forgetHolder();
+		this.lock.forgetHolder();
 	}
 
 	/** True if a new connection with this user's certificate can read. With null, the client sends no certificate. */

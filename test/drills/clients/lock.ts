@@ -12,6 +12,7 @@ const RENEW_MS = 1_000;
 
 export class Lock {
 	#holder: { readonly endpoint: string; until: number } | null = null;
+	grants = 0;
 
 	/** Takes the lock if it is free, and holds it for as long as `isWanted` accepts the number of renewals. */
 	async contend(client: KvClient, leases: LeaseClient, isWanted: (renewals: number) => boolean): Promise<void> {
@@ -28,6 +29,7 @@ export class Lock {
 		}
 		assert.ok((this.#holder?.until ?? 0) < performance.now(), `the lock has two holders, at ${this.#holder?.endpoint} and ${self.endpoint}`);
 		this.#holder = self;
+		this.grants += 1;
 		const holds = (): boolean => this.#holder === self && self.until > performance.now();
 		for (let renewals = 0; holds() && isWanted(renewals); renewals++) {
 			await delay(RENEW_MS);

@@ -25,7 +25,8 @@ export const procedure = {
 		if (isPhysical && compacted !== undefined && site.members.every(({ release }) => release === TESTED)) {
 			await operator.untilServing(site.members);
 			// After a later compaction, the revision has no hash.
-			assertEqualHashes((await hashesAt(site.members, Number(compacted)).catch(() => null)) ?? []);
+			const unlessCompacted = (error) => (/has been compacted/.test(error.message) ? [] : Promise.reject(error));
+			assertEqualHashes(await operator.until('the hashes', () => hashesAt(site.members, Number(compacted)).catch(unlessCompacted)));
 		}
 	},
 };

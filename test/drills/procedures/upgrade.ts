@@ -10,8 +10,8 @@ export const procedure = {
 	async run(drill) {
 		const [first] = drill.site.members;
 		const upgrades = page('upgrades.md');
-		// Exit code 2 means a critical problem.
-		await drill.operator.perform(`${first.adapt(commandsOf(upgrades.block('upgrade --check'))[0])} || [ $? != 2 ]`);
+		// Exit code 1 means warnings, such as one about the small disks.
+		await drill.operator.perform(`${first.adapt(commandsOf(upgrades.block('upgrade --check'))[0])} || [ $? = 1 ]`);
 		await drill.operator.perform(upgrades.inline('snapshot save'), { to: [first] });
 		await rollingRestart(drill, (server) => {
 			server.release = TESTED;
