@@ -16,7 +16,7 @@ export interface Zstd {
 }
 
 /** The versions whose zstd supports dictionaries, for messages. */
-export const SUPPORTED_NODE = 'Node 22 from 22.19 on, or Node 24 from 24.6 on';
+export const SUPPORTED_NODE = 'Node 22 from 22.19 on, or Node 24.6 or later';
 
 let installed: Zstd | null = null;
 

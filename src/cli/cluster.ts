@@ -12,7 +12,7 @@ import { boundNaturalExit } from '../runtime/process/exit.ts';
 import { ignoreSignals, isOnTerminal } from '../runtime/process/ignored-signals.ts';
 import { findNode } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT, startChild } from './child.ts';
-import { endProcess, writeWarning } from './fatal-exit.ts';
+import { endProcess } from './fatal-exit.ts';
 import { onStopSignals } from './stop-signals.ts';
 
 const SECURED = 'secured';
@@ -32,7 +32,7 @@ function main(argv: readonly string[]): void {
 	if (unknown !== undefined) {
 		endProcess('bad_flag', `unknown member ${JSON.stringify(unknown)}: the members are ${MEMBERS.join(', ')}`);
 	}
-	const node = findNode(writeWarning);
+	const node = findNode();
 	if (!node.ok) {
 		endProcess('bad_config', node.problem);
 	}

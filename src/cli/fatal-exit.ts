@@ -42,7 +42,3 @@ export function printOrExit(parsed: { readonly text: string } | { readonly exitC
 export function writeLine(line: string): void {
 	writeFatal(`${withProgramName(line)}\n`);
 }
-
-export function writeWarning(message: string): void {
-	writeLine(`quorate: warning: ${message}`);
-}

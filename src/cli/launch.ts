@@ -1,20 +1,23 @@
 /**
- * Starts the daemon and the commands that share its entry point. If this Node can run them, this file imports main.ts. Otherwise it runs main.ts in a
+ * Starts the daemon and the commands that share its entry point. If this Node is supported, this file imports main.ts. Otherwise it runs main.ts in a
  * child process, using the Node binary installed with quorate. This file must import only code that old Node versions can run.
  */
-import { findCapableNode } from '../runtime/process/pinned-node.ts';
+import { findNode, isNodeSupported, TESTED_MAJORS } from '../runtime/process/pinned-node.ts';
 import { MAIN_SCRIPT } from './child.ts';
-import { endProcess } from './fatal-exit.ts';
+import { endProcess, writeLine } from './fatal-exit.ts';
 import { hidePasswords } from './process-title.ts';
 import { reexec } from './reexec.ts';
 
-const node = findCapableNode();
-if (!node.ok) {
-	endProcess('bad_config', node.problem);
-}
-if (node.path === process.execPath) {
+if (isNodeSupported(process.versions.node)) {
+	if (!TESTED_MAJORS.includes(Number.parseInt(process.versions.node, 10))) {
+		writeLine(`quorate: warning: Node ${process.versions.node} is untested. Use one of these major versions: ${TESTED_MAJORS.join(', ')}`);
+	}
 	void import('./main.ts');
 } else {
+	const node = findNode();
+	if (!node.ok) {
+		endProcess('bad_config', node.problem);
+	}
 	hidePasswords();
 	reexec({ node: node.path, script: MAIN_SCRIPT, argv: process.argv.slice(2) });
 }

@@ -22,7 +22,8 @@ export function normalizeArguments(): void {
 	const linked = programAt(script);
 	if (linked !== 'quorate') {
 		// Some commands start the script again with quorate's own arguments, so it must not have etcd's name.
-		process.argv.splice(1, 1, launcherPath(), linked);
+		const launcher = fileURLToPath(new URL(`./launcher.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url));
+		process.argv.splice(1, 1, launcher, linked);
 		return;
 	}
 	// A flag can end like a program's path: --data-dir=/var/lib/etcd.
@@ -44,10 +45,6 @@ export function expandHelpAndVersion(): void {
 	if (process.argv[2] === 'version') {
 		process.argv[2] = '--version';
 	}
-}
-
-export function launcherPath(): string {
-	return fileURLToPath(new URL(`./launcher.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url));
 }
 
 export function programName(): ProgramName {

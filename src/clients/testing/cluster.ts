@@ -56,7 +56,7 @@ const OWN_FLAGS = [
 /** Starts a cluster on free ports with temporary data. Resolves once every member is serving clients. */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
 	const checked = check(options);
-	found ??= findNode((message) => process.emitWarning(`quorate/testing: ${message}`));
+	found ??= findNode();
 	const node = found;
 	if (!node.ok) {
 		throw new Error(`quorate/testing: ${node.problem}`);

@@ -5,7 +5,7 @@ import { inheritHeldDirectories } from '../../storage/fs/held-directories.ts';
 import { SMALL_HEAP } from '../garbage.ts';
 import { threadHeadroom } from '../process-limits.ts';
 import { noDebuggerFlags } from './ignored-signals.ts';
-import { findCapableNode } from './pinned-node.ts';
+import { findNode } from './pinned-node.ts';
 
 export type JobProcess = { readonly ok: true; readonly child: ChildProcessWithoutNullStreams } | { readonly ok: false; readonly reason: string };
 
@@ -20,7 +20,7 @@ export function startJobProcess(args: readonly string[], options: Pick<SpawnOpti
 	}
 	try {
 		// `quorate backup` may run on an old Node, which lacks the TLS and zstd functions that some jobs need.
-		const node = findCapableNode();
+		const node = findNode();
 		const path = node.ok ? node.path : process.execPath;
 		const argv = [...process.execArgv, ...SMALL_HEAP, ...noDebuggerFlags(), ...args];
 		const child = spawn(path, argv, { ...options, ...inheritHeldDirectories() }) as ChildProcessWithoutNullStreams;

@@ -19,47 +19,28 @@ const PACKAGES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The major versions that the tests run on, each with its first minor version that has zstd dictionaries. Earlier ones silently ignore dictionaries.
- * package.json allows other versions, because quorate can switch to the pinned binary.
+ * `version` has the form of process.versions.node, such as 22.19.0. Node added zstd dictionaries in 24.6 and 22.19. Earlier versions, including all
+ * of 23, silently ignore them. package.json allows those versions, because quorate can switch to the pinned binary.
  */
-const FIRST_MINORS: ReadonlyMap<number, number> = new Map([
-	[22, 19],
-	[24, 6],
-]);
-
-/** `version` has the form of process.versions.node, such as 22.19.0. */
 export function isNodeSupported(version: string): boolean {
 	const [major = 0, minor = 0] = version.split('.').map(Number);
-	return minor >= (FIRST_MINORS.get(major) ?? Number.POSITIVE_INFINITY);
+	return major > 24 || (major === 24 && minor >= 6) || (major === 22 && minor >= 19);
 }
 
-/** Such a version can run quorate, but may behave differently, for example in the certificates that it reports for a connection. */
-export function isNodeTooNew(version: string): boolean {
-	return Number.parseInt(version, 10) > Math.max(...FIRST_MINORS.keys());
-}
+/**
+ * The major versions that the tests run on. Other supported versions only get a warning. A switch to the pinned binary would lose what is tied to the
+ * process or its binary: inherited descriptors, file capabilities and preloaded modules.
+ */
+export const TESTED_MAJORS: readonly number[] = [22, 24, 26];
 
-/** Returns this process's own Node if it is supported, or else the pinned one. The last resort is a Node that is too new, with a warning. */
-export function findNode(warn: (message: string) => void): FoundNode {
-	const version = process.versions.node;
-	const own: FoundNode = { ok: true, path: process.execPath };
-	const found = isNodeSupported(version) ? own : findPinnedNode();
-	if (found.ok) {
-		return found;
+/** Returns this process's own Node if it is supported, or else the pinned one. */
+export function findNode(): FoundNode {
+	if (isNodeSupported(process.versions.node)) {
+		return { ok: true, path: process.execPath };
 	}
-	if (isNodeTooNew(version)) {
-		warn(untestedNodeWarning(found.problem));
-		return own;
-	}
-	return { ok: false, problem: `requires ${SUPPORTED_NODE}, but this is ${version}, and ${found.problem}` };
-}
-
-/** Like findNode, but keeps a Node that is too new. The launcher has already replaced that one where it could. */
-export function findCapableNode(): FoundNode {
-	return isNodeTooNew(process.versions.node) ? { ok: true, path: process.execPath } : findNode(() => {});
-}
-
-export function untestedNodeWarning(reason: string): string {
-	return `running on Node ${process.versions.node}, on which quorate is not tested, because ${reason}. Use ${SUPPORTED_NODE}.`;
+	const pinned = findPinnedNode();
+	const needed = `requires ${SUPPORTED_NODE}, but this is ${process.versions.node}`;
+	return pinned.ok ? pinned : { ok: false, problem: `${needed}, and ${pinned.problem}` };
 }
 
 export function findPinnedNode(): FoundNode {

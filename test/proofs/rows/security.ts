@@ -77,21 +77,10 @@ export const SECURITY: ProveGroup = {
 			environment: { FUZZ_SECONDS: '600' },
 			release: { minutes: 0.8, environment: { FUZZ_SECONDS: '30' } },
 		},
-		'node-22': {
-			shows:
-				'the certificate and auth tests pass with members, proxies and commands on Node 22, the only accepted major version besides the pinned one',
-			...withParts({
-				'node-22-encryption': ['test/cluster/encryption/*.test.ts', 'test/clients/tls-clients.test.ts'],
-				'node-22-shapes': ['test/proofs/certificates.test.ts'],
-				'node-22-auth': ['test/cluster/security/auth-{expired,jwt,matrix,passwords,revoke,routes}.test.ts', 'test/clients/v[23]-auth.test.ts'],
-			}),
-			environment: { TEST_NODE: '22.19.0', QUORATE_DIST: '1' },
-			inBothPlacements: true,
-			programs: [GO],
-			release: { minutes: 10, placement: 'own' },
-		},
+		'node-22': onNode('22.19.0'),
+		'node-26': onNode('26.10.0'),
 		'newer-node': {
-			shows: 'on Node 26, the launcher and quorate/testing switch to the pinned Node; without it, they warn and continue',
+			shows: 'on a major version of Node that the tests do not run on, a member warns and continues',
 			files: ['test/proofs/newer-node.test.ts'],
 			environment: { QUORATE_DIST: '1' },
 			release: { minutes: 0.5 },
@@ -112,3 +101,19 @@ export const SECURITY: ProveGroup = {
 		},
 	},
 };
+
+function onNode(version: string) {
+	const major = Number.parseInt(version, 10);
+	return {
+		shows: `the certificate and auth tests pass with members, proxies and commands on Node ${major}`,
+		...withParts({
+			[`node-${major}-encryption`]: ['test/cluster/encryption/*.test.ts', 'test/clients/tls-clients.test.ts'],
+			[`node-${major}-shapes`]: ['test/proofs/certificates.test.ts'],
+			[`node-${major}-auth`]: ['test/cluster/security/auth-{expired,jwt,matrix,passwords,revoke,routes}.test.ts', 'test/clients/v[23]-auth.test.ts'],
+		}),
+		environment: { TEST_NODE: version, QUORATE_DIST: '1' },
+		inBothPlacements: true,
+		programs: [GO],
+		release: { minutes: 10, placement: 'own' },
+	};
+}

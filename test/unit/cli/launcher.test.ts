@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { findPinnedNode, isNodeSupported, tryNode } from '../../../src/runtime/process/pinned-node.ts';
+import { findPinnedNode, isNodeSupported, TESTED_MAJORS, tryNode } from '../../../src/runtime/process/pinned-node.ts';
 import { PROVE_ROWS } from '../../runner/prove-rows.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 
@@ -65,17 +65,16 @@ test('cli: launcher: the child exits when the launcher is killed with SIGKILL', 
 
 test("cli: pinned Node: the system's Node is used only if it has zstd dictionaries", () => {
 	const versions = ['18.20.0', '20.20.2', '22.18.9', '22.19.0', '23.0.0', '23.11.1', '24.5.0', '24.6.0', '24.21.0', '25.0.0'];
-	assert.deepEqual(versions.filter(isNodeSupported), ['22.19.0', '24.6.0', '24.21.0']);
+	assert.deepEqual(versions.filter(isNodeSupported), ['22.19.0', '24.6.0', '24.21.0', '25.0.0']);
 });
 
-test("cli: pinned Node: the accepted major versions are the pinned one and those of the long tests' rows", () => {
+test("cli: pinned Node: the major versions without a warning are the pinned one and those of the long tests' rows", () => {
 	const { optionalDependencies } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
 	const tested = [
 		...Object.values<string>(optionalDependencies),
 		...Object.values(PROVE_ROWS).flatMap(({ environment }) => environment['TEST_NODE'] ?? []),
 	];
-	const accepted = Array.from({ length: 100 }, (_, major) => major).filter((major) => isNodeSupported(`${major}.99.0`));
-	assert.deepEqual(new Set(accepted), new Set(tested.map((version) => Number.parseInt(version, 10))));
+	assert.deepEqual(new Set(TESTED_MAJORS), new Set(tested.map((version) => Number.parseInt(version, 10))));
 });
 
 test('cli: pinned Node: the package that package.json names is found', () => {
