@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
+import { eventually } from '../../support/eventually.ts';
 import { type Member, startMember } from '../../support/members/member.ts';
 
 /** Each command runs in the member's private mount namespace. `$0` is the data directory. */
@@ -46,7 +47,8 @@ test('cluster: mounted directory: without /proc, a member exits before it checkp
 	mkdirSync(generation, { recursive: true });
 	// The member may exit before it responds.
 	await member.client.put('later', '').catch(() => null);
-	assert.equal((await member.stop()).code, EXIT_CODES.disk_failed);
+	await eventually(() => !member.isRunning, { what: 'the exit at the next checkpoint', withinMs: 60_000 });
+	assert.equal((await member.ended).code, EXIT_CODES.disk_failed);
 	assert.equal(readdirSync(generation).includes('checkpoint'), false);
 	assert.equal(await (await start(t, `${dataDir}.old`)).client.get('k'), 'v');
 });

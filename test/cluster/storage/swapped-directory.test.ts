@@ -10,6 +10,7 @@ import { type TestContext, test } from 'node:test';
 import { EXIT_CODES } from '../../../src/base/exit-codes.ts';
 import { makeTempDirectory } from '../../support/cleanup.ts';
 import { quorateCtl } from '../../support/clients/quorate-ctl.ts';
+import { eventually } from '../../support/eventually.ts';
 import { runImport } from '../../support/from-etcd/etcd-snapshot.ts';
 import type { Member } from '../../support/members/member.ts';
 import { digestDirectory } from '../../support/storage/directory-digest.ts';
@@ -106,7 +107,9 @@ test('cluster: swapped directory: a member whose directory was deleted writes no
 	member.resume();
 	// The member may exit before it responds.
 	await member.client.put('k', '').catch(() => null);
-	assert.equal((await member.stop()).code, EXIT_CODES.disk_failed);
+	// The next checkpoint ends it. A SIGTERM could arrive during that exit, and hide the code.
+	await eventually(() => !member.isRunning, { what: 'the exit', withinMs: 2 * DEADLINE_MS });
+	assert.equal((await member.ended).code, EXIT_CODES.disk_failed);
 	assert.equal(existsSync(join(generation, 'checkpoint')), false);
 	assert.ok(member.lines.join('\n').includes(`checkpointing ${generation}`), member.lines.at(-1));
 });
