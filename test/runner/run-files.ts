@@ -16,6 +16,11 @@ export interface Outcome {
 	readonly processorSeconds: number;
 }
 
+interface GroupOutcome extends Outcome {
+	/** One line for each failure. */
+	readonly summaries: readonly string[];
+}
+
 /** The files that share one process. Most groups have a single file. */
 export interface Group {
 	/** Paths are relative to the repository root, which is the working directory. */
@@ -33,10 +38,10 @@ export interface RunOptions {
 	readonly environment?: (files: readonly string[]) => Readonly<Record<string, string>>;
 }
 
-/** Prints one line per group, and every failure in full. */
+/** Prints one line per group, and every failure in full. The failures are listed again at the end, where a truncated log still has them. */
 export async function runFiles(options: RunOptions): Promise<Outcome> {
 	const waiting = [...options.groups];
-	const outcomes: Outcome[] = [];
+	const outcomes: GroupOutcome[] = [];
 	const worker = async (_: unknown, index: number): Promise<void> => {
 		for (let group = waiting.shift(); group !== undefined; group = waiting.shift()) {
 			const environment = { ...options.environment?.(group.files), [PORT_SLICE]: sliceOfSlice(index, options.concurrency) };
@@ -44,6 +49,9 @@ export async function runFiles(options: RunOptions): Promise<Outcome> {
 		}
 	};
 	await Promise.all(Array.from({ length: options.concurrency }, worker));
+	for (const line of outcomes.flatMap(({ summaries }) => summaries)) {
+		console.log(line);
+	}
 	return combineOutcomes(outcomes);
 }
 
@@ -56,7 +64,7 @@ export function combineOutcomes(outcomes: readonly Outcome[]): Outcome {
 	};
 }
 
-async function runGroup({ files, placement }: Group, seconds: number, environment: Readonly<Record<string, string>>): Promise<Outcome> {
+async function runGroup({ files, placement }: Group, seconds: number, environment: Readonly<Record<string, string>>): Promise<GroupOutcome> {
 	const [first = ''] = files;
 	const file = files.length === 1 ? first : TOGETHER;
 	const paths = files.length === 1 ? first : `${files.length} files from ${first} to ${files.at(-1)}`;
@@ -114,7 +122,8 @@ async function runGroup({ files, placement }: Group, seconds: number, environmen
 	if (failures.length > 0 && output !== '') {
 		console.log(`  output of ${name}:\n    ${output.trimEnd().slice(-OUTPUT_CHARACTERS_MAX).replaceAll('\n', '\n    ')}\n`);
 	}
-	return { passed, failed: failures.length, figures: figuresOf(output), processorSeconds };
+	const summaries = failures.map((failure) => `failure in ${name}: ${failure.split('\n', 1)[0]}`);
+	return { passed, failed: failures.length, figures: figuresOf(output), processorSeconds, summaries };
 }
 
 const TOGETHER = 'test/runner/together.ts';
