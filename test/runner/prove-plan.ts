@@ -9,7 +9,7 @@ export function requiredRows(qualification: Qualification): Qualification['rows'
 }
 
 /** Uses the recorded duration of a pass at the row's present size, also from the previous release. A failed run may have ended early. */
-export function planOf({ path, rows }: Omit<Qualification, 'version'>): { readonly text: string; readonly minutes: number } {
+export function planOf({ path, rows }: Omit<Qualification, 'version'>): string {
 	const passes = readEntries(path).filter(({ result }) => result === 'passed');
 	const lines: string[] = [];
 	let total = 0;
@@ -20,5 +20,5 @@ export function planOf({ path, rows }: Omit<Qualification, 'version'>): { readon
 		lines.push(`${name.padEnd(22)}${minutes.toFixed(1).padStart(6)} min, ${source}${row.release.isOptional ? ', optional' : ''}`);
 		total += minutes;
 	}
-	return { text: [...lines, `total of ${lines.length} tests: ${Math.ceil(total)} min (${(total / 60).toFixed(1)} h)`].join('\n'), minutes: total };
+	return [...lines, `total of ${lines.length} tests: ${Math.ceil(total)} min (${(total / 60).toFixed(1)} h)`].join('\n');
 }

@@ -74,7 +74,7 @@ async function proveRelease(args: string[]): Promise<number> {
 	const rows = repeats ? Object.fromEntries(positionals.flatMap(rowsNamed).map((name) => [name, PROVE_ROWS[name]])) : requiredRows(all);
 	const qualification = { ...all, rows };
 	if (values.plan === true) {
-		console.log(planOf(qualification).text);
+		console.log(planOf(qualification));
 		return 0;
 	}
 	if (values.check !== true) {

@@ -73,7 +73,7 @@ test('prove: release: results of another size or an earlier release do not count
 test('prove: release: the plan uses the duration of a pass at the same size, and otherwise the estimate', async () => {
 	const qualification = makeQualification();
 	await run(qualification, { failing: 'b' });
-	const { text } = planOf({ ...qualification, rows: { ...qualification.rows, c: rowOf(1, '3') } });
+	const text = planOf({ ...qualification, rows: { ...qualification.rows, c: rowOf(1, '3') } });
 	assert.match(text, /^a +20.0 min, recorded\nb +10.0 min, estimated\nc +1.0 min, estimated\ntotal of 3 tests: 31 min/);
 });
 
