@@ -124,7 +124,11 @@ export function startCluster(count: number, options: ClusterOptions = {}): Promi
 
 /** Runs `work` against a new cluster, and destroys the cluster afterward. On failure it saves the members' logs, and the error gives their path. */
 export async function withCluster(count: number, options: ClusterOptions, work: (cluster: Cluster) => Promise<void>): Promise<void> {
-	const cluster = await startCluster(count, options);
+	await runOnCluster(await startCluster(count, options), work);
+}
+
+/** Like `withCluster`, for a cluster that the caller has created. */
+export async function runOnCluster(cluster: Cluster, work: (cluster: Cluster) => Promise<void>): Promise<void> {
 	try {
 		await work(cluster);
 	} catch (error) {
