@@ -1,7 +1,7 @@
 /** Finds the WAL of a directory that may be a copy. A copy still points to the original's --wal-dir, which also has the later writes. */
 import { join, resolve } from 'node:path';
 import { contains, isSameDirectory } from '../../storage/data-dir/wal-plan.ts';
-import { findWalFolder, readWalOwner, readWalRecord, stampsOf, WAL_FOLDER, walDirectoryOf } from '../../storage/wal/files/location.ts';
+import { findWalFolder, readWalOwner, readWalRecord, stampSuffixOf, stampsOf, WAL_FOLDER, walDirectoryOf } from '../../storage/wal/files/location.ts';
 
 /** Returns null for a copy without a WAL. Throws FatalError if the WAL is missing. */
 export function findOwnWal(directory: string, warn: (message: string) => void): string | null {
@@ -15,15 +15,12 @@ export function findOwnWal(directory: string, warn: (message: string) => void): 
 	if (stampsOf(record).some((stamp) => stamp === readWalOwner(copied)?.stamp)) {
 		return copied;
 	}
-	const inUse = findWalFolder(original, readWalRecord(original));
-	// A recovery renames the old directory's WAL, and the recovered member takes over the recorded path.
-	const own = findWalFolder(directory, record) ?? folder;
-	if (inUse !== null && isSameDirectory(inUse.path, own.path)) {
-		const remedy = `For the member's latest data, run the command on ${original}.`;
-		warn(`Warning: ${directory} is a copy without its WAL (--wal-dir), so it can lack the writes of about the last 20 s. ${remedy}`);
-		return null;
+	const wasRenamed = stampsOf(record).some((stamp) => stamp.endsWith(stampSuffixOf(directory)));
+	if (wasRenamed) {
+		return walDirectoryOf(directory);
 	}
-	const found = walDirectoryOf(directory);
-	warn(`Warning: including the WAL in ${found}, which was last used with ${original}. If ${directory} is an older copy, add --skip-wal.`);
-	return found;
+	const own = findWalFolder(directory, record);
+	const remedy = own === null ? '' : ` To include all writes of the stopped member, copy ${own.path} to ${copied}.`;
+	warn(`Warning: ${directory} seems to be a copy without its WAL (--wal-dir), so it can lack the writes of about the last 20 s.${remedy}`);
+	return null;
 }

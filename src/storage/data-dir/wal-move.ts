@@ -21,6 +21,7 @@ import {
 	NO_WAL_RECORD,
 	readWalOwner,
 	segmentsIn,
+	stampSuffixOf,
 	WAL_OWNER,
 	WAL_RECORD,
 	type WalFolder,
@@ -229,7 +230,7 @@ export class WalPlacement {
 
 	#renewStamp(): void {
 		if (this.#record.folder !== null) {
-			const folder = { path: this.#record.folder.path, stamp: newStamp() };
+			const folder = { path: this.#record.folder.path, stamp: newStamp() + stampSuffixOf(this.#dataDirectory) };
 			this.#save({ ...this.#record, nextStamp: folder.stamp });
 			this.#writeOwner(folder);
 			this.#save({ ...this.#record, folder, nextStamp: null });

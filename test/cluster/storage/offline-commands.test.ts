@@ -18,6 +18,7 @@ import { freePort } from '../../support/network/free-ports.ts';
 import { type RunResult, run } from '../../support/processes/run.ts';
 
 const KEYS = 20;
+const WITHOUT_SOCKETS = { recursive: true, filter: (path) => !statSync(path).isSocket() };
 
 function etcdutl(...argv: readonly string[]): Promise<RunResult> {
 	const { command, args } = quorateCommand(['etcdutl', ...argv], 'launcher');
@@ -47,7 +48,7 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 		await putKeys(member);
 		copyDataDirectory(member, copy);
 		copyDataDirectory(member, copyWithWal);
-		cpSync(walDir, copyWithWal, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+		cpSync(walDir, copyWithWal, WITHOUT_SOCKETS);
 		await member.client.put('after-the-copies', 'value');
 		({ hash } = await member.client.hashKv());
 		await member.kill();
@@ -74,6 +75,20 @@ describe('storage: offline commands: a killed member with a separate WAL directo
 		renameSync(dataDir, `${dataDir}-aside`);
 		t.after(() => renameSync(`${dataDir}-aside`, dataDir));
 		assert.equal((await json('hashkv', `${dataDir}-aside`))['hash'], hash);
+	});
+
+	test('a copy does not get the later writes once the original is gone either', async (t) => {
+		renameSync(dataDir, `${dataDir}-aside`);
+		t.after(() => renameSync(`${dataDir}-aside`, dataDir));
+		assert.deepEqual(await json('hashkv', copy), await json('hashkv', copy, '--skip-wal'));
+	});
+
+	test("a directory that was moved to another disk keeps every put after the warning's remedy", async () => {
+		const moved = join(home, 'moved');
+		cpSync(dataDir, moved, WITHOUT_SOCKETS);
+		const [, from, to] = /copy (\/\S+) to (\S+)\.$/m.exec((await etcdutl('hashkv', moved)).stderr);
+		cpSync(from, to, WITHOUT_SOCKETS);
+		assert.equal((await json('hashkv', moved))['hash'], hash);
 	});
 
 	test('without the WAL, a command fails and names the flag with which it works', async () => {

@@ -5,6 +5,7 @@
  */
 import fs from 'node:fs';
 import path from 'node:path';
+import { crc32 } from '../../../base/crc32.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import { type ChecksummedFile, readChecksummedFile } from '../../fs/checksummed-file.ts';
 import { errnoOf, isMissing } from '../../fs/durable-files.ts';
@@ -121,6 +122,16 @@ export function findWalFolder(dataDirectory: string, record: WalRecord): WalFold
 /** Returns the stamps that the member's WAL folder may have. */
 export function stampsOf({ folder, nextStamp }: WalRecord): readonly string[] {
 	return [folder?.stamp ?? null, nextStamp].filter((stamp) => stamp !== null);
+}
+
+/**
+ * The end of the stamps that are made for this data directory. It stays the same if the directory is renamed, but differs for a copy or a snapshot of
+ * the volume. Stamps of earlier releases lack it.
+ */
+export function stampSuffixOf(dataDirectory: string): string {
+	// The creation time distinguishes a directory that has reused the inode of a deleted one.
+	const { dev, ino, birthtimeNs } = fs.statSync(heldPath(dataDirectory), { bigint: true });
+	return `-${crc32(Buffer.from(`${dev} ${ino} ${birthtimeNs}`)).toString(16)}`;
 }
 
 export function beforeRecovery(folder: string, stamp: string): string {
