@@ -103,9 +103,12 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | null {
 	return reader.isComplete ? { from, to, term, message } : null;
 }
 
-/** Entries use the bulk connection. All other messages use the control connection, so that they do not queue behind entries. */
+/**
+ * Appends use the bulk connection. So do empty ones: if they overtook the entries, the follower would reject them, and the leader would send those
+ * entries again. All other messages use the control connection, so that they do not queue behind entries.
+ */
 export function channelOf(message: PeerMessage): Channel {
-	return message.kind === 'append_request' && message.entries.length > 0 ? CHANNEL.bulk : CHANNEL.control;
+	return message.kind === 'append_request' ? CHANNEL.bulk : CHANNEL.control;
 }
 
 /**

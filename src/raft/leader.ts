@@ -187,12 +187,9 @@ export function onHeartbeatReply(replica: Replica, state: LeaderState, from: Slo
 		progress.readAckedWithMatch = Math.max(progress.readAckedWithMatch, read);
 	}
 	if (progress.mayForceAppend && (progress.match < replica.log.last || progress.state.mode === 'probe')) {
-		// The follower is alive but has made no progress since the last heartbeat. Assume that an append or its reply was lost.
+		// The follower is alive but has made no progress since the last heartbeat. An empty append finds out whether an append or its reply was lost.
 		progress.mayForceAppend = false;
 		progress.forceAppend = true;
-		if (progress.state.mode === 'probe') {
-			progress.state.paused = false;
-		}
 	}
 	progress.readAcked = Math.max(progress.readAcked, read);
 	confirmReads(replica, state);

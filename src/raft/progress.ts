@@ -83,6 +83,7 @@ export class Progress {
 
 	/** Suspends probing until the member responds again. */
 	pauseProbe(): void {
+		this.forceAppend = false;
 		if (this.state.mode === 'probe') {
 			this.state.paused = true;
 		}

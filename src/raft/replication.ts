@@ -32,6 +32,9 @@ export function replicateTo(replica: Replica, state: LeaderState, member: Slot, 
 		case 'probe':
 			if (!mode.paused && (progress.forceAppend || progress.next <= log.last)) {
 				sendNext(replica, state, member, progress);
+			} else if (progress.forceAppend) {
+				// The first probe may still be on its way over a slow link, so its entries are not sent again.
+				sendEmpty(replica, state, member, progress);
 			}
 			return;
 		case 'replicate': {

@@ -150,8 +150,8 @@ test('protocol: peer codec: decoded entries do not alias their frame', () => {
 	deepEqual(decoded.message.entries[0]?.data, Uint8Array.of(1, 2, 3));
 });
 
-test('protocol: peer codec: only appends with entries use the bulk connection', () => {
-	equal(channelOf(append([]).message), CHANNEL.control);
+test('protocol: peer codec: only appends use the bulk connection', () => {
+	equal(channelOf(append([]).message), CHANNEL.bulk);
 	equal(channelOf(append([Uint8Array.of(1)]).message), CHANNEL.bulk);
 	equal(channelOf({ kind: 'timeout_now' }), CHANNEL.control);
 });
