@@ -8,6 +8,8 @@ import { crc32 } from '../../base/crc32.ts';
 import { encodePeerFrame, PeerFrameReader } from '../../protocol/peer-frame.ts';
 
 const PROBE_RESPONSE = encodePeerFrame(EMPTY_BYTES, crc32);
+/** One check without a probe is normal, because the timers of the two members drift. */
+const CHECKS_UNTIL_PROBE_IS_LATE = 2;
 
 export interface PeerInboundEvents {
 	/** Receives the bodies of complete frames in order, without probes. */
@@ -21,6 +23,7 @@ export class PeerInbound {
 	readonly #events: PeerInboundEvents;
 	readonly #reader = new PeerFrameReader(crc32);
 	#silentChecks = 0;
+	#checksWithoutProbe = 0;
 	#isClosed = false;
 
 	/** `head` holds the bytes that arrived with the upgrade request. */
@@ -44,6 +47,17 @@ export class PeerInbound {
 		}
 	}
 
+	/**
+	 * Called before each check. Responds if data arrives but the probes are still behind it, so that the sender can tell a slow link from a dead one.
+	 * This is only for bulk connections: on a control connection, the sender relies on the number of responses (admission.ts).
+	 */
+	maybeReportProgress(): void {
+		if (this.#silentChecks === 0 && this.#checksWithoutProbe >= CHECKS_UNTIL_PROBE_IS_LATE) {
+			this.#respond();
+		}
+		this.#checksWithoutProbe += 1;
+	}
+
 	destroy(): void {
 		this.#close(null);
 	}
@@ -59,12 +73,19 @@ export class PeerInbound {
 			return;
 		}
 		const bodies = result.bodies.filter((body) => body.length > 0);
-		// Respond only if the write buffer is empty, so that unread responses cannot pile up.
-		if (bodies.length < result.bodies.length && this.#socket.writableLength === 0) {
-			this.#socket.write(PROBE_RESPONSE);
+		if (bodies.length < result.bodies.length) {
+			this.#checksWithoutProbe = 0;
+			this.#respond();
 		}
 		if (bodies.length > 0) {
 			this.#events.frames(bodies);
+		}
+	}
+
+	/** Responds only if the write buffer is empty, so that unread responses cannot pile up. */
+	#respond(): void {
+		if (this.#socket.writableLength === 0) {
+			this.#socket.write(PROBE_RESPONSE);
 		}
 	}
 

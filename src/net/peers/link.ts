@@ -31,6 +31,8 @@ export const REPORTS_HEADER = 'x-quorate-reports';
 export const PROMISES_HEADER = 'x-quorate-promises';
 /** The same for the messages of reads with witnesses (raft/witnesses.ts). */
 export const WITNESSES_HEADER = 'x-quorate-witnesses';
+/** A member that sets this header also responds while a probe waits behind bulk data (inbound.ts). */
+export const PROGRESS_HEADER = 'x-quorate-progress';
 /** A random ID of the process, which distinguishes a member from its clone. Releases that send it also support reverse connections. */
 export const PROCESS_HEADER = 'x-quorate-process';
 /** The sender's --initial-advertise-peer-urls. They are only reported, and never dialed. */
@@ -57,8 +59,8 @@ export interface PeerLinkOptions {
 	readonly random: Random;
 	/** Builds the request for the next dial, since headers and URLs can change. `attempt` selects one of the member's URLs. */
 	readonly request: (attempt: number) => PeerRequest;
-	/** Whether a probe timeout closes the connection. False for connections that carry bulk data, which can delay probes. */
-	readonly isSilenceFatal: boolean;
+	/** True if the link carries appends, which can delay its probes. */
+	readonly isBulk: boolean;
 	/** Returns why the process that a dial has reached must not be used, or null. */
 	readonly conflictOf: (headers: Headers, url: string) => string | null;
 }
@@ -91,6 +93,7 @@ type LinkState =
 			/** Cancels the dial that is trying to replace a reverse connection. */
 			cancelDial: (() => void) | null;
 			isWriting: boolean;
+			/** Checks during the current write, since the last response. */
 			stuckChecks: number;
 			/** Checks since `probedAt`. */
 			silentChecks: number;
@@ -204,9 +207,10 @@ export class PeerLink {
 		const { silentChecksMax } = this.#options.timing;
 		state.silentChecks = state.probedAt === null ? 0 : state.silentChecks + 1;
 		state.stuckChecks = state.isWriting ? state.stuckChecks + 1 : 0;
+		const mustRespond = !this.#options.isBulk || state.connection.headers[PROGRESS_HEADER] !== undefined;
 		if (state.stuckChecks > silentChecksMax) {
 			this.drop('write timed out');
-		} else if (this.#options.isSilenceFatal && state.silentChecks >= silentChecksMax) {
+		} else if (mustRespond && state.silentChecks >= silentChecksMax) {
 			this.drop('probe timed out');
 		} else {
 			state.isProbeDue = true;
@@ -346,6 +350,7 @@ export class PeerLink {
 				return;
 			}
 			state.silentChecks = 0;
+			state.stuckChecks = 0;
 			if (state.probedAt !== null) {
 				this.#events.probeAnswered(performance.now() - state.probedAt);
 				state.probedAt = null;
@@ -368,6 +373,10 @@ export class PeerLink {
 			return;
 		}
 		this.#stopDialing();
+		if (this.#options.isBulk) {
+			// The queued appends follow lost ones, so the member would reject them. Raft resends from the match index.
+			this.#queue.clear();
+		}
 		this.#graceEndsAt = performance.now() + this.#options.timing.graceMilliseconds;
 		this.#backOff();
 		this.#events.down(true, reason);

@@ -23,7 +23,7 @@ import type { Refused } from '../tls/refusal-log.ts';
 import type { ProcessId } from './admission.ts';
 import type { PeerRequest } from './http-client.ts';
 import { PeerInbound } from './inbound.ts';
-import { ADVERTISED_HEADER, PROCESS_HEADER, PROMISES_HEADER, processIdOf, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
+import { ADVERTISED_HEADER, PROCESS_HEADER, PROGRESS_HEADER, PROMISES_HEADER, processIdOf, REPORTS_HEADER, WITNESSES_HEADER } from './link.ts';
 import { listenPeers, type PeerListenOptions } from './listen.ts';
 import { AppendMeter } from './meters.ts';
 import { OutgoingPeer } from './outgoing.ts';
@@ -165,6 +165,7 @@ class UndiciPeerLinks implements PeerLinks {
 			[REPORTS_HEADER]: '1',
 			[PROMISES_HEADER]: '1',
 			[WITNESSES_HEADER]: '1',
+			[PROGRESS_HEADER]: '1',
 			[PROCESS_HEADER]: randomUUID(),
 			// The path of a Unix socket may contain characters that a header cannot.
 			[ADVERTISED_HEADER]: options.advertiseUrls.join(',').replace(/[^ -~]/g, '?'),
@@ -538,8 +539,9 @@ class UndiciPeerLinks implements PeerLinks {
 	}
 
 	#check(): void {
-		for (const peer of this.#peers.values()) {
+		for (const [slot, peer] of this.#peers) {
 			peer.check();
+			this.#inbound.get(`${slot}/${CHANNEL.bulk}`)?.connection.maybeReportProgress();
 		}
 		for (const { connection } of this.#inbound.values()) {
 			connection.check(this.#options.timing.silentChecksMax);

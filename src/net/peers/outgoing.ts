@@ -239,7 +239,7 @@ export class OutgoingPeer {
 		const options = {
 			timing,
 			random,
-			isSilenceFatal: channel === CHANNEL.control,
+			isBulk: channel === CHANNEL.bulk,
 			request: (attempt: number) => request(this.address, STREAM_PATHS[channel], attempt),
 			conflictOf: (headers: LinkConnection['headers'], url: string) => this.#conflictOfProcess(processIdOf(headers), url),
 		};
@@ -298,7 +298,7 @@ export class OutgoingPeer {
 		if (!wasUp) {
 			return;
 		}
-		// If the host is unresponsive, the bulk connection is dead too. Drop it now, because it would not time out until its send buffer filled up.
+		// If the host is unresponsive, the bulk connection is dead too. With an earlier release, it would not time out until its send buffer was full.
 		if (channel === CHANNEL.control) {
 			this.#admission.setIncumbent(null);
 			this.#bulk.drop('the control connection was lost');

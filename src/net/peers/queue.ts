@@ -57,6 +57,12 @@ export class PeerQueue {
 		return dropped;
 	}
 
+	clear(): void {
+		while (this.length > 0) {
+			this.#shift();
+		}
+	}
+
 	/** Expires every queued frame that has a deadline. */
 	expireAll(): void {
 		this.#frames.forEach((frame) => {

@@ -3,7 +3,7 @@
 export interface PeerTiming {
 	/** The interval between connection checks. Each check also sends a probe, after the write in progress if there is one. */
 	readonly checkMilliseconds: number;
-	/** A connection is dropped if a write stays blocked for this many checks. So is a control connection whose probe is unanswered that long. */
+	/** A connection is dropped if a write or a probe has waited for this many checks, without any response from the member. */
 	readonly silentChecksMax: number;
 	/** The initial and maximum reconnect backoff. The delay doubles after each failure, with jitter, and is reset by a successful dial. */
 	readonly backoff: { readonly firstMs: number; readonly maxMs: number };

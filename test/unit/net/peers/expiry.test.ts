@@ -35,7 +35,7 @@ async function delivered(t: TestContext, act: (link: PeerLink) => void): Promise
 	const url = await cluster.openFakePeer(UPGRADE, (socket) => new PeerInbound(socket, new Uint8Array(), { frames, closed: ignore }));
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: 30_000 });
 	const link = new PeerLink(
-		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true, conflictOf: () => null },
+		{ timing: TIMING, random: new SeededRandom(1), request, isBulk: false, conflictOf: () => null },
 		{
 			up: () => events.add('up'),
 			down: ignore,

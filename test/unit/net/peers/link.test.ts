@@ -25,7 +25,7 @@ async function checkWhileWriting(t: TestContext, { answersProbes }: { readonly a
 	const request = () => ({ url, path: '/', headers: {}, expected: {}, tls: null, timeoutMilliseconds: LIMIT.timeout });
 	const ignore = (): void => {};
 	const link = new PeerLink(
-		{ timing: TIMING, random: new SeededRandom(1), request, isSilenceFatal: true, conflictOf: () => null },
+		{ timing: TIMING, random: new SeededRandom(1), request, isBulk: false, conflictOf: () => null },
 		{
 			up: () => events.add('up'),
 			down: (_, reason) => drops.push(reason),
