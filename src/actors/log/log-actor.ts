@@ -36,8 +36,8 @@ export interface BackgroundFsync {
 	readonly bytesMin: number;
 }
 
-/** After an fsync has taken this long, the next one runs in the background. Meanwhile, the thread can apply what other members have committed. */
-const SLOW_FSYNC_SECONDS = 0.01;
+/** After an fsync has taken this long, the next one runs in the background. Meanwhile, the thread can serve reads and apply entries. */
+const SLOW_FSYNC_SECONDS = 0.001;
 
 export class LogActor implements Actor<'log'> {
 	readonly #options: LogActorOptions;

@@ -422,8 +422,8 @@ function backgroundFsyncs(durations: readonly number[], thresholds: BackgroundFs
 	});
 }
 
-test('log actor: background fsync: after an fsync of more than 10 ms, small batches use it too, until the disk is fast again', () => {
-	assert.deepEqual(backgroundFsyncs([0.009, 0.011, 0.05, 0.001, 0.001], { entriesMin: 3, bytesMin: 200 }), [false, false, true, true, false]);
+test('log actor: background fsync: after an fsync of more than 1 ms, small batches use it too, until the disk is fast again', () => {
+	assert.deepEqual(backgroundFsyncs([0.0009, 0.0011, 0.05, 0.0002, 0.0002], { entriesMin: 3, bytesMin: 200 }), [false, false, true, true, false]);
 });
 
 test('log actor: background fsync: an actor with its own thread does not use it on a slow disk', () => {
