@@ -30,6 +30,7 @@ export class Drill {
 
 	async run(steps: readonly Step[]): Promise<void> {
 		await setUp(this);
+		this.site.applyLinks();
 		this.clients.start();
 		await this.operator.until('a client to hold the lock', () => this.clients.lock.grants > 0);
 		for (const step of steps) {

@@ -20,6 +20,8 @@ export interface Shape {
 	readonly startsMixed: boolean;
 	readonly startsAsEtcd: boolean;
 	readonly pace: 'idle' | 'trickling' | 'busy';
+	/** The links between the members, from the end of the setup on. */
+	readonly links: 'good' | 'lossy' | 'thin';
 }
 
 export interface Procedure {
@@ -64,7 +66,7 @@ export function drawPlan(seed: number): { readonly shape: Shape; readonly steps:
 	const drawn = dice.shuffled(PROCEDURES).slice(0, STEPS);
 	// The takeover can only come first.
 	const procedures = drawn.toSorted((a, b) => Number(b.needs?.startsAsEtcd === true) - Number(a.needs?.startsAsEtcd === true));
-	const shape: Shape = {
+	const shape: Omit<Shape, 'links'> = {
 		members: Math.max(dice.pick([1, 1, 3, 3, 3, 3, 5]), ...procedures.map(({ membersMin = 1 }) => membersMin)),
 		placement: dice.pick(['single', 'own']),
 		isSecure: dice.oneIn(3),
@@ -78,7 +80,8 @@ export function drawPlan(seed: number): { readonly shape: Shape; readonly steps:
 		pace: dice.pick(['idle', 'trickling', 'trickling', 'busy']),
 		...Object.assign({}, ...procedures.map(({ needs }) => needs)),
 	};
-	return { shape, steps: procedures.map((procedure) => drawStep(procedure, dice)) };
+	const steps = procedures.map((procedure) => drawStep(procedure, dice));
+	return { shape: { ...shape, links: dice.pick(['good', 'good', 'lossy', 'thin']) }, steps };
 }
 
 function drawStep(procedure: Procedure, dice: Dice): Step {

@@ -5,6 +5,7 @@ import type { ClientTls } from '../../support/clients/client-tls.ts';
 import { KvClient } from '../../support/clients/kv-client.ts';
 import type { Shape } from '../plan.ts';
 import type { Report } from '../report.ts';
+import { degradeLinks } from './links.ts';
 import { Machine } from './machine.ts';
 import { Server } from './server.ts';
 
@@ -24,6 +25,7 @@ export class Site {
 	/** Former members that are switched off, and still have their data. */
 	retired: readonly Server[] = [];
 	readonly #clients = new Map<string, KvClient>();
+	#links: Shape['links'] = 'good';
 
 	constructor(shape: Shape, report: Report) {
 		this.shape = shape;
@@ -62,7 +64,16 @@ export class Site {
 	newServer(): Server {
 		const server = new Server(new Machine(this.servers.length + 1, this.shape.diskMegabytes), this);
 		this.servers.push(server);
+		degradeLinks(server.machine, this.#links);
 		return server;
+	}
+
+	/** Gives the present and future servers the drawn links. */
+	applyLinks(): void {
+		this.#links = this.shape.links;
+		for (const { machine } of this.servers) {
+			degradeLinks(machine, this.#links);
+		}
 	}
 
 	/** Lets the server exit with the codes of a process that does not belong to the cluster. */
