@@ -7,6 +7,7 @@ import { BlockList, createServer, type Server, type Socket, type SocketAddress }
 import { networkOf } from '../base/address-network.ts';
 import type { Logger } from '../protocol/interfaces/logger.ts';
 import { Counts } from '../runtime/shared-limits/replicas.ts';
+import { enableKeepAlive } from './tcp-options.ts';
 
 export interface GateOptions {
 	/** Used in log lines. */
@@ -27,8 +28,6 @@ const SILENT_MAX = 4_096;
 const SILENT_ADMIT_EVERY = 16;
 /** The key in `counts` for the total number of connections. */
 const ALL = 'all';
-
-const KEEP_ALIVE_MILLISECONDS = 60_000;
 
 export class ConnectionGate {
 	readonly #options: GateOptions;
@@ -142,9 +141,9 @@ export class ConnectionGate {
  * Allows half-open connections, as http.Server does: a client may send its request and close its side before the response.
  */
 export function makeGatedServer(gate: ConnectionGate, accept: (socket: Socket) => void): Server {
-	const keepAlive = { keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MILLISECONDS };
-	const server = createServer({ allowHalfOpen: true, noDelay: true, ...keepAlive, blockList: gate.blockList }, (socket) => {
+	const server = createServer({ allowHalfOpen: true, noDelay: true, blockList: gate.blockList }, (socket) => {
 		if (!socket.destroyed) {
+			enableKeepAlive(socket);
 			accept(socket);
 		}
 	});

@@ -5,6 +5,7 @@
 import type { Readable } from 'node:stream';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { Agent, buildConnector, type Dispatcher, Dispatcher1Wrapper, interceptors, ProxyAgent } from 'undici';
+import { enableKeepAlive } from '../tcp-options.ts';
 import type { TrustAnchors } from '../trust/anchors.ts';
 import { anchorsOf, useAnchors, withDialDefaults } from '../trust/dial.ts';
 
@@ -93,10 +94,11 @@ export function makeConnector({
 	anchors,
 	...options
 }: buildConnector.BuildOptions & { readonly anchors: TrustAnchors | null }): buildConnector.connector {
-	const connect = buildConnector({ ...options, allowH2: false, maxCachedSessions: 0 });
+	const connect = buildConnector({ ...options, allowH2: false, maxCachedSessions: 0, keepAlive: false });
 	return (target, done) => {
 		// The connector returns its socket, although its declared type does not.
 		const socket = connect(target, done) as unknown as TLSSocket;
+		socket.once('connect', () => enableKeepAlive(socket));
 		if (target.protocol === 'https:') {
 			useAnchors(socket, anchors, target.servername || (options as ConnectionOptions).servername || target.hostname);
 		}

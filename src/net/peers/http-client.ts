@@ -8,6 +8,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { splitUrl } from '../../config/urls.ts';
 import { type buildConnector, Client, type Dispatcher, makeConnector, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
+import { lowerMinimumRto } from '../tcp-options.ts';
 import { dialOptions, type TlsMaterial } from '../tls/tls-material.ts';
 
 /** TLS configuration for https URLs. Null selects Node's defaults. */
@@ -81,6 +82,7 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 			socket.on('error', () => {});
 			const wrong = Object.entries(request.expected).find(([name, value]) => headers[name] !== value);
 			if (code === 101 && wrong === undefined) {
+				lowerMinimumRto(socket);
 				finish({ ok: true, socket, headers });
 			} else {
 				socket.destroy();

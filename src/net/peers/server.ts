@@ -14,6 +14,7 @@ import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import { RESTORED_STATE_HEADER } from '../../state/members/restored-state.ts';
 import { readBounded } from '../http1/client.ts';
 import type { HttpService } from '../listeners/origin-guard.ts';
+import { lowerMinimumRto } from '../tcp-options.ts';
 import { PEER_PROTOCOL } from './link.ts';
 import { MEMBERS_PATH, membersJson, V2_DISABLED_HEADER, V2_FORWARD_HEADER } from './members-page.ts';
 import { RENEWAL_PATH, type Renew } from './renewals.ts';
@@ -112,6 +113,7 @@ function upgrade(ports: PeerServerPorts, request: IncomingMessage, socket: Duple
 		...ownHeaderLines(ports),
 	];
 	socket.write(`${lines.join('\r\n')}\r\n\r\n`);
+	lowerMinimumRto(socket);
 	ports.stream(stream, head);
 }
 

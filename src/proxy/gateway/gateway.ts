@@ -4,6 +4,7 @@ import { FatalError } from '../../base/exit-codes.ts';
 import { LISTEN_BACKLOG } from '../../base/limits.ts';
 import { dualStackHost } from '../../net/bind-url.ts';
 import { affordableConnections } from '../../net/descriptor-limit.ts';
+import { enableKeepAlive } from '../../net/tcp-options.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { formatAddress, type HostPort, rejectSelfEndpoint } from '../address.ts';
 import type { Target, Targets } from './targets.ts';
@@ -22,12 +23,13 @@ const CONNECT_MILLISECONDS = 5_000;
 const CONNECTIONS_MAX = 262_144;
 /** File descriptors per client: one for the client connection and one for the member connection. */
 const DESCRIPTORS_EACH = 2;
-const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000, noDelay: true, allowHalfOpen: true } as const;
+const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true } as const;
 
 export async function openGateway({ host, port, retryMilliseconds }: GatewayOptions, targets: Targets, logger: Logger): Promise<Gateway> {
 	await rejectSelfEndpoint('gateway', { host, port }, targets.all);
 	const sockets = new Set<Socket>();
 	const track = (socket: Socket): void => {
+		enableKeepAlive(socket);
 		sockets.add(socket);
 		socket.once('close', () => sockets.delete(socket));
 	};
@@ -41,7 +43,7 @@ export async function openGateway({ host, port, retryMilliseconds }: GatewayOpti
 			);
 		}
 	};
-	const server = createServer(KEEP_ALIVE, (client) => {
+	const server = createServer(SOCKET_OPTIONS, (client) => {
 		track(client);
 		client.on('error', () => client.destroy());
 		void dial(targets, note).then((member) => {
@@ -97,7 +99,7 @@ async function dial(targets: Targets, note: (target: Target, reason: string | nu
 /** Resolves to a connected socket or an error message. */
 function reach({ host, port }: HostPort): Promise<Socket | string> {
 	return new Promise((resolve) => {
-		const socket = connect({ host, port, ...KEEP_ALIVE });
+		const socket = connect({ host, port, ...SOCKET_OPTIONS });
 		const timer = setTimeout(() => socket.destroy(new Error(`connection timed out after ${CONNECT_MILLISECONDS} ms`)), CONNECT_MILLISECONDS);
 		socket.once('connect', () => {
 			clearTimeout(timer);

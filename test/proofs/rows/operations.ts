@@ -132,6 +132,22 @@ export const OPERATIONS: ProveGroup = {
 			programs: [CC],
 			release: { minutes: 0.3, placement: 'own' },
 		},
+		'tcp-options': {
+			shows:
+				"sockets have etcd's keepalive, Raft streams have a low minimum RTO unless the operator has set one, and members work if the options are forbidden. Needs root and Linux 6.15",
+			files: ['test/proofs/network/tcp-options.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			programs: [CC],
+			release: { minutes: 0.3, placement: 'own' },
+		},
+		'idle-watches': {
+			shows: 'idle watches of any age get their next event after an outage of 20 s, directly and through each proxy. Needs root',
+			files: ['test/proofs/network/idle-watches.test.ts'],
+			environment: {},
+			inBothPlacements: true,
+			release: { minutes: 1.7, placement: 'own' },
+		},
 		resets: {
 			shows:
 				'ten resets of all peer traffic for 150 ms do not depose the leader, and ten killed leaders are replaced before the election timeout. Needs root',

@@ -2,6 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import { counter, gauge } from '../../../base/metric.ts';
 import { formatMetricsPage } from '../../../base/metric-page.ts';
+import { enableKeepAlive } from '../../../net/tcp-options.ts';
 import { EXIT, Failure } from '../failure.ts';
 import type { MirrorFigures } from './mirror.ts';
 
@@ -12,7 +13,7 @@ export async function serveMetrics(address: string, figures: () => MirrorFigures
 		const text = request.url === '/metrics' ? metricsText(figures()) : isKnown ? '{"health":"true"}\n' : 'not found\n';
 		response.writeHead(isKnown ? 200 : 404, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(text);
 	});
-	server.unref();
+	server.on('connection', enableKeepAlive).unref();
 	await new Promise<void>((resolve, reject) => {
 		// Once the server is listening, errors such as EMFILE affect only one incoming connection and are ignored.
 		server.on('error', (error) => reject(new Failure(EXIT.badArguments, `--listen-metrics-url=${address}: ${error.message}`)));
