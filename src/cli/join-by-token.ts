@@ -12,6 +12,7 @@ import { type Admission, JOIN_PATH, JOINED_FILE, WITH_SECURITY } from '../base/i
 import { reasonOf } from '../base/reason.ts';
 import type { Configured } from '../config/load.ts';
 import { type HttpOptions, type HttpRequest, readPage, sendRequest } from '../net/http1/client.ts';
+import { requireWritableDirectory } from '../storage/data-dir/data-directory.ts';
 import { hasJoined, JOINED_CERTIFICATES, writeJoined } from '../storage/data-dir/joined-file.ts';
 import { IDENTITY_FILE } from '../storage/data-dir/member-identity.ts';
 
@@ -61,6 +62,8 @@ async function fetchInvitation(addresses: string, token: JoinToken, directory: s
 	const problems: string[] = [];
 	for (const address of addresses.split(',').slice(0, ADDRESSES_MAX)) {
 		const url = urlOf(address.trim(), token);
+		// The token works only once, so it must be possible to save the response.
+		requireWritableDirectory(directory);
 		const admission = await redeem(url, token).catch((error: unknown) => {
 			if (error instanceof FatalError) {
 				throw error;

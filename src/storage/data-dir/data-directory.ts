@@ -4,7 +4,7 @@
  * files, nothing is changed until all checks have passed.
  */
 
-import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 import { assert, must } from '../../base/assert.ts';
@@ -13,7 +13,7 @@ import { JOINED_FILE } from '../../base/invitations.ts';
 import { readOnlyHint } from '../../base/reason.ts';
 import type { Logger } from '../../protocol/interfaces/logger.ts';
 import { CLONE_FILES } from '../fs/clone-marker.ts';
-import { asDiskFault, createDirectory, ensureDirectory, isTemporary, removeMatching, replaceFile } from '../fs/durable-files.ts';
+import { asDiskFault, createDirectory, ensureDirectory, isTemporary, removeMatching, replaceFile, temporaryName } from '../fs/durable-files.ts';
 import { isDiskFull } from '../fs/full-disk.ts';
 import { heldPath, holdDirectory, requireInPlace } from '../fs/held-directories.ts';
 import { LOCAL_WAL, WAL_RECORD, walDirectoryOf } from '../wal/files/location.ts';
@@ -27,6 +27,8 @@ import { describeHolder } from './socket-lock.ts';
 import { ETCD_WAL_RECORD, readTakeoverRecord, TAKEOVER_FILE } from './takeover-record.ts';
 import { V2_DISABLED_FILE, V2_FORWARD_FILE } from './v2-default.ts';
 import type { WalPlacement } from './wal-move.ts';
+
+const TEST_WRITE_BYTES = 64 * 2 ** 10;
 
 export interface DataDirectoryOptions {
 	readonly path: string;
@@ -220,6 +222,20 @@ export class DataDirectory {
 		if (problem !== null) {
 			this.warnings.push(`--data-dir=${this.path}: cannot create the file ${ETCD_FOLDER}, which prevents etcd from starting here: ${problem}`);
 		}
+	}
+}
+
+/** Creates the directory, and throws FatalError unless a file can be written there. A full disk passes a check of the permissions. */
+export function requireWritableDirectory(path: string): void {
+	const flag = `--data-dir=${path}`;
+	createUsableDirectory(resolve(path), flag);
+	const file = temporaryName(join(path, IDENTITY_FILE));
+	try {
+		writeFileSync(file, new Uint8Array(TEST_WRITE_BYTES), { flag: 'wx' });
+	} catch (error) {
+		throw asUnusable(error, flag);
+	} finally {
+		rmSync(file, { force: true });
 	}
 }
 

@@ -1,6 +1,7 @@
 /** A join that has failed can be tried again. */
 // Tier: extended
 import assert from 'node:assert/strict';
+import { rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
 import { startCluster } from '../../support/members/cluster.ts';
@@ -21,6 +22,22 @@ test('cluster: join retries: a token stays valid if the leader has just lost its
 	await assert.rejects(member.start(), /could not redeem the token/);
 	follower.resume();
 	await eventually(() => leader.client.put('key', 'value'), { what: 'a quorum' });
+	await cluster.adopt(member);
+	assert.equal(await eventually(() => member.client.get('key'), { what: 'the new member to serve' }), 'value');
+});
+
+test('cluster: join retries: a token stays valid if the data directory is unusable', async (t) => {
+	const cluster = await startCluster(1, OPTIONS);
+	t.after(() => cluster.destroy());
+	const leader = await cluster.leader();
+	await leader.client.put('key', 'value');
+	const addresses = await cluster.address('m2');
+	const urls = ['--peer-urls', addresses.peerUrl, '--client-urls', addresses.clientUrl];
+	const joinArgs = await new MemberCommand(['add', 'm2', '--join', ...urls], { ETCDCTL_ENDPOINTS: leader.clientUrl }).joinArgs();
+	const member = joiningMember(addresses, joinArgs);
+	writeFileSync(addresses.dataDir, '');
+	await assert.rejects(member.start(), /--data-dir=.*: not a directory/);
+	rmSync(addresses.dataDir);
 	await cluster.adopt(member);
 	assert.equal(await eventually(() => member.client.get('key'), { what: 'the new member to serve' }), 'value');
 });

@@ -1,5 +1,5 @@
 /** Runs a member as systemd would with the shipped unit, and judges each exit that the drill did not cause. */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { delay } from '../../support/eventually.ts';
 import type { Release } from '../../support/members/releases.ts';
@@ -56,8 +56,11 @@ export class Service {
 		}
 		const { machine, command, dataDir, release } = this.#unit;
 		this.#report.command(machine.host, `systemctl start quorate # ${release}, as ${this.user}: ${command}`);
-		// On a full disk, the member itself reports the problem.
-		execFileSync('sh', ['-c', `${STATE_DIRECTORY}; true`, machine.remotePath(dataDir)], { stdio: 'ignore' });
+		if (spawnSync('sh', ['-c', STATE_DIRECTORY, machine.remotePath(dataDir)]).status !== 0) {
+			this.#report.comment(`systemd cannot create the state directory on ${machine.host}`);
+			this.#restartLater();
+			return;
+		}
 		const running = machine.spawn(`umask 077; exec ${command}`, { user: this.user, release });
 		this.#running = running;
 		this.#runs.push(running);
@@ -112,8 +115,12 @@ export class Service {
 			}
 		}
 		if (this.isEnabled && exit !== 0 && !this.#setting('RestartPreventExitStatus').split(' ').includes(String(exit))) {
-			this.#restart = setTimeout(() => this.start(), 1_000 * Number(this.#setting('RestartSec')));
+			this.#restartLater();
 		}
+	}
+
+	#restartLater(): void {
+		this.#restart = setTimeout(() => this.start(), 1_000 * Number(this.#setting('RestartSec')));
 	}
 
 	#setting(name: string): string {
