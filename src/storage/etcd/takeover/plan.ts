@@ -1,18 +1,19 @@
 /** Plans the conversion of etcd's WAL. Applied entries are replayed to recover membership and v2 changes. The rest become the new Raft log. */
+
 import type { Index, RequestId, Slot, Term } from '../../../base/brand.ts';
 import { NO_MEMBER } from '../../../base/brand.ts';
-import { FatalError } from '../../../base/exit-codes.ts';
 import { COMMAND_KIND, type CommandKind, encodeCommand, entryKindOf, isCommandKind } from '../../../protocol/command.ts';
 import { encodeEtcdEntry } from '../../../protocol/etcd-entry.ts';
 import { ENTRY_KIND, type EntryId, type HardState } from '../../../raft/state.ts';
 import { decodeAddMember, encodeAddMember } from '../../../state/members/commands.ts';
 import { SLOT_MAX } from '../../../state/members/storage.ts';
 import type { NewEntry, NewLog } from '../new-log.ts';
-import { findSlotCollision, slotOf } from '../wal/slots.ts';
+import { slotOf } from '../wal/slots.ts';
 import { isV2Write, type SharedOptions, translateEntry, v2AuthOf } from '../wal/translate.ts';
 import { NO_OP, type TranslatedEntry } from '../wal/translated-entry.ts';
 import { ETCD_ENTRY } from '../wal/wal.ts';
 import { type Membership, wasAdmitted } from './membership.ts';
+import { checkSlots, checkV2Auth } from './refusals.ts';
 import type { EtcdSource } from './source.ts';
 import { childOf, hasUserKeys, membersOf, removedOf } from './v2-store.ts';
 
@@ -48,7 +49,7 @@ const DIRECT_COMMANDS: ReadonlySet<TranslatedEntry['kind']> = new Set<CommandKin
 /** Throws if an entry cannot be converted. Writes nothing. */
 export function planTakeover(source: EtcdSource, shared: SharedOptions): TakeoverPlan {
 	const { wal, base, store, point, hasV2, updateDirectories, isAheadOfWal } = source;
-	refuseV2Auth(source);
+	checkV2Auth(isV2AuthEnabled(source));
 	const found = wal.entries
 		.filter(({ index }) => index > base && (!isAheadOfWal || index <= point.index))
 		.map((entry) => {
@@ -73,13 +74,9 @@ export function planTakeover(source: EtcdSource, shared: SharedOptions): Takeove
 	return { membership: { ...snapshotMembership(source), index: base }, applied, log, hasV2Keys };
 }
 
-/** Throws if v2 auth is enabled. v2 users are not imported, so the v2 keys would be left unprotected. */
-function refuseV2Auth({ wal, base, store, hasV2 }: EtcdSource): void {
+function isV2AuthEnabled({ wal, base, store, hasV2 }: EtcdSource): boolean {
 	const logged = wal.entries.map((entry) => (entry.index > base ? v2AuthOf(entry) : null)).findLast((isOn) => isOn !== null);
-	if (hasV2 && (logged ?? childOf(childOf(store?.Root ?? null, '2'), 'enabled')?.Value === 'true')) {
-		const advice = 'disable it (ETCDCTL_API=2 etcdctl auth disable), then recreate the users in quorate and enable it again';
-		throw new FatalError('data_dir_unusable', `cannot take over a cluster with v2 authentication enabled: ${advice}`);
-	}
+	return hasV2 && (logged ?? childOf(childOf(store?.Root ?? null, '2'), 'enabled')?.Value === 'true');
 }
 
 function snapshotMembership({ store }: EtcdSource): Membership {
@@ -123,14 +120,10 @@ function toHardState({ wal, point, isAheadOfWal }: EtcdSource): HardState {
 	};
 }
 
-/** Throws if two member IDs hash to the same slot (internal member number). Removed members count too, because old entries may refer to them. */
+/** Removed members count too, because old entries may refer to them. */
 function rejectSlotCollision(source: EtcdSource, meanings: readonly TranslatedEntry[]): void {
 	const { members, removed } = source.isMembershipCurrent ? source.membership : snapshotMembership(source);
 	const known = [...members.map(({ id }) => id), ...removed];
 	const added = meanings.filter(({ kind }) => kind === COMMAND_KIND.add_member).map(({ body }) => decodeAddMember(body).id);
-	const clash = findSlotCollision([...known, ...added]);
-	if (clash !== null) {
-		const advice = 'save a snapshot with etcdctl snapshot save and load it with quorate import';
-		throw new FatalError('data_dir_unusable', `cannot take over: members ${clash.join(' and ')} would get the same internal slot number: ${advice}`);
-	}
+	checkSlots([...known, ...added]);
 }

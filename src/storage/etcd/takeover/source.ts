@@ -6,6 +6,7 @@
  *   the database                                 v3 keys, leases, users and alarms, as of consistent_index; also members, since etcd 3.6
  *   entries after consistent_index               the new member's Raft log; the cluster decides which of them commit
  */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { FatalError } from '../../../base/exit-codes.ts';
@@ -20,6 +21,7 @@ import { ETCD_ENTRY, type EtcdPoint, EtcdWal } from '../wal/wal.ts';
 import { damagedWal } from '../wal/wal-records.ts';
 import { type MemberFolder, walPathOf } from './member-folder.ts';
 import { type Membership, readMembership, wasAdmitted } from './membership.ts';
+import { readStorageVersion } from './refusals.ts';
 import { childOf, readSnapshotFile, type V2Store } from './v2-store.ts';
 
 export interface EtcdSource extends EtcdVersionTraits {
@@ -42,8 +44,6 @@ export interface EtcdSource extends EtcdVersionTraits {
 	close(): void;
 }
 
-/** The highest supported storage version. A later one may use a different layout. */
-const STORAGE_VERSION_MAX = [3, 7] as const;
 /** File names consist of a term (snapshots) or a sequence number (WAL files), followed by an entry index. */
 const SNAPSHOT = /^[0-9a-f]{16}-([0-9a-f]{16})\.snap$/;
 const WAL = /^[0-9a-f]{16}-([0-9a-f]{16})\.wal$/;
@@ -108,11 +108,9 @@ function openDatabase(folder: MemberFolder, name: string): Database {
 	const file = new EtcdSnapshotFile(databaseFile);
 	try {
 		const reader = new BboltFileReader(file);
-		const version = find(reader, 'meta', ETCD_META.storageVersion);
-		const text = version === null ? '' : Buffer.from(version.value).toString();
-		checkStorageVersion(databaseFile, text);
+		const storageVersion = readStorageVersion(reader, databaseFile);
 		const [index, term] = [metaNumber(reader, ETCD_META.consistentIndex), metaNumber(reader, ETCD_META.term)];
-		return { reader, databaseFile, index, term, storageVersion: text, close: () => file.close() };
+		return { reader, databaseFile, index, term, storageVersion, close: () => file.close() };
 	} catch (error) {
 		file.close();
 		throw error;
@@ -122,14 +120,6 @@ function openDatabase(folder: MemberFolder, name: string): Database {
 function metaNumber(reader: BboltFileReader, name: string): number {
 	const found = find(reader, 'meta', name);
 	return found === null || found.value.length !== 8 ? 0 : Number(Buffer.from(found.value).readBigUInt64BE());
-}
-
-function checkStorageVersion(file: string, version: string): void {
-	const [major = 0, minor = 0] = version.split('.').map(Number);
-	const [majorMax, minorMax] = STORAGE_VERSION_MAX;
-	if (major > majorMax || (major === majorMax && minor > minorMax)) {
-		throw new FatalError('data_dir_unusable', `${file}: unsupported storage version ${version}, the highest supported is ${majorMax}.${minorMax}`);
-	}
 }
 
 interface EtcdLog {

@@ -6,8 +6,7 @@ import { CODES } from '../../../base/error-codes.ts';
 import { FatalError } from '../../../base/exit-codes.ts';
 import type { Steps } from '../../../base/jobs/steps.ts';
 import { COMMAND_KIND } from '../../../protocol/command.ts';
-import { readProtoFields } from '../../../protocol/etcdpb/proto-reader.ts';
-import { ALARM, isAlarmKind, raiseAlarm } from '../../../state/alarms/table.ts';
+import { raiseAlarm } from '../../../state/alarms/table.ts';
 import type { AuthData } from '../../../state/auth/operations.ts';
 import { addMember, promoteMember, removeMember, updateMember } from '../../../state/members/changes.ts';
 import { decodeAddMember, decodeMemberId, decodePublish, decodeUpdateMember } from '../../../state/members/commands.ts';
@@ -18,11 +17,11 @@ import { executeV2Sync, hasMoreExpired } from '../../../state/v2/expiry.ts';
 import { decodeV2Request } from '../../../state/v2/request-codec.ts';
 import { mutate } from '../../../state/v2/tree.ts';
 import { importAuth } from '../auth.ts';
-import { damagedPage } from '../bbolt/format.ts';
 import { importStore, type Progress } from '../import.ts';
 import { beginLog } from '../new-log.ts';
 import { FIRST_SLOT_AFTER, slotOf } from '../wal/slots.ts';
 import type { AppliedEntry, TakeoverPlan } from './plan.ts';
+import { readAlarms } from './refusals.ts';
 import type { EtcdSource } from './source.ts';
 import { importV2 } from './v2-import.ts';
 
@@ -105,15 +104,9 @@ function replayApplied(view: WriteView, { index, translated }: AppliedEntry): bo
 	}
 }
 
-/** Each key is an etcdserverpb.AlarmMember: memberID = 1, alarm = 2. */
 function importAlarms(view: WriteView, { reader }: EtcdSource): void {
-	for (const { key, page } of reader.entries('alarm')) {
-		const fields = readProtoFields(key);
-		const kind = Number(fields?.find(({ number }) => number === 2)?.value ?? 0n);
-		if (!isAlarmKind(kind)) {
-			throw damagedPage(page, `unknown alarm type ${kind}, supported types are ${Object.values(ALARM).join(' and ')}`);
-		}
-		raiseAlarm(view, { kind, memberId: fields?.find(({ number }) => number === 1)?.value ?? 0n });
+	for (const alarm of readAlarms(reader)) {
+		raiseAlarm(view, alarm);
 	}
 }
 
