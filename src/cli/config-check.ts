@@ -3,17 +3,16 @@
  * source, in the format of a configuration file. Errors are reported as at startup. The option table is in src/config.
  */
 
-import { handshakeFailures, openCertificates } from '../admin/preflight/certificates.ts';
 import { hasData } from '../admin/preflight/has-data.ts';
 import { withJoinedIfAny } from '../admin/preflight/joined.ts';
+import { checkTlsFiles } from '../admin/preflight/tls-check.ts';
 import { EXIT_CODES } from '../base/exit-codes.ts';
-import { reasonOf } from '../base/reason.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveText } from '../config/effective.ts';
 import { readConfigFile } from '../config/file-on-disk.ts';
-import { loadConfig, type ReadFile } from '../config/load.ts';
+import { resolveLaunchFile } from '../config/launch/resolve.ts';
+import { loadConfig, type ReadFile, toError } from '../config/load.ts';
 import type { Environment } from '../config/read-environment.ts';
-import { SILENT } from '../protocol/interfaces/logger.ts';
 import type { UsageError } from './arguments/command-line.ts';
 import { printOrExit, writeLine } from './fatal-exit.ts';
 
@@ -26,8 +25,11 @@ and the source of each value. Settings received with a join token are included. 
 The output is itself a valid configuration file. As at startup, an error prints one line and exits
 with code 1 (bad value) or 2 (bad flag).
 
+FILE is a YAML configuration file, an environment file such as /etc/default/etcd, or a pod manifest
+such as kubeadm's etcd.yaml.
+
 With TLS, it also tries a handshake with the member's own files, and explains a failure in a warning
-on standard error.
+on standard error. Files that cannot be read on this machine are reported as "not checked".
 `;
 
 /** `argv` holds the arguments after `config`. */
@@ -39,13 +41,9 @@ export async function runConfig(argv: readonly string[]): Promise<void> {
 	}
 }
 
-/** Even unusable files are only a warning, because a configuration is often checked on a machine that lacks the member's keys. */
 export async function tlsWarnings(config: Config): Promise<readonly string[]> {
-	try {
-		return await handshakeFailures(config, await openCertificates(config, SILENT));
-	} catch (error) {
-		return [`a member would not start with these TLS files: ${reasonOf(error)}`];
-	}
+	const { failures, unchecked } = await checkTlsFiles(config);
+	return [...failures, ...unchecked.map((text) => `not checked: ${text}`)];
 }
 
 export function checkConfig(argv: readonly string[], environment: Environment, readFile: ReadFile): ConfigCheck {
@@ -62,7 +60,13 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 	}
 	const [first] = args;
 	const isFile = first !== undefined && !first.startsWith('-');
-	const loaded = loadConfig(isFile ? ['--config-file', first, ...args.slice(1)] : args, environment, readFile, hasData);
+	const resolved = resolveLaunchFile({ argv: isFile ? ['--config-file', ...args] : args, environment }, readFile);
+	if (!resolved.ok) {
+		return toError(resolved.problem);
+	}
+	const { launchFile, ...launch } = resolved.value;
+	// A launch file is that of an existing member, whose data may be on another machine. Debian's file can also leave the name to the unit.
+	const loaded = loadConfig(launch.argv, launch.environment, launch.readFile, launchFile === null ? hasData : () => true);
 	if (loaded.kind === 'error') {
 		return loaded;
 	}
@@ -70,5 +74,6 @@ export function checkConfig(argv: readonly string[], environment: Environment, r
 		return { kind: 'text', text: loaded.kind === 'help' ? USAGE : loaded.text };
 	}
 	const effective = withJoinedIfAny(loaded);
-	return { kind: 'text', text: effectiveText(effective), config: effective.config };
+	const note = launchFile === null ? '' : `# ${launchFile} was read as flags and variables. A member does not accept it as --config-file.\n`;
+	return { kind: 'text', text: effectiveText(effective) + note, config: effective.config };
 }

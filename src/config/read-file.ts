@@ -6,7 +6,7 @@ import { foreignOption } from './options/foreign.ts';
 import { currentName, isOptionName, type OptionName, optionSpec } from './options/table.ts';
 import { badConfig, type ForeignSetting, good, type Result, type Setting, type Settings } from './setting.ts';
 
-const FILE_CHARACTERS_MAX = 2 ** 20;
+export const FILE_CHARACTERS_MAX = 2 ** 20;
 /** How often one anchor may be expanded. The parser's default is 100. */
 const ALIASES_MAX = 1_000;
 /** Options that are comma-separated as flags, and may be lists in a file. */
@@ -22,24 +22,11 @@ export function readFileSettings(path: string, content: string): Result<FileSett
 	if (content.length > FILE_CHARACTERS_MAX) {
 		return badConfig(`--config-file ${path}: the file has ${content.length} characters, the limit is ${FILE_CHARACTERS_MAX}`);
 	}
-	// YAML defines a lone carriage return as a line break, but the parser does not. It would read a CR-only file as a single line.
-	const text = content.replace(/\r(?!\n)/g, '\n');
-	const lineCounter = new LineCounter();
-	// As in etcd, YAML 1.1 merge keys are supported. If a key is repeated, the last value wins.
-	const document = parseDocument(text, { prettyErrors: false, logLevel: 'silent', merge: true, uniqueKeys: false, lineCounter });
-	const error = document.errors[0];
-	if (error !== undefined) {
-		const { line, col } = lineCounter.linePos(error.pos[0]);
-		return badConfig(`--config-file ${path}: invalid YAML: ${error.message.split('\n')[0]} (at line ${line}, column ${col})`);
+	const parsed = parseYaml(content);
+	if (!parsed.ok) {
+		return badConfig(`--config-file ${path}: ${parsed.problem.line}`);
 	}
-	let root: unknown;
-	try {
-		root = document.toJS({ maxAliasCount: ALIASES_MAX });
-		// Throws if an alias is inside its own anchor.
-		JSON.stringify(root);
-	} catch (cause) {
-		return badConfig(`--config-file ${path}: invalid YAML: ${reasonOf(cause).split('\n')[0]}`);
-	}
+	const { root, document, lineCounter } = parsed.value;
 	if (root === null || root === undefined) {
 		return good({ own: [], foreign: [], unknown: [], warnings: [] });
 	}
@@ -48,6 +35,30 @@ export function readFileSettings(path: string, content: string): Result<FileSett
 	}
 	const read = readMap(path, root);
 	return read.ok ? good({ ...read.value, warnings: duplicateKeys(path, document, lineCounter) }) : read;
+}
+
+export function parseYaml(
+	content: string,
+): Result<{ readonly root: unknown; readonly document: Document.Parsed; readonly lineCounter: LineCounter }> {
+	// YAML defines a lone carriage return as a line break, but the parser does not. It would read a CR-only file as a single line.
+	const text = content.replace(/\r(?!\n)/g, '\n');
+	const lineCounter = new LineCounter();
+	// As in etcd, YAML 1.1 merge keys are supported. If a key is repeated, the last value wins.
+	const document = parseDocument(text, { prettyErrors: false, logLevel: 'silent', merge: true, uniqueKeys: false, lineCounter });
+	const error = document.errors[0];
+	if (error !== undefined) {
+		const { line, col } = lineCounter.linePos(error.pos[0]);
+		return badConfig(`invalid YAML: ${error.message.split('\n')[0]} (at line ${line}, column ${col})`);
+	}
+	let root: unknown;
+	try {
+		root = document.toJS({ maxAliasCount: ALIASES_MAX });
+		// Throws if an alias is inside its own anchor.
+		JSON.stringify(root);
+	} catch (cause) {
+		return badConfig(`invalid YAML: ${reasonOf(cause).split('\n')[0]}`);
+	}
+	return good({ root, document, lineCounter });
 }
 
 function duplicateKeys(path: string, document: Document.Parsed, lineCounter: LineCounter): readonly string[] {

@@ -1,0 +1,71 @@
+/**
+ * Parses a file of NAME=value lines, such as Debian's /etc/default/etcd or Kubespray's /etc/etcd.env. It accepts the syntax of both systemd and the
+ * shell, but runs no command. Node's util.parseEnv would cut a value at any #, and skip a malformed line without an error.
+ */
+import type { Environment } from '../read-environment.ts';
+import { badConfig, good, type Result } from '../setting.ts';
+import { type Invocation, isOptionVariable, VALUE_CHARACTERS_MAX } from './invocation.ts';
+
+/** Debian's unit and init script pass this variable to etcd as flags. */
+const FLAGS_VARIABLE = 'DAEMON_ARGS';
+/** A blank line, a comment, a section title, `set -a`, or an export without a value. */
+const IGNORED = /^[ \t]*(?:(?:[#;].*|\[[\w -]+\][ \t]*|set [-+].*|export [\w \t]+))?(?:\n|$)/;
+const NAME = /^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=/;
+/** Text in single quotes, text in double quotes, or one unquoted character. A # starts a comment only after a blank. */
+const PART = String.raw`'[^']*'|"(?:\\[^]|[^"\\])*"|\\[^]|[^'"\\\n#]|(?<![ \t])#`;
+const VALUE = new RegExp(`^((?:${PART})*)(?:(?<=[ \t])#.*)?(?:\n|$)`);
+
+export function isEnvironmentFile(text: string): boolean {
+	return NAME.test(text.split('\n').find((line) => !IGNORED.test(line)) ?? '');
+}
+
+/** As under systemd, the file's variables override the inherited ones. The messages omit the values, because one may be a password. */
+export function readEnvironmentFile(text: string, inherited: Environment): Result<Invocation> {
+	const variables = new Map(Object.entries(inherited));
+	variables.delete(FLAGS_VARIABLE);
+	for (let at = 0; at < text.length; ) {
+		const refuse = (problem: string): Result<never> => badConfig(`line ${text.slice(0, at).split('\n').length}: ${problem}`);
+		const ignored = IGNORED.exec(text.slice(at));
+		if (ignored !== null) {
+			at += ignored[0].length;
+			continue;
+		}
+		const [head = '', name = ''] = NAME.exec(text.slice(at)) ?? [];
+		const found = name === '' ? null : VALUE.exec(text.slice(at + head.length));
+		if (found === null) {
+			return refuse('must be NAME=value, with matching quotes');
+		}
+		const value = evaluate((found[1] ?? '').trim(), variables);
+		if (value === null && (name === FLAGS_VARIABLE || isOptionVariable(name))) {
+			return refuse(`${name} depends on a command or a variable that is unknown here: write its value in single quotes`);
+		}
+		variables.set(name, value ?? undefined);
+		at += head.length + found[0].length;
+	}
+	const flags = variables.get(FLAGS_VARIABLE)?.match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? [];
+	return good({ argv: flags.map((flag) => flag.replace(/(['"])(.*?)\1/gs, '$2')), environment: Object.fromEntries(variables) });
+}
+
+/** Removes quotes and escapes, and replaces references to variables. Returns null if the value cannot be known. */
+function evaluate(raw: string, variables: ReadonlyMap<string, string | undefined>): string | null {
+	let value = '';
+	let quote = '';
+	for (let at = 0; at < raw.length; ) {
+		const [token = '', braced, bare] = (quote === "'" ? /^./s : /^(?:\$\{(\w+)\}|\$(\w+)|\$[({]|\\?.)/s).exec(raw.slice(at)) ?? [];
+		at += token.length;
+		let text: string | undefined = token;
+		if (token === quote || (quote === '' && /^['"]/.test(token))) {
+			quote = quote === '' ? token : '';
+			text = '';
+		} else if (quote !== "'" && /^(?:\$.|`)/.test(token)) {
+			text = variables.get(braced ?? bare ?? '');
+		} else if ((quote === '' ? /^\\./s : /^\\[\n"\\$`]/).test(token)) {
+			text = token.slice(1).replace('\n', '');
+		}
+		if (text === undefined || value.length > VALUE_CHARACTERS_MAX) {
+			return null;
+		}
+		value += text;
+	}
+	return value;
+}

@@ -1,0 +1,20 @@
+/** What a launch file gives to etcd. A launch file is an environment file or a pod manifest: systemd or the kubelet reads it, and etcd does not. */
+import { type Environment, readEnvironment } from '../read-environment.ts';
+
+export interface Invocation {
+	readonly argv: readonly string[];
+	readonly environment: Environment;
+}
+
+/** False for variables such as ETCDCTL_CERT or ETCD_VERSION_TAG, whose values do not matter to a member. */
+export function isOptionVariable(name: string): boolean {
+	return name === 'ETCD_CONFIG_FILE' || optionOfVariable(name) !== null;
+}
+
+export function optionOfVariable(name: string): string | null {
+	const { own, foreign } = readEnvironment({ [name]: 'set' });
+	return own[0]?.name ?? foreign[0]?.option.name ?? null;
+}
+
+/** References to variables can double a value on each line. Linux passes no longer argument or variable to a program. */
+export const VALUE_CHARACTERS_MAX = 128 * 1_024;
