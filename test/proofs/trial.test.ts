@@ -71,9 +71,9 @@ for (const version of ETCD_VERSIONS) {
 
 		test("trial: etcd's clients have no error", () => assert.deepEqual(result.load.errors, {}));
 
-		test('trial: besides logins and status calls, one follower gets one snapshot and one watch', () => {
+		test('trial: besides logins and status calls, one follower gets one member list, one snapshot and one watch', () => {
 			const others = result.calls.map(({ Authenticate: _login, Status: _status, ...rest }) => rest);
-			assert.deepEqual(others, [{ Snapshot: 1, Watch: 1 }, {}]);
+			assert.deepEqual(others, [{ MemberList: 1, Snapshot: 1, Watch: 1 }, {}]);
 		});
 
 		test("trial: the report matches etcd's file, its process and its clients", () => {

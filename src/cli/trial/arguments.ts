@@ -28,11 +28,12 @@ export const TRIAL: CommandSpec = {
        quorate trial SNAPSHOT_FILE [flags] [-- ETCD_FLAGS]
 
 Shows whether quorate would work for an etcd cluster. It copies the data into a temporary member,
-replays etcd's live writes, verifies the copy, and reports its disk space, memory and write latency,
-and anything that would block a migration.
+replays etcd's live writes, and verifies the copy. It reports what would block a migration, and
+whether the cluster would gain anything.
 
 It only reads from etcd. The copy opens no TCP port, and is removed at the end.
-To check etcd's configuration and certificates too, append its flags or its --config-file after --.
+To check etcd's configuration and certificates too, append its flags or --config-file FILE after --.
+FILE is etcd's YAML file, an environment file or kubeadm's manifest. Exported ETCD_* variables count too.
 
 Exit codes: 0 no problem found, 1 the trial could not finish, 2 bad arguments,
 3 the report lists a problem, 128 + N interrupted by signal N.`,

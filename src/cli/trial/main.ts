@@ -12,7 +12,7 @@ import { problemOfSource } from '../../services/migration/source-problems.ts';
 import { usageError } from '../arguments/command-line.ts';
 import { endWithCode, printOrExit } from '../fatal-exit.ts';
 import { readTrialArguments, TRIAL, type TrialArguments } from './arguments.ts';
-import { checkConfiguration } from './blockers.ts';
+import { checkConfiguration } from './configuration.ts';
 import { deferred } from './deferred.ts';
 import { Progress } from './progress.ts';
 import { type Findings, reportOf, textOf } from './report.ts';
@@ -72,7 +72,7 @@ async function readSource({ flags }: TrialArguments): Promise<SourceOptions> {
 /** After a failure, the steps are abandoned instead of canceled, so the caller must end the process. */
 async function inWorkspace(args: TrialArguments, steps: (trial: Trial) => Promise<Findings>): Promise<Findings> {
 	// etcd's flags can have relative paths, and the workspace changes the working directory.
-	const configuration = await checkConfiguration(args.etcdFlags);
+	const configuration = await checkConfiguration({ argv: args.etcdFlags, environment: process.env });
 	const { promise: failure, reject: fail } = deferred<never>();
 	const signals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGQUIT', ...(isOnTerminal() ? (['SIGHUP'] as const) : [])];
 	for (const signal of signals) {

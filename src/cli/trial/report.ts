@@ -1,14 +1,19 @@
 /** The result of a trial, and its text. With --json, the same object is printed, so its fields must remain backward compatible. */
+
 import { sizeText } from '../../admin/ctl/sizes.ts';
 import { showMs, showRate } from '../../clients/status/format.ts';
 import { wrap } from '../../config/help.ts';
 import type { Footprint } from './copy.ts';
 import type { Comparison } from './expected-keys.ts';
+import { overallGain, type Prospect, TOPICS } from './gains.ts';
+import { manualPath } from './manual.ts';
 import type { Latency, LiveWrites } from './measurements.ts';
+import type { Problems } from './problems.ts';
 import { counted } from './progress.ts';
+import type { Conditions } from './source-metrics.ts';
 
-export interface Findings {
-	readonly source: { readonly file: string } | Readonly<Record<'endpoint' | 'version' | 'role', string>>;
+export interface Findings extends Problems {
+	readonly source: { readonly file: string } | Readonly<Record<'endpoint' | 'version' | 'role' | 'product', string>>;
 	readonly placement: string;
 	/** At etcd's revision. */
 	readonly comparison: Comparison & { readonly revision: number };
@@ -17,13 +22,15 @@ export interface Findings {
 	/** Null for a snapshot file. */
 	readonly liveWrites: LiveWrites | null;
 	readonly latency: Latency;
-	readonly blockers: readonly string[];
-	readonly warnings: readonly string[];
-	readonly unchecked: readonly string[];
+	/** Null for a snapshot file. */
+	readonly conditions: Conditions | null;
+	/** Empty unless the source is a running etcd. */
+	readonly prospects: readonly Prospect[];
 }
 
 export interface Report extends Findings {
 	readonly verdict: keyof typeof NEXT_STEPS;
+	readonly gain: Prospect['gain'];
 	readonly notMeasured: readonly string[];
 	readonly nextStep: string;
 }
@@ -34,6 +41,7 @@ const NEXT_STEPS = {
 	behind: 'Repeat the trial on an idle machine with the disk and the cores that quorate would get (docs/how-to/sizing.md).',
 	ok: 'Migrate a staging cluster, in place (docs/how-to/from-etcd.md) or without downtime (docs/how-to/live-migration.md).',
 } as const;
+const WITHOUT_GAIN = "Stay with etcd, or repeat the trial at a busier time. To migrate for quorate's features, see docs/how-to/from-etcd.md.";
 
 const NOT_MEASURED = [
 	"Replication: one local member's latency is not comparable with a cluster's.",
@@ -46,7 +54,20 @@ const KEY_CHARACTERS_MAX = 80;
 
 export function reportOf(findings: Findings): Report {
 	const verdict = verdictOf(findings);
-	return { verdict, ...findings, notMeasured: NOT_MEASURED, nextStep: NEXT_STEPS[verdict] };
+	const gain = overallGain(findings.prospects);
+	const nextStep = nextStepOf({ ...findings, verdict, gain }).replace(/docs\/\S+\.md/g, manualPath);
+	return { verdict, gain, ...findings, notMeasured: NOT_MEASURED, nextStep };
+}
+
+function nextStepOf({ verdict, gain, source }: Pick<Report, 'verdict' | 'gain' | 'source'>): string {
+	if (verdict === 'ok' && productOf(source) === 'quorate') {
+		return 'This source already runs quorate. Repeat the trial with the client URLs of an etcd cluster.';
+	}
+	return verdict === 'ok' && gain === 'none' ? WITHOUT_GAIN : NEXT_STEPS[verdict];
+}
+
+function productOf(source: Findings['source']): string {
+	return 'file' in source ? 'etcd' : source.product;
 }
 
 function verdictOf({ comparison, blockers, liveWrites }: Findings): Report['verdict'] {
@@ -61,24 +82,42 @@ function verdictOf({ comparison, blockers, liveWrites }: Findings): Report['verd
 
 export function textOf(report: Report): string {
 	const { source, etcd, quorate, blockers } = report;
+	const isEtcd = productOf(source) === 'etcd';
 	const sizes = (field: keyof Footprint): readonly string[] => [etcd[field], quorate[field]].map((bytes) => (bytes === null ? '?' : sizeText(bytes)));
 	return [
-		item('Source', ['file' in source ? source.file : `etcd ${source.version} at ${source.endpoint} (${source.role})`]),
+		item('Source', ['file' in source ? source.file : `${isEtcd ? `etcd ${source.version}` : 'quorate'} at ${source.endpoint} (${source.role})`]),
+		item('Blockers', blockers.length === 0 ? ['none found'] : blockers),
+		item('Gain', [gainLine(report)]),
 		item('Copy', comparisonLines(report)),
 		item('Live writes', [liveWritesLine(report.liveWrites)]),
 		item('Write latency', [latencyLine(report)]),
 		'\n',
-		tableRow('', ['etcd', 'quorate']),
+		tableRow('', isEtcd ? ['etcd', 'quorate'] : ['source', 'copy']),
 		tableRow('Database file', sizes('fileBytes')),
 		tableRow('  in use', sizes('usedBytes')),
-		tableRow('Memory', [...sizes('memoryBytes'), '   without the page cache']),
+		tableRow('Memory', [...sizes('memoryBytes'), '   anonymous memory, without the page cache']),
 		'\n',
-		item('Blockers', blockers.length === 0 ? ['none found'] : blockers),
+		...report.prospects.map(({ topic, text }) => item(TOPICS[topic].label, [text])),
+		report.prospects.length === 0 ? '' : '\n',
 		item('Warnings', report.warnings),
 		item('Not checked', report.unchecked),
 		item('Not measured', report.notMeasured),
 		item('Next step', [report.nextStep]),
 	].join('');
+}
+
+function gainLine({ gain, prospects }: Report): string {
+	if (gain === 'none') {
+		return 'none: at this load, this cluster would gain nothing in speed or space';
+	}
+	if (gain === 'unknown') {
+		return 'unknown: that needs all the metrics of a running etcd';
+	}
+	const lists = ['likely', 'possible'].flatMap((level) => {
+		const subjects = prospects.filter((each) => each.gain === level).map(({ topic }) => TOPICS[topic].subject);
+		return subjects.length === 0 ? [] : [`${level} in ${subjects.join(', ')}`];
+	});
+	return lists.join('; ');
 }
 
 function comparisonLines({ comparison: { keys, differences, examples, revision } }: Report): readonly string[] {

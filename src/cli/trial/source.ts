@@ -1,17 +1,20 @@
 /**
- * The only part of a trial that contacts etcd. Besides the login, it calls Status, Snapshot and Watch, and reads /metrics and the top level of
- * /v2/keys. It must never write, and never request a hash or a range, because those pause etcd.
+ * The only part of a trial that contacts etcd's client port. Besides the login, it calls Status, MemberList, Snapshot and Watch, and reads /metrics,
+ * /v2/auth/enable and the top level of /v2/keys. It must never write, and never request a hash or a range, because those pause etcd.
  */
+
 import { isDeletion } from '../../admin/ctl/resumable-watch.ts';
-import { readSamples, totalOf } from '../../clients/status/metric-lines.ts';
+import { parseObject } from '../../base/json.ts';
 import { etcdserverpb as pb } from '../../protocol/etcdpb/generated/messages.js';
 import { hexFromLong, longFromNumber } from '../../protocol/etcdpb/long-id.ts';
 import { type DownloadProgress, saveSnapshot } from '../../services/migration/snapshot.ts';
-import { SourceClient, type SourceOptions } from '../../services/migration/source.ts';
+import { type ListedMember, SourceClient, type SourceOptions } from '../../services/migration/source.ts';
 import { explainSourceError } from '../../services/migration/source-problems.ts';
-import { type Responder, surveySource } from '../../services/migration/survey.ts';
+import { mayHaveV2, type Responder, surveySource } from '../../services/migration/survey.ts';
 import { type Fragment, fragmentsOf } from '../../services/migration/watch-fragments.ts';
 import { type Change, changeOf } from './change.ts';
+import type { Problems } from './problems.ts';
+import { readSourceMetrics, type SourceMetrics } from './source-metrics.ts';
 
 export interface MemberStatus extends Responder {
 	readonly clusterId: string;
@@ -21,19 +24,6 @@ export interface MemberStatus extends Responder {
 	readonly usedBytes: number;
 	/** Includes the alarms. */
 	readonly errors: readonly string[];
-}
-
-/** A figure is null if the member does not report it. */
-export interface SourceMetrics {
-	/** The memory of the Go runtime. Unlike the resident size, it excludes the cached pages of the database. */
-	readonly memoryBytes: number | null;
-	readonly quotaBytes: number | null;
-	readonly compactRevision: number | null;
-}
-
-export interface Survey {
-	readonly obstacles: readonly string[];
-	readonly unchecked: readonly string[];
 }
 
 const STATUS_MILLISECONDS = 15_000;
@@ -79,20 +69,37 @@ export class TrialSource {
 
 	async metrics(): Promise<SourceMetrics> {
 		const page = await this.#client.page(this.member.endpoint, '/metrics');
-		const samples = readSamples(page?.status === 200 ? page.text.split('\n') : []);
-		const read = (name: string): number => totalOf(samples, name);
-		return {
-			memoryBytes: read('go_memstats_sys_bytes') - read('go_memstats_heap_released_bytes') || null,
-			quotaBytes: read('etcd_server_quota_backend_bytes') || null,
-			compactRevision: read('etcd_debugging_mvcc_compact_revision') || null,
-		};
+		return readSourceMetrics(page?.status === 200 ? page.text : '', Date.now());
 	}
 
-	/** Runs the checks of a live migration that need only pages. */
-	async survey(isAuthEnabled: boolean): Promise<Survey> {
+	/** The list is empty if etcd does not return it. */
+	members(): Promise<readonly ListedMember[]> {
+		return this.#client.members().catch(() => []);
+	}
+
+	/** Returns null if that is unknown. The setting remains in etcd's files while the v2 API is turned off. */
+	async isV2AuthEnabled(): Promise<boolean | null> {
+		const pages = await Promise.all(this.#responders.filter(mayHaveV2).map(({ endpoint }) => this.#client.page(endpoint, '/v2/auth/enable')));
+		const states = pages.map((page) => parseObject(page?.text ?? '')?.['enabled']);
+		return pages.length === 0 ? false : (states.find((state) => typeof state === 'boolean') ?? null);
+	}
+
+	/** Runs the checks of a live migration that need only pages. Unlike a migration, a trial need not be given all members, so a missing one is no blocker. */
+	async survey(isAuthEnabled: boolean, members: readonly ListedMember[]): Promise<Problems> {
 		const options = { responders: this.#responders, voters: [], discardsV2: false, isAuthEnabled, allowsAuthBypass: false };
-		const { obstacles, unchecked } = await surveySource(this.#client, options);
-		return { obstacles, unchecked: [...this.#silent.map((url) => `etcd at ${url}, because it does not respond`), ...unchecked] };
+		const { obstacles, unchecked, sourceWatchers } = await surveySource(this.#client, options);
+		const missing = members.filter(({ id, isLearner }) => !isLearner && !this.#responders.some(({ memberId }) => memberId === id));
+		const watching = `for a live migration: clients watch etcd (open streams: ${sourceWatchers}), and must move to quorate before the cutover`;
+		return {
+			blockers: obstacles.map((obstacle) => `for a live migration: ${obstacle}`),
+			warnings: sourceWatchers > 0 ? [watching] : [],
+			unchecked: [
+				...this.#silent.map((url) => `etcd at ${url}, because it does not respond`),
+				...(members.length === 0 ? ["etcd's other members and its peer URLs, because it did not list them"] : []),
+				...missing.map(({ id, name }) => `etcd's member ${name || id}, which a live migration must reach, because it responds at no URL in --source`),
+				...unchecked,
+			],
+		};
 	}
 
 	saveSnapshot(path: string, progress: DownloadProgress): Promise<void> {

@@ -45,6 +45,11 @@ export interface SourceMember {
 	readonly name: string;
 }
 
+export interface ListedMember extends SourceMember {
+	readonly isLearner: boolean;
+	readonly peerUrls: readonly string[];
+}
+
 /** The source is not the cluster, or does not have the history, that this store was copied from. The migration cannot continue. */
 export class Diverged extends Error {}
 
@@ -149,11 +154,18 @@ export class SourceClient {
 		return { endpoint: this.endpoint, bytesInUse: dbSizeInUse.toNumber(), isLeader: hexFromLong(leader) === memberId, memberId, version };
 	}
 
-	async voters(): Promise<readonly SourceMember[]> {
+	async members(): Promise<readonly ListedMember[]> {
 		const { members } = await this.call('Cluster/MemberList', pb.MemberListRequest.encode({}), pb.MemberListResponse);
-		return members
-			.filter(({ isLearner }) => isLearner !== true)
-			.map(({ ID, name }) => ({ id: hexFromLong(ID ?? longFromNumber(0)), name: name ?? '' }));
+		return members.map(({ ID, name, isLearner, peerURLs }) => ({
+			id: hexFromLong(ID ?? longFromNumber(0)),
+			name: name ?? '',
+			isLearner: isLearner === true,
+			peerUrls: peerURLs ?? [],
+		}));
+	}
+
+	async voters(): Promise<readonly SourceMember[]> {
+		return (await this.members()).filter(({ isLearner }) => !isLearner);
 	}
 
 	/** A `revision` of 0 means the member's current revision. */

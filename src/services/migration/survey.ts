@@ -61,12 +61,16 @@ export function authBypassOf(responders: readonly Responder[], unknown: readonly
 	return affected.length === 0 ? '' : `the fence turns off etcd's authorization (${affected.join(', ')}), so that any client can become root there`;
 }
 
+export function mayHaveV2({ version }: Responder): boolean {
+	return !isAtLeast(version, MODERN);
+}
+
 /** Checks for v2 keys. All members have the same keys, so one listing is enough. A 404 means that the member does not serve the v2 API. */
 export async function surveyV2(
 	source: Pages,
 	responders: readonly Responder[],
 ): Promise<{ readonly obstacles: readonly string[]; readonly unchecked: readonly string[] }> {
-	const old = responders.filter(({ version }) => !isAtLeast(version, MODERN));
+	const old = responders.filter(mayHaveV2);
 	const pages = await Promise.all(old.map(({ endpoint }) => source.page(endpoint, '/v2/keys/')));
 	if (pages.some((page) => page?.status === 401 || page?.status === 403)) {
 		return { obstacles: [`etcd serves the v2 API, but does not allow its keys to be listed: ${V2_ADVICE}`], unchecked: [] };

@@ -62,7 +62,7 @@ test("trial: etcd gets only the listed calls, and its files are safe from etcd's
 	const walDirectory = makeTempDirectory('wal');
 	const { output } = await runTrial(0, [source, '--duration=1s'], { env: { ETCD_DATA_DIR: etcd.dataDir, ETCD_WAL_DIR: walDirectory } });
 	const { Status: _, ...calls } = callsBetween(before, await metrics());
-	assert.deepEqual(calls, { Snapshot: 1, Watch: 1 });
+	assert.deepEqual(calls, { MemberList: 1, Snapshot: 1, Watch: 1 });
 	assert.equal((await etcd.client.status()).raftIndex, raftIndex);
 	assert.deepEqual([readdirSync(etcd.dataDir), readdirSync(walDirectory)], [['member'], []]);
 	assert.match(output, /^Copy +equal: 2 keys at revision 3$/m);

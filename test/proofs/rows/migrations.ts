@@ -24,6 +24,7 @@ export const MIGRATIONS: ProveGroup = {
 			...withParts({
 				'trial-mix': ['test/proofs/trial.test.ts'],
 				'trial-faults': ['test/cluster/from-etcd/trial.test.ts'],
+				'trial-blockers': ['test/proofs/trial-blockers.test.ts'],
 				'bench-target': ['test/proofs/bench-target.test.ts'],
 			}),
 			// Debian's etcd 3.4.23 sends progress notifications ahead of events, which the mix's watchers reject.

@@ -1,21 +1,10 @@
-/** Finds what in etcd's configuration and data would keep quorate from replacing it. */
+/** Compares etcd's data with the limits that quorate would have. */
 import { sizeText } from '../../admin/ctl/sizes.ts';
 import { QUOTA_BYTES_DEFAULT } from '../../config/check.ts';
 import type { Config } from '../../config/config.ts';
-import { readConfigFile } from '../../config/file-on-disk.ts';
-import { loadConfig } from '../../config/load.ts';
 import { LIMIT_OPTIONS } from '../../config/options/limit.ts';
-import { tlsWarnings } from '../config-check.ts';
 import { REQUEST_BYTES_MAX } from './copy.ts';
 import type { LargestRequest } from './largest-request.ts';
-
-export interface ConfigurationCheck {
-	/** Null if etcd's flags were not given, or are invalid. */
-	readonly config: Config | null;
-	readonly blockers: readonly string[];
-	readonly warnings: readonly string[];
-	readonly unchecked: readonly string[];
-}
 
 export interface DataSizes {
 	readonly largest: LargestRequest;
@@ -23,19 +12,6 @@ export interface DataSizes {
 	readonly usedBytes: number;
 	/** From etcd's metrics. */
 	readonly quotaBytes: number | null;
-}
-
-/** Like `quorate config check`, this only reads files. The temporary member never gets these flags. */
-export async function checkConfiguration(etcdFlags: readonly string[]): Promise<ConfigurationCheck> {
-	const nothing = { config: null, blockers: [], warnings: [], unchecked: [] };
-	const loaded = etcdFlags.length === 0 ? null : loadConfig(etcdFlags, {}, readConfigFile, () => true);
-	if (loaded?.kind === 'error') {
-		return { ...nothing, blockers: [`etcd's configuration: ${loaded.line.replace(/^quorate: /, '')}`] };
-	}
-	if (loaded?.kind !== 'serve') {
-		return { ...nothing, unchecked: ["etcd's configuration and peer certificates: append -- and etcd's flags"] };
-	}
-	return { ...nothing, config: loaded.config, blockers: await tlsWarnings(loaded.config), warnings: loaded.warnings };
 }
 
 export function sizeBlockers({ largest, usedBytes, quotaBytes }: DataSizes, config: Config | null): readonly string[] {

@@ -1,0 +1,61 @@
+/** Checks etcd's configuration as a member would at its start. This only reads files, and the temporary member never gets the configuration. */
+import { checkTlsFiles, type TlsCheck } from '../../admin/preflight/tls-check.ts';
+import { variablesWith } from '../../base/arguments/variables.ts';
+import type { Config } from '../../config/config.ts';
+import { readConfigFile } from '../../config/file-on-disk.ts';
+import { type Invocation, isOptionVariable, optionOfVariable } from '../../config/launch/invocation.ts';
+import { resolveLaunchFile } from '../../config/launch/resolve.ts';
+import { loadConfig, type ReadFile } from '../../config/load.ts';
+import type { Environment } from '../../config/read-environment.ts';
+import { readFlags } from '../../config/read-flags.ts';
+import { combine, type Problems } from './problems.ts';
+
+export interface ConfigurationCheck extends Problems, Pick<TlsCheck, 'peerTls'> {
+	/** Null if etcd's configuration was not given, or is invalid. */
+	readonly config: Config | null;
+}
+
+const NOT_GIVEN = "etcd's configuration and peer certificates: append -- and etcd's flags, or -- --config-file FILE";
+const ONLY_VARIABLES = "etcd's flags, because only the exported ETCD_* variables were given: append -- and any flags";
+
+export async function checkConfiguration(given: Invocation): Promise<ConfigurationCheck> {
+	const exported = exportedVariables(given);
+	if (given.argv.length === 0 && variablesWith(['ETCD_'], exported).length === 0) {
+		return withoutConfig({ unchecked: [NOT_GIVEN] });
+	}
+	let isUnreadable = false;
+	const readFile: ReadFile = (path) => {
+		const file = readConfigFile(path);
+		isUnreadable ||= !file.ok;
+		return file;
+	};
+	const resolved = resolveLaunchFile({ argv: given.argv, environment: exported }, readFile);
+	if (!resolved.ok) {
+		return withoutConfig({ unchecked: [`etcd's configuration: ${resolved.problem.line}`] });
+	}
+	const loaded = loadConfig(resolved.value.argv, resolved.value.environment, resolved.value.readFile, () => true);
+	if (loaded.kind === 'error') {
+		const lines = [`etcd's configuration: ${loaded.line.replace(/^quorate: /, '')}`];
+		return withoutConfig(isUnreadable ? { unchecked: lines } : { blockers: lines });
+	}
+	if (loaded.kind !== 'serve') {
+		return withoutConfig({ unchecked: [NOT_GIVEN] });
+	}
+	const { config, warnings } = loaded;
+	const { failures, unchecked, peerTls } = await checkTlsFiles(config);
+	const advised = unchecked.map((text) => `${text}: run quorate config check on that member's machine`);
+	return { config, peerTls, blockers: failures, warnings, unchecked: [...(given.argv.length === 0 ? [ONLY_VARIABLES] : []), ...advised] };
+}
+
+function withoutConfig(problems: Partial<Problems>): ConfigurationCheck {
+	return { ...combine(problems), config: null, peerTls: null };
+}
+
+/** Omits the variables that cannot be part of a running etcd's configuration: those of other programs, and those that conflict with its flags. */
+function exportedVariables({ argv, environment }: Invocation): Environment {
+	const flags = readFlags(argv);
+	const options = flags.ok ? [...flags.value.own, ...flags.value.foreign.map(({ option }) => option)].map(({ name }): string => name) : [];
+	const isKept = (name: string): boolean =>
+		name.startsWith('ETCD_') ? isOptionVariable(name) && !options.includes(optionOfVariable(name) ?? '') : !name.startsWith('QUORATE_');
+	return Object.fromEntries(Object.entries(environment).filter(([name]) => isKept(name)));
+}
