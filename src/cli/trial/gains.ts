@@ -83,7 +83,7 @@ function judgeCommit({ commitP99Milliseconds: p99, writesPerSecond }: Evidence):
 }
 
 function ifQuiet(figure: string, writesPerSecond: number): Judgment | null {
-	const text = `${figure}. No gain: that is slow, but quorate helps only from about ${BUSY_WRITES_PER_SECOND} writes per second.`;
+	const text = `${figure}. No gain: that is slow, but a gain has been measured only from about ${BUSY_WRITES_PER_SECOND} writes per second.`;
 	return writesPerSecond < BUSY_WRITES_PER_SECOND ? { gain: 'none', text } : null;
 }
 
@@ -100,9 +100,9 @@ function judgeElections({ members, leaderChanges, uptimeSeconds }: Evidence): Ju
 
 function judgePeerRtt({ members, peerRttMilliseconds: rtt }: Evidence): Judgment {
 	if (members === 1 || rtt === null) {
-		return members === 1 ? ALONE : UNKNOWN;
+		return members === 1 ? ALONE : { gain: 'unknown', text: 'unknown, because that needs the metrics of a member that has run for five minutes' };
 	}
-	const figure = `about ${showRoughly(rtt)} to the most distant member`;
+	const figure = `between ${showRoughly(rtt)} and ${showRoughly(2 * rtt)} to the most distant member`;
 	if (rtt < RTT_MILLISECONDS.possible) {
 		return { gain: 'none', text: `${figure}. No gain: the members are close together.` };
 	}

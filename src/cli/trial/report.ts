@@ -111,7 +111,7 @@ function gainLine({ gain, prospects }: Report): string {
 		return 'none: at this load, this cluster would gain nothing in speed or space';
 	}
 	if (gain === 'unknown') {
-		return 'unknown: that needs all the metrics of a running etcd';
+		return prospects.length === 0 ? 'unknown, because that needs a running etcd' : 'none found, but some of the figures below are unknown';
 	}
 	const lists = ['likely', 'possible'].flatMap((level) => {
 		const subjects = prospects.filter((each) => each.gain === level).map(({ topic }) => TOPICS[topic].subject);

@@ -31,7 +31,7 @@ export const MIGRATIONS: ProveGroup = {
 			environment: { ETCD_VERSIONS: '3.4.34,3.7.4', MEGABYTES: '1000', QUORATE_DIST: '1' },
 			inBothPlacements: true,
 			programs: [GO],
-			release: { minutes: 7, isOptional: true, placement: 'own' },
+			release: { minutes: 8, isOptional: true, placement: 'own' },
 		},
 		'snapshot-roundtrip': {
 			shows: "a million keys are exported to Debian's etcd and imported again: hashes match; reports time and memory",

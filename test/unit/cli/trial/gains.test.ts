@@ -42,11 +42,18 @@ test('trial: gains: without metrics, the gain is unknown instead of none', () =>
 	assert.equal(overallGain(prospectsOf({ ...HEALTHY, ...readSourceMetrics('', 0).conditions })), 'unknown');
 });
 
-test('trial: gains: the RTT is the median of the most distant peer', () => {
+/** Each peer has the cumulative counts of the buckets up to 16, 32 and 64 ms. */
+function rttOf(...peers: readonly (readonly number[])[]): number | null {
 	const name = 'etcd_network_peer_round_trip_time_seconds';
-	const peer = (id, counts) => [
-		...['0.016', '0.032', '+Inf'].map((le, i) => `${name}_bucket{To="${id}",le="${le}"} ${counts[i]}`),
-		`${name}_count{To="${id}"} 10`,
-	];
-	assert.equal(readSourceMetrics([...peer('a', [10, 10, 10]), ...peer('b', [1, 9, 10])].join('\n'), 0).conditions.peerRttMilliseconds, 24);
+	const lines = peers.flatMap((counts, id) => [
+		...counts.map((count, i) => `${name}_bucket{To="${id}",le="${0.016 * 2 ** i}"} ${count}`),
+		`${name}_count{To="${id}"} ${counts.at(-1)}`,
+	]);
+	return readSourceMetrics(lines.join('\n'), 0).conditions.peerRttMilliseconds;
+}
+
+test('trial: gains: the RTT is that of the most distant peer, without the probes that include a handshake', () => {
+	assert.equal(rttOf([200, 200, 200], [0, 90, 200]), 16);
 });
+
+test('trial: gains: the first probes after a start give no RTT', () => assert.equal(rttOf([0, 0, 4]), null));
