@@ -23,7 +23,7 @@ spec:
   selector: { app.kubernetes.io/name: quorate }
   ports:
     - { name: client, port: 2379 }
-    - { name: peer, port: 2380 }
+    - { name: peer, port: 2380, appProtocol: tcp }
     - { name: metrics, port: 2381 }
 ---
 # A quorum needs two of the three members, so only one may be evicted at a time.

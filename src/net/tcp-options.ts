@@ -60,6 +60,7 @@ export function enableKeepAlive(socket: Socket): void {
 
 /**
  * Makes a lost packet cost 20 ms instead of 200. Call it at both ends, because the option also limits how long an end delays its ACKs.
+ * Jitter still raises the RTO (tcp_rtt_estimator), and the time until the kernel gives up does not change (retransmits_timed_out).
  * A socket inherits the sysctl net.ipv4.tcp_rto_min_us, so any value but the default is the operator's. A route's rto_min overrides the option.
  */
 export function lowerMinimumRto(socket: Duplex): void {

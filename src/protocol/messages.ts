@@ -15,6 +15,7 @@ import type { Witness } from '../raft/witnesses.ts';
 import type { FolderTotal } from '../state/usage/folder-totals.ts';
 import type { DefragmentFailure } from './defragment-messages.ts';
 import type { LeaderPlacementView } from './placement-view.ts';
+import type { TcpStats } from './tcp-stats.ts';
 
 /** Consecutive log entries, as parallel arrays. Entry i has index first + i. */
 export interface EntryColumns {
@@ -518,6 +519,8 @@ export interface LatencyStats {
 	readonly reverse?: { readonly dialError: string; readonly advertised: string };
 	/** Present if a clone of the peer was rejected in the last hour. `remote` is its address. */
 	readonly clone?: { readonly remote: string; readonly ageMilliseconds: number };
+	/** Absent if the system does not report it. */
+	readonly tcp?: TcpStats;
 }
 
 /** A time series of RTTs in milliseconds, one value per step, oldest first. The value is null if no probe was answered during the step. */

@@ -6,6 +6,7 @@ import type { Socket } from 'node:net';
 import type { Duplex, Readable } from 'node:stream';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { splitUrl } from '../../config/urls.ts';
+import { UPGRADE_REFUSED, UPGRADE_REMEDY } from '../../protocol/upgrade-refusal.ts';
 import { type buildConnector, Client, type Dispatcher, makeConnector, Pool } from '../http1/client.ts';
 import { lookupPeer } from '../lookups.ts';
 import { lowerMinimumRto } from '../tcp-options.ts';
@@ -42,6 +43,8 @@ interface Endpoint {
 	readonly target: { readonly hostname: string; readonly host: string } | null;
 }
 
+/** From this status on, a proxy reports that it cannot reach the member. */
+const BAD_GATEWAY = 502;
 const REASON_CHARACTERS_MAX = 200;
 const RESPONSE_BYTES_MAX = 256 * 1024;
 /** ConnectionPool's limits on the number of peers and on the connections per peer. */
@@ -75,6 +78,9 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 	};
 	let status: number | null = null;
 	let response = '';
+	let isUpgradeRefused = false;
+	const explain = (): string =>
+		isUpgradeRefused ? `${firstLine(response).trim()} (${UPGRADE_REFUSED}: ${UPGRADE_REMEDY})`.trim() : firstLine(response);
 	const options = { path: request.path, method: 'GET' as const, headers: headersOf(request), upgrade: protocol };
 	client.dispatch(options, {
 		onRequestStart() {},
@@ -89,17 +95,19 @@ export function dialUpgrade(request: PeerRequest, protocol: string, done: (resul
 				finish({ ok: false, status: code, reason: `response from an unexpected peer: ${wrong?.[0]} is ${headers[wrong?.[0] ?? '']}` });
 			}
 		},
-		onResponseStart(_controller, code) {
+		onResponseStart(_controller, code, headers) {
 			status = code;
+			// A member sets this header whenever it refuses an upgrade. If a proxy has removed the upgrade, the member responds with a plain 404.
+			isUpgradeRefused = headers['x-server-version'] === undefined && code < BAD_GATEWAY;
 		},
 		onResponseData(_controller, chunk) {
 			response = (response + chunk.toString('latin1')).slice(0, REASON_CHARACTERS_MAX);
 		},
 		onResponseEnd() {
-			finish({ ok: false, status, reason: firstLine(response) });
+			finish({ ok: false, status, reason: explain() });
 		},
 		onResponseError(_controller, error) {
-			finish({ ok: false, status, reason: status === null ? describe(error) : firstLine(response) });
+			finish({ ok: false, status, reason: status === null ? describe(error) : explain() });
 		},
 	});
 	return () => {

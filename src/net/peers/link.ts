@@ -134,6 +134,10 @@ export class PeerLink {
 		return this.#state.kind === 'up' ? this.#state.connection : null;
 	}
 
+	get socket(): Duplex | null {
+		return this.#state.kind === 'up' ? this.#state.socket : null;
+	}
+
 	get isReversed(): boolean {
 		return this.connection?.url === null;
 	}

@@ -36,6 +36,7 @@ import { recentRttMetrics } from './rtt-stats.ts';
 import { type PeerServerPorts, SNAPSHOT_PATH, type StreamRequest, servePeers } from './server.ts';
 import { SnapshotReceiver } from './snapshots/receiver.ts';
 import { OutgoingTransfer } from './snapshots/sender.ts';
+import { tcpMetrics } from './tcp-stats.ts';
 import { PeerTraffic, type Traffic } from './traffic.ts';
 
 export interface PeerNetworkOptions extends PeerListenOptions, RosterOptions {
@@ -307,8 +308,8 @@ class UndiciPeerLinks implements PeerLinks {
 
 	metrics(): readonly Metric[] {
 		const active = [...this.#peers.values()].filter(({ isUp }) => isUp);
-		const rtts = recentRttMetrics([...this.#peers.values()].map((peer) => peer.figures()));
-		return [...this.#traffic.metrics(active.map(({ address }) => address.id)), rtts];
+		const figures = [...this.#peers.values()].map((peer) => peer.figures());
+		return [...this.#traffic.metrics(active.map(({ address }) => address.id)), recentRttMetrics(figures), ...tcpMetrics(figures)];
 	}
 
 	discardSnapshot(path: string): void {

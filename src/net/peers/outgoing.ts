@@ -7,6 +7,7 @@ import type { LatencyStats, PeerCall, RttHistory } from '../../protocol/messages
 import { CHANNEL, type Channel } from '../../protocol/messages.ts';
 import type { PeerFeatures } from '../../raft/input.ts';
 import { updateCommandFor } from '../../state/members/moved.ts';
+import { tcpInfoOf } from '../tcp-options.ts';
 import { cloneRefusalFor, PeerAdmission, type ProcessId } from './admission.ts';
 import { ConnectionPool, fetchText, type PeerRequest } from './http-client.ts';
 import { ADVERTISED_HEADER, type LinkConnection, PeerLink, processIdOf } from './link.ts';
@@ -15,6 +16,7 @@ import { ReverseSockets } from './reverse/sockets.ts';
 import { RttHistoryRecorder } from './rtt-history.ts';
 import { HourRtts, RecentRtts } from './rtt-stats.ts';
 import { STREAM_PATHS, type StreamRequest } from './server.ts';
+import { TcpMeter } from './tcp-stats.ts';
 import type { PeerTiming } from './timing.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -62,6 +64,7 @@ export class OutgoingPeer {
 	/** The last logged failure per channel, so that repeats are not logged. */
 	readonly #logged = new Map<Channel, string>();
 	readonly #latency = new LatencyMeter();
+	readonly #tcp = new TcpMeter(tcpInfoOf);
 	/** RTTs of the control link, which carries the heartbeats. */
 	readonly #recent = new RecentRtts();
 	readonly #hour: HourRtts;
@@ -93,6 +96,7 @@ export class OutgoingPeer {
 	}
 
 	check(): void {
+		this.#tcp.maybeSample(performance.now(), [this.#control.socket, this.#bulk.socket]);
 		this.#control.check();
 		this.#bulk.check();
 	}
@@ -176,6 +180,7 @@ export class OutgoingPeer {
 			lastError: this.#logged.get(CHANNEL.control) ?? null,
 			...(this.#control.isReversed ? { reverse: { dialError: this.#control.dialError ?? '', advertised: this.#advertised } } : {}),
 			...this.#recentClone(),
+			...this.#tcp.figures(this.#control.socket),
 		};
 	}
 

@@ -3,6 +3,7 @@
  * (src/clients/dashboard) imports only types from the server. IDs are in hex, and times are in milliseconds.
  */
 import type { LeaderPlacementView } from '../placement-view.ts';
+import type { TcpStats } from '../tcp-stats.ts';
 
 export type PlacementState = Omit<LeaderPlacementView, 'transfers'>;
 
@@ -41,6 +42,8 @@ export interface LinkState {
 	readonly clone?: { readonly remote: string; readonly ageMilliseconds: number };
 	/** Number of times since startup that contact with the peer was lost. */
 	readonly losses: number;
+	/** Absent if the member's version or system does not report it. */
+	readonly tcp?: TcpStats;
 }
 
 export interface ElectionState {
@@ -254,11 +257,11 @@ export interface Alert {
 	readonly cause: string;
 }
 
-/** A disk or a network link that is much slower than the others. */
+/** A disk, a network link or a busy member that is much slower than the others. */
 export interface SlowCause {
 	readonly member: string;
-	/** `network` is the link between the leader and this member, and `disk` is this member's WAL. */
-	readonly cause: 'network' | 'disk';
+	/** `network` is the link between the leader and this member, `disk` is this member's WAL, and `load` is its own work. */
+	readonly cause: 'network' | 'disk' | 'load';
 	/** The recent RTT or fsync latency. */
 	readonly milliseconds: number;
 	/** True if commits do not wait for this member, because it is a learner or the voters without such a cause form a quorum. */

@@ -9,6 +9,7 @@ import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
 import type { Alert, ElectionState, LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
 import { backupAlerts } from './backup-alerts.ts';
 import type { Flood } from './floods.ts';
+import { packetLoss, refusedUpgrades } from './link-alerts.ts';
 
 export interface AlertInputs {
 	readonly members: readonly MemberRow[];
@@ -37,11 +38,15 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 	const fresh = members.filter(({ isStale }) => !isStale);
 	const states = fresh.flatMap(({ state }) => (state === null ? [] : [state]));
 	const nameOf: NameOf = (id) => titleOf(members.find((member) => member.id === id)) ?? id;
+	const namesOf = (ids: readonly string[]): string => listOf(ids.map(nameOf).sort());
 	const isReachable = (id: string): boolean => states.some(({ links }) => links.some((link) => link.id === id && link.isUp && !link.isLate));
 	// If this member is too busy to produce its own report, it cannot have processed the others' reports either.
 	const isSelfStale = members.some(({ isSelf, isStale }) => isSelf && isStale);
 	const silent = isSelfStale ? [] : members.filter(({ id, isStale }) => isStale && !isReachable(id));
+	const running = members.filter((member) => !silent.includes(member));
 	return [
+		// A refused upgrade makes running members appear to be down, so it precedes the outages.
+		...refusedUpgrades(running, namesOf),
 		...membership(members, silent),
 		...leadership(states, nameOf),
 		...alarms(states, members, nameOf),
@@ -51,7 +56,8 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 		...unusableTlsFiles(states, nameOf),
 		...floods.map((flood) => floodAlert(flood, nameOf)),
 		...overloads(states, nameOf),
-		...cpuShortage(members.filter((member) => !silent.includes(member))),
+		...packetLoss(running, namesOf),
+		...cpuShortage(running),
 		...causes.map((cause) => slowAlert(cause, nameOf, states)),
 		...space(states, nameOf),
 		...backupAlerts(
@@ -59,7 +65,7 @@ export function findAlerts({ members, causes, floods, now }: AlertInputs): reado
 			now,
 		),
 		...highRtt(states, causes, nameOf),
-		...slowToReport(members, silent),
+		...slowToReport(members, silent).filter((alert) => !causes.some(({ member, cause }) => member === alert.member && cause === 'load')),
 		...frequentElections(states, now),
 		...renewalFailures(states, nameOf),
 		...exposure(fresh),
@@ -261,13 +267,24 @@ function slowAlert({ member, cause, milliseconds, isBypassed }: SlowCause, nameO
 		};
 	}
 	const leader = leaderOf(states);
+	const kernelMs = leader?.links.find(({ id }) => id === member)?.tcp?.rttMs ?? null;
+	const kernel = kernelMs === null ? '' : ` The kernel measures ${showMs(kernelMs)} ms to that machine, or to a proxy in between.`;
+	if (cause === 'load') {
+		return {
+			name: 'memberBusy',
+			...about,
+			what: `${name} is too busy to respond quickly`,
+			cause: `It responds to the leader after ${showMs(milliseconds)} ms.${kernel}${effect}`,
+			remedy: 'find its work in the Load and Threads views, and move clients to other members or add CPUs',
+		};
+	}
 	const best = Math.min(...(leader?.links ?? []).filter(({ id, isUp }) => id !== member && isUp).map(({ latest }) => latest));
 	const others = Number.isFinite(best) ? `, compared with ${showMs(best)} ms to the nearest member` : '';
 	return {
 		name: 'slowNetwork',
 		...about,
 		what: `The network to ${name} is slow`,
-		cause: `The RTT from the leader is ${showMs(milliseconds)} ms${others}.${effect}`,
+		cause: `The RTT from the leader is ${showMs(milliseconds)} ms${others}.${kernel}${effect}`,
 		remedy: `check the connection between ${name} and ${leader === undefined ? 'the leader' : `the leader, ${nameOf(leader.id)}`}`,
 	};
 }
@@ -292,11 +309,11 @@ function isPersistentlySlow({ count, p99 }: LinkState['hour']): boolean {
 	return count >= RTT_SAMPLES_MIN && p99 > SLOW_MILLISECONDS;
 }
 
-/** Skips members that already have a slowNetwork alert, and connections with an end that is short of CPU. */
+/** Skips members whose RTT already has an alert, and connections with an end that is short of CPU. */
 function highRtt(states: readonly MemberState[], causes: readonly SlowCause[], nameOf: NameOf): readonly Alert[] {
 	const leader = leaderOf(states);
 	const isReported = (id: string): boolean =>
-		causes.some(({ member, cause }) => member === id && cause === 'network') ||
+		causes.some(({ member, cause }) => member === id && cause !== 'disk') ||
 		[leader, states.find((each) => each.id === id)].some((end) => end?.isShortOfCpu);
 	return (leader?.links ?? [])
 		.filter(({ id, p99, hour, isLate }) => p99 > SLOW_MILLISECONDS && isPersistentlySlow(hour) && !isLate && !isReported(id))

@@ -166,7 +166,7 @@ export class ClusterStates {
 		});
 		members.sort((a, b) => (a.name + a.id < b.name + b.id ? -1 : 1));
 		const at = Date.now();
-		const causes = this.#causes.find(members);
+		const causes = this.#causes.find(members, (id) => this.#floods.busyOf(id));
 		const alerts = findAlerts({ members, causes, floods: this.#floods.find(members), now: at });
 		return { clusterId: this.#clusterId ?? '', at, writes, members, alerts, causes };
 	}

@@ -70,7 +70,7 @@ export class Floods {
 			if (ageMs > AGE_MILLISECONDS_MAX || first === undefined || first.perSecond < Math.max(REQUESTS_PER_SECOND_MIN, SHARE_MIN * allPerSecond)) {
 				return [];
 			}
-			const busy = this.#busyOf(id);
+			const busy = this.busyOf(id);
 			const pending = this.#pendingOf(id);
 			const phase = this.#flooded.has(id) ? 'goesOn' : 'begins';
 			return busy < BUSY_MIN[phase] && pending < PENDING_MIN[phase] ? [] : [{ member: id, ...first, allPerSecond, busy, pending }];
@@ -87,7 +87,8 @@ export class Floods {
 		return Math.round(Math.max(seen, span === null ? 0 : (span.last.waited - span.first.waited) / span.seconds));
 	}
 
-	#busyOf(member: string): number {
+	/** The recent utilization of the member's busiest thread, from 0 to 1. */
+	busyOf(member: string): number {
 		const span = this.#spanOf(member);
 		if (span === null) {
 			return 0;

@@ -246,7 +246,10 @@ interface ReportInputs {
 	readonly placement: PlacementState | null;
 }
 
-function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses, reverse, clone }: LatencyStats, heartbeatMs: number): LinkState {
+function toLink(
+	{ id, current, recent, hour, unanswered, isUp, lastError, losses, reverse, clone, tcp }: LatencyStats,
+	heartbeatMs: number,
+): LinkState {
 	const timeout = Math.min(LATE_RTT_FACTOR * recent.p99, Math.max(LATE_MILLISECONDS, LATE_RTT_FACTOR_FAR * recent.p99));
 	const lateAfter = Math.max(LATE_HEARTBEATS * heartbeatMs, timeout);
 	const isLate = !isUp || (unanswered !== null && unanswered > lateAfter);
@@ -262,6 +265,7 @@ function toLink({ id, current, recent, hour, unanswered, isUp, lastError, losses
 		losses,
 		...(reverse === undefined ? {} : { reverse }),
 		...(clone === undefined ? {} : { clone }),
+		...(tcp === undefined ? {} : { tcp }),
 	};
 }
 

@@ -1,10 +1,10 @@
 /**
- * Finds the members with a slow network or disk, and whether commits wait for them. It uses the leader's recent RTTs and each member's fsync
- * latency. Only outliers are reported: if all members are far apart, none is at fault.
+ * Finds the members with a slow network, a slow disk or too much work, and whether commits wait for them. It uses the leader's recent RTTs and each
+ * member's fsync latency. Only outliers are reported: if all members are far apart, none is at fault.
  */
 
 import { MILLISECONDS_PER_SECOND } from '../../base/duration.ts';
-import type { MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
+import type { LinkState, MemberRow, MemberState, SlowCause } from '../../protocol/interfaces/dashboard-state.ts';
 
 const FSYNC_METRIC = 'etcd_disk_wal_fsync_duration_seconds';
 /** The approximate window over which fsyncs are averaged. */
@@ -17,6 +17,9 @@ const TIMES_BEST = 3;
 const FSYNCS_PER_RTT = 4;
 /** An fsync or a probe wakes several threads. A latency below this multiple of the wait for a CPU is not blamed on the disk or the network. */
 const CPU_WAITS_PER_LATENCY = 5;
+/** A high RTT is blamed on a member that is at least this busy, if the RTT exceeds this multiple of the kernel's. */
+const BUSY_SHARE = 0.5;
+const TIMES_KERNEL_RTT = 2;
 
 interface FsyncSample {
 	/** From performance.now(). */
@@ -43,12 +46,12 @@ export class SlowCauses {
 		this.#fsyncs.set(id, [...before.slice(Math.max(0, first)), sample]);
 	}
 
-	/** Returns the causes, worst first. */
-	find(members: readonly MemberRow[]): readonly SlowCause[] {
+	/** Returns the causes, worst first. `busyOf` returns the utilization of a member's busiest thread. */
+	find(members: readonly MemberRow[], busyOf: (id: string) => number = () => 0): readonly SlowCause[] {
 		const leader = members.filter(({ isStale, state }) => !isStale && state?.role === 'leader').toSorted((a, b) => termOf(b) - termOf(a))[0];
 		const links = (leader?.state?.links ?? []).filter(({ isUp, count }) => isUp && count > 0);
 		const network = outliers(
-			links.map(({ id, latest, unanswered }) => ({ member: id, milliseconds: Math.max(latest, unanswered ?? 0) })),
+			links.map((link) => ({ member: link.id, milliseconds: rttOf(link) })),
 			RTT_MILLISECONDS,
 		);
 		const disks = outliers(
@@ -59,10 +62,18 @@ export class SlowCauses {
 		const isDisk = ({ member, milliseconds }: Measured): boolean =>
 			disks.some((disk) => disk.member === member && milliseconds < FSYNCS_PER_RTT * disk.milliseconds);
 		const cpuMsOf = (id: string | undefined): number => CPU_WAITS_PER_LATENCY * (members.find((row) => row.id === id)?.state?.cpuWaitMs ?? 0);
+		// The kernel acknowledges data without the member's help. A low RTT alone proves nothing, because it may be the RTT to a local proxy.
+		const isLoad = ({ member, milliseconds }: Measured): boolean => {
+			const tcp = links.find(({ id }) => id === member)?.tcp;
+			const row = members.find(({ id }) => id === member);
+			const isThrottled = row?.state?.isShortOfCpu === true && row.state.isCpuThrottled === true;
+			const isBusy = busyOf(member) >= BUSY_SHARE || row?.isStale === true || isThrottled;
+			return tcp?.rttMs != null && !tcp.isLossy && milliseconds > TIMES_KERNEL_RTT * tcp.rttMs && isBusy;
+		};
 		const causes: SlowCause[] = [
 			...network
 				.filter((each) => !isDisk(each) && each.milliseconds > cpuMsOf(each.member) + cpuMsOf(leader?.id))
-				.map((each) => ({ ...each, cause: 'network' as const })),
+				.map((each) => ({ ...each, cause: isLoad(each) ? ('load' as const) : ('network' as const) })),
 			...disks.filter((each) => each.milliseconds > cpuMsOf(each.member)).map((each) => ({ ...each, cause: 'disk' as const })),
 		];
 		// The leader's own fsync is one vote like any other, so a quorum of followers also bypasses a slow leader.
@@ -83,6 +94,11 @@ export class SlowCauses {
 		}
 		return [{ member, milliseconds: (MILLISECONDS_PER_SECOND * (last.seconds - first.seconds)) / fsyncs }];
 	}
+}
+
+/** One pending probe counts only as far as the kernel's RTT confirms it, because any short pause of either member delays a probe. */
+function rttOf({ latest, unanswered, tcp }: LinkState): number {
+	return Math.max(latest, Math.min(unanswered ?? 0, tcp?.rttMs ?? Number.POSITIVE_INFINITY));
 }
 
 function outliers(measured: readonly Measured[], least: number): readonly Measured[] {

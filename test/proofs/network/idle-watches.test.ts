@@ -43,7 +43,10 @@ const grpcWatch: Watch = async (t, url, arrived) => {
 	});
 	stream.create({ key: KEY });
 	assert.ok((await stream.next()).created);
-	stream.next().then(({ events }) => events.length === 1 && arrived(), console.log);
+	stream.next().then(
+		({ events }) => events.length === 1 && arrived(),
+		() => {},
+	);
 };
 
 test('network: idle watches: the next event arrives after an outage of 20 s, directly and through each proxy', async (t) => {

@@ -148,6 +148,15 @@ export const OPERATIONS: ProveGroup = {
 			inBothPlacements: true,
 			release: { minutes: 1.7, placement: 'own' },
 		},
+		'link-diagnosis': {
+			shows:
+				'the dashboard and doctor name a lossy link and a member that is short of CPU, and blame nothing in a healthy cluster for ten minutes. Needs root and an idle machine',
+			files: ['test/proofs/network/diagnosis.test.ts'],
+			environment: { HEALTHY_SECONDS: '600' },
+			inBothPlacements: true,
+			programs: [CC],
+			release: { minutes: 2, placement: 'own', environment: { HEALTHY_SECONDS: '40' } },
+		},
 		resets: {
 			shows:
 				'ten resets of all peer traffic for 150 ms do not depose the leader, and ten killed leaders are replaced before the election timeout. Needs root',

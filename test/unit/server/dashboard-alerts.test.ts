@@ -161,3 +161,19 @@ test("dashboard: alerts: a shortage of CPU names the members that their containe
 	const [alert] = find([row('a', { isShortOfCpu: true }), row('b', { isShortOfCpu: true, isCpuThrottled: true })]);
 	assert.match(alert.remedy, /^raise the container's CPU limit, which throttles \S*b$/);
 });
+
+function lossyLink(id: string, hasLowRto = true): LinkState {
+	return { ...LINK, id, tcp: { sent: 100, retransmitted: 5, spurious: 0, rttMs: 1, lossShare: 0.05, isLossy: true, hasLowRto } };
+}
+
+test('dashboard alerts: packet loss names the link, or the member that all lossy links share', () => {
+	const titles = (ofC: readonly LinkState[]) =>
+		find([row('a', { links: [lossyLink('b')] }), row('b'), row('c', { links: ofC })]).map(({ what }) => what);
+	assert.deepEqual(titles([]), ['The network between ma and mb loses packets']);
+	assert.deepEqual(titles([lossyLink('b')]), ['The network of mb loses packets']);
+});
+
+test('dashboard alerts: packet loss gives the command for a lower RTO only where it is needed', () => {
+	const hasCommand = (hasLowRto: boolean) => find([row('a', { links: [lossyLink('b', hasLowRto)] }), row('b')])[0]?.remedy.includes('rto_min');
+	assert.deepEqual([hasCommand(false), hasCommand(true)], [true, false]);
+});

@@ -28,5 +28,6 @@ spec:
     {{- include "quorate.selector" . | nindent 4 }}
   ports:
     - { name: client, port: 2379, targetPort: client }
-    - { name: peer, port: 2380, targetPort: peer }
+    # A service mesh would otherwise detect HTTP, and refuse the upgrade with which members connect.
+    - { name: peer, port: 2380, targetPort: peer, appProtocol: tcp }
     - { name: metrics, port: 2381, targetPort: metrics }

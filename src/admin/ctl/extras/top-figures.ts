@@ -163,7 +163,7 @@ export function problemsOf({ members, causes, alerts }: ClusterState): readonly 
 		.map(({ member, cause, milliseconds }) =>
 			cause === 'disk'
 				? `the disk of ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms per fsync`
-				: `the network to ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms RTT`,
+				: `the ${cause === 'load' ? 'load on' : 'network to'} ${titleIn(members, member)} is delaying writes: ${milliseconds.toFixed(0)} ms RTT`,
 		);
 	return [...alerts.map(({ what, remedy, cause }) => `${what}: ${remedy}. ${cause}`.trim()), ...waits];
 }

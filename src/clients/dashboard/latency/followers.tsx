@@ -20,6 +20,7 @@ const COLUMNS = [
 	{ title: 'RTT, latest probe', isNumber: true },
 	{ title: 'RTT, last minute: p50 / p99 / max', isNumber: true },
 	{ title: 'RTT jitter', isNumber: true },
+	{ title: 'kernel RTT, packet loss', isNumber: true },
 	{ title: 'RTT, last hour: p50 / p99 / max', isNumber: true },
 	{ title: 'late, lost probes (last hour)', isNumber: true },
 	{ title: 'RTT + fsync, last minute: p50 / p99', isNumber: true },
@@ -35,10 +36,10 @@ export function Followers({ members, leader, leaderState, live }: FollowersProps
 		<>
 			<Table columns={COLUMNS} rows={followers.map((member) => rowOf(member, leaderState, acknowledged.get(member.id)))} />
 			<p class="faint">
-				Times are in ms. RTT is the network round trip of a probe on the heartbeat connection, with no disk write. RTT + fsync is the time until the
-				follower confirms that a write is on its disk, estimated from histogram buckets. Jitter is the mean difference between consecutive RTTs. A
-				probe is late after two heartbeat intervals, and lost if its connection drops. The election timeout is {leaderState.electionMs} ms, and the
-				heartbeat interval is {leaderState.heartbeatMs} ms.
+				Times are in ms. RTT is the network round trip of a probe on the heartbeat connection, with no disk write. The kernel RTT does not wait for a
+				busy follower, but includes delayed ACKs. RTT + fsync is the time until the follower confirms that a write is on its disk, estimated from
+				histogram buckets. Jitter is the mean difference between consecutive RTTs. A probe is late after two heartbeat intervals, and lost if its
+				connection drops. The election timeout is {leaderState.electionMs} ms, and the heartbeat interval is {leaderState.heartbeatMs} ms.
 			</p>
 		</>
 	);
@@ -60,6 +61,7 @@ function rowOf(member: MemberRow, leaderState: MemberState, acknowledged: AckLat
 			rtt === null ? '–' : showMs(rtt),
 			showSpread(link),
 			isKnown ? showMs(link.jitter) : '–',
+			link?.tcp?.rttMs == null ? '–' : `${showMs(link.tcp.rttMs)}, ${(100 * link.tcp.lossShare).toFixed(1)} %`,
 			showSpread(link?.hour),
 			link === undefined ? '–' : `${link.hour.late}, ${link.hour.lost}`,
 			acknowledged === undefined || isLate ? '–' : `${showMs(acknowledged.p50)} / ${showMs(acknowledged.p99)}`,

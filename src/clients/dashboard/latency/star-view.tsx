@@ -38,6 +38,8 @@ const MARKS: Readonly<Record<string, string>> = {
 	etcdDatabaseQuotaLowSpace: 'store nearly full',
 	slowDisk: 'slow disk',
 	slowNetwork: 'slow network',
+	cpuSaturated: 'short of CPU',
+	memberBusy: 'busy',
 	clientFlood: 'client flood',
 };
 const NAME_CHARACTERS_MAX = 18;
@@ -70,10 +72,11 @@ function Diagram({ state, replication, alerts, width }: StarProps & { readonly w
 		const { member, rttMilliseconds, isInQuorum } = follower;
 		const isDown = leader === null ? member.isStale : rttMilliseconds === null;
 		const spot = star.pointOf(i, isDown ? star.outside : star.radiusOf(rttMilliseconds ?? NO_LEADER_MS));
-		const dot = dotOf(member, { spot, status: statusOf(follower, replication), isDown, isLeader: false, alerts, width });
-		return { ...dot, spoke: isDown ? 'broken' : isInQuorum ? 'awaited' : '' };
+		const loss = isDown || leader === null ? 0 : Math.max(lossOf(leader, member), lossOf(member, leader));
+		const dot = dotOf(member, { spot, status: statusOf(follower, replication), loss, isDown, isLeader: false, alerts, width });
+		return { ...dot, spoke: isDown ? 'broken' : `${isInQuorum ? 'awaited' : ''} ${loss > 0 ? 'lossy' : ''}` };
 	});
-	const leaderDots = leader === null ? [] : [dotOf(leader, { spot: star, status: 'leader', isDown: false, isLeader: true, alerts, width })];
+	const leaderDots = leader === null ? [] : [dotOf(leader, { spot: star, status: 'leader', loss: 0, isDown: false, isLeader: true, alerts, width })];
 	const dots = [...followerDots, ...leaderDots];
 	const spotOf = (id: string): Point => dots.find(({ member }) => member.id === id)?.spot ?? star;
 	const flood = alerts.find(({ name }) => name === 'clientFlood');
@@ -113,6 +116,8 @@ function TimeoutRing({ star, electionMs, labels }: { readonly star: Star; readon
 interface DotOptions {
 	readonly spot: Point;
 	readonly status: string;
+	/** The share of lost packets on the link to the leader, or 0 if that link is not lossy. */
+	readonly loss: number;
 	readonly isDown: boolean;
 	readonly isLeader: boolean;
 	readonly alerts: readonly Alert[];
@@ -120,11 +125,11 @@ interface DotOptions {
 	readonly width: number;
 }
 
-function dotOf(member: MemberRow, { spot, status, isDown, isLeader, alerts, width: diagramWidth }: DotOptions): DotProps {
+function dotOf(member: MemberRow, { spot, status, loss, isDown, isLeader, alerts, width: diagramWidth }: DotOptions): DotProps {
 	const title = titleOf(member);
 	const name = title.length > NAME_CHARACTERS_MAX ? `${title.slice(0, NAME_CHARACTERS_MAX)}…` : title;
 	const marks = marksOf(member, alerts);
-	const lines = [status, ...marks];
+	const lines = [status, ...(loss > 0 ? [`${Math.round(100 * loss)} % packet loss`] : []), ...marks];
 	const width = Math.max(NAME_CHARACTER_WIDTH * name.length, ...lines.map(({ length }) => CHARACTER_WIDTH * length)) + LABEL_PADDING;
 	const height = LINE * (1 + lines.length) + LABEL_PADDING;
 	const x = Math.min(Math.max(0, spot.x - width / 2), diagramWidth - width);
@@ -156,6 +161,11 @@ function Dot({ member, spot: { x, y }, label: { name, lines, box }, kind, isLead
 
 function marksOf({ id }: MemberRow, alerts: readonly Alert[]): readonly string[] {
 	return alerts.filter(({ member }) => member === id).flatMap(({ name }) => MARKS[name] ?? []);
+}
+
+function lossOf(from: MemberRow, to: MemberRow): number {
+	const tcp = from.state?.links.find(({ id }) => id === to.id)?.tcp;
+	return tcp?.isLossy ? tcp.lossShare : 0;
 }
 
 function statusOf({ member, rttMilliseconds }: FollowerLatency, { hasLeader }: Replication): string {

@@ -4,6 +4,7 @@ import type { LinkState, MemberRow, MemberState } from '../../../../src/protocol
 import { SlowCauses } from '../../../../src/server/dashboard/slow-causes.ts';
 
 const HOUR = { count: 9, p50: 1, p99: 1, maximum: 1, late: 0, lost: 0 };
+const TCP = { sent: 9, retransmitted: 0, spurious: 0, rttMs: 1, lossShare: 0, isLossy: false, hasLowRto: true };
 
 function link(id: string, latest: number, unanswered: number | null = null): LinkState {
 	const window = { current: latest, count: 9, p50: latest, p99: latest, maximum: latest, jitter: 0, latest, hour: HOUR };
@@ -86,4 +87,23 @@ test('api: slow causes: a latency that waiting for a CPU explains is blamed on n
 		return causes.find(states.map((state) => row({ ...state, cpuWaitMs }))).map(({ cause }) => cause);
 	};
 	assert.deepEqual([found(20), found(6)], [[], ['network', 'disk']]);
+});
+
+test("api: slow causes: a high RTT is attributed to a busy member only if the kernel's RTT is low", () => {
+	const causeOf = ({ rttMs, busy }: { readonly rttMs: number; readonly busy: number }) => {
+		const tcp = { ...TCP, rttMs };
+		const leader = report('a', { role: 'leader', links: [{ ...link('b', 81), tcp }, link('c', 1)] });
+		return new SlowCauses().find([row(leader)], () => busy)[0]?.cause;
+	};
+	assert.equal(causeOf({ rttMs: 9, busy: 1 }), 'load');
+	assert.equal(causeOf({ rttMs: 80, busy: 1 }), 'network');
+	assert.equal(causeOf({ rttMs: 1, busy: 0 }), 'network');
+});
+
+test('api: slow causes: the network is not blamed for a starved member, or for a pending probe that the kernel does not confirm', () => {
+	const causeOf = (toB: LinkState, b: MemberRow) =>
+		new SlowCauses().find([row(report('a', { role: 'leader', links: [{ ...toB, tcp: TCP }, link('c', 1)] })), b])[0]?.cause;
+	assert.equal(causeOf(link('b', 81), row({ ...report('b'), isShortOfCpu: true, isCpuThrottled: true })), 'load');
+	assert.equal(causeOf(link('b', 81), row(report('b'), true)), 'load');
+	assert.equal(causeOf(link('b', 1, 90), row(report('b'))), undefined);
 });
